@@ -2,14 +2,11 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { Ajv } from 'ajv';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { parse, parseAllDocuments } from 'yaml';
+import { parseAllDocuments } from 'yaml';
 import { NODE_SETTINGS } from '../../packages/manifest/src/node-setting-names.ts';
-import { renderChart } from './chart.ts';
+import { CHART, COMPOSE, isInstalled, outputOf, ROOM } from './programs.ts';
 
-const ROOM = fileURLToPath(new URL('..', import.meta.url));
 const read = (path: string): string => readFileSync(join(ROOM, path), 'utf8');
 const variables = new Set([
   'CONSENSUS_CONFIG',
@@ -33,14 +30,15 @@ interface Container {
   readonly ports?: readonly { readonly name: string; readonly containerPort: number }[];
 }
 
-describe('the Helm chart', () => {
-  const values = parse(read('helm/values.yaml')) as Record<string, unknown>;
-  /** By kind, of which there is one each. */
-  const render = (changed: Record<string, unknown> = {}) => {
-    const Release = { Name: 'hs', Namespace: 'ours' };
-    const texts = renderChart(join(ROOM, 'helm'), { Release, Values: { ...values, ...changed } });
+describe.skipIf(!isInstalled('helm'))('the Helm chart (needs the conda-forge package kubernetes-helm)', () => {
+  const template = (changed: object, release = 'hs'): string =>
+    outputOf(['helm', 'template', release, CHART, '--namespace=ours', '--values=-'], JSON.stringify(changed));
+  let unchanged: string | undefined;
+  /** By kind, of which there is one each. Kubernetes reads YAML 1.1. */
+  const render = (changed?: object, release?: string) => {
+    const text = changed === undefined ? (unchanged ??= template({})) : template(changed, release);
     // oxlint-disable-next-line typescript/no-explicit-any
-    const objects = texts.flatMap((text) => parseAllDocuments(text).map((one): any => one.toJS()));
+    const objects = parseAllDocuments(text, { version: '1.1' }).map((one): any => one.toJS());
     return new Map(objects.map((one) => [one.kind, one]));
   };
   const podOf = (rendered: ReturnType<typeof render>) => {
@@ -52,17 +50,20 @@ describe('the Helm chart', () => {
     };
   };
 
-  it('takes its own values, and refuses wrong ones', () => {
-    const check = new Ajv().compile(JSON.parse(read('helm/values.schema.json')));
-    expect(check(values), JSON.stringify(check.errors)).toBe(true);
-    for (const wrong of [{ replicas: 0 }, { replica: 3 }, { identitiesSecret: 'Not A Name' }, { tier: '' }])
-      expect(check({ ...values, ...wrong }), JSON.stringify(wrong)).toBe(false);
+  it('passes the strict lint, with every part switched on', () => {
+    const all = 'endpointSlices=true,licenseSecret=a,image.pullSecret=b,storage.className=c';
+    expect(outputOf(['helm', 'lint', '--strict', CHART, '--set', all])).toContain('0 chart(s) failed');
+  });
+
+  it('refuses wrong values, and names each', () => {
+    const wrong = { replicas: 0, replica: 3, identitiesSecret: 'Not A Name', tier: '' };
+    const named = Object.keys(wrong).map((name) => String.raw`(?=.*\b${name}\b)`);
+    expect(() => template(wrong)).toThrow(new RegExp(`specifications of the schema${named.join('')}`, 's'));
   });
 
   it('pulls its image with the Secret of a private registry where there is one', () => {
-    const pod = (image: object) => render({ image }).get('StatefulSet').spec.template.spec;
-    expect(pod({ ...(values['image'] as object), pullSecret: 'ours' }).imagePullSecrets).toEqual([{ name: 'ours' }]);
-    expect(pod(values['image'] as object)).not.toHaveProperty('imagePullSecrets');
+    expect(podOf(render({ image: { pullSecret: 'ours' } }))).toHaveProperty('imagePullSecrets', [{ name: 'ours' }]);
+    expect(podOf(render())).not.toHaveProperty('imagePullSecrets');
   });
 
   it('selects the pods that it makes', () => {
@@ -135,26 +136,30 @@ describe('the Helm chart', () => {
 
 describe('the containers', () => {
   interface Service {
-    readonly volumes: readonly string[];
+    readonly volumes: readonly unknown[];
     readonly read_only: boolean;
     readonly cap_drop: readonly string[];
   }
-  const compose = parse(read('container/compose.yaml'), { merge: true }) as {
-    readonly services: Readonly<Record<string, Service>>;
-    readonly volumes: Readonly<Record<string, null>>;
-  };
 
-  it('run without rights, on a file system that is read-only but for their volumes', () => {
+  it('run as a user of their own, with variables that exist', () => {
     const file = read('container/Containerfile');
     expect(file).toMatch(/^USER 10001:10001$/m);
     expect(unknownVariables(file)).toEqual([]);
-    for (const [name, { read_only: readOnly, cap_drop: dropped, volumes }] of Object.entries(compose.services)) {
-      expect([readOnly, dropped], name).toEqual([true, ['ALL']]);
-      const named = volumes.map((volume) => volume.split(':')[0]!).filter((volume) => !volume.startsWith('.'));
-      expect(named.filter((volume) => !(volume in compose.volumes))).toEqual([]);
-      if (name !== 'install') expect(volumes).toContain('installation:/var/lib/hypersync:ro');
-    }
   });
+
+  it.skipIf(COMPOSE === null)(
+    'have no rights, and write only to volumes (needs the conda-forge package docker-compose)',
+    () => {
+      const text = outputOf([...COMPOSE!, '--file', join(ROOM, 'container/compose.yaml'), 'config', '--format=json']);
+      const { services } = JSON.parse(text) as { readonly services: Readonly<Record<string, Service>> };
+      expect(Object.keys(services)).toEqual(['install', 'n1', 'n2', 'n3', 'n4']);
+      const installation = { source: 'installation', target: '/var/lib/hypersync', read_only: true };
+      for (const [name, { read_only: readOnly, cap_drop: dropped, volumes }] of Object.entries(services)) {
+        expect([readOnly, dropped], name).toEqual([true, ['ALL']]);
+        if (name !== 'install') expect(volumes).toContainEqual(expect.objectContaining(installation));
+      }
+    },
+  );
 });
 
 describe('install.sh', () => {

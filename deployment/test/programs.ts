@@ -1,0 +1,25 @@
+import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+export const ROOM = fileURLToPath(new URL('..', import.meta.url));
+export const CHART = join(ROOM, 'helm');
+
+export const isInstalled = (program: string): boolean =>
+  (process.env['PATH'] ?? '').split(delimiter).some((folder) => existsSync(join(folder, program)));
+
+/** What a command printed. Throws where it fails, or only warns. */
+export function outputOf([program = '', ...args]: readonly string[], input = ''): string {
+  const { status, stdout, stderr } = spawnSync(program, args, { encoding: 'utf8', input });
+  if (status !== 0 || stderr !== '') throw new Error(`${program} ended with ${status}: ${stderr}${stdout}`);
+  return stdout;
+}
+
+/** Compose as a program of its own, or as Docker's plugin; null where there is neither. */
+export const COMPOSE = findCompose();
+
+function findCompose(): readonly string[] | null {
+  if (isInstalled('docker-compose')) return ['docker-compose'];
+  return spawnSync('docker', ['compose', 'version']).status === 0 ? ['docker', 'compose'] : null;
+}
