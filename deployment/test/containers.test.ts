@@ -31,12 +31,12 @@ interface Container {
 }
 
 describe.skipIf(!isInstalled('helm'))('the Helm chart (needs the conda-forge package kubernetes-helm)', () => {
-  const template = (changed: object, release = 'hs'): string =>
-    outputOf(['helm', 'template', release, CHART, '--namespace=ours', '--values=-'], JSON.stringify(changed));
+  const template = (changed: object): string =>
+    outputOf(['helm', 'template', 'hs', CHART, '--namespace=ours', '--values=-'], JSON.stringify(changed));
   let unchanged: string | undefined;
   /** By kind, of which there is one each. Kubernetes reads YAML 1.1. */
-  const render = (changed?: object, release?: string) => {
-    const text = changed === undefined ? (unchanged ??= template({})) : template(changed, release);
+  const render = (changed?: object) => {
+    const text = changed === undefined ? (unchanged ??= template({})) : template(changed);
     // oxlint-disable-next-line typescript/no-explicit-any
     const objects = parseAllDocuments(text, { version: '1.1' }).map((one): any => one.toJS());
     return new Map(objects.map((one) => [one.kind, one]));
@@ -64,6 +64,31 @@ describe.skipIf(!isInstalled('helm'))('the Helm chart (needs the conda-forge pac
   it('pulls its image with the Secret of a private registry where there is one', () => {
     expect(podOf(render({ image: { pullSecret: 'ours' } }))).toHaveProperty('imagePullSecrets', [{ name: 'ours' }]);
     expect(podOf(render())).not.toHaveProperty('imagePullSecrets');
+  });
+
+  it('keeps names as texts that YAML would take for something else', () => {
+    const names = {
+      licenseSecret: 'no',
+      identitiesSecret: 'no',
+      image: { pullSecret: 'no' },
+      storage: { className: 'no' },
+    };
+    const text = outputOf(
+      ['helm', 'template', 'no', CHART, '--namespace=no', '--values=-'],
+      JSON.stringify({ ...names, endpointSlices: true }),
+    );
+    expect(text.match(/\S+: no[\s,]/g)).toBeNull();
+  });
+
+  // Helm reads numbers of files and of earlier releases as floats, those of --set as integers.
+  it('writes a large revision in digits', () => {
+    expect(template({ revision: 20_270_101 })).toContain('HYPERSYNC_REVISION, value: "20270101"');
+  });
+
+  it('says what every container needs, or a namespace with a quota admits no pod', () => {
+    const { initContainers, containers } = podOf(render());
+    for (const one of [...initContainers, ...containers])
+      expect(one, one.name).toHaveProperty('resources.limits.memory');
   });
 
   it('selects the pods that it makes', () => {

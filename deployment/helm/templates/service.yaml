@@ -3,12 +3,12 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Release.Name }}-peers
-  labels: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name }} }
+  labels: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name | quote }} }
 spec:
   clusterIP: None
   # Members must find each other before any of them can be ready.
   publishNotReadyAddresses: true
-  selector: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name }} }
+  selector: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name | quote }} }
   ports:
     - { name: peers, port: 7000 }
     - { name: clients, port: 7100 }

@@ -1,25 +1,25 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ .Release.Name }}
-  labels: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name }} }
+  name: {{ .Release.Name | quote }}
+  labels: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name | quote }} }
 spec:
   serviceName: {{ .Release.Name }}-peers
   replicas: {{ .Values.replicas }}
   # All at once in the beginning: none is ready before there is a quorum. Updates still go pod by pod.
   podManagementPolicy: Parallel
   selector:
-    matchLabels: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name }} }
+    matchLabels: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name | quote }} }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name }} }
+      labels: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name | quote }} }
     spec:
       automountServiceAccountToken: {{ .Values.endpointSlices }}
       {{- if .Values.endpointSlices }}
-      serviceAccountName: {{ .Release.Name }}
+      serviceAccountName: {{ .Release.Name | quote }}
       {{- end }}
       {{- if .Values.image.pullSecret }}
-      imagePullSecrets: [{ name: {{ .Values.image.pullSecret }} }]
+      imagePullSecrets: [{ name: {{ .Values.image.pullSecret | quote }} }]
       {{- end }}
       enableServiceLinks: false
       terminationGracePeriodSeconds: 30
@@ -36,7 +36,7 @@ spec:
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
-                  matchLabels: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name }} }
+                  matchLabels: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name | quote }} }
       initContainers:
         # The node itself sees its own keys only.
         - name: identity
@@ -52,6 +52,9 @@ spec:
               install -m 0400 /identities/api.tokens /etc/hypersync/api.tokens
           env:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+          # A quota wants them of every container. They run one after the other, so the pod asks for no more by that.
+          resources: &needed
+            {{- toYaml .Values.resources | nindent 12 }}
           securityContext: &confined
             readOnlyRootFilesystem: true
             allowPrivilegeEscalation: false
@@ -65,11 +68,12 @@ spec:
           command: [hypersync-install]
           env:
             - { name: HYPERSYNC_TIER, value: {{ .Values.tier | quote }} }
-            - { name: HYPERSYNC_REVISION, value: {{ .Values.revision | quote }} }
+            - { name: HYPERSYNC_REVISION, value: {{ .Values.revision | int64 | quote }} }
             - { name: HYPERSYNC_ALLOW_LOSS, value: {{ .Values.allowLoss | quote }} }
             {{- if .Values.licenseSecret }}
             - { name: HYPERSYNC_LICENSE, value: /license/license.jwt }
             {{- end }}
+          resources: *needed
           securityContext: *confined
           volumeMounts:
             - { name: installation, mountPath: /var/lib/hypersync }
@@ -106,8 +110,7 @@ spec:
             httpGet: { path: /readyz, port: api, scheme: HTTPS }
             periodSeconds: 5
             timeoutSeconds: 5
-          resources:
-            {{- toYaml .Values.resources | nindent 12 }}
+          resources: *needed
           securityContext: *confined
           volumeMounts:
             - { name: installation, mountPath: /var/lib/hypersync, readOnly: true }
@@ -118,22 +121,22 @@ spec:
         # 288 is 0440.
         - { name: identity, emptyDir: { medium: Memory } }
         - { name: tmp, emptyDir: {} }
-        - { name: identities, secret: { secretName: {{ .Values.identitiesSecret }}, defaultMode: 288 } }
+        - { name: identities, secret: { secretName: {{ .Values.identitiesSecret | quote }}, defaultMode: 288 } }
         {{- if .Values.licenseSecret }}
-        - { name: license, secret: { secretName: {{ .Values.licenseSecret }}, defaultMode: 288 } }
+        - { name: license, secret: { secretName: {{ .Values.licenseSecret | quote }}, defaultMode: 288 } }
         {{- end }}
   volumeClaimTemplates:
     - metadata: { name: installation }
       spec:
         accessModes: [ReadWriteOnce]
         {{- if .Values.storage.className }}
-        storageClassName: {{ .Values.storage.className }}
+        storageClassName: {{ .Values.storage.className | quote }}
         {{- end }}
         resources: { requests: { storage: {{ .Values.storage.installation }} } }
     - metadata: { name: data }
       spec:
         accessModes: [ReadWriteOnce]
         {{- if .Values.storage.className }}
-        storageClassName: {{ .Values.storage.className }}
+        storageClassName: {{ .Values.storage.className | quote }}
         {{- end }}
         resources: { requests: { storage: {{ .Values.storage.data }} } }
