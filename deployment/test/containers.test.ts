@@ -192,7 +192,12 @@ describe('install.sh', () => {
   beforeEach(() => {
     box = mkdtempSync(join(tmpdir(), 'container '));
     mkdirSync(join(box, 'bin'));
-    const node = `#!/bin/sh\nshift\nprintf '%s\\n' "$*" >> '${box}/calls'\nexit "\${FAKE_EXIT:-0}"\n`;
+    // Revision 1 becomes generation 10, and so on.
+    const node = `#!/bin/sh
+      shift
+      echo "$*" >> '${box}/calls'
+      [ -z "$FAKE_EXIT" ] || exit "$FAKE_EXIT"
+      [ "$1" = verify ] || ln -sfn "generations/$((HYPERSYNC_REVISION * 10))" '${box}/current'`;
     writeFileSync(join(box, 'bin/node'), node, { mode: 0o755 });
   });
   afterEach(() => rmSync(box, { recursive: true }));
@@ -220,6 +225,15 @@ describe('install.sh', () => {
     expect(run({ HYPERSYNC_REVISION: '2' })).toEqual([0, '--tier QM Venture --root ROOT']);
     const smaller = { HYPERSYNC_TIER: 'Basic', HYPERSYNC_REVISION: '3' };
     expect(run({ ...smaller, HYPERSYNC_ALLOW_LOSS: 'true' })).toEqual([0, '--tier Basic --yes --root ROOT']);
+  });
+
+  it('goes back to what an earlier revision had, as after helm rollback, not on to the newest release', () => {
+    run();
+    run({ HYPERSYNC_REVISION: '11' });
+    expect(run({ FAKE_EXIT: '81' })).toEqual([81, 'rollback --to 10 --root ROOT']);
+    expect(run()).toEqual([0, 'rollback --to 10 --root ROOT']);
+    expect(run()).toEqual([0, 'verify --root ROOT']);
+    expect(run({ HYPERSYNC_REVISION: '11' })).toEqual([0, 'rollback --to 110 --root ROOT']);
   });
 
   it('lets no node start on what could not be installed or verified', () => {
