@@ -39,6 +39,8 @@ const SETTLE_MS = 500;
 const ANSWER_MS = 10_000;
 /** The API is asked to end a watch then: only so is one noticed whose connection died without a word. */
 const WATCH_SECONDS = 60;
+/** Where lists are answered and watches are not. The caller backs off only while lists fail. */
+const POLL_MS = 5000;
 
 /**
  * The EndpointSlices of a service, by list and watch; needs the right to `list` and `watch` them. Pods that are not ready
@@ -50,6 +52,7 @@ export function kubernetesSource(
   time: TransportTime = systemTime,
 ): PeerSource {
   let version = '';
+  let isPolling = false;
   const ask = async (query: string, signal: AbortSignal): Promise<IncomingMessage> => {
     const file = (name: string): Promise<string> => readFile(join(api.account, name), 'utf8');
     const [token, ca, namespace] = await Promise.all([file('token'), file('ca.crt'), file('namespace')]);
@@ -77,12 +80,20 @@ export function kubernetesSource(
     /** The watch is a door bell: whatever it says, and when it ends, the list is read again. */
     async change(signal) {
       const query = `&watch=true&timeoutSeconds=${WATCH_SECONDS}&resourceVersion=${encodeURIComponent(version)}`;
-      await within(WATCH_SECONDS * 1000 + ANSWER_MS, { signal, time }, async (limited) => {
-        const response = await ask(query, limited);
-        await new Promise<void>((resolve) => response.once('data', () => resolve()).once('close', resolve));
-        response.destroy();
-      });
-      await pause(SETTLE_MS);
+      try {
+        await within(WATCH_SECONDS * 1000 + ANSWER_MS, { signal, time }, async (limited) => {
+          const response = await ask(query, limited);
+          await new Promise<void>((resolve) => response.once('data', () => resolve()).once('close', resolve));
+          response.destroy();
+        });
+        isPolling = false;
+      } catch (error) {
+        if (!isPolling || signal.aborted) {
+          isPolling = true;
+          throw error;
+        }
+      }
+      await pause(isPolling ? POLL_MS : SETTLE_MS);
     },
   };
 }

@@ -198,6 +198,23 @@ describe('Kubernetes', () => {
     await eventually(() => expect(found).toHaveLength(1));
   });
 
+  it('says once that it may not watch, and then looks every five seconds', async () => {
+    const waited: number[] = [];
+    const source = kubernetesSource(service(), async (ms) => void waited.push(ms), time);
+    const { signal } = new AbortController();
+    status = 403;
+    await expect(source.change(signal)).rejects.toThrow('answered 403');
+    await source.change(signal);
+    expect(waited).toEqual([5000]);
+    status = 200;
+    const rung = source.change(signal);
+    await eventually(() => expect(watches).toHaveLength(1));
+    watches[0]?.end();
+    await rung;
+    status = 403;
+    await expect(source.change(signal)).rejects.toThrow('answered 403');
+  });
+
   it('reads no answer without end', async () => {
     slices = { items: Array.from({ length: 100 }, () => 'x'.repeat(100_000)) };
     follow(service());
