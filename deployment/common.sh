@@ -16,6 +16,13 @@ license=
 registry=
 offline=
 to=
+release=
+namespace=
+values=
+project=
+revision=
+allow_loss=false
+given=
 
 say() { printf '%s: %s\n' "$program" "$*" >&2; }
 
@@ -34,16 +41,17 @@ need_value() {
 # Only the options that the calling script lists in $accepted are taken; the others are an error, not ignored.
 parse_options() {
   while [ "$#" -gt 0 ]; do
-    case " $accepted --help --dry-run --root --installer --config-dir " in
+    case " $accepted --help --dry-run --root --installer --config-dir --helm --namespace --compose " in
       *" $1 "*) ;;
       *) die 64 "unknown option '$1'." "$program --help" ;;
     esac
     case $1 in
       --help) usage; exit 0 ;;
       --dry-run) dry_run=yes; shift; continue ;;
-      --yes) yes=yes; shift; continue ;;
+      --yes) yes=yes; allow_loss=true; shift; continue ;;
     esac
     need_value "$1" "${2:-}"
+    given="$given $1"
     case $1 in
       --root) root=$2 ;;
       --installer) installer=$2 ;;
@@ -53,9 +61,47 @@ parse_options() {
       --registry) registry=$2 ;;
       --offline) offline=$2 ;;
       --to) to=$2 ;;
+      --helm) release=$2 ;;
+      --namespace) namespace=$2 ;;
+      --values) values=$2 ;;
+      --compose) project=$2 ;;
+      --revision) revision=$2 ;;
     esac
     shift 2
   done
+}
+
+# only_options WHERE OPTIONS: one that would mean nothing there is an error, too.
+only_options() {
+  for option in $given; do
+    case " $2 " in *" $option "*) ;; *) die 64 "$option means nothing $1." "$program --help" ;; esac
+  done
+}
+
+need_program() { command -v "$1" >/dev/null 2>&1 || die 78 "$1 is not on the PATH." "install $1"; }
+
+# With --helm or --compose, runs that function of helm.sh or compose.sh and ends the script. Returns where this host is meant.
+hand_over() {
+  if [ -n "$release" ]; then
+    only_options 'with --helm' '--helm --namespace --values --tier --revision --to'
+    # shellcheck source=deployment/helm.sh
+    . "$here/helm.sh"
+  elif [ -n "$project" ]; then
+    only_options 'with --compose' '--compose --tier --revision'
+    # shellcheck source=deployment/compose.sh
+    . "$here/compose.sh"
+  else
+    only_options 'on a host' '--root --installer --config-dir --tier --license --registry --offline --to'
+    return 0
+  fi
+  "$1"
+  exit 0
+}
+
+# The arguments say how to run a command in a container of the image.
+check_installation() {
+  if [ "$dry_run" = yes ]; then check=verify; else check=validate; fi
+  "$@" node /opt/hyper-install/hyper-install.mjs "$check" --root /var/lib/hypersync
 }
 
 # The installer is a bundle folder, its .mjs, the one-file form, or a command on PATH.

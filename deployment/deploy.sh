@@ -2,13 +2,14 @@
 # Installs or upgrades a host to a tier, then validates it. Safe to run again: nothing to do is success.
 set -eu
 program=deploy.sh
-accepted='--tier --license --registry --offline --yes'
+accepted='--tier --license --registry --offline --yes --revision --values'
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 
 usage() {
   cat <<'TEXT'
 deploy.sh --tier T [--license FILE] [--registry URL | --offline BUNDLE] [--root DIR] [--installer PATH] [--config-dir DIR]
           [--yes] [--dry-run]
+deploy.sh --tier T (--helm RELEASE [--namespace NAME] [--values FILE] | --compose DIR) [--revision N] [--yes] [--dry-run]
 
 Installs the tier, or upgrades to its newest release, in one atomic step, and validates the result. If the new
 generation fails its self-test, hyper-install has already gone back to the old one when this script ends.
@@ -20,6 +21,10 @@ generation fails its self-test, hyper-install has already gone back to the old o
   --root DIR        installation root            (default /var/lib/hypersync, or HYPERSYNC_ROOT)
   --installer PATH  bundle folder or program     (default hyper-install, or HYPERSYNC_INSTALLER)
   --config-dir DIR  configuration to back up     (default /etc/hypersync, or HYPERSYNC_CONFIG_DIR)
+  --helm RELEASE    in Kubernetes, in place of this host; --namespace NAME where it is not the context's
+  --compose DIR     the containers of DIR/compose.yaml, in place of this host
+  --values FILE     of the chart; later runs keep them
+  --revision N      of containers: a new one takes the newest release, an earlier one what it had (default: as it is)
   --dry-run         show the plan and stop
 
 Exit codes are those of hyper-install: 0 done or nothing to do, 64 usage, 69 registry unavailable, 73 no space, 75 locked,
@@ -33,6 +38,8 @@ TEXT
 . "$here/common.sh"
 parse_options "$@"
 [ -n "$tier" ] || die 64 "which tier?" "$program --tier PRO ..."
+case $revision in 0* | *[!0-9]*) die 64 "--revision needs a number from 1 up, not '$revision'." "$program --help" ;; esac
+hand_over deploy_containers
 if [ -n "$license" ] && [ ! -r "$license" ]; then die 78 "cannot read the license $license." "check the path and its permissions"; fi
 if [ -n "$offline" ] && [ ! -r "$offline" ]; then die 78 "cannot read the bundle $offline." "check the path and its permissions"; fi
 check_programs

@@ -13,6 +13,8 @@ x-hardened: &hardened
 x-node: &node
   <<: *hardened
   depends_on: { install: { condition: service_completed_successfully } }
+  # So Compose knows which nodes still run another revision.
+  labels: { hypersync.installation: "${HYPERSYNC_TIER:-CORE}, revision ${HYPERSYNC_REVISION:-1}" }
   restart: unless-stopped
   stop_grace_period: 30s
   healthcheck:

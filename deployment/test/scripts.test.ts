@@ -239,9 +239,15 @@ describe('where systemd runs nodes', () => {
 
 const shellcheck = spawnSync('shellcheck', ['--version']).status === 0;
 it.skipIf(!shellcheck)('the scripts are shellcheck-clean (needs the Debian package shellcheck)', () => {
-  const files = ['common.sh', 'deploy.sh', 'validate.sh', 'rollback.sh', 'container/install.sh'].map((name) =>
-    join('deployment', name),
-  );
+  const files = [
+    'common.sh',
+    'helm.sh',
+    'compose.sh',
+    'deploy.sh',
+    'validate.sh',
+    'rollback.sh',
+    'container/install.sh',
+  ].map((name) => join('deployment', name));
   const result = spawnSync('shellcheck', ['-x', ...files], { cwd: join(scripts, '..'), encoding: 'utf8' });
   expect(result.stdout).toBe('');
 });

@@ -1,0 +1,119 @@
+// With stand-ins. What the scripts make of a real Helm and control plane: kubernetes/main.ts.
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { COMPOSE, outputOf, ROOM } from './programs.ts';
+
+const STAND_IN = `#!/bin/sh
+case "$*" in
+  'compose version') exit ;;
+  *'config --services') printf 'n2\\ninstall\\nn1\\n'; exit ;;
+  *'get pods'*) echo pod/hs-0 pod/hs-1; exit ;;
+  *'get all'*) echo 1; exit ;;
+  *'get manifest'*) exit ;;
+esac
+echo "$*\${HYPERSYNC_TIER:+ ($HYPERSYNC_TIER $HYPERSYNC_REVISION $HYPERSYNC_ALLOW_LOSS)}" >> "$CALLS"
+case "$*" in *"$FAILS"*) exit 80 ;; 'compose ps'*) echo healthy ;; esac`;
+const check = (verb: string): string => `node /opt/hyper-install/hyper-install.mjs ${verb} --root /var/lib/hypersync`;
+
+let box = '';
+beforeEach(() => {
+  box = mkdtempSync(join(tmpdir(), 'container scripts '));
+  for (const name of ['docker', 'helm', 'kubectl']) writeFileSync(join(box, name), STAND_IN, { mode: 0o755 });
+  writeFileSync(join(box, 'compose.yaml'), readFileSync(join(ROOM, 'container/compose.yaml')));
+});
+afterEach(() => rmSync(box, { recursive: true }));
+
+/** A call that contains `fails` ends with 80. */
+function run([script = '', ...args]: readonly string[], fails = 'nothing') {
+  const env = { PATH: `${box}:/usr/bin:/bin`, CALLS: join(box, 'calls'), FAILS: fails };
+  writeFileSync(env.CALLS, '');
+  const { status } = spawnSync('sh', [join(ROOM, script), ...args], { env });
+  return { status, calls: readFileSync(env.CALLS, 'utf8').split('\n').slice(0, -1) };
+}
+
+it.each([
+  '--helm hs --compose .',
+  '--helm hs --license x',
+  '--compose . --values x',
+  '--revision 2',
+  '--helm hs --revision 1,a=b',
+])('deploy.sh refuses %s', (words) =>
+  expect(run(['deploy.sh', '--tier', 'CORE', ...words.split(' ')])).toEqual({ status: 64, calls: [] }),
+);
+
+describe('with --compose', () => {
+  const compose = (words: string, fails?: string) => run([...words.split(' '), '--compose', box], fails);
+
+  it('deploy.sh installs, starts what does not run, and then renews node by node', () => {
+    const calls = [
+      'run --rm -T install',
+      'up --no-start install',
+      'up --detach --no-deps --no-recreate n1 n2',
+      'up --detach --no-deps --wait --wait-timeout 180 n1',
+      'up --detach --no-deps --wait --wait-timeout 180 n2',
+    ].map((call) => `compose ${call} (PRO 1 true)`);
+    expect(compose('deploy.sh --tier PRO --yes')).toEqual({ status: 0, calls });
+    expect(compose('deploy.sh --tier PRO --yes', '180 n1')).toEqual({ status: 69, calls: calls.slice(0, -1) });
+  });
+
+  it('a dry run and a failed installation change nothing', () => {
+    expect(compose('deploy.sh --tier PRO --dry-run')).toEqual({ status: 0, calls: [] });
+    expect(compose('deploy.sh --tier PRO', 'run')).toMatchObject({ status: 80, calls: { length: 1 } });
+    expect(existsSync(join(box, '.env'))).toBe(false);
+  });
+
+  it('rollback.sh goes to what was there before the last change', () => {
+    compose('deploy.sh --tier Basic');
+    expect(compose('rollback.sh')).toEqual({ status: 78, calls: [] });
+    compose('deploy.sh --tier PRO --revision 2');
+    expect(compose('deploy.sh --tier PRO').calls[0]).toContain('(PRO 2 false)');
+    expect(compose('rollback.sh').calls[0]).toContain('(Basic 1 false)');
+  });
+
+  it('validate.sh checks the installation and every node', () => {
+    expect(compose('validate.sh')).toMatchObject({
+      status: 0,
+      calls: { 0: `compose run --rm -T install ${check('validate')}` },
+    });
+    expect(compose('validate.sh --dry-run').calls).toEqual([`compose run --rm -T install ${check('verify')}`]);
+    expect(['validate', 'n2'].map((fails) => compose('validate.sh', fails).status)).toEqual([80, 69]);
+  });
+
+  it.skipIf(COMPOSE === null)('Compose finds what was deployed (needs the conda-forge package docker-compose)', () => {
+    writeFileSync(join(box, '.env'), 'HYPERSYNC_LICENSE=/license/license.jwt');
+    run(['deploy.sh', '--compose', box, '--tier', 'QM Venture', '--revision', '2', '--yes']);
+    const { services } = JSON.parse(outputOf([...COMPOSE!, '--project-directory', box, 'config', '--format=json']));
+    expect(services.n1.labels).toEqual({ 'hypersync.installation': 'QM Venture, revision 2' });
+    expect(services.install.environment).toEqual({
+      HYPERSYNC_TIER: 'QM Venture',
+      HYPERSYNC_REVISION: '2',
+      HYPERSYNC_LICENSE: '/license/license.jwt',
+      HYPERSYNC_ALLOW_LOSS: 'false',
+    });
+  });
+});
+
+describe('with --helm', () => {
+  const helm = (words: string, fails?: string) => run([...words.split(' '), '--helm', 'hs'], fails);
+
+  it('deploy.sh consents to a loss only with --yes, and fails where Helm does', () => {
+    expect(helm('deploy.sh --tier CORE --yes').calls[0]).toContain('allowLoss=true');
+    expect(helm('deploy.sh --tier CORE', 'allowLoss=false').status).toBe(69);
+  });
+
+  it('rollback.sh takes a number of the history, and has nowhere to go from the first', () => {
+    expect(helm('rollback.sh --to 3').calls).toEqual(['rollback hs 3 --wait --timeout 30m']);
+    expect(helm('rollback.sh')).toEqual({ status: 78, calls: [] });
+  });
+
+  it('validate.sh wants every pod ready, and checks the installation of each', () => {
+    expect(helm('validate.sh --namespace ours').calls).toEqual([
+      '--namespace=ours rollout status statefulset/hs --timeout 1m',
+      ...[0, 1].map((i) => `--namespace=ours exec pod/hs-${i} --container node -- ${check('validate')}`),
+    ]);
+    expect(['rollout', 'hs-0'].map((fails) => helm('validate.sh', fails).status)).toEqual([69, 80]);
+  });
+});
