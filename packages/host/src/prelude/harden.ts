@@ -46,6 +46,16 @@ export function harden(): void {
   installTextCoding(realm);
   allowOverriding();
   freezeAll([globalThis, ...SYNTAX_INTRINSICS]);
+  for (const changed of [Math, Array, Uint8Array, String.prototype, Number.prototype, BigInt.prototype])
+    quicken(changed);
+}
+
+/**
+ * What has lost a property is a hash table to V8, and its methods are not inlined: `Math.min` and `charCodeAt` take four times as long. It
+ * gets its fast form back when somebody enumerates an object that inherits from it.
+ */
+function quicken(changed: object): void {
+  for (const _ in Object.create(changed)) break;
 }
 
 /** Code from strings is off in this realm; this takes away the way to the constructors as well. */

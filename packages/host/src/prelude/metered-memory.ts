@@ -76,10 +76,21 @@ export function meterBuffers(realm: Record<string, unknown>): void {
       Reflect.deleteProperty(NativeBuffer.prototype, name);
     }
   }
+  replace(NativeBytes.prototype, 'subarray', BYTE_METHODS.subarray);
   for (const [name, method] of Object.entries(allocatingMethods(metered, natives))) {
     replace(TypedArrayIntrinsic.prototype, name, method);
   }
 }
+
+const BYTE_METHODS = {
+  /** Allocates nothing. The native one would ask the metered constructor, at three times the cost. */
+  subarray(this: TypedArray, begin: unknown, end: unknown): TypedArray {
+    const length = lengthOf.call(this);
+    const from = clamp(begin, length, 0);
+    const count = Math.max(0, clamp(end, length, length) - from);
+    return new NativeBytes(bufferOf.call(this), offsetOf.call(this) + from, count);
+  },
+};
 
 function meteredTypedArray(name: string, native: TypedArrayConstructor): TypedArrayConstructor {
   const size = native.BYTES_PER_ELEMENT;
