@@ -17,6 +17,8 @@ const LARGE_BYTES = 1024 * 1024;
 const EMPTY = new Uint8Array(0);
 /** Names and keys: built letter by letter, which for longer strings costs more than a copy. */
 const SHORT = 32;
+/** A copy of up to so many bytes needs no memory outside the heap, which costs ten times as much as a view. */
+const IN_HEAP = 64;
 
 /** Appends values to a growing buffer. Wrong values are this program's mistakes, so they throw RangeError. */
 export class ByteWriter {
@@ -262,9 +264,19 @@ export class ByteReader {
     return this.#offset;
   }
 
-  /** A copy of what was read since `offset`; empty once not ok. */
+  /** What was read since `offset`, as `part` gives it; empty once not ok. */
   since(offset: number): Uint8Array {
-    return this.#ok ? this.#bytes.slice(offset, this.#offset) : EMPTY;
+    return this.#ok ? this.#between(offset, this.#offset) : EMPTY;
+  }
+
+  /** At most `max` bytes, maybe as a view that keeps the whole message: for what makes up most of one, and is let go together. */
+  part(max: number): Uint8Array {
+    const at = this.#take(this.varint(max));
+    return at < 0 ? EMPTY : this.#between(at, this.#offset);
+  }
+
+  #between(from: number, to: number): Uint8Array {
+    return to - from <= IN_HEAP ? this.#bytes.slice(from, to) : this.#bytes.subarray(from, to);
   }
 
   /** At most `max` items; reading stops at the first bad one, so a forged count costs nothing. Empty once not ok. */

@@ -10,6 +10,7 @@ const UINT_BYTES = 8;
 /** What a writer keeps for what comes next; a buffer that one large state has made is let go. */
 const KEPT_BYTES = 4 * 1024 * 1024;
 const LEAST_BYTES = 256;
+const EMPTY = new Uint8Array(0);
 
 /** Appends to one growing buffer, up to `maxBytes`. `reset` keeps the buffer, so that steps do not allocate. */
 export class BorderWriter {
@@ -77,7 +78,7 @@ export class BorderWriter {
     this.#reserve(UINT_BYTES);
     let rest = value;
     while (rest >= TWO_31) {
-      this.#bytes[this.#length++] = (rest % 128) | 128;
+      this.#bytes[this.#length++] = (rest & 127) | 128; // exact: the low bits of a safe integer
       rest = Math.floor(rest / 128);
     }
     while (rest >= 128) {
@@ -98,14 +99,23 @@ export class BorderWriter {
     if (!(value instanceof Uint8Array)) throw new TypeError('not a Uint8Array');
     const length = value.length;
     this.uint(length);
+    if (length === 0) return;
     this.#reserve(length);
     this.#bytes.set(value, this.#length);
     this.#length += length;
   }
 
+  /** The bytes alone, without their length. */
+  raw(value: Uint8Array): void {
+    this.#reserve(value.length);
+    this.#bytes.set(value, this.#length);
+    this.#length += value.length;
+  }
+
   /** UTF-8 after its length in bytes. Lone surrogates are refused: two keys must never become one. */
   text(value: string): void {
     if (typeof value !== 'string') throw new TypeError('not a string');
+    if (value.length < 128 && this.#ascii(value)) return;
     const length = utf8Length(value);
     this.uint(length);
     this.#reserve(length);
@@ -115,6 +125,22 @@ export class BorderWriter {
   list<T>(items: readonly T[], write: (item: T) => void): void {
     this.uint(items.length);
     for (const item of items) write(item);
+  }
+
+  /** Names and keys, in one pass. False where the text is not ASCII: then nothing was written. */
+  #ascii(text: string): boolean {
+    const { length } = text;
+    this.#reserve(1 + length);
+    const bytes = this.#bytes;
+    const start = this.#length + 1;
+    for (let i = 0; i < length; i++) {
+      const unit = text.charCodeAt(i);
+      if (unit >= 0x80) return false;
+      bytes[start + i] = unit;
+    }
+    bytes[start - 1] = length;
+    this.#length = start + length;
+    return true;
   }
 
   #reserve(more: number): void {
@@ -248,6 +274,7 @@ export class BorderReader {
 
   bytes(): Uint8Array {
     const length = this.uint();
+    if (length === 0 && !this.#copy) return EMPTY;
     const start = this.#take(length);
     return this.#copy ? this.#bytes.slice(start, start + length) : this.#bytes.subarray(start, start + length);
   }
@@ -255,7 +282,7 @@ export class BorderReader {
   text(): string {
     const length = this.uint();
     const start = this.#take(length);
-    return readUtf8(this.#bytes, start, start + length);
+    return readAscii(this.#bytes, start, length) ?? readUtf8(this.#bytes, start, start + length);
   }
 
   /** The length of a list. Every element takes at least one byte, so a lie cannot make us allocate. */
@@ -291,6 +318,22 @@ export class BorderReader {
     this.#offset = start + length;
     return start;
   }
+}
+
+/** By length, room for the units of a name or key. */
+const UNITS = Array.from({ length: 65 }, (_, length) => [...new Uint8Array(length)]);
+
+/** Null unless it is short, and ASCII. Made at once: letter by letter a text is a chain of objects, for as long as it is kept. */
+function readAscii(bytes: Uint8Array, start: number, length: number): string | null {
+  if (length === 0) return '';
+  if (length >= UNITS.length) return null;
+  const units = UNITS[length]!;
+  for (let i = 0; i < length; i++) {
+    const byte = bytes[start + i]!;
+    if (byte >= 0x80) return null;
+    units[i] = byte;
+  }
+  return String.fromCharCode(...units);
 }
 
 /** Strict: shortest form only, no surrogates, nothing above U+10FFFF. */

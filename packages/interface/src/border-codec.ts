@@ -136,11 +136,15 @@ function readInput(reader: BorderReader): Input {
       return { t, from: reader.text(), bytes: reader.bytes() };
     case 'propose': {
       const [ticket, session, sequence] = [reader.uint(), reader.uint(), reader.uint()];
-      return { t, ticket, session, sequence, ...readAfter(reader), op: readOp(reader) };
+      const after = readAfter(reader);
+      const input = { t, ticket, session, sequence, op: readOp(reader) };
+      return after === null ? input : { ...input, after };
     }
     case 'read': {
       const [ticket, level] = [reader.uint(), oneOf(READ_LEVELS, reader)];
-      return { t, ticket, level, ...readAfter(reader), key: reader.text() };
+      const after = readAfter(reader);
+      const input = { t, ticket, level, key: reader.text() };
+      return after === null ? input : { ...input, after };
     }
     case 'durable':
       return { t, token: reader.uint() };
@@ -171,8 +175,8 @@ function writeAfter(writer: BorderWriter, after: VersionVector | undefined): voi
   if (after !== undefined) writeVector(writer, after);
 }
 
-function readAfter(reader: BorderReader): { readonly after?: VersionVector } {
-  return reader.flag() ? { after: readVector(reader) } : {};
+function readAfter(reader: BorderReader): VersionVector | null {
+  return reader.flag() ? readVector(reader) : null;
 }
 
 function readLost(reader: BorderReader): { readonly lost?: readonly NodeId[] } {

@@ -82,7 +82,7 @@ export function readEntry(reader: ByteReader): Entry {
     serial: reader.varint(),
     session: reader.varint(),
     sequence: reader.varint(),
-    value: reader.bytes(MAX_VALUE),
+    value: reader.part(MAX_VALUE),
   };
   const earliest = reader.varint(MAX_TIME);
   const entry = newEntry(term, fields, earliest, earliest + reader.varint(MAX_TIME));
