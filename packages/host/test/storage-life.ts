@@ -4,6 +4,7 @@ import { memoryLockFiles } from '@hypersync/testkit';
 import type { Disk } from '../src/storage/disk.ts';
 import { openDisk, type DiskOptions } from '../src/storage/open-disk.ts';
 import { FakeFiles, type FakeFault } from './storage-fake.ts';
+import { WriteGatherer, type WriteGroup } from '../src/storage/write-group.ts';
 
 export const DIRECTORY = '/node/epoch-1';
 
@@ -85,4 +86,10 @@ export async function withLastWriteUnderWay(first: readonly StoreOp[], second: r
   const { operations } = await until(null);
   const at = operations.findLastIndex((name) => name === `write ${DIRECTORY}/0000000001.log`);
   return until({ at, kind: 'kill' });
+}
+
+export function groupOf(writes: readonly StoreOp[]): WriteGroup {
+  const gatherer = new WriteGatherer();
+  for (const write of writes) gatherer.add(write);
+  return gatherer.take();
 }

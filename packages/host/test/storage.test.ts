@@ -15,7 +15,7 @@ import { LiveImage } from '../src/storage/live-image.ts';
 import type { LogFile } from '../src/storage/log-files.ts';
 import { openDisk } from '../src/storage/open-disk.ts';
 import { FakeFiles } from './storage-fake.ts';
-import { applyTo, sorted } from './storage-life.ts';
+import { applyTo, groupOf, sorted } from './storage-life.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hypersync-disk-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
@@ -110,9 +110,12 @@ describe('a disk in a folder', () => {
 
   it('comes to an end with an image, however much is written meanwhile', async () => {
     const image = new LiveImage();
-    const content = new Uint8Array(2 ** 20);
-    const add = (): void =>
-      image.apply({ content, writes: [{ op: 'put', key: String(image.size), from: 0, to: content.length }] });
+    const contents: Uint8Array[] = [];
+    const add = (): void => {
+      const group = groupOf([{ op: 'put', key: String(image.size), value: new Uint8Array(2 ** 20) }]);
+      contents.push(group.content);
+      image.apply(group);
+    };
     class Busy extends FakeFiles {
       override async open(path: string, which: 'new' | 'existing'): Promise<LogFile> {
         const file = await super.open(path, which);
@@ -131,7 +134,7 @@ describe('a disk in a folder', () => {
     // The head, what was there when the first value was written, and the end.
     expect(files.operations.filter((name) => name.startsWith('write'))).toHaveLength(5);
     // What was written moved, so that a value that stays for long does not hold all that was written with it.
-    expect(image.sorted().get('0')?.buffer).not.toBe(content.buffer);
+    expect(image.sorted().get('0')?.buffer).not.toBe(contents[0]!.buffer);
   });
 
   it('writes no image that no mechanism could start from', async () => {
