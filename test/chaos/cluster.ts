@@ -157,7 +157,7 @@ export class HostCluster {
     return Math.round(Number(/^VmRSS:\s+(\d+) kB$/m.exec(status)?.[1]) / 1024);
   }
 
-  /** A client that prefers that host. */
+  /** A client that prefers that host; every second one leaves it for the leader. */
   client(host: string): Client {
     return this.#connect(host, [host, ...this.hosts.filter((other) => other !== host)]);
   }
@@ -193,6 +193,7 @@ export class HostCluster {
     const file = (name: string): string => readFileSync(this.fileOf(as, name), 'utf8');
     return connect({
       addresses: hosts.map((host) => `${this.lan.addressOf(host)}:${CLIENTS}`),
+      followsLeader: this.hosts.indexOf(as) % 2 === 1,
       credentials: { ca: file('ca.crt'), certificate: file('node.crt'), key: file('node.key') },
     });
   }

@@ -11,12 +11,14 @@ import {
   connectClient,
   demandKey,
   SessionPool,
+  within,
   type ClientConnection,
   type ClientOptions,
   type CommittedAnswer,
   type Place,
   type ProposeRequest,
 } from '@hypersync/network';
+import { FollowLeader } from './follow-leader.ts';
 import { SeveralNodes } from './several-nodes.ts';
 import { SteadyWatch, type WatchNews } from './steady-watch.ts';
 import { bytesOf, comparisonOf, Value, type Writable } from './value.ts';
@@ -29,6 +31,8 @@ export type ConnectOptions = ClientOptions & {
    * addresses of at least `2 * faulty + 1` nodes. What `watch` tells stays the word of one.
    */
   readonly faulty?: number;
+  /** False: a busy client, too, stays with the first node that answers, such as the one next to it. Default: it goes to the leader. */
+  readonly followsLeader?: boolean;
   /** What another client had seen and written, which this one goes on from: its `session`. */
   readonly session?: SessionToken;
 };
@@ -82,8 +86,7 @@ export class Client {
   #session: SessionToken;
 
   constructor(options: ConnectOptions) {
-    const { faulty = 0 } = options;
-    this.#connection = faulty === 0 ? connectClient(options) : new SeveralNodes(options, faulty);
+    this.#connection = connectionFor(options);
     this.#timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
     this.#sessions = new SessionPool(options.random ?? systemRandom);
     this.#session = options.session ?? NEW_SESSION;
@@ -105,8 +108,11 @@ export class Client {
   async propose<T extends Writable>(key: string, value: T, options: WriteOptions = {}): Promise<Written<T>> {
     const { expected } = comparisonOf(options);
     const request = expected === undefined ? {} : ({ kind: 'compare', ...(expected && { expected }) } as const);
-    const { result, ...facts } = await this.#write({ key, value: bytesOf(value), ...request }, options);
-    return { success: expected === undefined || result?.[0] === 1, value, ...facts };
+    const { result, position, certificate, node } = await this.#write(
+      { key, value: bytesOf(value), ...request },
+      options,
+    );
+    return { success: expected === undefined || result?.[0] === 1, value, position, certificate, node };
   }
 
   /**
@@ -203,8 +209,9 @@ export class Client {
     let repeated = false;
     const propose = (id: number, sequence: number, repeats: number): Promise<CommittedAnswer> => {
       repeated = repeats > 0;
-      const marks = { session: { id, sequence }, ...(repeated && { repeats }), ...this.#after };
-      return this.#connection.propose({ ...request, ...marks });
+      const marked = { session: { id, sequence }, ...request };
+      const isPlain = !repeated && this.#session.epoch === 0;
+      return this.#connection.propose(isPlain ? marked : { ...marked, ...(repeated && { repeats }), ...this.#after });
     };
     try {
       const answer = await this.#sessions.use((id, sequence) =>
@@ -230,12 +237,15 @@ export class Client {
   async #repeat<T>(timeoutMs: number = this.#timeoutMs, call: (repeats: number) => Promise<T>): Promise<T> {
     const deadline = performance.now() + timeoutMs;
     let since: number | null = null;
-    let reason = new HyperSyncError('HS-2017', 'The cluster did not answer in time.');
+    let reason: HyperSyncError | null = null;
+    // Not made beforehand: an error's stack costs more than a request.
+    const late = (): Promise<never> =>
+      Promise.reject(reason ?? new HyperSyncError('HS-2017', 'The cluster did not answer in time.'));
     for (;;) {
       const now = performance.now();
       const left = deadline - now;
       try {
-        return await within(call(since === null ? 0 : Math.ceil(now - since)), left, reason);
+        return await within(call(since === null ? 0 : Math.ceil(now - since)), left, late);
       } catch (error) {
         if (!isPassing(error) || deadline - performance.now() <= RETRY_MS) throw error;
         if (error.code === LONELY) this.#connection.leave();
@@ -245,6 +255,13 @@ export class Client {
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
     }
   }
+}
+
+function connectionFor(options: ConnectOptions): ClientConnection {
+  const { faulty = 0, followsLeader = true } = options;
+  if (faulty !== 0) return new SeveralNodes(options, faulty);
+  if (!followsLeader || options.addresses.length < 2) return connectClient(options);
+  return new FollowLeader(options.addresses, (addresses) => connectClient({ ...options, addresses }));
 }
 
 /** An error that leaves open whether a write took effect, out of one that may not. */
@@ -261,12 +278,4 @@ function isPassing(error: unknown): error is HyperSyncError {
     error.details['closed'] !== true &&
     (error.details['retryable'] === true || PASSING.includes(error.code))
   );
-}
-
-/** `late`: what is thrown when the time is over first. */
-function within<T>(answer: Promise<T>, ms: number, late: HyperSyncError): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(late), Math.max(1, ms));
-    answer.then(resolve, reject).finally(() => clearTimeout(timer));
-  });
 }

@@ -1,5 +1,6 @@
 import { HyperSyncError } from '@hypersync/base';
 import type { Outcome } from '@hypersync/interface';
+import { within } from '@hypersync/network';
 import type { News } from './news.ts';
 import type { EpochMember } from './node/epoch-member.ts';
 
@@ -20,7 +21,7 @@ const ON_ITS_WAY_MS = 1000;
 export interface Question {
   readonly what: 'propose' | 'read';
   /** It was first asked so many milliseconds ago, elsewhere, and may have taken effect. */
-  readonly repeats?: number;
+  readonly repeats?: number | undefined;
   /** Whole time for all attempts, milliseconds. */
   readonly timeoutMs: number;
   readonly attemptMs: number;
@@ -58,7 +59,9 @@ export async function ask(question: Question): Promise<Answer> {
     if (since !== null && what === 'propose' && !(isRepeatable && since >= asked.remembersSince))
       throw uncertain(asked);
     const began = performance.now();
-    last = await within(call(asked), isRepeatable ? Math.min(began + attemptMs, deadline) : deadline);
+    const waitMs = isRepeatable ? Math.min(attemptMs, deadline - began) : deadline - began;
+    // When the time is over first, the ticket stays open and is answered into the void.
+    last = await within<Outcome | null>(call(asked), waitMs, () => null);
     if (last === null) {
       if (!isRepeatable) break;
       since ??= began;
@@ -84,12 +87,4 @@ export async function ask(question: Question): Promise<Answer> {
 function uncertain({ self, descriptor }: EpochMember): HyperSyncError {
   const message = `The write may have taken effect, and ${descriptor.id} cannot tell this repetition from a second one.`;
   return new HyperSyncError('HS-2058', message, { details: { node: self, retryable: false } });
-}
-
-/** The outcome, or null when the time is over first; the ticket stays open and is answered into the void. */
-function within(outcome: Promise<Outcome>, deadline: number): Promise<Outcome | null> {
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => resolve(null), Math.max(0, deadline - performance.now()));
-    outcome.then(resolve, reject).finally(() => clearTimeout(timer));
-  });
 }

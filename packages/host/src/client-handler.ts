@@ -1,8 +1,8 @@
 import { HyperSyncError, type JsonValue } from '@hypersync/base';
-import type { Op, ReadLevel } from '@hypersync/interface';
-import type { ClientHandler, ClientNews, Place, ProposeRequest } from '@hypersync/network';
+import type { NodeId, Op, ReadLevel } from '@hypersync/interface';
+import type { ClientHandler, ClientNews, CommittedAnswer, Place, ProposeRequest } from '@hypersync/network';
 import type { PlainConfig } from './check-config.ts';
-import type { Node } from './node/node.ts';
+import type { Committed, Node } from './node/node.ts';
 import { reportOf } from './node/report.ts';
 import type { AuditLog } from './observe/audit/audit-log.ts';
 import { migrateFor } from './observe/audit/migrate-for.ts';
@@ -16,21 +16,24 @@ import { watchNode } from './watch-node.ts';
 export function clientHandler(node: Node, audit: AuditLog | null = null): ClientHandler {
   const solitude = new Solitude(node);
   return {
-    async propose(request) {
-      const { session, repeats, after } = request;
-      const options = { ...(session && { session }), ...(repeats && { repeats }), ...(after && { after }) };
-      const proposing = node.propose(proposalOf(request), options);
-      const { position, answer, certificate } = await solitude.unlessAlone(proposing);
-      return { position, result: answer, certificate, node: node.id };
-    },
+    propose: (request) => solitude.unlessAlone(node.propose(proposalOf(request), request)).then(committedAnswer),
     read({ key, level, after }) {
       const options = { ...(level !== undefined && { level: level as ReadLevel }), ...(after && { after }) };
       return solitude.unlessAlone(node.read(key, options));
     },
     watch: (from) => newsOf(node, from),
-    status: async () => plain(await reportOf(node)),
+    status: async () => plain({ ...(await reportOf(node)), forwardsTo: forwardsTo(node) }),
     admin: (command, body, { name: by }) => administer(node, command, body, { by, audit }),
   };
+}
+
+/** Whom a client had better ask. Where members may lie, leaders take turns, and the client has chosen whom it believes. */
+function forwardsTo({ id, leader, descriptor }: Node): NodeId | null {
+  return descriptor.faults.model === 'crash' && leader !== id ? leader : null;
+}
+
+function committedAnswer({ position, answer, certificate, node }: Committed): CommittedAnswer {
+  return { position, result: answer, certificate, node };
 }
 
 function proposalOf({ key, value, kind, expected, seen }: ProposeRequest): Proposal {

@@ -1,4 +1,5 @@
 import { HyperSyncError } from '@hypersync/base';
+import { OpenCalls } from '@hypersync/network';
 import type { Node } from './node/node.ts';
 import { systemTime, type Time } from './time.ts';
 
@@ -13,7 +14,8 @@ const PATIENCE_LOOKS = 6;
 export class Solitude {
   readonly #node: Pick<Node, 'id' | 'isReady'>;
   readonly #time: Time;
-  readonly #calls = new Set<(error: HyperSyncError) => void>();
+  readonly #calls = new OpenCalls<(error: HyperSyncError) => void>();
+  #lastCall = 0;
   #isLooking = false;
   /** Looks in a row that found it alone. */
   #alone = 0;
@@ -26,8 +28,18 @@ export class Solitude {
   /** The answer, or HS-2059. */
   unlessAlone<T>(answer: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      this.#calls.add(reject);
-      answer.then(resolve, reject).finally(() => this.#calls.delete(reject));
+      const call = ++this.#lastCall;
+      this.#calls.set(call, reject);
+      answer.then(
+        (value) => {
+          this.#calls.take(call);
+          resolve(value);
+        },
+        (error: unknown) => {
+          this.#calls.take(call);
+          reject(error);
+        },
+      );
       if (!this.#isLooking) this.#lookAgain();
     });
   }
@@ -43,7 +55,7 @@ export class Solitude {
     this.#alone = this.#node.isReady ? 0 : this.#alone + 1;
     if (this.#alone >= PATIENCE_LOOKS) {
       const error = new HyperSyncError('HS-2059', `${this.#node.id} hears too few of the other members.`);
-      for (const reject of this.#calls) reject(error);
+      for (const call of this.#calls.ids()) this.#calls.get(call)?.(error);
     }
     this.#lookAgain();
   }

@@ -1,10 +1,13 @@
+import { BorderWriter } from '@hypersync/interface';
 import { FrameWriter, type FrameStream } from './frame-writer.ts';
 import { FRAME_PAYLOAD } from './outbox.ts';
 
 /** Encoded messages on their way out of a stream, joined to frames. */
 export class BatchWriter {
   readonly #writer: FrameWriter;
-  #waiting: Uint8Array[] = [];
+  /** Frames that are full, and the one after them. */
+  #full: Buffer[] = [];
+  readonly #last = new BorderWriter(FRAME_PAYLOAD, 1024);
   #roomy: (() => void)[] = [];
   /** Bytes that wait. */
   size = 0;
@@ -13,8 +16,12 @@ export class BatchWriter {
     this.#writer = new FrameWriter(stream, () => this.#frame());
   }
 
+  /** Copies it. One that is larger than a frame goes alone. */
   add(bytes: Uint8Array): void {
-    this.#waiting.push(bytes);
+    if (this.#last.length > 0 && this.#last.length + bytes.length > FRAME_PAYLOAD)
+      this.#full.push(Buffer.from(this.#last.take().buffer));
+    if (bytes.length > FRAME_PAYLOAD) this.#full.push(Buffer.from(bytes));
+    else this.#last.raw(bytes);
     this.size += bytes.length;
     this.#writer.wake();
   }
@@ -31,20 +38,17 @@ export class BatchWriter {
 
   /** The stream is gone: lets everybody go who waits for room. */
   abandon(): void {
-    [this.#waiting, this.size] = [[], 0];
+    [this.#full, this.size] = [[], 0];
+    this.#last.reset();
     for (const resolve of this.#roomy.splice(0)) resolve();
   }
 
-  /** As many messages as fit a frame, or the first alone. */
   #frame(): Buffer | null {
-    let [count, bytes] = [0, 0];
-    for (const message of this.#waiting) {
-      if (count > 0 && bytes + message.length > FRAME_PAYLOAD) break;
-      count++;
-      bytes += message.length;
-    }
-    this.size -= bytes;
+    if (this.size === 0) return null;
+    const frame = this.#full.shift() ?? Buffer.from(this.#last.written());
+    this.size -= frame.length;
+    if (this.size === 0) this.#last.reset();
     if (this.size < FRAME_PAYLOAD) for (const resolve of this.#roomy.splice(0)) resolve();
-    return count === 0 ? null : Buffer.concat(this.#waiting.splice(0, count), bytes);
+    return frame;
   }
 }

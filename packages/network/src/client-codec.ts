@@ -45,12 +45,6 @@ export function encodeAnswer(id: number, outcome: Outcome): Uint8Array {
   return toBinary(AnswersSchema, create(AnswersSchema, { answers: [{ id, outcome }] }));
 }
 
-export function proposeAsk({ kind, repeats = 0, seen, session, after, ...rest }: ProposeRequest): Ask {
-  const numbers = session && { session: BigInt(session.id), sequence: BigInt(session.sequence) };
-  const read = seen && { seen: JSON.stringify(seen) };
-  return { case: 'propose', value: { ...rest, kind: kind ?? '', repeats, ...read, ...numbers, ...written(after) } };
-}
-
 export function readAsk({ key, level = '', after }: ReadRequest): Ask {
   return { case: 'read', value: { key, level, ...written(after) } };
 }
@@ -80,16 +74,15 @@ export function proposeRequest(request: Propose): ProposeRequest {
   if (!Number.isSafeInteger(id) || !Number.isSafeInteger(number) || !(kind === '' || KINDS.includes(kind))) {
     throw new HyperSyncError('HS-2207', 'The proposal has a session, sequence or kind that there cannot be.');
   }
-  return {
-    value: ownBytes(value),
-    ...(key === undefined ? {} : { key }),
-    ...(kind === '' ? {} : { kind: kind as ProposalKind }),
-    ...(expected === undefined ? {} : { expected: ownBytes(expected) }),
-    ...(seen === '' ? {} : { seen: seenPosition(seen) }),
-    ...(id === 0 ? {} : { session: { id, sequence: number } }),
-    ...(repeats > 0 ? { repeats } : {}),
-    ...(after === '' ? {} : { after: sessionToken(after) }),
-  };
+  const read: { -readonly [Key in keyof ProposeRequest]: ProposeRequest[Key] } = { value: ownBytes(value) };
+  if (key !== undefined) read.key = key;
+  if (id !== 0) read.session = { id, sequence: number };
+  if (kind !== '') read.kind = kind as ProposalKind;
+  if (expected !== undefined) read.expected = ownBytes(expected);
+  if (seen !== '') read.seen = seenPosition(seen);
+  if (repeats > 0) read.repeats = repeats;
+  if (after !== '') read.after = sessionToken(after);
+  return read;
 }
 
 /** A small part of a frame would keep all of it, for as long as the request is open. */
@@ -130,11 +123,6 @@ export function watchedFrom({ fromEpoch, fromIndex }: Watch): Place | null {
   const [epoch, index] = [Number(fromEpoch), Number(fromIndex)];
   if (Number.isSafeInteger(epoch) && Number.isSafeInteger(index)) return { epoch, index };
   throw new HyperSyncError('HS-2207', 'The watch begins where there can be no decision.');
-}
-
-export function committedOutcome({ position, result, ...rest }: CommittedAnswer): Outcome {
-  const answer = result === null ? {} : { result };
-  return { case: 'committed', value: { position: JSON.stringify(position), ...answer, ...rest } };
 }
 
 export function valuesOutcome({ position, values, node }: ValuesAnswer): Outcome {

@@ -14,6 +14,8 @@ import type {
 import { ClientWatch } from './client-watch.ts';
 import { AnswersSchema, type Answer } from './client_pb.ts';
 import { tlsOptions, type ClientCredentials } from './credentials.ts';
+import { OpenCalls } from './open-calls.ts';
+import { encodeProposal } from './proposal-bytes.ts';
 import type { TransportTime } from './time.ts';
 
 export interface ClientOptions {
@@ -77,9 +79,16 @@ const LARGEST_ID = 0xffff_ffff;
 /** Takes the answers to a request, of which a watch has many, or why there is none. */
 type Taker = (answer: Answer | HyperSyncError) => void;
 
+/** The bytes of a request, once it has its number. */
+type Encode = (id: number) => Uint8Array;
+
+function asking(ask: codec.Ask): Encode {
+  return (id) => codec.encodeRequest(id, ask);
+}
+
 class Connection implements ClientConnection {
   readonly #link: ClientLink;
-  readonly #takers = new Map<number, Taker>();
+  readonly #takers = new OpenCalls<Taker>();
   /** Requests that wait for a connection. */
   readonly #unsent = new Map<number, Uint8Array>();
   #lastId = 0;
@@ -107,31 +116,31 @@ class Connection implements ClientConnection {
   }
 
   propose(request: ProposeRequest): Promise<CommittedAnswer> {
-    return this.#ask(codec.proposeAsk(request), codec.committedAnswer);
+    return this.#ask((id) => encodeProposal(id, request), codec.committedAnswer);
   }
 
   read(request: ReadRequest): Promise<ValuesAnswer> {
-    return this.#ask(codec.readAsk(request), codec.valuesAnswer);
+    return this.#ask(asking(codec.readAsk(request)), codec.valuesAnswer);
   }
 
   status(): Promise<JsonValue> {
-    return this.#ask({ case: 'status', value: {} }, codec.jsonAnswer);
+    return this.#ask(asking({ case: 'status', value: {} }), codec.jsonAnswer);
   }
 
   admin(command: string, body: JsonValue): Promise<JsonValue> {
-    return this.#ask({ case: 'admin', value: { command, body: JSON.stringify(body) } }, codec.jsonAnswer);
+    return this.#ask(asking({ case: 'admin', value: { command, body: JSON.stringify(body) } }), codec.jsonAnswer);
   }
 
   watch(from?: Place): AsyncIterableIterator<ClientNews> {
     const watch = new ClientWatch(() => {
-      this.#takers.delete(id);
+      this.#takers.take(id);
       if (!this.#unsent.delete(id)) this.#link.writer?.add(codec.encodeRequest(id, { case: 'unwatch', value: {} }));
     });
     const value = from === undefined ? {} : { fromEpoch: BigInt(from.epoch), fromIndex: BigInt(from.index) };
-    const id = this.#send({ case: 'watch', value }, (answer) => {
+    const id = this.#send(asking({ case: 'watch', value }), (answer) => {
       const news = take(answer, codec.clientNews);
       if (!(news instanceof HyperSyncError)) return watch.push(news);
-      this.#takers.delete(id);
+      this.#takers.take(id);
       watch.fail(news);
     });
     return watch;
@@ -147,10 +156,10 @@ class Connection implements ClientConnection {
     this.#fail(() => true, closedError());
   }
 
-  #ask<T>(ask: codec.Ask, read: (answer: Answer) => T | undefined): Promise<T> {
+  #ask<T>(encode: Encode, read: (answer: Answer) => T | undefined): Promise<T> {
     return new Promise((resolve, reject) => {
-      const id = this.#send(ask, (answer) => {
-        this.#takers.delete(id);
+      const id = this.#send(encode, (answer) => {
+        this.#takers.take(id);
         const value = take(answer, read);
         if (value instanceof HyperSyncError) reject(value);
         else resolve(value);
@@ -159,7 +168,7 @@ class Connection implements ClientConnection {
   }
 
   /** The number of the request, free among the open ones. */
-  #send(ask: codec.Ask, taker: Taker): number {
+  #send(encode: Encode, taker: Taker): number {
     const open = this.#takers.size;
     if (this.#closed || open >= LIMITS.clientRequests) {
       const error = this.#closed
@@ -169,20 +178,20 @@ class Connection implements ClientConnection {
       return 0;
     }
     do this.#lastId = this.#lastId === LARGEST_ID ? 1 : this.#lastId + 1;
-    while (this.#takers.has(this.#lastId));
+    while (this.#takers.get(this.#lastId) !== undefined);
     const id = this.#lastId;
-    const request = codec.encodeRequest(id, ask);
+    const request = encode(id);
     this.#takers.set(id, taker);
-    if (this.#link.writer === null) this.#unsent.set(id, request);
+    if (this.#link.writer === null) this.#unsent.set(id, request.slice());
     else this.#link.writer.add(request);
     return id;
   }
 
   #fail(which: (id: number) => boolean, error: HyperSyncError): void {
-    for (const [id, taker] of this.#takers) {
+    for (const id of this.#takers.ids()) {
       if (!which(id)) continue;
       this.#unsent.delete(id);
-      taker(error);
+      this.#takers.get(id)?.(error);
     }
   }
 }

@@ -2,7 +2,6 @@ import { errorFrom, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } 
 import { BatchWriter } from './batch-writer.ts';
 import { demandRole } from './client-access.ts';
 import {
-  committedOutcome,
   decodeRequests,
   encodeAnswer,
   newsOutcome,
@@ -11,7 +10,6 @@ import {
   rejectedOutcome,
   valuesOutcome,
   watchedFrom,
-  type Outcome,
 } from './client-codec.ts';
 import {
   ANSWER_BYTES,
@@ -28,6 +26,7 @@ import type { Reader, Share, ShareLimits } from './client-share.ts';
 import type { Request, Watch } from './client_pb.ts';
 import { plainView } from './frame-writer.ts';
 import type { Call } from './grpc-listener.ts';
+import { encodeCommitted } from './proposal-bytes.ts';
 import type { TokenBucket } from './token-bucket.ts';
 
 /**
@@ -58,6 +57,8 @@ export interface SessionParts {
   /** The client broke the protocol (HS-2207), wanted more than its role allows (HS-2211), or does not read (HS-2212). */
   readonly refused: (code: 'HS-2207' | 'HS-2211' | 'HS-2212', what: string) => void;
 }
+
+const NOTHING_TO_END = (): void => {};
 
 /** One stream of one client: any number of open requests, answered as they are done. */
 export class ClientSession implements Reader {
@@ -112,51 +113,65 @@ export class ClientSession implements Reader {
     for (const request of requests) {
       const open = this.#open.get(request.id);
       if (request.ask.case === 'unwatch') open?.();
-      else if (open === undefined) void this.#serve(request, bytes);
+      else if (open === undefined) this.#serve(request, bytes);
       else return this.#refuse('HS-2207', 'gave two requests one number');
     }
   }
 
-  async #serve(request: Request, bytes: number): Promise<void> {
+  /** No async functions on the way of a proposal: each would keep a frame, and the request in it, while thousands wait. */
+  #serve(request: Request, bytes: number): void {
     const { id } = request;
     const { client, share } = this.#parts;
     if (!share.open(bytes)) {
       const why = `${client.name} may have no more open, or all clients together may not`;
-      return this.#answer(id, rejectedOutcome(tooMuch(why)));
+      return this.#answer(id, rejection(id, tooMuch(why)));
     }
-    this.#open.set(id, () => {});
-    const outcome = await this.#ask(request).catch(rejectedOutcome);
-    this.#open.delete(id);
-    share.close(bytes);
-    if (outcome !== null) this.#answer(id, outcome);
-    if (this.#open.size === 0) this.#idle?.();
+    this.#open.set(id, NOTHING_TO_END);
+    const close = (): void => {
+      this.#open.delete(id);
+      share.close(bytes);
+      if (this.#open.size === 0) this.#idle?.();
+    };
+    const reject = (thrown: unknown): void => {
+      this.#answer(id, rejection(id, thrown));
+      close();
+    };
+    try {
+      this.#ask(request).then(close, reject);
+    } catch (thrown) {
+      reject(thrown);
+    }
   }
 
-  /** The last answer to a request; null when it wants none. */
-  async #ask({ id, ask }: Request): Promise<Outcome | null> {
+  /** Until the request has its last answer. */
+  #ask({ id, ask }: Request): Promise<void> {
     const { handler, client, proposals } = this.#parts;
     if (this.#idle !== null) throw new HyperSyncError('HS-2213', 'The node is stopping.');
     switch (ask.case) {
       case 'propose':
         this.#demand('write');
         if (!proposals.take()) throw tooMuch(`${client.name} proposes too often`);
-        return committedOutcome(await handler.propose(proposeRequest(ask.value), client));
+        return this.#tell(id, handler.propose(proposeRequest(ask.value), client), encodeCommitted);
       case 'read':
-        return valuesOutcome(await handler.read(readRequest(ask.value), client));
+        return this.#tell(id, handler.read(readRequest(ask.value), client), values);
       case 'watch':
         return this.#watch(id, ask.value);
       case 'status':
-        return json(await handler.status(client));
+        return this.#tell(id, handler.status(client), json);
       case 'admin': {
         this.#demand('admin');
         const { command, body } = ask.value;
         const limits = { maxBytes: LIMITS.configBytes, maxDepth: 32, source: command };
-        return json(await handler.admin(command, parseJson(toUtf8(body), limits), client));
+        return this.#tell(id, handler.admin(command, parseJson(toUtf8(body), limits), client), json);
       }
       case 'unwatch':
       case undefined:
         throw new HyperSyncError('HS-2207', 'This node does not know the request; the client may be newer.');
     }
+  }
+
+  #tell<T>(id: number, result: Promise<T>, encode: (id: number, result: T) => Uint8Array): Promise<void> {
+    return result.then((value) => this.#answer(id, encode(id, value)));
   }
 
   /** Throws HS-2211. */
@@ -170,7 +185,7 @@ export class ClientSession implements Reader {
   }
 
   /** Reads on only while the client does. */
-  async #watch(id: number, request: Watch): Promise<Outcome | null> {
+  async #watch(id: number, request: Watch): Promise<void> {
     const { handler, client } = this.#parts;
     const news = handler.watch(watchedFrom(request), client)[Symbol.asyncIterator]();
     let stopped = false;
@@ -179,20 +194,17 @@ export class ClientSession implements Reader {
       void news.return?.();
     });
     for (let next = await news.next(); next.done !== true; next = await news.next()) {
-      this.#answer(id, newsOutcome(next.value));
+      this.#answer(id, encodeAnswer(id, newsOutcome(next.value)));
       await this.#writer.room();
     }
-    if (stopped && this.#idle === null) return null;
+    if (stopped && this.#idle === null) return;
     throw new HyperSyncError('HS-2213', 'The watch ended with its node.');
   }
 
-  #answer(id: number, outcome: Outcome): void {
+  #answer(id: number, answer: Uint8Array): void {
     if (this.#over) return;
-    const answer = encodeAnswer(id, outcome);
     // It would end the connection, with everything else that is open on it, as often as it is asked for.
-    const tooLarge = `The answer has ${answer.length} bytes, more than ${ANSWER_BYTES}.`;
-    const fits = answer.length <= ANSWER_BYTES;
-    this.#writer.add(fits ? answer : encodeAnswer(id, rejectedOutcome(new HyperSyncError('HS-1008', tooLarge))));
+    this.#writer.add(answer.length <= ANSWER_BYTES ? answer : rejection(id, tooLarge(answer)));
     this.#parts.share.grown(this);
   }
 
@@ -205,4 +217,9 @@ export class ClientSession implements Reader {
 }
 
 const tooMuch = (what: string): HyperSyncError => new HyperSyncError('HS-2212', `Too much at once: ${what}.`);
-const json = (value: JsonValue): Outcome => ({ case: 'json', value: JSON.stringify(value) });
+const tooLarge = ({ length }: Uint8Array): HyperSyncError =>
+  new HyperSyncError('HS-1008', `The answer has ${length} bytes, more than ${ANSWER_BYTES}.`);
+const rejection = (id: number, thrown: unknown): Uint8Array => encodeAnswer(id, rejectedOutcome(thrown));
+const values = (id: number, answer: ValuesAnswer): Uint8Array => encodeAnswer(id, valuesOutcome(answer));
+const json = (id: number, value: JsonValue): Uint8Array =>
+  encodeAnswer(id, { case: 'json', value: JSON.stringify(value) });

@@ -57,6 +57,7 @@ export interface MemberEvents {
 }
 
 const CERTIFICATES_KEPT = 1024;
+const NO_CERTIFICATE = new Uint8Array();
 
 /** This node's part in one epoch, through incarnations of its plugin: disk and application state stay, the mechanism comes and goes. */
 export class EpochMember {
@@ -115,7 +116,7 @@ export class EpochMember {
 
   /** The proof of a decision, while it is one of the latest; else empty. */
   certificateOf(index: number): Uint8Array {
-    return this.#certificates.get(index) ?? new Uint8Array();
+    return this.#certificates.get(index) ?? NO_CERTIFICATE;
   }
 
   /** Once loaded. */

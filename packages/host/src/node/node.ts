@@ -200,7 +200,7 @@ export class Node {
    * HS-2019 (no such operation), HS-2018 (rejected), HS-2017 (no answer in time: it may still take effect), HS-2058 (it may have taken
    * effect, and must not be repeated), HS-2020, HS-2021.
    */
-  async propose(proposal: Proposal, options: ProposeOptions = {}): Promise<Committed> {
+  propose(proposal: Proposal, options: ProposeOptions = {}): Promise<Committed> {
     const { session } = options;
     return this.#traced('propose', options, () =>
       this.record.proposal(() =>
@@ -328,8 +328,8 @@ export class Node {
       return after === null ? Promise.resolve(BEHIND) : request(asked, after);
     };
     const { attemptMs } = this.#patience;
-    const repeats = options.repeats === undefined ? {} : { repeats: options.repeats };
-    return ask({ what, ...repeats, timeoutMs: this.#timeoutOf(options), attemptMs, member, news: this.#news, call });
+    const { repeats } = options;
+    return ask({ what, repeats, timeoutMs: this.#timeoutOf(options), attemptMs, member, news: this.#news, call });
   }
 
   #timeoutOf({ timeoutMs }: CallOptions): number {

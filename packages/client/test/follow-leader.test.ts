@@ -1,0 +1,70 @@
+import { setImmediate as turn } from 'node:timers/promises';
+import type { ClientConnection } from '@hypersync/network';
+import { expect, it } from 'vitest';
+import { FollowLeader } from '../src/follow-leader.ts';
+
+/** Three nodes whose addresses are their names. */
+function stage(leader: string) {
+  const world = { leader, down: '', now: 0, dialled: 0, open: new Set<string>() };
+  const connect = ([node = '']: readonly string[]): ClientConnection => {
+    world.dialled++;
+    world.open.add(node);
+    const answer = async () => {
+      if (node === world.down) throw new Error('down');
+      return { node, forwardsTo: node === world.leader ? null : world.leader };
+    };
+    const connection = {
+      get address() {
+        return node === world.down ? null : node;
+      },
+      propose: answer,
+      status: answer,
+      leave: () => {},
+      close: () => world.open.delete(node),
+    };
+    return connection as unknown as ClientConnection;
+  };
+  const client = new FollowLeader(['a', 'b', 'c'], connect, () => world.now);
+  const write = () => client.propose({ value: new Uint8Array() });
+  /** Who answers after so many calls. */
+  const after = async (calls: number): Promise<string> => {
+    await Promise.all(Array.from({ length: calls }, write));
+    await turn();
+    return (await write()).node;
+  };
+  return { world, client, after };
+}
+
+it('goes to the leader once it is busy, and on to the next one', async () => {
+  const { world, client, after } = stage('c');
+  expect(await after(10)).toBe('a');
+  expect(await after(100)).toBe('c');
+  expect([...world.open]).toEqual(['a', 'c']);
+  Object.assign(world, { leader: 'b', now: 5000 });
+  expect(await after(100)).toBe('b');
+  client.close();
+  expect([...world.open]).toEqual([]);
+});
+
+it.each(['lost', 'alone'])('is back where it began when the leader is %s', async (how) => {
+  const { world, client, after } = stage('c');
+  expect(await after(100)).toBe('c');
+  if (how === 'lost') world.down = 'c';
+  else client.leave();
+  expect(await after(0)).toBe('a');
+});
+
+it('stays where it cannot reach the leader, and does not look again at once', async () => {
+  const { world, after } = stage('c');
+  world.down = 'c';
+  expect([await after(100), await after(1000)]).toEqual(['a', 'a']);
+  expect(world.dialled).toBe(3);
+});
+
+it('leaves nothing open when it is closed while it looks', async () => {
+  const { world, client, after } = stage('c');
+  const busy = after(100);
+  client.close();
+  await busy;
+  expect([...world.open]).toEqual([]);
+});
