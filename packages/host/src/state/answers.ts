@@ -7,9 +7,29 @@ const SESSION_DEPTH = 16;
 
 export type Answer = Uint8Array | null;
 
-interface Answered {
-  readonly sequence: number;
-  readonly answer: Answer;
+/** Its latest operations, by sequence, and its place in a ring of all sessions. No object for each operation: they would all grow old. */
+class Session {
+  readonly id: number;
+  readonly sequences: number[] = [];
+  readonly answers: Answer[] = [];
+  older: Session = this;
+  newer: Session = this;
+
+  constructor(id: number) {
+    this.id = id;
+  }
+
+  leaveRing(): void {
+    this.older.newer = this.newer;
+    this.newer.older = this.older;
+  }
+
+  moveBefore(next: Session): void {
+    this.leaveRing();
+    this.older = next.older;
+    this.newer = next;
+    this.older.newer = next.older = this;
+  }
 }
 
 /**
@@ -18,41 +38,54 @@ interface Answered {
  * unused for longest is forgotten. It follows from the decisions alone, so all members remember the same.
  */
 export class Answers {
-  /** Unused for longest first; each by sequence. */
-  readonly #sessions = new Map<number, Answered[]>();
+  readonly #sessions = new Map<number, Session>();
+  /** Stands between the session that was used last and the one unused for longest. */
+  readonly #seam = new Session(0);
   #count = 0;
 
   /** Undefined when the operation is new. Null also for one before the session's latest 16: its client has long gone on. */
   find(session: number, sequence: number): Answer | undefined {
     const known = this.#sessions.get(session);
     if (known === undefined) return undefined;
-    const found = known.find((one) => one.sequence === sequence);
-    if (found !== undefined) return found.answer;
-    return known.length === SESSION_DEPTH && sequence < known[0]!.sequence ? null : undefined;
+    const { sequences, answers } = known;
+    const place = sequences.indexOf(sequence);
+    if (place >= 0) return answers[place];
+    return sequences.length === SESSION_DEPTH && sequence < sequences[0]! ? null : undefined;
   }
 
   /** Session 0 is none. */
   record(session: number, sequence: number, answer: Answer): void {
     if (session === 0) return;
-    const known = this.#sessions.get(session) ?? [];
-    known.push({ sequence, answer });
-    if (known.length > 1 && known.at(-2)!.sequence > sequence) known.sort((a, b) => a.sequence - b.sequence);
-    if (known.length > SESSION_DEPTH) known.shift();
-    else this.#count++;
-    this.#sessions.delete(session);
-    this.#sessions.set(session, known);
+    let known = this.#sessions.get(session);
+    if (known === undefined) this.#sessions.set(session, (known = new Session(session)));
+    const { sequences, answers } = known;
+    let place = sequences.length;
+    for (; place > 0 && sequences[place - 1]! > sequence; place--) {
+      sequences[place] = sequences[place - 1]!;
+      answers[place] = answers[place - 1]!;
+    }
+    sequences[place] = sequence;
+    answers[place] = answer;
+    if (sequences.length > SESSION_DEPTH) {
+      sequences.shift();
+      answers.shift();
+    } else this.#count++;
+    known.moveBefore(this.#seam);
     if (this.#count > MOST) this.#forgetOldest();
   }
 
+  /** Unused for longest first. */
   write(writer: BorderWriter): void {
-    writer.list([...this.#sessions], ([session, known]) => {
-      writer.uint(session);
-      writer.list(known, ({ sequence, answer }) => {
-        writer.uint(sequence);
+    writer.uint(this.#sessions.size);
+    for (let known = this.#seam.newer; known !== this.#seam; known = known.newer) {
+      writer.uint(known.id);
+      writer.uint(known.sequences.length);
+      for (const [place, answer] of known.answers.entries()) {
+        writer.uint(known.sequences[place]!);
         writer.flag(answer !== null);
         if (answer !== null) writer.bytes(answer);
-      });
-    });
+      }
+    }
   }
 
   static read(reader: BorderReader): Answers {
@@ -65,8 +98,9 @@ export class Answers {
   }
 
   #forgetOldest(): void {
-    const [session, known] = this.#sessions.entries().next().value!;
-    this.#sessions.delete(session);
-    this.#count -= known.length;
+    const oldest = this.#seam.newer;
+    oldest.leaveRing();
+    this.#sessions.delete(oldest.id);
+    this.#count -= oldest.sequences.length;
   }
 }

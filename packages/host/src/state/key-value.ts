@@ -1,5 +1,5 @@
 import { BorderReader, BorderWriter, type KeyedValues } from '@hypersync/interface';
-import { decodeWrite, type KeyWrite } from '@hypersync/network';
+import { decodeWrite, plainView, type KeyWrite } from '@hypersync/network';
 import type { StateMachine } from './state-machine.ts';
 
 /** Kept in order for readers; the state of the map is complete however long ago its keys were set. */
@@ -14,85 +14,92 @@ const LENGTHS = 16;
 export const CHANGED = Uint8Array.of(1);
 export const UNCHANGED = Uint8Array.of(0);
 
+/** Bytes as a string, a character each: as a view they would keep all that lies around them, and memory of their own costs 200 bytes more. */
+type Packed = string;
+
+const pack = ({ buffer, byteOffset, length }: Uint8Array): Packed =>
+  Buffer.from(buffer, byteOffset, length).toString('latin1');
+const unpack = (packed: Packed): Uint8Array => plainView(Buffer.from(packed, 'latin1'));
+
 /** The built-in application: a map from keys to values, and the latest decided values in order. */
 export class KeyValue implements StateMachine {
-  #recent: Uint8Array[] = [];
+  readonly borrows = true;
+  #recent: Packed[] = [];
   #recentBytes = 0;
-  #map = new Map<string, Uint8Array>();
+  #map = new Map<string, Packed>();
 
   /** Oldest first: the last 256 at least, or as many of them as have a megabyte together. */
   get recent(): readonly Uint8Array[] {
-    return this.#recent;
+    return this.#recent.map(unpack);
   }
 
   apply(value: Uint8Array): Uint8Array | null {
-    this.#recent.push(value);
+    const packed = pack(value);
+    this.#recent.push(packed);
     this.#recentBytes += value.length;
     if (this.#recent.length > 2 * RECENT || this.#recentBytes > 2 * RECENT_BYTES) this.#keep(latest(this.#recent));
     const write = decodeWrite(value);
-    return write === null ? null : this.#perform(write);
+    return write === null ? null : this.#perform(write, packed);
   }
 
   read(key: string): readonly Uint8Array[] {
     const value = this.#map.get(key);
-    return value === undefined ? [] : [value];
+    return value === undefined ? [] : [unpack(value)];
   }
 
   snapshot(): Uint8Array {
     const [recent, entries] = [latest(this.#recent), this.#sorted()];
     const values = entries.reduce((sum, [key, value]) => sum + 3 * key.length + value.length + LENGTHS, 0);
     const writer = new BorderWriter(Number.MAX_SAFE_INTEGER, values + 2 * RECENT_BYTES);
-    writer.list(recent, (value) => writer.bytes(value));
+    writer.list(recent, (value) => writer.bytes(unpack(value)));
     writer.list(entries, ([key, value]) => {
       writer.text(key);
-      writer.bytes(value);
+      writer.bytes(unpack(value));
     });
     return writer.take();
   }
 
   restore(snapshot: Uint8Array): void {
-    const reader = new BorderReader(snapshot, true);
-    const recent = reader.list(() => reader.bytes());
-    const map = new Map(reader.list(() => [reader.text(), reader.bytes()] as const));
+    const reader = new BorderReader(snapshot, false);
+    const recent = reader.list(() => pack(reader.bytes()));
+    const map = new Map(reader.list(() => [reader.text(), pack(reader.bytes())] as const));
     reader.end();
     this.#keep(recent);
     this.#map = map;
   }
 
   entries(): readonly KeyedValues[] {
-    return this.#sorted().map(([key, value]) => ({ key, values: [value] }));
+    return this.#sorted().map(([key, value]) => ({ key, values: [unpack(value)] }));
   }
 
   /** Of several values the last one stays: one key holds one value here. */
   load(entries: readonly KeyedValues[]): void {
     this.#keep([]);
-    this.#map = new Map(entries.flatMap(({ key, values }) => values.slice(-1).map((value) => [key, value] as const)));
+    this.#map = new Map(
+      entries.flatMap(({ key, values }) => values.slice(-1).map((value) => [key, pack(value)] as const)),
+    );
   }
 
-  #keep(recent: Uint8Array[]): void {
+  #keep(recent: Packed[]): void {
     this.#recent = recent;
     this.#recentBytes = recent.reduce((sum, { length }) => sum + length, 0);
   }
 
-  #perform({ key, value, expected }: KeyWrite): Uint8Array | null {
-    if (expected !== undefined && !same(this.#map.get(key) ?? null, expected)) return UNCHANGED;
+  #perform({ key, value, expected }: KeyWrite, command: Packed): Uint8Array | null {
+    if (expected !== undefined && (this.#map.get(key) ?? null) !== (expected && pack(expected))) return UNCHANGED;
     if (value === null) this.#map.delete(key);
-    else this.#map.set(key, value);
+    // The value ends the command, and a slice keeps all of that: not what was expected, which may be far more.
+    else this.#map.set(key, expected === undefined ? command.slice(command.length - value.length) : pack(value));
     return expected === undefined ? null : CHANGED;
   }
 
   /** In key order, so that equal states have equal snapshots. */
-  #sorted(): [string, Uint8Array][] {
+  #sorted(): [string, Packed][] {
     return [...this.#map].sort(([a], [b]) => (a < b ? -1 : 1));
   }
 }
 
-function same(held: Uint8Array | null, expected: Uint8Array | null): boolean {
-  if (held === null || expected === null) return held === expected;
-  return Buffer.compare(held, expected) === 0;
-}
-
-function latest(values: readonly Uint8Array[]): Uint8Array[] {
+function latest(values: readonly Packed[]): Packed[] {
   let bytes = 0;
   let first = values.length;
   while (first > 0 && values.length - first < RECENT) {

@@ -60,8 +60,9 @@ export class ReplicatedState {
   }
 
   #change(index: number, session: number, sequence: number, value: Uint8Array): boolean {
-    // A copy, out of a pool: the value lies in the buffer of a whole reply, which would be kept with it.
-    const answer = this.machine.apply(Buffer.from(value), { epoch: this.#epoch, index });
+    // The value lies in the buffer of a whole reply, which would be kept with it; so would a piece of Node's pool.
+    const command = this.machine.borrows === true ? value : new Uint8Array(value);
+    const answer = this.machine.apply(command, { epoch: this.#epoch, index });
     this.#answers.record(session, sequence, answer);
     return answer !== UNCHANGED;
   }

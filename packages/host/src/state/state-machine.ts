@@ -8,6 +8,8 @@ import type { Place } from '@hypersync/network';
 export interface StateMachine {
   /** The answer is what the proposer is told; null for none. `command` is the machine's to keep. */
   apply(command: Uint8Array, place: Place): Uint8Array | null;
+  /** It keeps nothing of a command, not in an answer either, and changes none: so it needs no copy. */
+  readonly borrows?: true;
   /** What `query` (a key, for the built-in state) asks for; empty where there is nothing. */
   read(query: string): readonly Uint8Array[];
   /** Equal states, equal bytes. */
