@@ -25,9 +25,6 @@ export type Opened =
  */
 const DYNAMIC_IMPORT = /\bimport(?:\s|\/\*[\s\S]*?\*\/|\/\/[^\n\r\u2028\u2029]*)*[(.]/;
 
-/** A whole state: its memory leaves the realm, whose prelude takes new memory for the next reply. */
-const LARGE_REPLY = 4 * 1024 * 1024;
-
 export class Confinement {
   readonly #prelude: PreludeExports;
   #inbox: Uint8Array;
@@ -57,10 +54,7 @@ export class Confinement {
     return { problem: null, confinement };
   }
 
-  /**
-   * The reply's bytes, whose memory the caller has to transfer before the next call: a copy, or with much the realm's own. Null when the realm
-   * did not even manage to refuse.
-   */
+  /** The reply's bytes: a view of the realm's memory, until the next call. Null when the realm did not even manage to refuse. */
   call(operation: number, request: Uint8Array): Uint8Array<ArrayBuffer> | null {
     try {
       this.#prelude.reserve(request.length);
@@ -78,10 +72,7 @@ export class Confinement {
     const buffer = this.#prelude.outbox;
     if (buffer !== this.#outbox.buffer) this.#outbox = new Uint8Array(buffer);
     if (length <= 0 || length > this.#outbox.length) return null;
-    if (length < LARGE_REPLY) return this.#outbox.slice(0, length);
-    const outbox = this.#outbox;
-    this.#outbox = new Uint8Array();
-    return outbox.subarray(0, length);
+    return this.#outbox.subarray(0, length);
   }
 
   #explain(thrown: unknown): string {

@@ -1,4 +1,3 @@
-import { setImmediate as endOfTurn } from 'node:timers/promises';
 import { errorFrom, HyperSyncError } from '@hypersync/base';
 import {
   BorderWriter,
@@ -30,11 +29,12 @@ import {
   type Token,
   type VersionVector,
 } from '@hypersync/interface';
+import { OpenCalls } from '@hypersync/network';
 import { InboxQuota } from './inbox-quota.ts';
 import type { KeyRing } from './key-ring.ts';
 import type { Realm } from './plugin-worker.ts';
 import type { Disk } from './storage/disk.ts';
-import type { Time } from './time.ts';
+import { Alarm, endOfTurn, type Time } from './time.ts';
 
 /** What a node tells its surroundings. Called in the order in which the driver's duties demand it. */
 export interface NodePort {
@@ -85,14 +85,13 @@ export class NodeDriver {
   /** What the node itself waits for, and control messages, go before everything else. */
   readonly #urgent: Input[] = [];
   readonly #normal: Input[] = [];
-  readonly #tickets = new Map<Ticket, (outcome: Outcome) => void>();
+  readonly #tickets = new OpenCalls<(outcome: Outcome) => void>();
   #gated: { after: Token; send: Send }[] = [];
   readonly #inbox = new InboxQuota();
   #nextTicket: Ticket = 1;
   #now: Micros;
-  #deadline: Micros | null = null;
   #hurried = 0;
-  #cancelWake = (): void => {};
+  readonly #alarm: Alarm;
   #stepping = false;
   #flushing = false;
   #flushWanted = false;
@@ -103,6 +102,7 @@ export class NodeDriver {
   constructor(options: NodeOptions) {
     this.#options = options;
     this.#now = options.init.now;
+    this.#alarm = new Alarm(options.time, () => this.#push({ t: 'time' }, true));
   }
 
   get id(): NodeId {
@@ -186,12 +186,11 @@ export class NodeDriver {
   stop(reason: HyperSyncError): void {
     if (this.#ended !== null) return;
     this.#ended = reason;
-    this.#cancelWake();
+    this.#alarm.set(null);
     this.#urgent.length = 0;
     this.#normal.length = 0;
     this.#gated = [];
-    for (const settle of this.#tickets.values()) settle({ kind: 'unknown' });
-    this.#tickets.clear();
+    for (const ticket of this.#tickets.ids()) this.#resolve(ticket, { kind: 'unknown' });
   }
 
   #ticket(input: (ticket: Ticket) => Input): Promise<Outcome> {
@@ -225,7 +224,7 @@ export class NodeDriver {
       while (this.#ended === null && (this.#urgent.length > 0 || this.#normal.length > 0)) {
         await endOfTurn();
         if (this.#ended !== null) break;
-        const reply = await this.#options.realm.call('step', this.#batch(), true);
+        const reply = await this.#step();
         if (this.#ended === null) this.#perform(readReply(reply));
       }
     } catch (thrown) {
@@ -240,8 +239,8 @@ export class NodeDriver {
     this.#options.port.failed(error);
   }
 
-  #batch(): Uint8Array {
-    const { time, tellsTime } = this.#options;
+  #step(): Promise<Uint8Array> {
+    const { realm, time, tellsTime } = this.#options;
     this.#now = Math.max(this.#now, time.monotonic());
     this.#writer.reset();
     encodeNow(this.#writer, this.#now);
@@ -251,7 +250,8 @@ export class NodeDriver {
     }
     this.#take(this.#urgent);
     this.#take(this.#normal);
-    return this.#writer.take();
+    const isLarge = this.#writer.length > BATCH_BYTES;
+    return realm.call('step', isLarge ? this.#writer.take() : this.#writer.written(), isLarge);
   }
 
   #take(queue: Input[]): void {
@@ -358,9 +358,8 @@ export class NodeDriver {
   }
 
   #resolve(ticket: Ticket, outcome: Outcome): void {
-    const settle = this.#tickets.get(ticket);
+    const settle = this.#tickets.take(ticket);
     if (settle === undefined) throw this.#broke(`ticket ${ticket} was answered twice, or never given`);
-    this.#tickets.delete(ticket);
     settle(outcome);
   }
 
@@ -368,14 +367,7 @@ export class NodeDriver {
     this.#hurried = deadline !== null && deadline <= this.#now ? this.#hurried + 1 : 0;
     if (this.#hurried > MOST_HURRIED)
       throw this.#broke(`it still wants time ${deadline}, ${MOST_HURRIED} steps after it`);
-    if (deadline === this.#deadline) return;
-    this.#cancelWake();
-    this.#deadline = deadline;
-    if (deadline === null) return;
-    this.#cancelWake = this.#options.time.wake(deadline, () => {
-      this.#deadline = null;
-      this.#push({ t: 'time' }, true);
-    });
+    if (this.#ended === null) this.#alarm.set(deadline);
   }
 
   #broke(what: string): HyperSyncError {

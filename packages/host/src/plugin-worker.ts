@@ -3,6 +3,7 @@ import { HyperSyncError } from '@hypersync/base';
 import { BorderReader } from '@hypersync/interface';
 import { OPERATIONS, REPLY, type Operation } from './border.ts';
 import type { LoadProblem } from './confinement.ts';
+import { Hatch } from './hatch.ts';
 import { WORKER_EXIT, type WorkerReply, type WorkerRequest, type WorkerSetup } from './worker-protocol.ts';
 
 /** What the trusted side of a runtime consists of. Verified with the plugins where it comes from a generation. */
@@ -57,14 +58,19 @@ export class PluginWorker {
   readonly #worker: Worker;
   readonly #limits: PluginLimits;
   readonly #waiting = new Map<number, Waiting>();
+  readonly #hatch = new Hatch();
   #watchdog: NodeJS.Timeout | null = null;
-  #nextId = 1;
+  #lastId = 0;
   #nextSlot = 1;
   #ended: HyperSyncError | null = null;
 
   constructor(parts: RuntimeParts, limits: PluginLimits) {
     this.#limits = limits;
-    const setup: WorkerSetup = { prelude: parts.prelude, externalBytes: limits.buffersMb * 1024 * 1024 };
+    const setup: WorkerSetup = {
+      prelude: parts.prelude,
+      externalBytes: limits.buffersMb * 1024 * 1024,
+      hatch: this.#hatch.memory,
+    };
     this.#worker = new Worker(entryOf(parts.worker), {
       execArgv: ['--experimental-vm-modules', '--disable-warning=ExperimentalWarning'],
       env: {},
@@ -81,12 +87,9 @@ export class PluginWorker {
     const slot = this.#nextSlot++;
     // A copy: the verified bytes stay with their owner, and the transfer empties what it is given.
     const bytes = new Uint8Array(plugin);
-    const reply = await this.#ask(
-      `load ${name}`,
-      this.#limits.loadTimeoutMs,
-      { t: 'open', slot, plugin: bytes },
-      bytes,
-    );
+    const id = this.#newId();
+    this.#post({ t: 'open', id, slot, plugin: bytes }, bytes);
+    const reply = await this.#replyTo(id, `load ${name}`, this.#limits.loadTimeoutMs);
     if (reply.t === 'refused') {
       const said = reply.said === '' ? '' : `: ${JSON.stringify(reply.said)}`;
       throw new HyperSyncError('HS-2008', `Plugin ${name}: ${PROBLEMS[reply.problem]}${said}.`, {
@@ -94,8 +97,7 @@ export class PluginWorker {
       });
     }
     return {
-      call: (operation, request, moves = false) =>
-        this.#call(name, slot, operation, moves ? request : new Uint8Array(request)),
+      call: (operation, request, moves = false) => this.#call(name, slot, operation, request, moves),
       release: async () => this.#close(slot),
     };
   }
@@ -110,35 +112,50 @@ export class PluginWorker {
     await this.#worker.terminate();
   }
 
-  async #call(name: string, slot: number, operation: Operation, bytes: Uint8Array): Promise<Uint8Array> {
-    const message = { t: 'call', slot, operation: OPERATIONS[operation], bytes } as const;
+  async #call(
+    name: string,
+    slot: number,
+    operation: Operation,
+    bytes: Uint8Array,
+    moves: boolean,
+  ): Promise<Uint8Array> {
+    const call = { id: this.#newId(), slot, operation: OPERATIONS[operation], bytes };
+    const isFree = this.#ended === null && this.#waiting.size === 0;
+    const atOnce = isFree && operation === 'step' ? this.#hatch.ask(call) : 'closed';
+    if (typeof atOnce !== 'string') return contentOf(atOnce, name, operation);
     const { stepTimeoutMs, loadTimeoutMs } = this.#limits;
     const limitMs = (operation === 'create' ? loadTimeoutMs : stepTimeoutMs) + Math.ceil(bytes.length / BYTES_PER_MS);
-    const reply = await this.#ask(`${operation} of ${name}`, limitMs, message, bytes);
+    if (atOnce === 'closed') {
+      const own = moves ? bytes : new Uint8Array(bytes);
+      this.#post({ t: 'call', ...call, bytes: own }, own);
+    }
+    const reply = await this.#replyTo(call.id, `${operation} of ${name}`, limitMs);
     if (reply.t !== 'bytes') throw broken(name, operation, 'it could not answer at all');
-    const kind = reply.bytes[0];
-    if (kind === REPLY.ok) return reply.bytes.subarray(1);
-    const said = new BorderReader(reply.bytes.subarray(1), false).text();
-    const how = kind === REPLY.threw ? 'it threw' : 'its answer breaks the interface';
-    throw broken(name, operation, `${how}: ${JSON.stringify(said)}`);
+    return contentOf(reply.bytes, name, operation);
   }
 
   #close(slot: number): void {
-    if (this.#ended === null) this.#ask('close', this.#limits.stepTimeoutMs, { t: 'close', slot }).catch(() => {});
+    const id = this.#newId();
+    this.#post({ t: 'close', id, slot });
+    this.#replyTo(id, 'close', this.#limits.stepTimeoutMs).catch(() => {});
   }
 
-  #ask(
-    what: string,
-    limitMs: number,
-    request: DistributedOmit<WorkerRequest>,
-    moved?: Uint8Array,
-  ): Promise<WorkerReply> {
+  #newId(): number {
+    this.#lastId = (this.#lastId + 1) & 0x7fff_ffff;
+    return this.#lastId;
+  }
+
+  #post(request: WorkerRequest, moved?: Uint8Array): void {
+    if (this.#ended !== null) return;
+    this.#worker.postMessage(request, moved === undefined ? [] : [moved.buffer as ArrayBuffer]);
+    this.#hatch.posted();
+  }
+
+  #replyTo(id: number, what: string, limitMs: number): Promise<WorkerReply> {
     if (this.#ended !== null) return Promise.reject(this.#ended);
-    const id = this.#nextId++;
     return new Promise((resolve, reject) => {
       this.#waiting.set(id, { what, limitMs, resolve, reject });
       if (this.#waiting.size === 1) this.#watch();
-      this.#worker.postMessage({ ...request, id }, moved === undefined ? [] : [moved.buffer as ArrayBuffer]);
     });
   }
 
@@ -176,13 +193,23 @@ export class PluginWorker {
 
 /** One plugin in one realm. Faults are HS-2009 (this realm) or HS-2010, HS-2011 (its whole worker). */
 export interface Realm {
-  /** The bytes of the reply; the caller owns them. `moves`: the request is the caller's alone, goes along uncopied, and is empty afterwards. */
+  /**
+   * The bytes of the reply; the caller owns them. The request is read before this returns. `moves`: its memory is the caller's alone, and may
+   * go along uncopied.
+   */
   readonly call: (operation: Operation, request: Uint8Array, moves?: boolean) => Promise<Uint8Array>;
   /** Gives it back; `reason` is what calls still open are rejected with where its worker ends, too. */
   readonly release: (reason: HyperSyncError) => Promise<void>;
 }
 
-type DistributedOmit<T> = T extends unknown ? Omit<T, 'id'> : never;
+/** Throws HS-2009 for a reply that is a refusal. */
+function contentOf(reply: Uint8Array, name: string, operation: Operation): Uint8Array {
+  const kind = reply[0];
+  if (kind === REPLY.ok) return reply.subarray(1);
+  const said = new BorderReader(reply.subarray(1), false).text();
+  const how = kind === REPLY.threw ? 'it threw' : 'its answer breaks the interface';
+  throw broken(name, operation, `${how}: ${JSON.stringify(said)}`);
+}
 
 function entryOf(worker: URL | string): URL {
   return worker instanceof URL

@@ -36,3 +36,35 @@ export const systemTime: Time = {
     return () => cancel();
   },
 };
+
+/** When what this turn of the event loop has brought is read. */
+export function endOfTurn(): Promise<void> {
+  return new Promise((resolve) => setImmediate(resolve));
+}
+
+/** Rings at a time that is put off again and again, as a follower's election is by every message: that takes no new timer. */
+export class Alarm {
+  readonly #time: Pick<Time, 'wake'>;
+  readonly #ring: () => void;
+  #due: Micros | null = null;
+  #timer: { readonly at: Micros; readonly cancel: () => void } | null = null;
+
+  constructor(time: Pick<Time, 'wake'>, ring: () => void) {
+    this.#time = time;
+    this.#ring = ring;
+  }
+
+  /** In place of the time before; null for never. */
+  set(due: Micros | null): void {
+    this.#due = due;
+    if (due !== null && this.#timer !== null && this.#timer.at <= due) return;
+    this.#timer?.cancel();
+    this.#timer = due === null ? null : { at: due, cancel: this.#time.wake(due, () => this.#woken(due)) };
+  }
+
+  #woken(at: Micros): void {
+    this.#timer = null;
+    if (this.#due === at) this.#ring();
+    else this.set(this.#due);
+  }
+}

@@ -1,4 +1,5 @@
 import type { LoadProblem } from './confinement.ts';
+import type { HatchCall } from './hatch.ts';
 
 /** Given to a worker when it starts. */
 export interface WorkerSetup {
@@ -6,18 +7,14 @@ export interface WorkerSetup {
   readonly prelude: string;
   /** Memory outside the heap (ArrayBuffers) that the worker may still hold after a call, bytes. */
   readonly externalBytes: number;
+  /** The memory of its `Hatch`. */
+  readonly hatch: SharedArrayBuffer;
 }
 
 /** Main thread to worker. `slot` names one realm; byte arrays are transferred. */
 export type WorkerRequest =
   | { readonly t: 'open'; readonly id: number; readonly slot: number; readonly plugin: Uint8Array }
-  | {
-      readonly t: 'call';
-      readonly id: number;
-      readonly slot: number;
-      readonly operation: number;
-      readonly bytes: Uint8Array;
-    }
+  | ({ readonly t: 'call' } & HatchCall)
   | { readonly t: 'close'; readonly id: number; readonly slot: number };
 
 export type WorkerReply =

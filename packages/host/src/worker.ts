@@ -2,22 +2,26 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { getHeapStatistics, queryObjects } from 'node:v8';
 import { Confinement } from './confinement.ts';
-import { WORKER_EXIT, type WorkerReply, type WorkerRequest, type WorkerSetup } from './worker-protocol.ts';
+import { serveCalls, type WorkerDuties } from './serve-calls.ts';
+import { WORKER_EXIT, type WorkerReply, type WorkerSetup } from './worker-protocol.ts';
 
 // The reason may be the plugin's, and looking at it (an inspect hook, a getter) would run its code in this realm.
 process.on('unhandledRejection', () => process.exit(WORKER_EXIT.surfaced));
 process.on('uncaughtException', () => process.exit(WORKER_EXIT.surfaced));
 
 const setup = workerData as WorkerSetup;
-const port = parentPort;
 const realms = new Map<number, Confinement>();
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-port?.on('message', (request: WorkerRequest) => {
-  const reply = answer(request);
-  if (holdsTooMuch()) process.exit(WORKER_EXIT.memory);
-  port.postMessage(reply, reply.t === 'bytes' ? [reply.bytes.buffer as ArrayBuffer] : []);
+serveCalls(parentPort!, setup.hatch, {
+  call: ({ slot, operation, bytes }) => withinMemory(realms.get(slot)?.call(operation, bytes) ?? null),
+  manage: (request) => withinMemory(manage(request)),
 });
+
+function withinMemory<T>(reply: T): T {
+  if (holdsTooMuch()) process.exit(WORKER_EXIT.memory);
+  return reply;
+}
 
 /** What nobody has collected yet is not held: large snapshots leave several copies behind. */
 function holdsTooMuch(): boolean {
@@ -28,7 +32,7 @@ function holdsTooMuch(): boolean {
   return isOver();
 }
 
-function answer(request: WorkerRequest): WorkerReply {
+function manage(request: Parameters<WorkerDuties['manage']>[0]): WorkerReply {
   const { id, slot } = request;
   switch (request.t) {
     case 'open': {
@@ -36,10 +40,6 @@ function answer(request: WorkerRequest): WorkerReply {
       if (opened.problem !== null) return { t: 'refused', id, problem: opened.problem, said: opened.said };
       realms.set(slot, opened.confinement);
       return { t: 'done', id };
-    }
-    case 'call': {
-      const bytes = realms.get(slot)?.call(request.operation, request.bytes) ?? null;
-      return bytes === null ? { t: 'mute', id } : { t: 'bytes', id, bytes };
     }
     case 'close':
       realms.delete(slot);

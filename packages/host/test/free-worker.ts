@@ -1,28 +1,33 @@
 /** @file A worker that speaks the protocol of the confined one and gives its plugins everything: what confinement is measured against. */
-import { parentPort } from 'node:worker_threads';
+import { parentPort, workerData } from 'node:worker_threads';
+import { SourceTextModule } from 'node:vm';
 import { BorderWriter, type MechanismPlugin } from '@hypersync/interface';
 import { MAX_REPLY_BYTES, REPLY } from '../src/border.ts';
 import { Desk } from '../src/prelude/desk.ts';
-import type { WorkerReply, WorkerRequest } from '../src/worker-protocol.ts';
+import { serveCalls } from '../src/serve-calls.ts';
+import type { WorkerSetup } from '../src/worker-protocol.ts';
 
 const desks = new Map<number, Desk>();
 const writer = new BorderWriter(MAX_REPLY_BYTES, 64 * 1024);
 
-parentPort?.on('message', (request: WorkerRequest) => {
-  void answer(request).then((reply) =>
-    parentPort?.postMessage(reply, reply.t === 'bytes' ? [reply.bytes.buffer as ArrayBuffer] : []),
-  );
+serveCalls(parentPort!, (workerData as WorkerSetup).hatch, {
+  call({ slot, operation, bytes }) {
+    writer.reset();
+    writer.byte(REPLY.ok);
+    desks.get(slot)!.ask(operation, bytes)(writer);
+    return writer.written();
+  },
+  manage(request) {
+    if (request.t === 'open') desks.set(request.slot, new Desk(evaluate(request.plugin)));
+    return { t: 'done', id: request.id };
+  },
 });
 
-async function answer(request: WorkerRequest): Promise<WorkerReply> {
-  const { id, slot } = request;
-  if (request.t === 'open') {
-    const url = `data:text/javascript;base64,${Buffer.from(request.plugin).toString('base64')}`;
-    desks.set(slot, new Desk(((await import(url)) as { default: MechanismPlugin }).default));
-  }
-  if (request.t !== 'call') return { t: 'done', id };
-  writer.reset();
-  writer.byte(REPLY.ok);
-  desks.get(slot)!.ask(request.operation, request.bytes)(writer);
-  return { t: 'bytes', id, bytes: writer.written().slice() };
+/** In the worker's own realm. */
+function evaluate(plugin: Uint8Array): MechanismPlugin {
+  const module = new SourceTextModule(Buffer.from(plugin).toString());
+  module.linkRequests([]);
+  module.instantiate();
+  void module.evaluate();
+  return (module.namespace as { default: MechanismPlugin }).default;
 }

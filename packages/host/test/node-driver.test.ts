@@ -217,10 +217,11 @@ describe('time', () => {
     await world.step();
     world.driver.receive('b', Uint8Array.of(0), 'bulk');
     await world.step();
-    expect(world.wakes.map(({ at, cancelled }) => [at, cancelled])).toEqual([
-      [2000, true],
-      [3000, false],
-    ]);
+    world.at(2000);
+    world.wakes[0]?.callback();
+    await turn();
+    expect(world.batches).toHaveLength(2);
+    expect(world.wakes.map(({ at }) => at)).toEqual([2000, 3000]);
     world.at(3000);
     world.wakes[1]?.callback();
     await world.step();

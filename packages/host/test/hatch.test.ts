@@ -1,0 +1,90 @@
+import { once } from 'node:events';
+import { Worker } from 'node:worker_threads';
+import { BorderWriter, decodeEffects, encodeInit, encodeInputs, noEffects } from '@hypersync/interface';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { Hatch } from '../src/hatch.ts';
+import { DEFAULT_LIMITS, PluginWorker, type PluginLimits } from '../src/plugin-worker.ts';
+import { runtimeParts } from './bundle.ts';
+
+describe('a hatch', () => {
+  /** Answers with `slot` bytes of the request's first, after `operation` has made it wait for the gate. */
+  const SERVER = `
+    const { parentPort, workerData: { url, memory, gate } } = require('node:worker_threads');
+    const answer = ({ slot, operation, bytes }) => {
+      if (operation === 1) Atomics.wait(gate, 0, 0);
+      return new Uint8Array(slot).fill(bytes[0]);
+    };
+    new (require(url).Hatch)(memory).serve(answer, (id, reply) => parentPort.postMessage([id, reply.length]), Infinity);`;
+  const call = { id: 7, slot: 2, operation: 0, bytes: Uint8Array.of(9) };
+
+  const open = async () => {
+    const [hatch, gate] = [new Hatch(), new Int32Array(new SharedArrayBuffer(4))];
+    const workerData = { url: `${import.meta.dirname}/../src/hatch.ts`, memory: hatch.memory, gate };
+    const worker = new Worker(SERVER, { eval: true, execArgv: [], workerData });
+    onTestFinished(async () => void (await worker.terminate()));
+    await expect.poll(() => hatch.ask(call, 20_000)).toEqual(Uint8Array.of(9, 9));
+    return { hatch, gate, worker };
+  };
+
+  it('leaves to messages what is large, either way', async () => {
+    const { hatch, worker } = await open();
+    expect(hatch.ask({ ...call, bytes: new Uint8Array(1 << 20) })).toBe('closed');
+    expect(hatch.ask({ ...call, slot: 1 << 20 }, 20_000)).toBe('later');
+    expect(await once(worker, 'message')).toEqual([[7, 1 << 20]]);
+  });
+
+  it('does not hold the caller up for an answer that is slow', async () => {
+    const { hatch, gate, worker } = await open();
+    expect(hatch.ask({ ...call, operation: 1 })).toBe('later');
+    Atomics.store(gate, 0, 1);
+    Atomics.notify(gate, 0);
+    expect(await once(worker, 'message')).toEqual([[7, 2]]);
+  });
+
+  it('lets the worker go when a message is sent to it', async () => {
+    const { hatch, worker } = await open();
+    hatch.posted();
+    expect(hatch.ask(call)).toBe('closed');
+    await once(worker, 'exit');
+  });
+});
+
+describe('steps that follow each other closely', () => {
+  /** A mechanism that does `body` in each step, and whose deadline says which step it was. */
+  const stepping = async (body: string, limits: Partial<PluginLimits> = {}) => {
+    const worker = new PluginWorker(await runtimeParts(), { ...DEFAULT_LIMITS, ...limits });
+    onTestFinished(() => worker.terminate(new Error('test is over') as never));
+    const source = `let last = 0; const kept = []; export default { create: () => ({
+      step(now) { last = now; ${body}; return ${JSON.stringify(noEffects())}; },
+      nextDeadline: () => last,
+      status: () => ({ role: 'follower', leader: null, term: 0, position: null, ready: true, detail: {} }) }) };`;
+    const realm = await worker.open('steps', Buffer.from(source));
+    const writer = new BorderWriter(4096);
+    encodeInit(writer, { self: 'a', members: [], epoch: 1, seed: 1, now: 0, config: {}, applied: 0 }, new Map());
+    await realm.call('create', writer.take());
+    return async (now: number): Promise<number | null> => {
+      encodeInputs(writer, { now, inputs: [] });
+      return decodeEffects(await realm.call('step', writer.take())).deadline;
+    };
+  };
+
+  it('each get their own answer, in order, whichever way they take', async () => {
+    const step = await stepping(`if (now !== kept.push(0)) throw new Error('out of order');
+      if (now % 97 === 0) for (let i = 0; i < 3e6; i++) kept[0] = i`);
+    for (let now = 1; now < 5000; now += 2) {
+      expect(await Promise.all([step(now), step(now + 1)])).toEqual([now, now + 1]);
+    }
+  });
+
+  it.each([
+    ['never ends', 'for (;;);', { stepTimeoutMs: 1000 }, { code: 'HS-2010' }],
+    ['keeps too much', 'kept.push(new Uint8Array(99 << 20))', { buffersMb: 64 }, { details: { reason: 'memory' } }],
+    ['leaves a rejection', '(async () => { throw 1; })()', {}, { details: { reason: 'surfaced' } }],
+  ])('end the worker when one %s', async (_, fault, limits, error) => {
+    const step = await stepping(`if (now === 200) ${fault}`, limits);
+    const goOn = async (): Promise<void> => {
+      for (let now = 1; now < 200_000; now++) await step(now);
+    };
+    await expect(goOn()).rejects.toMatchObject(error);
+  });
+});
