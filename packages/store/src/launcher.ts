@@ -58,8 +58,9 @@ node=${keepNode ? `$root/bin/${OWN_NODE}` : quoted(node)}
   printf 'hypersync: no generation is in place in %s.\\nnext: hyper-install --tier CORE\\n' "$root" >&2
   exit 78
 }
-# How much is new before it is looked through, MiB: by itself a busy node takes a hundred more, and is no faster.
-exec "$node" --max-semi-space-size=8 "$program" "$@"
+# Left to themselves, glibc and V8 let a busy node take a hundred megabytes more, for a fifth more writes at most.
+export MALLOC_ARENA_MAX="\${MALLOC_ARENA_MAX:-1}" MALLOC_MMAP_THRESHOLD_="\${MALLOC_MMAP_THRESHOLD_:-131072}"
+exec "$node" --max-semi-space-size=4 --heap-growing-percent=50 --v8-pool-size=2 "$program" "$@"
 `;
 }
 
