@@ -33,7 +33,7 @@ export interface Lab {
   readonly tree: string;
   /** The vendor's hyper-install.mjs. */
   readonly installer: string;
-  readonly licenses: Readonly<Record<'PRO' | 'Basic', string>>;
+  readonly licenses: Readonly<Record<'Advanced' | 'PRO' | 'Basic', string>>;
   readonly registry: Served;
   /** Holds the same packages and `@hypersync/metadata`; nothing without its token. */
   readonly verdaccio: Served;
@@ -103,7 +103,11 @@ async function build(folder: string, servers: Set<number>): Promise<Lab> {
   const passphrase = join(folder, 'passphrase');
   writeFileSync(passphrase, `${randomBytes(24).toString('base64url')}\n`, { mode: 0o600 });
   const publish = publisherOf(folder);
-  const licenses = { PRO: join(folder, 'pro.jwt'), Basic: join(folder, 'basic.jwt') };
+  const licenses = {
+    Advanced: join(folder, 'advanced.jwt'),
+    PRO: join(folder, 'pro.jwt'),
+    Basic: join(folder, 'basic.jwt'),
+  };
   const verdaccio = startVerdaccio(tools, join(folder, 'verdaccio'), servers);
   await publish('init', '--vendor', 'Clients (development keys)', '--registry', address);
   await publish('build');

@@ -2,13 +2,12 @@
  * @file A client as a process. `cluster-load.ts <kind> <addresses> <folder> write|read <depth> <ms>` keeps so many requests of 256 bytes in
  * flight and prints their rate and delays as JSON; `... failover <pid>` kills that process and prints how long the next write takes.
  * `hypersync` speaks our client protocol; `etcd` the v3 API by plain HTTP/2, one stream a request, which is less work for this process
- * than a gRPC library's. Reads are linearizable.
+ * than a gRPC library's. `bare` sends the bytes alone, to `bare-replica.ts`. Reads are linearizable.
  */
-import { readFileSync } from 'node:fs';
 import type { IncomingHttpHeaders } from 'node:http';
 import { connect as connectHttp2, type ClientHttp2Session } from 'node:http2';
-import { join } from 'node:path';
-import { connect } from '@hypersync/client';
+import { createConnection } from 'node:net';
+import { clientOf, type Contestant } from './contestants.ts';
 
 const VALUE = Buffer.alloc(256, 'v');
 const WARM_UP_MS = 1000;
@@ -20,9 +19,7 @@ interface Target {
 }
 
 function ours(addresses: readonly string[], folder: string): Target {
-  const file = (name: string): string => readFileSync(join(folder, name), 'utf8');
-  const credentials = { ca: file('ca.crt'), certificate: file('node.crt'), key: file('node.key') };
-  const client = connect({ addresses, credentials, timeoutMs: 30_000 });
+  const client = clientOf(addresses, folder);
   return { write: (key) => client.propose(key, VALUE), read: (key) => client.read(key) };
 }
 
@@ -34,6 +31,19 @@ function etcd([address = '']: readonly string[]): Target {
     write: (key) => call(session, 'Put', Buffer.concat([field(1, Buffer.from(key)), field(2, VALUE)])),
     read: (key) => call(session, 'Range', field(1, Buffer.from(key))),
   };
+}
+
+function bare([address = '']: readonly string[]): Target {
+  const socket = createConnection({ host: '127.0.0.1', port: Number(address.split(':')[1]), noDelay: true });
+  const waiting: (() => void)[] = [];
+  socket.on('data', ({ length }) => waiting.splice(0, length).forEach((resolve) => resolve()));
+  const write = (): Promise<void> => {
+    socket.cork();
+    socket.write(VALUE);
+    process.nextTick(() => socket.uncork());
+    return new Promise((resolve) => waiting.push(resolve));
+  };
+  return { write, read: () => Promise.reject(new Error('bare replicas keep no state')) };
 }
 
 /** A request in a gRPC frame. */
@@ -62,10 +72,11 @@ function call(session: ClientHttp2Session, method: string, message: Buffer): Pro
 
 async function measure(request: Target['write'], depth: number, ms: number): Promise<object> {
   const delays: number[] = [];
+  let requests = 0;
   const start = performance.now() + WARM_UP_MS;
   const end = start + ms;
   const work = Array.from({ length: depth }, async (_, writer) => {
-    for (let now = performance.now(); now < end;) {
+    for (let now = performance.now(); now < end; requests++) {
       const called = now;
       await request(`key-${writer}`);
       now = performance.now();
@@ -75,7 +86,7 @@ async function measure(request: Target['write'], depth: number, ms: number): Pro
   await Promise.all(work);
   delays.sort((a, b) => a - b);
   const at = (share: number): number => delays[Math.floor(delays.length * share)] ?? Number.NaN;
-  return { rate: (1000 * delays.length) / ms, p50: at(0.5), p99: at(0.99) };
+  return { rate: (1000 * delays.length) / ms, p50: at(0.5), p99: at(0.99), requests };
 }
 
 /** Asks again and again: a server may keep a request until it gives up, and take one that comes later at once. */
@@ -96,7 +107,7 @@ async function failover({ write }: Target, pid: number): Promise<object> {
 }
 
 const [kind, addresses = '', folder = '', action = 'write', first = '1', ms = '1000'] = process.argv.slice(2);
-const target = kind === 'etcd' ? etcd(addresses.split(',')) : ours(addresses.split(','), folder);
+const target = { hypersync: ours, etcd, bare }[kind as Contestant['kind']](addresses.split(','), folder);
 const result =
   action === 'failover'
     ? await failover(target, Number(first))

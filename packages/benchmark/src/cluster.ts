@@ -1,11 +1,7 @@
-import { execFile, spawn, spawnSync, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
-import { setTimeout } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
+import { bare, etcd, load, ours, type Contestant } from './contestants.ts';
 import { mustRun, withLab } from './lab.ts';
 import { median, type BenchmarkRow } from './result.ts';
 
@@ -14,25 +10,19 @@ const ROUNDS = 3;
 const ROUND_MS = 3000;
 /** Before anything is measured, each: a node's code reaches its speed after some ten thousand requests, and then keeps it. */
 const WARM_UP_MS = 10_000;
-const LOAD = fileURLToPath(new URL('cluster-load.ts', import.meta.url));
-const PORTS = { peers: 17_001, clients: 17_011, etcdPeers: 17_021, etcdClients: 17_031 };
-const NODES = ['n1', 'n2', 'n3'];
+/** By the names that Linux knows them under. */
+const THREADS = {
+  MainThread: 'network, clients and state',
+  WorkerThread: 'plugin',
+  V8Worker: 'collector and compiler',
+  'libuv-worker': 'disk',
+};
 
 interface Measured {
   readonly rate: number;
   readonly p99: number;
-}
-
-/** Three processes on this machine. */
-interface Contestant {
-  readonly kind: 'hypersync' | 'etcd';
-  readonly processes: ChildProcess[];
-  /** Until it answers. */
-  readonly start: (place: number) => Promise<ChildProcess>;
-  /** The place of who leads. */
-  readonly leader: () => Promise<number>;
-  /** Where clients find these members, and what lets them in. */
-  readonly target: (places: readonly number[]) => readonly [addresses: string, folder: string];
+  /** With those of its warm-up. */
+  readonly requests: number;
 }
 
 /** Raft through the whole host against etcd: every write synced by a majority; ours with mutual TLS. */
@@ -40,100 +30,26 @@ export function clusterRows(): Promise<readonly BenchmarkRow[]> {
   return withLab(async ({ folder, installer, licenses }) => {
     const root = join(folder, 'cluster-host');
     mustRun([process.execPath, installer, '--tier', 'PRO', '--license', licenses.PRO, '--root', root]);
-    const all = [ours(root, join(folder, 'cluster'))];
+    const [mine, limit] = [ours(root, join(folder, 'cluster')), bare(folder)];
+    const all = [mine];
     if (spawnSync('etcd', ['--version']).status === 0) all.push(etcd(join(folder, 'etcd')));
     try {
       const rows = [await startRow(all)];
-      for (const one of all) await load(one, [0, 1, 2], 'write', 64, WARM_UP_MS);
+      for (const one of all) await load(one, [await one.leader()], 'write', 64, WARM_UP_MS);
       for (const depth of DEPTHS) rows.push(await rateRow(all, 'write', depth, 1));
       rows.push(await rateRow(all, 'write', 1024, 8));
       for (const depth of [1, 64, 1024]) rows.push(await rateRow(all, 'read', depth, 1));
-      return [...rows, memoryRow(all), await failoverRow(all)];
+      rows.push(memoryRow(all, 'middle'), memoryRow(all, 'largest'));
+      for (const place of [0, 1, 2]) limit.processes.push(await limit.start(place));
+      for (const depth of [1, 256]) rows.push(...(await profileRows(mine, limit, depth)));
+      return [...rows, await failoverRow(all)];
     } finally {
-      for (const { processes } of all) for (const child of processes) child.kill('SIGKILL');
+      for (const { processes } of [...all, limit]) for (const child of processes) child.kill('SIGKILL');
     }
   });
 }
 
-function ours(root: string, folder: string): Contestant {
-  const program = join(root, 'bin/hypersync');
-  const nodes = NODES.map((node, i) => `${node}=127.0.0.1:${PORTS.peers + i}`).join();
-  mustRun([program, 'certs', '--nodes', nodes, '--mechanism', 'raft', '--out', folder]);
-  const apis = new Map<number, string>();
-  return {
-    kind: 'hypersync',
-    processes: [],
-    start: async (place) => {
-      const node = NODES[place]!;
-      const own = [
-        '--data-dir',
-        join(folder, `data-${node}`),
-        '--client-address',
-        `127.0.0.1:${PORTS.clients + place}`,
-      ];
-      const args = ['serve', '--config', join(folder, node, 'node.yaml'), ...own, '--api-address', '127.0.0.1:0'];
-      const child = spawn(program, [...args, '--output', 'json'], { stdio: ['ignore', 'pipe', 'ignore'] });
-      const [line] = (await once(createInterface({ input: child.stdout }), 'line')) as [string];
-      apis.set(place, (JSON.parse(line) as { readonly api: string }).api);
-      return child;
-    },
-    leader: async () => {
-      const answer = await fetch(`${apis.get(0)}/v1/cluster`);
-      return NODES.indexOf(((await answer.json()) as { readonly leader: string }).leader);
-    },
-    target: (places) => [places.map((place) => `127.0.0.1:${PORTS.clients + place}`).join(), join(folder, 'n1')],
-  };
-}
-
-function etcd(folder: string): Contestant {
-  const url = (port: number, i: number): string => `http://127.0.0.1:${port + i}`;
-  const cluster = NODES.map((node, i) => `${node}=${url(PORTS.etcdPeers, i)}`).join();
-  const status = async (
-    place: number,
-  ): Promise<{ readonly header: { member_id: string }; readonly leader: string }> => {
-    const answer = await fetch(`${url(PORTS.etcdClients, place)}/v3/maintenance/status`, {
-      method: 'POST',
-      body: '{}',
-    });
-    return (await answer.json()) as Awaited<ReturnType<typeof status>>;
-  };
-  return {
-    kind: 'etcd',
-    processes: [],
-    start: async (place) => {
-      const [peer, client] = [url(PORTS.etcdPeers, place), url(PORTS.etcdClients, place)];
-      const args = `--name ${NODES[place]} --listen-peer-urls ${peer} --initial-advertise-peer-urls ${peer}
-        --listen-client-urls ${client} --advertise-client-urls ${client} --initial-cluster ${cluster}`.split(/\s+/);
-      const child = spawn('etcd', [...args, '--data-dir', join(folder, NODES[place]!)], { stdio: 'ignore' });
-      for (let tries = 0; ; tries++) {
-        const leader = await status(place).then(
-          (said) => said.leader,
-          () => '0',
-        );
-        if (leader !== undefined && leader !== '0') return child;
-        if (tries > 1000) throw new Error('etcd does not answer');
-        await setTimeout(20);
-      }
-    },
-    leader: async () => {
-      const said = await Promise.all(NODES.map((_, place) => status(place)));
-      return said.findIndex(({ header, leader }) => header.member_id === leader);
-    },
-    target: (places) => [`127.0.0.1:${PORTS.etcdClients + places[0]!}`, '-'],
-  };
-}
-
-async function load<T>(
-  { kind, target }: Contestant,
-  places: readonly number[],
-  ...action: readonly (string | number)[]
-): Promise<T> {
-  const args = [LOAD, kind, ...target(places), ...action.map(String)];
-  const { stdout } = await promisify(execFile)(process.execPath, args, { encoding: 'utf8' });
-  return JSON.parse(stdout) as T;
-}
-
-/** By that many client processes, which share the requests in flight. */
+/** By that many client processes, which share the requests in flight. All talk to the leader: by chance, one side would pay for forwarding. */
 async function rateRow(
   all: readonly Contestant[],
   action: 'write' | 'read',
@@ -143,13 +59,15 @@ async function rateRow(
   const measured = new Map<Contestant, Measured[]>(all.map((one) => [one, []]));
   for (let round = 0; round < ROUNDS; round++) {
     for (const [one, results] of measured) {
+      const leader = await one.leader();
       const share = Array.from({ length: clients }, () =>
-        load<Measured>(one, [0, 1, 2], action, depth / clients, ROUND_MS),
+        load<Measured>(one, [leader], action, depth / clients, ROUND_MS),
       );
       const each = await Promise.all(share);
       results.push({
         rate: each.reduce((sum, { rate }) => sum + rate, 0),
         p99: Math.max(...each.map(({ p99 }) => p99)),
+        requests: each.reduce((sum, { requests }) => sum + requests, 0),
       });
     }
   }
@@ -185,15 +103,48 @@ async function startRow(all: readonly Contestant[]): Promise<BenchmarkRow> {
   };
 }
 
-function memoryRow(all: readonly Contestant[]): BenchmarkRow {
+/** How far the physical limit is, and which threads the time goes to. */
+async function profileRows(mine: Contestant, limit: Contestant, depth: number): Promise<readonly BenchmarkRow[]> {
+  const leader = await mine.leader();
+  const members = Object.entries({ leader, follower: (leader + 1) % 3 });
+  const clocks = members.flatMap(([role, place]) =>
+    Object.entries(THREADS).map(([thread, work]) => {
+      const read = (): number => microsecondsOf(mine.processes[place]!.pid!, thread);
+      return { what: `processor time of a write, ${depth} in flight, ${role}: ${work}`, read, before: read() };
+    }),
+  );
+  const { rate, requests } = await load<Measured>(mine, [leader], 'write', depth, ROUNDS * ROUND_MS);
+  const row = { group: 'cluster', peer: null, budget: null };
+  const rows = clocks.map(({ what, read, before }) => ({
+    ...row,
+    what,
+    unit: 'µs',
+    ours: (read() - before) / requests,
+  }));
+  const { rate: value } = await load<Measured>(limit, [await limit.leader()], 'write', depth, ROUND_MS);
+  const peer = { name: 'plain TCP and synced writes', value, ratio: rate / value };
+  return [
+    { ...row, what: `writes beside the physical limit, ${depth} in flight`, unit: '/s', ours: rate, peer },
+    ...rows,
+  ];
+}
+
+/** Processor time of all threads of that name. */
+function microsecondsOf(pid: number, thread: string): number {
+  const read = (task: string, file: string): string => readFileSync(`/proc/${pid}/task/${task}/${file}`, 'utf8');
+  const tasks = readdirSync(`/proc/${pid}/task`).filter((task) => read(task, 'comm').trim() === thread);
+  return tasks.reduce((sum, task) => sum + Number(read(task, 'schedstat').split(' ')[0]) / 1000, 0);
+}
+
+function memoryRow(all: readonly Contestant[], which: 'middle' | 'largest'): BenchmarkRow {
   const resident = ({ processes }: Contestant): number => {
     const pages = processes.map(({ pid }) => Number(readFileSync(`/proc/${pid}/statm`, 'utf8').split(' ')[1]));
-    return (median(pages) * 4096) / 1e6;
+    return ((which === 'middle' ? median(pages) : Math.max(...pages)) * 4096) / 1e6;
   };
   const [mine, theirs] = all.map(resident) as [number, number?];
   const budget = { words: 'below etcd', isMet: (ratio: number) => ratio < 1 };
   return versus(
-    'resident memory of a node after that',
+    `resident memory after that, the ${which} node`,
     'MB',
     [mine],
     theirs === undefined ? undefined : [theirs],

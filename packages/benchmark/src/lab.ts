@@ -17,7 +17,7 @@ export interface Lab {
   readonly folder: string;
   readonly tree: string;
   readonly installer: string;
-  readonly licenses: { readonly PRO: string };
+  readonly licenses: { readonly PRO: string; readonly Advanced: string };
   readonly registry: Served;
   readonly verdaccio: Served;
   readonly tools: { readonly npm: readonly string[]; readonly pnpm: readonly string[] };

@@ -16,6 +16,7 @@ const GROUPS: Readonly<Record<string, () => Promise<readonly BenchmarkRow[]>>> =
   storage: async () => (await import('./storage.ts')).storageRows(),
   confinement: async () => (await import('./confinement.ts')).confinementRows(),
   cluster: async () => (await import('./cluster.ts')).clusterRows(),
+  migration: async () => (await import('./migration.ts')).migrationRows(),
   raft: async () => (await import('./raft-core.ts')).raftCoreRows(),
   pbft: async () => (await import('./pbft.ts')).pbftRows(),
   gossip: async () => (await import('./gossip.ts')).gossipRows(),

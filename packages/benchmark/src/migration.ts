@@ -1,0 +1,95 @@
+import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import type { Client } from '@hypersync/client';
+import { clientOf, ours } from './contestants.ts';
+import { mustRun, withLab } from './lab.ts';
+import { median, type BenchmarkRow } from './result.ts';
+
+const NODES = ['n1', 'n2', 'n3', 'n4'];
+const IN_FLIGHT = 16;
+/** There and back. Of so few, the 99th percentile is the worst. */
+const ROUNDS = 10;
+/** Of load before the first migration, and after each. */
+const SETTLE_MS = 2000;
+
+/** Four processes with mutual TLS and synced disks go from raft to pbft and back, while a client writes. */
+export function migrationRows(): Promise<readonly BenchmarkRow[]> {
+  return withLab(async ({ folder, installer, licenses }) => {
+    const root = join(folder, 'migration-host');
+    mustRun([process.execPath, installer, '--tier', 'Advanced', '--license', licenses.Advanced, '--root', root]);
+    const { start, target } = ours(root, join(folder, 'migration'), NODES);
+    const processes = await Promise.all(NODES.map((_, place) => start(place)));
+    const clients = NODES.map((_, place) => target([place])).map(([address, keys]) => clientOf([address], keys));
+    try {
+      return await thereAndBack(clients);
+    } finally {
+      for (const client of clients) client.close();
+      for (const child of processes) child.kill('SIGKILL');
+    }
+  });
+}
+
+async function thereAndBack(clients: readonly Client[]): Promise<readonly BenchmarkRow[]> {
+  const counters = new Counters(clients);
+  const gaps = { pbft: [] as number[], raft: [] as number[] };
+  await setTimeout(SETTLE_MS);
+  counters.takeGap();
+  for (let round = 0; round < ROUNDS; round++) {
+    for (const [mechanism, measured] of Object.entries(gaps)) {
+      // Members of pbft may lie, so the word of one does not end it.
+      const asked = clients.slice(0, mechanism === 'raft' ? 2 : 1);
+      await Promise.all(asked.map((client) => client.admin('migrate', { mechanism, allowWeaker: true })));
+      await setTimeout(SETTLE_MS);
+      measured.push(counters.takeGap());
+    }
+  }
+  const { written, lost } = await counters.stop();
+  const row = { group: 'migration', peer: null };
+  const rows = Object.entries(gaps).map(([mechanism, measured]) => {
+    const worst = Math.max(...measured);
+    const what = `time without a write, worst of ${ROUNDS} to ${mechanism}, ${IN_FLIGHT} in flight, median ${median(measured).toFixed(0)} ms`;
+    return { ...row, what, unit: 'ms', ours: worst, budget: { words: 'at most 250 ms', met: worst <= 250 } };
+  });
+  const budget = { words: 'none', met: lost === 0 };
+  return [...rows, { ...row, what: `lost or repeated, of ${written} writes`, unit: 'writes', ours: lost, budget }];
+}
+
+/** Each writer counts a key up by compare-and-set: a write that is lost, or takes effect twice, makes a comparison fail. */
+class Counters {
+  readonly #writers: Promise<unknown>;
+  #isStopped = false;
+  #lastAnswer = performance.now();
+  #gap = 0;
+  #written = 0;
+  #lost = 0;
+
+  constructor(clients: readonly Client[]) {
+    const writers = Array.from({ length: IN_FLIGHT }, (_, i) => this.#count(clients[i % clients.length]!, `key-${i}`));
+    this.#writers = Promise.all(writers);
+    this.#writers.catch(() => {}); // `stop` throws it
+  }
+
+  /** The longest time without an answer since the last call, milliseconds. */
+  takeGap(): number {
+    const gap = Math.max(this.#gap, performance.now() - this.#lastAnswer);
+    this.#gap = 0;
+    return gap;
+  }
+
+  async stop(): Promise<{ readonly written: number; readonly lost: number }> {
+    this.#isStopped = true;
+    await this.#writers;
+    return { written: this.#written, lost: this.#lost };
+  }
+
+  async #count(client: Client, key: string): Promise<void> {
+    for (let count = 0; !this.#isStopped; count++) {
+      const { success } = await client.propose(key, count + 1, { expected: count === 0 ? null : count });
+      const now = performance.now();
+      this.#gap = Math.max(this.#gap, now - this.#lastAnswer);
+      this.#lastAnswer = now;
+      this.#written++;
+      if (!success) return void this.#lost++;
+    }
+  }
+}
