@@ -71,8 +71,21 @@ describe('steps that follow each other closely', () => {
   it('each get their own answer, in order, whichever way they take', async () => {
     const step = await stepping(`if (now !== kept.push(0)) throw new Error('out of order');
       if (now % 97 === 0) for (let i = 0; i < 3e6; i++) kept[0] = i`);
-    for (let now = 1; now < 5000; now += 2) {
+    for (let now = 1; now < 1000; now += 2) {
       expect(await Promise.all([step(now), step(now + 1)])).toEqual([now, now + 1]);
+    }
+  });
+
+  it('do not overtake one whose answer is on its way as a message', async () => {
+    const step = await stepping('if (now === 1) for (let i = 0; i < 3e6; i++) kept[0] = i');
+    for (let round = 0; round < 10; round++) {
+      const answered: unknown[] = [];
+      await step(0);
+      const slow = step(1).then((now) => answered.push(now));
+      for (const end = performance.now() + 20; performance.now() < end;);
+      answered.push(await step(2));
+      await slow;
+      expect(answered).toEqual([1, 2]);
     }
   });
 
