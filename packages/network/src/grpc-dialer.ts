@@ -1,5 +1,5 @@
 import { createSecureContext, type PeerCertificate, type SecureContextOptions } from 'node:tls';
-import { ChannelCredentials, Client, Metadata, type ClientDuplexStream } from '@grpc/grpc-js';
+import { ChannelCredentials, Client, connectivityState, Metadata, type ClientDuplexStream } from '@grpc/grpc-js';
 import { demandLoopback, formatAddress, parseAddress } from './address.ts';
 
 export interface Dialled {
@@ -51,6 +51,8 @@ export function dial(options: {
     'grpc.ssl_target_name_override': 'hypersync',
     ...(options.keepalive === true ? KEEPALIVE : {}),
   });
+  const connecting = new AbortController();
+  connectUntil(client, connecting.signal);
   const metadata = new Metadata();
   for (const [key, value] of Object.entries(options.metadata)) metadata.set(key, value);
   const same = (bytes: Buffer): Buffer => bytes;
@@ -59,10 +61,27 @@ export function dial(options: {
   return {
     stream,
     close() {
+      const state = client.getChannel().getConnectivityState(false);
       stream.cancel();
       client.close();
+      if (state !== connectivityState.READY && state !== connectivityState.SHUTDOWN) connecting.abort();
     },
   };
+}
+
+interface SubchannelPool {
+  getOrCreateSubchannel(target: unknown, address: object, ...rest: unknown[]): unknown;
+}
+
+/**
+ * grpc-js never gives up a socket that is still connecting: towards a host that is gone it keeps the process alive for two minutes, towards a
+ * frozen one for ever. It has no option for that, but hands its addresses to `net.connect` as they are, and the pool is this client's own.
+ */
+function connectUntil(client: Client, signal: AbortSignal): void {
+  const channel = client.getChannel() as unknown as { internalChannel: { subchannelPool: SubchannelPool } };
+  const pool = channel.internalChannel.subchannelPool;
+  const create = pool.getOrCreateSubchannel.bind(pool);
+  pool.getOrCreateSubchannel = (target, address, ...rest) => create(target, { ...address, signal }, ...rest);
 }
 
 /** Why a stream ended, out of what grpc-js wraps around it. */

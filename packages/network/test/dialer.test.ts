@@ -1,0 +1,37 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { once } from 'node:events';
+import { createServer, type AddressInfo, type Socket } from 'node:net';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { dial } from '../src/grpc-dialer.ts';
+
+describe.each([
+  ['with TLS', {}],
+  ['in plain text', null],
+])('who hangs up on somebody who says nothing, %s', (_, tls) => {
+  const call = async () => {
+    const server = createServer((socket) => socket.resume().on('error', () => {})).listen(0, '127.0.0.1');
+    onTestFinished(() => void server.close());
+    await once(server, 'listening');
+    const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+    return { server, ...dial({ address, tls, mismatch: () => undefined, path: '/a/b', metadata: {}, frameBytes: 1 }) };
+  };
+
+  it('leaves no socket that waits for a handshake', async () => {
+    const { server, close } = await call();
+    const [socket] = (await once(server, 'connection')) as [Socket];
+    await once(socket, 'data');
+    close();
+    await expect.poll(() => socket.destroyed).toBe(true);
+  });
+
+  it('leaves none that waits for a connection', async () => {
+    const made = Promise.withResolvers<unknown>();
+    subscribe('net.client.socket', made.resolve);
+    onTestFinished(() => void unsubscribe('net.client.socket', made.resolve));
+    const { close } = await call();
+    const { socket } = (await made.promise) as { readonly socket: Socket };
+    expect(socket.connecting).toBe(true);
+    close();
+    expect(socket.destroyed).toBe(true);
+  });
+});
