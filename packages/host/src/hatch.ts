@@ -66,7 +66,7 @@ export class Hatch {
     return new Uint8Array(buffer, byteOffset, length);
   }
 
-  /** Main thread, with each message to the worker: it hears none while it waits here. */
+  /** Main thread, before each message to the worker, which hears none while it waits here. Afterwards it would close what that message opens. */
   posted(): void {
     Atomics.add(this.#head, POSTED, 1);
     this.#change(OPEN, CLOSED);

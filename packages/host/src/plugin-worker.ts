@@ -147,8 +147,8 @@ export class PluginWorker {
 
   #post(request: WorkerRequest, moved?: Uint8Array): void {
     if (this.#ended !== null) return;
-    this.#worker.postMessage(request, moved === undefined ? [] : [moved.buffer as ArrayBuffer]);
     this.#hatch.posted();
+    this.#worker.postMessage(request, moved === undefined ? [] : [moved.buffer as ArrayBuffer]);
   }
 
   #replyTo(id: number, what: string, limitMs: number): Promise<WorkerReply> {
