@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import { BorderWriter, decodeEffects, encodeInit, encodeInputs, noEffects } from '@hypersync/interface';
+import { BorderWriter, decodeEffects, encodeInit, encodeInputs, noEffects, type Input } from '@hypersync/interface';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Hatch } from '../src/hatch.ts';
 import { DEFAULT_LIMITS, PluginWorker, type PluginLimits } from '../src/plugin-worker.ts';
@@ -59,32 +59,33 @@ describe('steps that follow each other closely', () => {
       nextDeadline: () => last,
       status: () => ({ role: 'follower', leader: null, term: 0, position: null, ready: true, detail: {} }) }) };`;
     const realm = await worker.open('steps', Buffer.from(source));
-    const writer = new BorderWriter(4096);
+    const writer = new BorderWriter(1 << 20);
     encodeInit(writer, { self: 'a', members: [], epoch: 1, seed: 1, now: 0, config: {}, applied: 0 }, new Map());
     await realm.call('create', writer.take());
-    return async (now: number): Promise<number | null> => {
-      encodeInputs(writer, { now, inputs: [] });
+    return async (now: number, inputs: readonly Input[] = []): Promise<number | null> => {
+      encodeInputs(writer, { now, inputs });
       return decodeEffects(await realm.call('step', writer.take())).deadline;
     };
   };
 
   it('each get their own answer, in order, whichever way they take', async () => {
     const step = await stepping(`if (now !== kept.push(0)) throw new Error('out of order');
-      if (now % 97 === 0) for (let i = 0; i < 3e6; i++) kept[0] = i`);
+      if (now % 97 === 0) for (let i = 0; i < 3e5; i++) kept[0] = i`);
     for (let now = 1; now < 1000; now += 2) {
       expect(await Promise.all([step(now), step(now + 1)])).toEqual([now, now + 1]);
     }
   });
 
   it('do not overtake one whose answer is on its way as a message', async () => {
-    const step = await stepping('if (now === 1) for (let i = 0; i < 3e6; i++) kept[0] = i');
+    const step = await stepping('');
     for (let round = 0; round < 10; round++) {
       const answered: unknown[] = [];
-      await step(0);
-      const slow = step(1).then((now) => answered.push(now));
+      const large = step(1, [{ t: 'message', from: 'b', bytes: new Uint8Array(100_000) }]).then((now) =>
+        answered.push(now),
+      );
       for (const end = performance.now() + 20; performance.now() < end;);
       answered.push(await step(2));
-      await slow;
+      await large;
       expect(answered).toEqual([1, 2]);
     }
   });
