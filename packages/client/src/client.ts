@@ -18,7 +18,7 @@ import {
   type Place,
   type ProposeRequest,
 } from '@hypersync/network';
-import { FollowLeader } from './follow-leader.ts';
+import { FollowLeader, LONELY } from './follow-leader.ts';
 import { SeveralNodes } from './several-nodes.ts';
 import { SteadyWatch, type WatchNews } from './steady-watch.ts';
 import { bytesOf, comparisonOf, Value, type Writable } from './value.ts';
@@ -71,8 +71,6 @@ const UNCERTAIN = ['HS-2017', 'HS-2020', 'HS-2021', 'HS-2059'];
 const PASSING = ['HS-2213', ...UNCERTAIN];
 /** Whoever is told one of these knows that a write may have taken effect. */
 const OPEN_ENDED = [...PASSING, 'HS-2058', 'HS-2215'];
-/** It is no use to ask that node again. */
-const LONELY = 'HS-2059';
 
 /**
  * A cluster from outside. Finds a node that answers, changes to another when it is lost or cut off, and repeats what has no answer. A write

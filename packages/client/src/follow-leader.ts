@@ -1,4 +1,4 @@
-import type { JsonValue } from '@hypersync/base';
+import { isHyperSyncError, type JsonValue } from '@hypersync/base';
 import {
   within,
   type ClientConnection,
@@ -15,6 +15,8 @@ const CALLS = 100;
 const PAUSE_MS = 5000;
 /** For a node to say who it is. */
 const ANSWER_MS = 2000;
+/** It is no use to ask that node again. */
+export const LONELY = 'HS-2059';
 
 /**
  * Talks to the leader once it is busy, which saves each call two messages between members. Any node answers correctly, so nothing waits for the
@@ -25,11 +27,13 @@ export class FollowLeader implements ClientConnection {
   readonly #connect: (addresses: readonly string[]) => ClientConnection;
   readonly #now: () => number;
   readonly #first: ClientConnection;
-  /** By address. Those of former leaders stay: calls and watches may be open on them. */
+  /** By address. Those of former leaders stay: calls may be open on them. */
   readonly #others = new Map<string, ClientConnection>();
   #chosen: ClientConnection;
   #calls = 0;
   #nextLook = 0;
+  /** Only calls find out that a node is cut off, so they stay where the watch is. */
+  #watches = false;
   #closed = false;
 
   /** `now`: milliseconds on a clock that never goes back. */
@@ -50,16 +54,17 @@ export class FollowLeader implements ClientConnection {
 
   propose(request: ProposeRequest): Promise<CommittedAnswer> {
     this.#count();
-    return this.#current().propose(request);
+    return this.#ask((connection) => connection.propose(request));
   }
 
   read(request: ReadRequest): Promise<ValuesAnswer> {
     // A weaker read is answered by the node that is asked.
     if ((request.level ?? 'linearizable') === 'linearizable') this.#count();
-    return this.#current().read(request);
+    return this.#ask((connection) => connection.read(request));
   }
 
   watch(from?: Place): AsyncIterableIterator<ClientNews> {
+    this.#watches = true;
     return this.#current().watch(from);
   }
 
@@ -72,15 +77,24 @@ export class FollowLeader implements ClientConnection {
     return this.#first.admin(command, body);
   }
 
-  /** All of them: a watch may be on any. */
   leave(): void {
-    this.#chosen = this.#first;
-    for (const connection of [this.#first, ...this.#others.values()]) connection.leave();
+    // Done by the call that was refused, which knew where.
   }
 
   close(): void {
     this.#closed = true;
     for (const connection of [this.#first, ...this.#others.values()]) connection.close();
+  }
+
+  #ask<T>(call: (connection: ClientConnection) => Promise<T>): Promise<T> {
+    const connection = this.#current();
+    return call(connection).catch((error: unknown) => {
+      if (isHyperSyncError(error) && error.code === LONELY) {
+        if (connection === this.#chosen) this.#chosen = this.#first;
+        connection.leave();
+      }
+      throw error;
+    });
   }
 
   #current(): ClientConnection {
@@ -89,7 +103,7 @@ export class FollowLeader implements ClientConnection {
   }
 
   #count(): void {
-    if (++this.#calls % CALLS !== 0 || this.#now() < this.#nextLook) return;
+    if (++this.#calls % CALLS !== 0 || this.#watches || this.#now() < this.#nextLook) return;
     this.#nextLook = Number.POSITIVE_INFINITY;
     void this.#look().finally(() => (this.#nextLook = this.#now() + PAUSE_MS));
   }
@@ -108,7 +122,7 @@ export class FollowLeader implements ClientConnection {
     const connection = known ?? this.#connect([address]);
     if (known === undefined) this.#others.set(address, connection);
     const leads = (await reportOf(connection)).node === leader;
-    if (leads) this.#chosen = connection;
+    if (leads && !this.#watches) this.#chosen = connection;
     else if (known === undefined) {
       this.#others.delete(address);
       connection.close();

@@ -19,7 +19,7 @@ export function asDecided(
   value: Writable,
   options: { readonly expected?: Writable | undefined } = {},
 ): Uint8Array {
-  return encodeWrite({ key, value: bytesOf(value), ...comparisonOf(options) });
+  return encodeWrite({ key, value: bytesOf(value), ...comparisonOf(options) }).slice();
 }
 
 /** Given as undefined, `expected` means what a read says of a key that holds nothing; not given, that nothing is compared. */

@@ -1,16 +1,18 @@
 import { setImmediate as turn } from 'node:timers/promises';
+import { HyperSyncError } from '@hypersync/base';
 import type { ClientConnection } from '@hypersync/network';
 import { expect, it } from 'vitest';
 import { FollowLeader } from '../src/follow-leader.ts';
 
 /** Three nodes whose addresses are their names. */
 function stage(leader: string) {
-  const world = { leader, down: '', now: 0, dialled: 0, open: new Set<string>() };
+  const world = { leader, down: '', alone: '', left: [] as string[], now: 0, dialled: 0, open: new Set<string>() };
   const connect = ([node = '']: readonly string[]): ClientConnection => {
     world.dialled++;
     world.open.add(node);
     const answer = async () => {
       if (node === world.down) throw new Error('down');
+      if (node === world.alone) throw new HyperSyncError('HS-2059', 'alone');
       return { node, forwardsTo: node === world.leader ? null : world.leader };
     };
     const connection = {
@@ -19,7 +21,8 @@ function stage(leader: string) {
       },
       propose: answer,
       status: answer,
-      leave: () => {},
+      watch: () => {},
+      leave: () => world.left.push(node),
       close: () => world.open.delete(node),
     };
     return connection as unknown as ClientConnection;
@@ -46,12 +49,28 @@ it('goes to the leader once it is busy, and on to the next one', async () => {
   expect([...world.open]).toEqual([]);
 });
 
-it.each(['lost', 'alone'])('is back where it began when the leader is %s', async (how) => {
-  const { world, client, after } = stage('c');
+it('is back where it began when the leader is lost', async () => {
+  const { world, after } = stage('c');
   expect(await after(100)).toBe('c');
-  if (how === 'lost') world.down = 'c';
-  else client.leave();
+  world.down = 'c';
   expect(await after(0)).toBe('a');
+});
+
+it('leaves a leader that is cut off, and nobody else', async () => {
+  const { world, client, after } = stage('c');
+  await after(100);
+  world.alone = 'c';
+  await expect(after(2)).rejects.toMatchObject({ code: 'HS-2059' });
+  client.leave();
+  expect(await after(0)).toBe('a');
+  expect(new Set(world.left)).toEqual(new Set('c'));
+});
+
+it('stays with its watch, also one that begins while it looks', async () => {
+  const { client, after } = stage('c');
+  const busy = after(100);
+  client.watch();
+  expect(await busy).toBe('a');
 });
 
 it('stays where it cannot reach the leader, and does not look again at once', async () => {
