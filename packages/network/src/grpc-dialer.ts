@@ -81,7 +81,17 @@ function connectUntil(client: Client, signal: AbortSignal): void {
   const channel = client.getChannel() as unknown as { internalChannel: { subchannelPool: SubchannelPool } };
   const pool = channel.internalChannel.subchannelPool;
   const create = pool.getOrCreateSubchannel.bind(pool);
-  pool.getOrCreateSubchannel = (target, address, ...rest) => create(target, { ...address, signal }, ...rest);
+  pool.getOrCreateSubchannel = (target, address, ...rest) => {
+    const abortable = {
+      ...address,
+      // grpc-js also dials once more after it was closed, and Node connects in spite of a signal that came before.
+      get signal() {
+        signal.throwIfAborted();
+        return signal;
+      },
+    };
+    return create(target, abortable, ...rest);
+  };
 }
 
 /** Why a stream ended, out of what grpc-js wraps around it. */

@@ -30,4 +30,3 @@ export { SessionPool } from './session-pool.ts';
 export { decodeWrite, demandKey, encodeWrite, type KeyWrite } from './key-write.ts';
 export { within } from './within.ts';
 export { OpenCalls } from './open-calls.ts';
-export { plainView } from './frame-writer.ts';

@@ -5,6 +5,8 @@ export const FRAME_PAYLOAD = 64 * 1024;
 
 /** What a message costs beside its bytes, so that empty ones are not free. */
 const MESSAGE_COST = 64;
+/** Behind so many, a message that is a small part of its memory is copied: it would keep all of that while it waits. */
+const BACKLOG = 64;
 
 /** Messages on their way out of one lane: bounded in bytes, in order, cut into parts that fit a frame. */
 export class Outbox {
@@ -35,7 +37,8 @@ export class Outbox {
     const cost = bytes.length + MESSAGE_COST;
     if (this.#cost + cost > this.#limit) return false;
     this.#cost += cost;
-    this.#waiting.push({ channel, bytes });
+    const keepsMore = this.length >= BACKLOG && 2 * bytes.length < bytes.buffer.byteLength;
+    this.#waiting.push({ channel, bytes: keepsMore ? new Uint8Array(bytes) : bytes });
     return true;
   }
 

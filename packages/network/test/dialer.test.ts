@@ -13,7 +13,8 @@ describe.each([
     onTestFinished(() => void server.close());
     await once(server, 'listening');
     const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-    return { server, ...dial({ address, tls, mismatch: () => undefined, path: '/a/b', metadata: {}, frameBytes: 1 }) };
+    const options = { address, tls, mismatch: () => undefined, path: '/a/b', metadata: {}, frameBytes: 1 };
+    return { server, options, ...dial(options) };
   };
 
   it('leaves no socket that waits for a handshake', async () => {
@@ -22,6 +23,18 @@ describe.each([
     await once(socket, 'data');
     close();
     await expect.poll(() => socket.destroyed).toBe(true);
+  });
+
+  it('makes none afterwards', async () => {
+    const sockets: Socket[] = [];
+    const note = (made: unknown): unknown => sockets.push((made as { readonly socket: Socket }).socket);
+    subscribe('net.client.socket', note);
+    onTestFinished(() => void unsubscribe('net.client.socket', note));
+    const { server, options, close } = await call();
+    dial(options).close();
+    await once(server, 'connection');
+    close();
+    expect(sockets).toHaveLength(1);
   });
 
   it('leaves none that waits for a connection', async () => {
