@@ -27,6 +27,7 @@ it('a key that stays holds its own bytes, and not those of the writes around it'
   }
   expect(held() - before).toBeLessThan(20e6);
   expect(state.machine.read('stays-0')).toEqual([new Uint8Array(100)]);
+  expect(state.machine.read('stays-0')[0]?.buffer.byteLength).toBe(100);
 });
 
 it('an application may keep its commands: each has memory of its own', () => {

@@ -1,5 +1,5 @@
 import { BorderReader, BorderWriter, type KeyedValues } from '@hypersync/interface';
-import { decodeWrite, plainView, type KeyWrite } from '@hypersync/network';
+import { decodeWrite, type KeyWrite } from '@hypersync/network';
 import type { StateMachine } from './state-machine.ts';
 
 /** Kept in order for readers; the state of the map is complete however long ago its keys were set. */
@@ -19,7 +19,7 @@ type Packed = string;
 
 const pack = ({ buffer, byteOffset, length }: Uint8Array): Packed =>
   Buffer.from(buffer, byteOffset, length).toString('latin1');
-const unpack = (packed: Packed): Uint8Array => plainView(Buffer.from(packed, 'latin1'));
+const unpack = (packed: Packed): Uint8Array => new Uint8Array(Buffer.from(packed, 'latin1'));
 
 /** The built-in application: a map from keys to values, and the latest decided values in order. */
 export class KeyValue implements StateMachine {
@@ -54,7 +54,7 @@ export class KeyValue implements StateMachine {
     writer.list(recent, (value) => writer.bytes(unpack(value)));
     writer.list(entries, ([key, value]) => {
       writer.text(key);
-      writer.bytes(unpack(value));
+      writer.bytes(Buffer.from(value, 'latin1'));
     });
     return writer.take();
   }

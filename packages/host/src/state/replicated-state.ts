@@ -61,7 +61,7 @@ export class ReplicatedState {
 
   #change(index: number, session: number, sequence: number, value: Uint8Array): boolean {
     // The value lies in the buffer of a whole reply, which would be kept with it; so would a piece of Node's pool.
-    const command = this.machine.borrows === true ? value : new Uint8Array(value);
+    const command = this.machine.borrows === true ? value : Buffer.from(new Uint8Array(value).buffer);
     const answer = this.machine.apply(command, { epoch: this.#epoch, index });
     this.#answers.record(session, sequence, answer);
     return answer !== UNCHANGED;
