@@ -114,8 +114,7 @@ export class HostCluster {
       Promise.reject(new Error(`${host} ended with ${code}: ${said}`)),
     );
     const [line] = (await Promise.race([first, ended])) as [string];
-    // News is one line; an error has several, and then the process ends.
-    if (line === '{') await ended;
+    if ((JSON.parse(line) as { readonly kind: string }).kind === 'error') await ended;
     ended.catch(() => {});
   }
 
