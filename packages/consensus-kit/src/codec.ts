@@ -36,22 +36,20 @@ export class ByteWriter {
   #reserve(count: number): number {
     const at = this.#length;
     this.#length = at + count;
-    if (this.#length > this.#buffer.length) {
-      const larger = new Uint8Array(Math.max(this.#length, this.#buffer.length * 2));
-      larger.set(this.#buffer);
-      this.#buffer = larger;
-    }
+    if (at + count > this.#buffer.length) this.#grow(at + count);
     return at;
   }
 
-  #byte(value: number): void {
-    const at = this.#reserve(1); // first: it may replace the buffer
-    this.#buffer[at] = value;
+  #grow(capacity: number): void {
+    const larger = new Uint8Array(Math.max(capacity, this.#buffer.length * 2));
+    larger.set(this.#buffer);
+    this.#buffer = larger;
   }
 
   u8(value: number): this {
     checkRange(value, 0xff, 'u8');
-    this.#byte(value);
+    const at = this.#reserve(1); // first: it may replace the buffer
+    this.#buffer[at] = value;
     return this;
   }
 
@@ -79,14 +77,36 @@ export class ByteWriter {
 
   /** A non-negative safe integer in 1 to 8 bytes: seven bits a byte, lowest first (LEB128). */
   varint(value: number): this {
+    if ((value & 0x7f) !== value || this.#length === this.#buffer.length) return this.#anyVarint(value);
+    this.#buffer[this.#length++] = value;
+    return this;
+  }
+
+  /** Apart, so that the engine takes the common case into its callers. */
+  #anyVarint(value: number): this {
     checkRange(value, Number.MAX_SAFE_INTEGER, 'varint');
+    let count = 1;
+    for (let bound = 0x80; value >= bound; bound *= 0x80) count++;
+    let at = this.#reserve(count);
+    const buffer = this.#buffer;
     let rest = value;
     while (rest >= 0x80) {
-      this.#byte((rest & 0x7f) | 0x80); // exact also above 2^32: the low bits of a safe integer
+      buffer[at++] = (rest & 0x7f) | 0x80; // exact also above 2^32: the low bits of a safe integer
       rest = rest < TWO_32 ? rest >>> 7 : Math.floor(rest / 0x80);
     }
-    this.#byte(rest);
+    buffer[at] = rest;
     return this;
+  }
+
+  /**
+   * Each as `varint` would; the caller vouches for their range. For thousands of wide numbers: through `varint` they would have the engine
+   * compile it anew, and all that calls it, in the middle of a snapshot.
+   */
+  varints(values: Float64Array): this {
+    const bytes = new Uint8Array(8 * values.length);
+    let at = 0;
+    for (let i = 0; i < values.length; i++) at = putWide(bytes, at, values[i]!);
+    return this.raw(bytes.subarray(0, at));
   }
 
   /** All NaNs are written as one, so that equal states have equal bytes. Big-endian. */
@@ -132,7 +152,7 @@ export class ByteWriter {
       this.#buffer = this.#buffer.subarray(0, this.#length);
       return this.#buffer;
     }
-    const written = this.#buffer.slice(0, this.#length);
+    const written = copyOf(this.#buffer, 0, this.#length);
     if (this.#buffer.length === SPARE_BYTES && this.#length < SPARE_BYTES) {
       if (SPARE.length < MAX_SPARE) SPARE.push(this.#buffer);
       this.#buffer = written; // full, so that going on moves to a buffer of its own
@@ -214,16 +234,16 @@ export class ByteReader {
 
   /** A safe integer in [0, max]. */
   varint(max: number = Number.MAX_SAFE_INTEGER): number {
-    let value = 0;
-    let scale = 1;
-    for (let i = 0; i < 8; i++) {
-      const byte = this.u8();
+    const bytes = this.#bytes;
+    const start = this.#offset;
+    const end = this.#ok ? Math.min(start + 8, bytes.length) : start;
+    for (let at = start, value = 0, scale = 1; at < end; at++, scale *= 0x80) {
+      const byte = bytes[at]!;
       value += (byte & 0x7f) * scale;
-      if (byte < 0x80) {
-        if ((byte === 0 && i > 0) || value > max) this.fail();
-        return this.#ok ? value : 0;
-      }
-      scale *= 0x80;
+      if (byte >= 0x80) continue;
+      if ((byte === 0 && at > start) || value > max) break;
+      this.#offset = at + 1;
+      return value;
     }
     this.fail();
     return 0;
@@ -256,7 +276,7 @@ export class ByteReader {
   /** A copy of exactly `length` bytes. */
   raw(length: number): Uint8Array {
     const at = this.#take(length);
-    return at < 0 || length === 0 ? EMPTY : this.#bytes.slice(at, at + length);
+    return at < 0 || length === 0 ? EMPTY : copyOf(this.#bytes, at, at + length);
   }
 
   /** How far it has read. */
@@ -276,7 +296,7 @@ export class ByteReader {
   }
 
   #between(from: number, to: number): Uint8Array {
-    return to - from <= IN_HEAP ? this.#bytes.slice(from, to) : this.#bytes.subarray(from, to);
+    return to - from <= IN_HEAP ? copyOf(this.#bytes, from, to) : this.#bytes.subarray(from, to);
   }
 
   /** At most `max` items; reading stops at the first bad one, so a forged count costs nothing. Empty once not ok. */
@@ -303,6 +323,27 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const length = Math.min(a.length, b.length);
   for (let i = 0; i < length; i++) if (a[i] !== b[i]) return a[i]! - b[i]!;
   return a.length - b.length;
+}
+
+/** A varint, in two halves that are small integers. Returns where it ends. */
+function putWide(bytes: Uint8Array, from: number, value: number): number {
+  let at = from;
+  let low = value & 0x0fff_ffff;
+  let high = (value / 0x1000_0000) | 0;
+  for (; high > 0 || low >= 0x80; high >>= 7) {
+    bytes[at++] = low | 0x80;
+    low = (low >> 7) | ((high & 0x7f) << 21);
+  }
+  bytes[at] = low;
+  return at + 1;
+}
+
+/** For a few bytes `slice` takes longer to find out what to make than to copy them. */
+function copyOf(bytes: Uint8Array, from: number, to: number): Uint8Array {
+  if (to - from > SHORT) return bytes.slice(from, to);
+  const copy = new Uint8Array(to - from);
+  for (let i = 0; i < to - from; i++) copy[i] = bytes[from + i]!;
+  return copy;
 }
 
 /** Null unless all of it is ASCII. */

@@ -3,7 +3,7 @@ export { ByteReader, ByteWriter, compareBytes, sameBytes } from './codec.ts';
 export { Prng } from './prng.ts';
 export { WeightTable } from './weights.ts';
 export { EffectsBuilder } from './effects-builder.ts';
-export { NONE, withOneMore } from './short-list.ts';
+export { NONE, withOneMore, withoutFirst } from './short-list.ts';
 export { StateWriter, type PlainData } from './state-writer.ts';
 export { sha256 } from './sha256.ts';
 export { decodeUtf8, encodeUtf8 } from './utf8.ts';
@@ -21,7 +21,7 @@ export { Authorship, type Made } from './authorship.ts';
 export {
   BUNDLE_OVERHEAD,
   BundlePool,
-  certifyOperation,
+  certifierOf,
   isProven,
   type DecisionClaim,
   type ProofRules,

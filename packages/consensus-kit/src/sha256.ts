@@ -53,7 +53,7 @@ export function sha256(bytes: Uint8Array, length: number = bytes.length): Uint8A
 function finish(length: number, rest: number): void {
   const end = (Math.floor((rest + 8) / BLOCK_BYTES) + 1) * BLOCK_BYTES;
   SCRATCH[rest] = 0x80;
-  SCRATCH.fill(0, rest + 1, end - 8);
+  for (let i = rest + 1; i < end - 8; i++) SCRATCH[i] = 0; // `fill` is a call into the engine
   BLOCK.setUint32(end - 8, Math.floor(length / 0x2000_0000));
   BLOCK.setUint32(end - 4, length << 3);
   compressAll(end);

@@ -3,6 +3,16 @@ import * as fc from 'fast-check';
 import { ByteReader, ByteWriter, decodeUtf8, encodeUtf8 } from '../src/index.ts';
 
 describe('byte codec', () => {
+  it('writes many numbers at once as it writes each', () => {
+    const edge = fc.tuple(fc.nat(52), fc.nat(2)).map(([bits, above]) => 2 ** bits - 1 + above);
+    fc.assert(
+      fc.property(fc.array(fc.oneof(edge, fc.maxSafeNat())), (values) => {
+        const each = values.reduce((writer, value) => writer.varint(value), new ByteWriter());
+        expect(new ByteWriter().varints(Float64Array.from(values)).finish()).toEqual(each.finish());
+      }),
+    );
+  });
+
   it('reads back what was written', () => {
     const bytes = new ByteWriter(1)
       .u8(255)

@@ -6,7 +6,7 @@ import {
   BundlePool,
   ByteReader,
   ByteWriter,
-  certifyOperation,
+  certifierOf,
   ClientDesk,
   EffectsBuilder,
   encodeStopSign,
@@ -59,7 +59,7 @@ describe('certificates of single operations', () => {
         const proof = new ByteWriter()
           .list([bundle('b', 1, [append('x')]), one], (w, { id }) => void w.raw(id))
           .finish();
-        const certificate = certifyOperation(proof, one, place);
+        const certificate = certifierOf(proof, one)(place);
         expect(await believed(certificate, operations[place]!.value)).toBe(true);
         expect(await believed(certificate, bytes('another'))).toBe(false);
         if (size > 1) expect(await believed(certificate, operations[(place + 1) % size]!.value)).toBe(false);
@@ -67,8 +67,23 @@ describe('certificates of single operations', () => {
     );
   });
 
+  it('cost a large bundle about as much as hashing it, not that for each operation', () => {
+    const operations = Array.from({ length: 1024 }, (_, i) => append(`value ${i}`));
+    const least = (work: () => unknown): number => {
+      const times = Array.from({ length: 5 }, () => {
+        const start = performance.now();
+        work();
+        return performance.now() - start;
+      });
+      return Math.min(...times);
+    };
+    const large = bundle('a', 1, operations);
+    const certifying = least(() => [...operations.keys()].map(certifierOf(bytes('proof'), large)));
+    expect(certifying / least(() => bundle('a', 1, operations))).toBeLessThan(50);
+  });
+
   it('are empty where there is no proof, and prove nothing', async () => {
-    expect(certifyOperation(new Uint8Array(0), bundle('a', 1, [append('x')]), 0)).toEqual(new Uint8Array(0));
+    expect(certifierOf(new Uint8Array(0), bundle('a', 1, [append('x')]))(0)).toEqual(new Uint8Array(0));
     expect(await believed(new Uint8Array(0), bytes('x'))).toBe(false);
   });
 
@@ -471,4 +486,14 @@ describe('bounds per peer', () => {
     ]);
     expect(made).toBe(4);
   });
+});
+
+it('a bundle that was read keeps nothing of the message that it came in', () => {
+  const sent = bundle('a', 1, [append('x'.repeat(90)), append(''), append('y'.repeat(80))]);
+  const writer = new ByteWriter();
+  writeBundle(writer, sent);
+  const message = writer.finish();
+  const read = readBundle(new ByteReader(message), LIMITS);
+  message.fill(0);
+  expect(read).toEqual(sent);
 });

@@ -1,7 +1,6 @@
 import type { NodeId } from '@hypersync/interface';
 import type { Signed } from '../authenticator.ts';
 import { ByteReader, ByteWriter } from '../codec.ts';
-import { sha256 } from '../sha256.ts';
 import { hashKey, shortKey } from './hash-key.ts';
 import { rootOf } from './hash-tree.ts';
 
@@ -77,7 +76,7 @@ export function makeBundle(
   const leaves = operations.map(operationLeaf);
   const id = bundleIdFrom({ origin, incarnation, number }, operations.length, rootOf(leaves));
   const bundle = { origin, incarnation, number, operations, id, key: hashKey(id), size, signature };
-  LEAVES.set(bundle, leaves);
+  LEAVES.set(bundle, joined(leaves));
   return bundle;
 }
 
@@ -86,7 +85,7 @@ const LEAF_TAG = 0;
 /** Hash of an operation, under a tag that no inner hash of a tree has. */
 export function operationLeaf({ kind, session, sequence, value }: Operation): Uint8Array {
   const writer = new ByteWriter(value.length + 32).u8(LEAF_TAG).u8(KINDS.indexOf(kind));
-  return sha256(writer.varint(session).varint(sequence).bytes(value).finish());
+  return writer.varint(session).varint(sequence).bytes(value).hash();
 }
 
 /** `root`: of the hash tree of so many operations. */
@@ -95,17 +94,36 @@ export function bundleIdFrom(
   count: number,
   root: Uint8Array,
 ): Uint8Array {
-  return sha256(new ByteWriter(128).string(origin).varint(incarnation).varint(number).varint(count).raw(root).finish());
+  return new ByteWriter(128).string(origin).varint(incarnation).varint(number).varint(count).raw(root).hash();
 }
 
 /** Hashing is dear: made once, and used for the id, for certificates, and to know retries by. */
-const LEAVES = new WeakMap<object, readonly Uint8Array[]>();
+const LEAVES = new WeakMap<object, Uint8Array>();
 
 /** The hash of each operation, in order. */
 export function leavesOf(bundle: Bundle): readonly Uint8Array[] {
-  let leaves = LEAVES.get(bundle);
-  if (leaves === undefined) LEAVES.set(bundle, (leaves = bundle.operations.map(operationLeaf)));
-  return leaves;
+  const leaves = LEAVES.get(bundle) ?? joined(bundle.operations.map(operationLeaf));
+  LEAVES.set(bundle, leaves);
+  return bundle.operations.length === 1
+    ? [leaves]
+    : bundle.operations.map((_, i) => leaves.subarray(32 * i, 32 * i + 32));
+}
+
+/** Logs keep operations by the ten thousand, and each buffer of theirs makes every full collection longer. */
+function joined(parts: readonly Uint8Array[]): Uint8Array {
+  const writer = new ByteWriter(parts.reduce((sum, { length }) => sum + length, 0));
+  for (const part of parts) writer.raw(part);
+  return writer.finish();
+}
+
+/** With their values in one buffer, which keeps nothing else of the message that they came in. */
+function detached(operations: readonly Operation[]): readonly Operation[] {
+  const values = joined(operations.map(({ value }) => value));
+  let at = 0;
+  return operations.map(({ kind, session, sequence, value: { length } }) => {
+    const value = length === values.length ? values : values.subarray(at, (at += length));
+    return { kind, session, sequence, value };
+  });
 }
 
 /** What the origin signs. */
@@ -142,7 +160,7 @@ export function readBundle(reader: ByteReader, limits: BundleLimits): Bundle {
   });
   const signature = reader.bytes(MAX_SIGNATURE);
   if (operations.length === 0 || number < 1 || origin === '') reader.fail();
-  return makeBundle(origin, incarnation, number, operations, signature);
+  return makeBundle(origin, incarnation, number, detached(operations), signature);
 }
 
 function readOperation(reader: ByteReader, maxValueBytes: number): Operation {
@@ -150,7 +168,7 @@ function readOperation(reader: ByteReader, maxValueBytes: number): Operation {
   if (kind === undefined) reader.fail();
   const session = reader.varint();
   const sequence = reader.varint();
-  return { kind: kind ?? 'append', session, sequence, value: reader.bytes(maxValueBytes) };
+  return { kind: kind ?? 'append', session, sequence, value: reader.part(maxValueBytes) };
 }
 
 /** `retryKey` of each operation of the bundle. */

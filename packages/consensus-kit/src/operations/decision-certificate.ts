@@ -4,27 +4,31 @@ import { ByteReader, ByteWriter } from '../codec.ts';
 import { WeightTable } from '../weights.ts';
 import { bundleIdFrom, leavesOf, MAX_OPERATIONS, operationLeaf, type Bundle } from './bundle.ts';
 import { hashKey } from './hash-key.ts';
-import { pathOf, rootFrom } from './hash-tree.ts';
+import { pathsOf, rootFrom } from './hash-tree.ts';
 
 /**
- * The certificate of one decided operation: a mechanism's proof that some bundles were decided, and what binds the operation to one of them. Without a
- * proof (empty) there is no certificate.
+ * Makes the certificates of a decided bundle's operations, by their places: a mechanism's proof that some bundles were decided, and what binds the
+ * operation to one of them. Without a proof (empty) there is no certificate.
  */
-export function certifyOperation(proof: Uint8Array, bundle: Bundle, place: number): Uint8Array {
-  if (proof.length === 0) return proof;
+export function certifierOf(proof: Uint8Array, bundle: Bundle): (place: number) => Uint8Array {
+  if (proof.length === 0) return () => proof;
   const { origin, incarnation, number, operations } = bundle;
-  const { session, sequence } = operations[place]!;
-  return new ByteWriter(proof.length + 512)
-    .bytes(proof)
-    .string(origin)
-    .varint(incarnation)
-    .varint(number)
-    .varint(operations.length)
-    .varint(place)
-    .varint(session)
-    .varint(sequence)
-    .list(pathOf(leavesOf(bundle), place), (w, hash) => void w.raw(hash))
-    .finish();
+  let pathOf: ReturnType<typeof pathsOf> | null = null;
+  return (place) => {
+    pathOf ??= pathsOf(leavesOf(bundle));
+    const { session, sequence } = operations[place]!;
+    return new ByteWriter(proof.length + 512)
+      .bytes(proof)
+      .string(origin)
+      .varint(incarnation)
+      .varint(number)
+      .varint(operations.length)
+      .varint(place)
+      .varint(session)
+      .varint(sequence)
+      .list(pathOf(place), (w, hash) => void w.raw(hash))
+      .finish();
+  };
 }
 
 /** What a mechanism knows of its own proofs. */

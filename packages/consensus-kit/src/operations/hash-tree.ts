@@ -6,12 +6,13 @@ import { sha256 } from '../sha256.ts';
  */
 const NODE_TAG = 1;
 
+/** Filled and hashed in one go: one byte too long for the heap, a new one costs as much as the hash. */
+const JOINED = new Uint8Array(65).fill(NODE_TAG);
+
 function above(left: Uint8Array, right: Uint8Array): Uint8Array {
-  const joined = new Uint8Array(65);
-  joined[0] = NODE_TAG;
-  joined.set(left, 1);
-  joined.set(right, 33);
-  return sha256(joined);
+  JOINED.set(left, 1);
+  JOINED.set(right, 33);
+  return sha256(JOINED);
 }
 
 function levelAbove(level: readonly Uint8Array[]): Uint8Array[] {
@@ -28,14 +29,11 @@ export function rootOf(leaves: readonly Uint8Array[]): Uint8Array {
   return level[0] ?? new Uint8Array(32);
 }
 
-/** What is missing between a leaf and the root, from below. */
-export function pathOf(leaves: readonly Uint8Array[], place: number): Uint8Array[] {
-  const path: Uint8Array[] = [];
-  for (let level = leaves, i = place; level.length > 1; level = levelAbove(level), i >>= 1) {
-    const sibling = level[i ^ 1];
-    if (sibling !== undefined) path.push(sibling);
-  }
-  return path;
+/** For the place of a leaf, what is missing between it and the root, from below. The tree is hashed once, here. */
+export function pathsOf(leaves: readonly Uint8Array[]): (place: number) => Uint8Array[] {
+  const levels = [leaves];
+  while (levels.at(-1)!.length > 2) levels.push(levelAbove(levels.at(-1)!));
+  return (place) => levels.map((level, height) => level[(place >> height) ^ 1]).filter((hash) => hash !== undefined);
 }
 
 /** The root that a leaf at this place of so many has with this path; null where the path does not fit. */

@@ -14,7 +14,7 @@ export {
   type Operation,
   type OperationKind,
 } from './bundle.ts';
-export { certifyOperation, isProven, type DecisionClaim, type ProofRules } from './decision-certificate.ts';
+export { certifierOf, isProven, type DecisionClaim, type ProofRules } from './decision-certificate.ts';
 export { BundlePool } from './bundle-pool.ts';
 export { ClientDesk, type ClientDeskOptions } from './client-desk.ts';
 export { hashKey, hashList } from './hash-key.ts';

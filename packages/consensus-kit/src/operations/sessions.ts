@@ -112,9 +112,13 @@ export class Sessions {
   }
 
   #write(writer: ByteWriter, from: number, to: number): void {
-    writer.varint(Math.max(0, to - from + 1));
-    for (let n = from; n <= to; n++)
-      writer.varint(this.#field(n, 0)).varint(this.#field(n, 1)).varint(this.#field(n, 2));
+    const count = Math.max(0, to - from + 1);
+    const start = FIELDS * (from & (this.#newest.length - 1));
+    const older = this.#ring.subarray(start, start + FIELDS * count);
+    writer
+      .varint(count)
+      .varints(older)
+      .varints(this.#ring.subarray(0, FIELDS * count - older.length));
   }
 }
 

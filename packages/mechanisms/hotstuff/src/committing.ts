@@ -1,4 +1,4 @@
-import { certifyOperation } from '@hypersync/consensus-kit';
+import { certifierOf } from '@hypersync/consensus-kit';
 import type { StoreOp } from '@hypersync/interface';
 import { decideAccusation } from '@hypersync/governance';
 import { culpritOf } from './accountability.ts';
@@ -62,6 +62,7 @@ function certificatesOf(s: State, committed: Committed): Uint8Array[] {
 function deliver(s: State, { bundles }: FullBlock, certificate: Uint8Array): void {
   for (const bundle of bundles) {
     const results = s.ledger.apply(bundle);
+    const certify = certifierOf(certificate, bundle);
     for (const { operation, place, index, result } of results) {
       if (result !== 'delivered' || index <= s.floor) continue;
       s.fx.deliver({
@@ -71,7 +72,7 @@ function deliver(s: State, { bundles }: FullBlock, certificate: Uint8Array): voi
         sequence: operation.sequence,
         key: '',
         value: operation.value,
-        certificate: certifyOperation(certificate, bundle, place),
+        certificate: certify(place),
       });
       s.delivered = true;
     }

@@ -1,5 +1,5 @@
 import {
-  certifyOperation,
+  certifierOf,
   ByteReader,
   ByteWriter,
   hashKey,
@@ -88,6 +88,7 @@ function noteProgress(s: State, number: number, batch: Batch, fresh: readonly Bu
 export function deliver(s: State, batch: Batch, certificate: Uint8Array): void {
   for (const bundle of batch.bundles) {
     const results = s.ledger.apply(bundle);
+    const certify = certifierOf(certificate, bundle);
     for (const { operation, place, index, result } of results) {
       if (result === 'accused') decideAccusation(s, bundle.origin, operation.value);
       if (result !== 'delivered' || index <= s.floor) continue;
@@ -98,7 +99,7 @@ export function deliver(s: State, batch: Batch, certificate: Uint8Array): void {
         sequence: operation.sequence,
         key: '',
         value: operation.value,
-        certificate: certifyOperation(certificate, bundle, place),
+        certificate: certify(place),
       });
       s.delivered = true;
     }

@@ -1,4 +1,4 @@
-import { certifyOperation } from '@hypersync/consensus-kit';
+import { certifierOf } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import { encodeEvidence } from '@hypersync/governance';
 import { sameCheckpoint, type Attestation, type Checkpoint } from './attestation.ts';
@@ -48,6 +48,7 @@ export function deliver(s: State, block: Block, certificate: Uint8Array): void {
   }
   for (const bundle of block.bundles) {
     const results = s.ledger.apply(bundle);
+    const certify = certifierOf(certificate, bundle);
     for (const { operation, place, index, result } of results) {
       if (result !== 'delivered' || index <= s.floor) continue;
       s.fx.deliver({
@@ -57,7 +58,7 @@ export function deliver(s: State, block: Block, certificate: Uint8Array): void {
         sequence: operation.sequence,
         key: '',
         value: operation.value,
-        certificate: certifyOperation(certificate, bundle, place),
+        certificate: certify(place),
       });
       s.delivered = true;
     }

@@ -1,4 +1,4 @@
-import { certifyOperation } from '@hypersync/consensus-kit';
+import { certifierOf } from '@hypersync/consensus-kit';
 import type { StoreOp } from '@hypersync/interface';
 import { decideAccusation } from '@hypersync/governance';
 import type { Block } from './block.ts';
@@ -31,6 +31,7 @@ export function finalizeChain(s: State): void {
 export function deliver(s: State, block: Block, certificate: Uint8Array): void {
   for (const bundle of block.bundles) {
     const results = s.ledger.apply(bundle);
+    const certify = certifierOf(certificate, bundle);
     for (const { operation, place, index, result } of results) {
       if (result === 'accused') decideAccusation(s, bundle.origin, operation.value);
       if (result !== 'delivered' || index <= s.floor) continue;
@@ -41,7 +42,7 @@ export function deliver(s: State, block: Block, certificate: Uint8Array): void {
         sequence: operation.sequence,
         key: '',
         value: operation.value,
-        certificate: certifyOperation(certificate, bundle, place),
+        certificate: certify(place),
       });
       s.delivered = true;
     }

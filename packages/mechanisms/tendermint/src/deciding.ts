@@ -1,4 +1,4 @@
-import { certifyOperation } from '@hypersync/consensus-kit';
+import { certifierOf } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import { noteProof } from './accusing.ts';
 import { encodeDecisionProof } from './decision-proof.ts';
@@ -43,9 +43,11 @@ export function deliver(s: State, decided: Decided): void {
   let certificate: Uint8Array | null = null;
   for (const bundle of block.bundles) {
     const results = s.ledger.apply(bundle);
+    let certify: ReturnType<typeof certifierOf> | null = null;
     for (const { operation, place, index, result } of results) {
       if (result !== 'delivered' || index <= s.floor) continue;
       certificate ??= encodeDecisionProof(decided, s.setup.table);
+      certify ??= certifierOf(certificate, bundle);
       s.fx.deliver({
         position: { class: 'total-order', epoch: s.setup.epoch, index },
         proposer: bundle.origin,
@@ -53,7 +55,7 @@ export function deliver(s: State, decided: Decided): void {
         sequence: operation.sequence,
         key: '',
         value: operation.value,
-        certificate: certifyOperation(certificate, bundle, place),
+        certificate: certify(place),
       });
       s.delivered = true;
     }
