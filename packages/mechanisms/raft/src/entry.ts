@@ -26,7 +26,7 @@ export interface Entry {
   /** The true time of its making lies within [earliest, latest], microseconds since 1970; 0 where no clock is known. */
   readonly earliest: number;
   readonly latest: number;
-  /** Its own encoding, from when somebody needed it until it is written to disk: by then it was sent to all others. */
+  /** Its own encoding, from when somebody needed it: the same bytes go to the others, to the disk and into a pack. */
   encoded?: Uint8Array | undefined;
 }
 
@@ -37,7 +37,7 @@ export type EntryFields = Omit<Entry, 'term' | 'earliest' | 'latest' | 'encoded'
 export const MAX_VALUE = LIMITS.proposalBytes;
 /** Far beyond any clock, and two of them still add up exactly. */
 const MAX_TIME = 2 ** 52;
-/** What an entry weighs beside its value: on its way at most, and in memory, measured. */
+/** What an entry weighs beside its value: on its way at most, and in memory until it is packed, measured. */
 const SENT = 64;
 const HELD = 360;
 

@@ -43,7 +43,7 @@ export function onAppend(node: RaftNode, from: NodeId, m: AppendMessage): void {
   }
   if (fresh < m.entries.length) {
     if (index <= log.lastIndex) log.truncateFrom(index);
-    log.append(m.entries.slice(fresh));
+    log.append(fresh === 0 ? m.entries : m.entries.slice(fresh));
   }
   const last = m.prevIndex + m.entries.length;
   learnCommit(node, Math.min(m.commit, last));

@@ -1,7 +1,8 @@
 import type { StoreOp, Token } from '@hypersync/interface';
-import { NONE, withOneMore, type StateWriter } from '@hypersync/consensus-kit';
+import { NONE, withOneMore, withoutFirst, type StateWriter } from '@hypersync/consensus-kit';
 import { decodeConfiguration, writeConfiguration, type Configuration } from './configuration.ts';
 import { encodeEntry, memoryOfEntry, sizeOfEntry, writeEntry, type Entry } from './entry.ts';
+import { isPackable, Pack, PACK_ENTRIES } from './pack.ts';
 
 /** A place in the log: everything up to and with `index`. */
 export interface LogPoint {
@@ -31,7 +32,10 @@ export function logKey(index: number): string {
  */
 export class RaftLog {
   #base: LogPoint;
-  #entries: Entry[];
+  /** A pack stands in the place of each of its entries. */
+  #entries: (Entry | Pack)[];
+  /** No entry beyond this index is packed. */
+  #packed = 0;
   /** What the entries take in memory together. */
   #bytes = 0;
   /** The configuration as of `base` (its index may be earlier), then every one in the log: the last holds, committed or not. */
@@ -43,7 +47,7 @@ export class RaftLog {
   /** Everything on disk up to here is to be deleted; 0 for nothing. */
   #dropTo = 0;
   #durable: number;
-  readonly #flights: { readonly token: Token; index: number }[] = [];
+  #flights: readonly { readonly token: Token; index: number }[] = NONE;
 
   constructor(base: LogPoint, configuration: Configuration, entries: readonly Entry[]) {
     this.#base = base;
@@ -89,12 +93,22 @@ export class RaftLog {
   }
 
   at(index: number): Entry | undefined {
+    const held = this.#held(index);
+    return held instanceof Pack ? held.at(index) : held;
+  }
+
+  #held(index: number): Entry | Pack | undefined {
     return this.#entries[index - this.#base.index - 1];
+  }
+
+  #memoryAt(index: number): number {
+    const held = this.#held(index)!;
+    return held instanceof Pack ? held.memoryAt(index) : memoryOfEntry(held);
   }
 
   /** Undefined where this log has no entry (any more). */
   termAt(index: number): number | undefined {
-    return index === this.#base.index ? this.#base.term : this.at(index)?.term;
+    return index === this.#base.index ? this.#base.term : this.#held(index)?.term;
   }
 
   append(entries: readonly Entry[]): void {
@@ -108,7 +122,7 @@ export class RaftLog {
 
   /** Forgets `index` and all after it: a leader's log says otherwise. */
   truncateFrom(index: number): void {
-    for (let last = this.lastIndex; last >= index; last--) this.#bytes -= memoryOfEntry(this.at(last)!);
+    for (let last = this.lastIndex; last >= index; last--) this.#bytes -= this.#memoryAt(last);
     this.#entries.length = index - this.#base.index - 1;
     while (this.configurationIndex >= index) this.#configurations.pop();
     if (index <= this.#written) {
@@ -122,15 +136,26 @@ export class RaftLog {
 
   /** Entries from `from` on, at least one if there is one, no more than `maxBytes` beyond it. */
   slice(from: number, maxBytes: number): readonly Entry[] {
-    const start = from - this.#base.index - 1;
-    let bytes = 0;
-    let end = start;
-    while (end < this.#entries.length) {
-      bytes += sizeOfEntry(this.#entries[end]!);
-      if (bytes > maxBytes && end > start) break;
-      end++;
+    let entries: readonly Entry[] = NONE;
+    for (let index = from, bytes = 0; index <= this.lastIndex; index++) {
+      const entry = this.at(index)!;
+      bytes += sizeOfEntry(entry);
+      if (bytes > maxBytes && index > from) break;
+      entries = withOneMore(entries, entry);
     }
-    return this.#entries.slice(start, end);
+    return entries;
+  }
+
+  /** Entries up to `index` are committed, and seldom read again. Nothing changes but how they are kept. */
+  pack(index: number): void {
+    this.#packed = Math.max(this.#packed, this.#base.index);
+    for (; this.#packed + PACK_ENTRIES <= index; this.#packed += PACK_ENTRIES) {
+      const start = this.#packed - this.#base.index;
+      const entries = this.#entries.slice(start, start + PACK_ENTRIES) as Entry[];
+      const pack = Pack.of(this.#packed + 1, entries);
+      if (pack !== null) this.#entries.fill(pack, start, start + PACK_ENTRIES);
+      else for (const entry of entries) entry.encoded = undefined;
+    }
   }
 
   /** The largest index not after `index` whose term is not after `term`: where two logs may agree (thesis 3.5, etcd). */
@@ -144,9 +169,9 @@ export class RaftLog {
   compact(index: number, retainedBytes: number): void {
     // Few entries are beyond `index` and few go; those that stay are not looked at.
     let beyond = 0;
-    for (let newest = this.lastIndex; newest > index; newest--) beyond += memoryOfEntry(this.at(newest)!);
+    for (let newest = this.lastIndex; newest > index; newest--) beyond += this.#memoryAt(newest);
     let dropped = this.#base.index;
-    while (this.#bytes - beyond > retainedBytes) this.#bytes -= memoryOfEntry(this.at(++dropped)!);
+    while (this.#bytes - beyond > retainedBytes) this.#bytes -= this.#memoryAt(++dropped);
     const base = { index: dropped, term: this.termAt(dropped)! };
     const configuration = this.configurationAt(base.index);
     const later = this.#configurations.filter((one) => one.index > base.index);
@@ -167,7 +192,7 @@ export class RaftLog {
     this.#eraseFrom = 1;
     this.#dropTo = 0;
     this.#durable = 0;
-    this.#flights.length = 0;
+    this.#flights = NONE;
   }
 
   /** The disk lacks something of it, or has something that is gone. */
@@ -188,7 +213,7 @@ export class RaftLog {
       const entry = this.at(index)!;
       writes = withOneMore(writes, { op: 'put', key: logKey(index), value: encodeEntry(entry) });
       // Most followers have been sent it in this step, too; for the others it is encoded again.
-      entry.encoded = undefined;
+      if (!isPackable(entry)) entry.encoded = undefined;
     }
     this.#written = this.lastIndex;
     return writes;
@@ -196,25 +221,28 @@ export class RaftLog {
 
   /** Everything taken so far is durable once `token` is. */
   inFlight(token: Token): void {
-    this.#flights.push({ token, index: this.#written });
+    this.#flights = withOneMore(this.#flights, { token, index: this.#written });
   }
 
   durable(token: Token): void {
-    while (this.#flights.length > 0 && this.#flights[0]!.token <= token) {
-      this.#durable = Math.max(this.#durable, this.#flights.shift()!.index);
-    }
+    const flights = this.#flights;
+    let landed = 0;
+    while (landed < flights.length && flights[landed]!.token <= token)
+      this.#durable = Math.max(this.#durable, flights[landed++]!.index);
+    this.#flights = withoutFirst(flights, landed);
   }
 
   clone(): RaftLog {
     const copy = new RaftLog(this.#base, this.#configurations[0]!.configuration, []);
     copy.#configurations = this.#configurations.slice();
     copy.#entries = this.#entries.slice();
+    copy.#packed = this.#packed;
     copy.#bytes = this.#bytes;
     copy.#written = this.#written;
     copy.#eraseFrom = this.#eraseFrom;
     copy.#dropTo = this.#dropTo;
     copy.#durable = this.#durable;
-    for (const flight of this.#flights) copy.#flights.push({ ...flight });
+    copy.#flights = this.#flights.map((flight) => ({ ...flight }));
     return copy;
   }
 
@@ -224,7 +252,7 @@ export class RaftLog {
       writer.varint(one.index);
       writeConfiguration(writer, one.configuration);
     });
-    state.list(this.#entries, writeEntry);
+    state.list(this.slice(this.#base.index + 1, Number.POSITIVE_INFINITY), writeEntry);
     state.list(this.#flights, (writer, flight) => void writer.varint(flight.token).varint(flight.index));
   }
 }

@@ -57,6 +57,7 @@ export function beginChange(node: RaftNode, value: Uint8Array, fields: Omit<Entr
  */
 export function advanceChange(node: RaftNode): void {
   const { log, change } = node;
+  if (change === null && !isJoint(log.configuration)) return;
   if (change !== null && node.now >= change.deadline) return abandon(node, change);
   if (log.termAt(node.commit) !== node.term) return;
   if (isJoint(log.configuration)) {

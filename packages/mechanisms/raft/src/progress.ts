@@ -1,4 +1,5 @@
 import type { Micros, NodeId } from '@hypersync/interface';
+import { withoutFirst } from '@hypersync/consensus-kit';
 import type { Snapshot } from './storage.ts';
 
 /**
@@ -13,7 +14,7 @@ export interface Progress {
   next: number;
   /** The one batch of `probe` mode is on its way. */
   probed: boolean;
-  inflight: { readonly last: number; readonly bytes: number }[];
+  inflight: readonly { readonly last: number; readonly bytes: number }[];
   inflightBytes: number;
   contactAt: Micros;
   /** Last confirmation round that it answered in this term. */
@@ -66,7 +67,10 @@ export function acknowledge(p: Progress, index: number): void {
     p.inflight = [];
     p.inflightBytes = 0;
   }
-  while (p.inflight.length > 0 && p.inflight[0]!.last <= index) p.inflightBytes -= p.inflight.shift()!.bytes;
+  let arrived = 0;
+  while (arrived < p.inflight.length && p.inflight[arrived]!.last <= index)
+    p.inflightBytes -= p.inflight[arrived++]!.bytes;
+  p.inflight = withoutFirst(p.inflight, arrived);
 }
 
 /** Back to one batch at a time from `next` on. */

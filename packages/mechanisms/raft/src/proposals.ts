@@ -61,7 +61,8 @@ export function enqueue(node: RaftNode, wish: Wish): void {
   if (node.proposals.size >= node.settings.maxPending) return node.fx.reject(wish.ticket, 'overloaded', node.leader);
   const serial = node.nextSerial++;
   const deadline = node.now + node.settings.proposalTimeout;
-  const proposal: Proposal = { ...wish, serial, deadline, term: 0, sentAt: 0 };
+  const { ticket, kind, session, sequence, value } = wish;
+  const proposal: Proposal = { ticket, kind, session, sequence, value, serial, deadline, term: 0, sentAt: 0 };
   node.proposals.set(serial, proposal);
   place(node, proposal);
 }
@@ -76,7 +77,7 @@ function place(node: RaftNode, proposal: Proposal): void {
       return;
     }
     proposal.term = node.term;
-    take(node, proposal, idOf(node.self, node.boot, proposal));
+    take(node, node.self, node.boot, proposal);
   } else if (node.leader !== null) {
     proposal.term = node.term;
     node.unacked.add(proposal.serial);
@@ -85,13 +86,10 @@ function place(node: RaftNode, proposal: Proposal): void {
 }
 
 /** A leader writes what it accepts into its log; a change of members in its own time. */
-function take(node: RaftNode, { value }: { readonly value: Uint8Array }, fields: ReturnType<typeof idOf>): void {
-  if (fields.kind === 'config') beginChange(node, value, fields);
-  else appendOwn(node, { ...fields, value });
-}
-
-function idOf(proposer: NodeId, boot: number, p: Pick<Proposal, 'kind' | 'serial' | 'session' | 'sequence'>) {
-  return { kind: p.kind, proposer, boot, serial: p.serial, session: p.session, sequence: p.sequence };
+function take(node: RaftNode, proposer: NodeId, boot: number, wish: Proposal | ForwardMessage): void {
+  const { kind, serial, session, sequence, value } = wish;
+  if (kind === 'config') beginChange(node, value, { kind, proposer, boot, serial, session, sequence });
+  else appendOwn(node, { kind, proposer, boot, serial, session, sequence, value });
 }
 
 /** The incarnation's number must be durable first, or a later one could be taken for this. */
@@ -152,7 +150,7 @@ export function onForward(node: RaftNode, from: NodeId, m: ForwardMessage): void
   if (reason === undefined) {
     reason = refusalOf(node, m);
     remember(node, seen, m.serial, reason);
-    if (reason === null) take(node, m, idOf(from, m.boot, m));
+    if (reason === null) take(node, from, m.boot, m);
   }
   const { boot, serial } = m;
   send(node, from, { type: 'forward-reply', term: node.term, boot, serial, reason }, 'none');

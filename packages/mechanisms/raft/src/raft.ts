@@ -63,6 +63,7 @@ export class Raft implements ConsensusMechanism<'total-order'> {
     passTime(node);
     settle(node);
     flush(node);
+    node.log.pack(node.delivered);
     return node.fx.take();
   }
 
@@ -199,10 +200,11 @@ function onMessage(node: RaftNode, from: NodeId, bytes: Uint8Array): void {
 type FromLeader = Extract<Message, { type: 'append' | 'heartbeat' | 'commit' | 'snapshot' | 'timeout-now' }>;
 type FromPeer = Exclude<Message, FromLeader | { type: 'vote' | 'vote-reply' }>;
 
-const FROM_LEADER: ReadonlySet<Message['type']> = new Set(['append', 'heartbeat', 'commit', 'snapshot', 'timeout-now']);
-
 function isFromLeader(m: Message): m is FromLeader {
-  return FROM_LEADER.has(m.type);
+  const { type } = m;
+  return (
+    type === 'append' || type === 'heartbeat' || type === 'commit' || type === 'snapshot' || type === 'timeout-now'
+  );
 }
 
 function fromLeader(node: RaftNode, from: NodeId, m: FromLeader): void {
@@ -275,11 +277,11 @@ function settle(node: RaftNode): void {
     advanceChange(node);
     advanceTransfer(node);
   }
-  if (node.role === 'leader') {
+  if (node.role === 'leader' && node.leaderReads.size > 0) {
     startRound(node);
     confirmReads(node);
-    replicate(node);
   }
+  if (node.role === 'leader') replicate(node);
   if (node.reads.size > 0) answerReads(node);
   completeHandOver(node);
   announceMembers(node);

@@ -101,7 +101,7 @@ export function startRound(node: RaftNode): void {
 
 /** Reads that need no round, as long as nobody else can have committed anything. */
 function readUnderLease(node: RaftNode): void {
-  if (node.leaderReads.size === 0 || node.sealedAt > 0) return;
+  if (node.sealedAt > 0) return;
   const waiting = [...node.leaderReads].filter(([, read]) => read.lease && read.taken === null);
   if (waiting.length === 0) return;
   if (!leaseHolds(node)) return renewLease(node);
@@ -120,7 +120,6 @@ export function onHeartbeatReply(node: RaftNode, from: NodeId, m: Extract<Messag
 
 /** Answers the reads whose round a quorum has answered. A sealed leader answers none: the next epoch may have written. */
 export function confirmReads(node: RaftNode): void {
-  if (node.leaderReads.size === 0) return;
   const roundOf = (id: NodeId): number => (id === node.self ? node.round : (node.progress.get(id)?.round ?? 0));
   const confirmed = quorumValue(node.log.configuration, roundOf);
   const sealed = node.sealedAt > 0;

@@ -1,4 +1,5 @@
 import type { Micros, NodeId } from '@hypersync/interface';
+import { withOneMore } from '@hypersync/consensus-kit';
 import { becomeFollower } from './election.ts';
 import { everybody, isQuorum, quorumValue } from './configuration.ts';
 import { newEntry, sizeOfEntry, type Entry, type EntryFields } from './entry.ts';
@@ -89,7 +90,7 @@ export function replicate(node: RaftNode): void {
   const isDue = node.now >= node.noticeAt;
   let allKnow = true;
   for (const p of node.progress.values()) {
-    last = pump(node, p, last);
+    if (p.next <= node.log.lastIndex) last = pump(node, p, last);
     const known = Math.min(p.match, node.commit);
     if (known <= p.told) continue;
     if (isDue || p.told < p.awaits) {
@@ -137,7 +138,7 @@ function pump(node: RaftNode, p: Progress, before: Sent | null): Sent | null {
     }
     const bytes = entries.reduce((sum, entry) => sum + sizeOfEntry(entry), 0);
     p.next += entries.length;
-    p.inflight.push({ last: p.next - 1, bytes });
+    p.inflight = withOneMore(p.inflight, { last: p.next - 1, bytes });
     p.inflightBytes += bytes;
   }
   return last;
