@@ -3,6 +3,8 @@ import { ChannelCredentials, Client, connectivityState, Metadata, type ClientDup
 import { demandLoopback, formatAddress, parseAddress } from './address.ts';
 
 export interface Dialled {
+  /** `host:port`, as it was asked for. */
+  readonly address: string;
   readonly stream: ClientDuplexStream<Buffer, Buffer>;
   /** Ends the connection, whatever is under way. */
   readonly close: () => void;
@@ -59,6 +61,7 @@ export function dial(options: {
   const stream = client.makeBidiStreamRequest(options.path, same, same, metadata);
   stream.on('error', () => {}); // the same is told as status
   return {
+    address: options.address,
     stream,
     close() {
       const state = client.getChannel().getConnectivityState(false);

@@ -37,6 +37,8 @@ export class LaneLink {
   readonly #owner: LaneOwner;
   readonly #dial: (() => Dialled) | null;
   #connection: Connection | null = null;
+  /** Where it has dialled last. */
+  #address = '';
   #attempt = 0;
   #cancelRetry = (): void => {};
   #ended: (() => void) | null = null;
@@ -59,6 +61,14 @@ export class LaneLink {
     if (this.#connection !== null || this.#ended !== null || this.#dial === null) return;
     this.#cancelRetry();
     this.#open(this.#dial);
+  }
+
+  /** Gives up an attempt at an address that the peer has left: nothing may ever answer there. */
+  redirect(hasLeft: (address: string) => boolean): void {
+    if (this.#dial === null || this.ready || !hasLeft(this.#address)) return;
+    this.#attempt = 0;
+    this.hangUp('the peer has moved');
+    this.hurry();
   }
 
   get ready(): boolean {
@@ -118,7 +128,8 @@ export class LaneLink {
 
   #open(dial: () => Dialled): void {
     try {
-      const { stream, close } = dial();
+      const { address, stream, close } = dial();
+      this.#address = address;
       const connection = this.#begin(stream, close);
       stream.once('metadata', () => this.#ready(connection));
       stream.once('status', ({ code, details }: StatusObject) => {

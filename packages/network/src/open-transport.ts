@@ -140,7 +140,10 @@ class MemberTransport implements GrpcTransport {
 
   follow({ source, failed }: TransportDiscovery, names?: Names): void {
     const { time, random } = this.#context;
-    const found = (peers: readonly DiscoveredPeer[]): void => this.#whereabouts.found(peers);
+    const found = (peers: readonly DiscoveredPeer[]): void => {
+      this.#whereabouts.found(peers);
+      for (const [id, link] of this.#links) link.redirect((address) => this.#whereabouts.hasLeft(id, address));
+    };
     this.#discovery = discover(source, { found, failed }, { time, random, ...(names && { names }) });
   }
 
@@ -240,6 +243,7 @@ class MemberTransport implements GrpcTransport {
     if (link === undefined) return refuse('HS-2205', `${this.self} knows no member ${from}`);
     if (lane === 'knock' && from > this.self) {
       call.end();
+      this.#discovery?.miss();
       link.knocked();
       return false;
     }

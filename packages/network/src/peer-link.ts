@@ -85,6 +85,15 @@ export class PeerLink {
     this.#lanes.bulk.hurry();
   }
 
+  /** Addresses have changed. Connections that work stay. */
+  redirect(hasLeft: (address: string) => boolean): void {
+    this.#lanes.control.redirect(hasLeft);
+    this.#lanes.bulk.redirect(hasLeft);
+    if (this.#connected || this.#isOver) return;
+    this.#knocking?.end();
+    this.#knocking?.begin();
+  }
+
   /** The peer came and was refused, or refuses us. */
   refuse(problem: string): void {
     if (!this.#connected) this.#changed(problem);

@@ -1,4 +1,6 @@
-import { afterEach, expect, it } from 'vitest';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { afterEach, expect, it, onTestFinished } from 'vitest';
 import { freePort } from '../src/free-port.ts';
 import type { DiscoverySource } from '../src/index.ts';
 import { systemTime } from '../src/time.ts';
@@ -73,6 +75,32 @@ it('looks for a member that has moved where nobody else was met', () => {
   expect(whereabouts.of({ id: 'c', address: 'c:1' })).toBe('c:1');
   whereabouts.found(nameless('a:1', 'b:1', 'd:1'));
   expect(whereabouts.of({ id: 'c', address: 'c:1' })).toBe('d:1');
+});
+
+it('does not wait at the silent address that a member has left', async () => {
+  const port = await freePort();
+  const left = createServer((socket) => socket.resume().on('error', () => {})).listen(port, '127.0.0.2');
+  onTestFinished(() => void left.close());
+  const source: DiscoverySource = { kind: 'dns', name: 'members.example', port };
+  answer = ['127.0.0.2'];
+  // Without heartbeats an attempt is never given up for its age.
+  const options = { discovery: { source, failed: () => {} }, names, heartbeatInterval: 3_600_000 };
+  const n1 = await openMember('n1', { listen: `127.0.0.1:${port}`, ...options });
+  open.add(n1);
+  n1.transport.connect([{ id: 'n2', address: `127.0.0.2:${port}` }]);
+  await once(left, 'connection');
+  answer = ['127.0.0.1', '127.0.0.3'];
+  await member('n2', '127.0.0.3', port);
+  await eventually(() => expect(allConnected(n1)).toBe(true));
+});
+
+it('doubts where a member is only when it was not met there for some attempts', () => {
+  const whereabouts = new Whereabouts({ bytes: () => Uint8Array.of(0, 0) });
+  whereabouts.found([{ id: null, address: 'new:1' }]);
+  const attempts = (): string[] => Array.from({ length: 9 }, () => whereabouts.of({ id: 'a', address: 'old:1' }));
+  expect(attempts().indexOf('old:1')).toBe(8);
+  whereabouts.met('a', 'new:1');
+  expect(attempts().indexOf('old:1')).toBe(8);
 });
 
 it('says of whom nothing is known', async () => {
