@@ -1,6 +1,7 @@
 import { sha512Hex } from '@hypersync/base';
 import { describe, expect, it, vi } from 'vitest';
 import { CatchUp, type CatchUpOptions, type OwnEpoch } from '../src/node/catch-up.ts';
+import { memoryLives } from '../src/node/lives.ts';
 import type { PeerMessage } from '../src/node/peer-messages.ts';
 
 const members = ['a', 'b', 'c', 'd'].map((id) => ({ id, weight: 1 }));
@@ -140,5 +141,26 @@ describe('a member that missed the end of an epoch', () => {
     expect(forgot).not.toHaveBeenCalled();
     says('c', { t: 'forgot', epoch: 1 });
     expect(forgot).toHaveBeenCalled();
+  });
+});
+
+describe('what a member said of an epoch before this one was there', () => {
+  const next = { ...own, epoch: 2, record: 'r2' };
+
+  it.each(['before', 'after'])('holds it to its data folder, when it shows another one %s', (when) => {
+    const { catchUp } = laggard({ lives: memoryLives() });
+    for (const peer of ['b', 'c']) catchUp.receive(peer, { t: 'life', epoch: 2, life: 'first' });
+    if (when === 'after') catchUp.enter(next);
+    for (const epoch of [0, 2]) catchUp.receive('b', { t: 'life', epoch, life: 'second' });
+    if (when === 'before') catchUp.enter(next);
+    expect(['b', 'c'].map((peer) => catchUp.doubtOf(peer))).toEqual(['forgetful', null]);
+  });
+
+  it('shows it as a stranger', () => {
+    const { catchUp, says, isAhead } = laggard();
+    says('b', { t: 'at', epoch: 2, record: 'another', digest, runs: true });
+    isAhead('c');
+    catchUp.enter(next);
+    expect(['b', 'c'].map((peer) => catchUp.doubtOf(peer))).toEqual(['stranger', null]);
   });
 });

@@ -186,6 +186,67 @@ describe('a node on its way into the next epoch', () => {
     await third.propose({ key: 'color', value: 'blue' }, { timeoutMs: 20_000 });
   });
 
+  it('waits for a newcomer that it knows as gone from its life before', async () => {
+    let isGone = false;
+    await using nodes = await troubledNodes(host, 'raft', (self, { network }) => ({
+      network: async (handlers) => {
+        const transport = await network(handlers);
+        const peers = transport.peers.bind(transport);
+        const send = transport.send.bind(transport);
+        const misses = (id: string): boolean => isGone && self === 'n1' && id === 'n3';
+        transport.peers = () =>
+          peers().map((peer) => (misses(peer.id) ? { ...peer, connected: false, phi: 99 } : peer));
+        transport.send = (to, ...message) => !misses(to) && send(to, ...message);
+        return transport;
+      },
+    }));
+    const [first] = nodes;
+    const { members } = first.epoch;
+    await first.migration.start({ mechanism: 'raft', members: members.slice(0, 2) });
+    isGone = true;
+    const plan = first.migration.plan({ mechanism: 'raft', members });
+    await first.propose({ key: 'color', value: 'blue' });
+    isGone = false;
+    expect((await plan).problem).toBeNull();
+  });
+
+  it('gives the mechanism what quicker members said before it was there', async () => {
+    const early = Promise.withResolvers<Buffer>();
+    const steps: Buffer[] = [];
+    await using nodes = await troubledNodes(host, 'raft', (id, { network, storage, openRealm }) => {
+      if (id !== 'n3') return {};
+      let heard = 0;
+      return {
+        network: (handlers) =>
+          network({
+            ...handlers,
+            message: (from, channel, bytes, lane) => {
+              if (channel === 2) early.resolve(Buffer.from(bytes));
+              if (channel !== 2 || heard++ === 0) handlers.message(from, channel, bytes, lane);
+            },
+          }),
+        storage: {
+          ...storage,
+          begin: async (entrance) => {
+            if (entrance.beginning.epoch.number === 2) await early.promise;
+            return storage.begin(entrance);
+          },
+        },
+        openRealm: async (plugin) => {
+          const { release, call } = await openRealm(plugin);
+          const noting: typeof call = (operation, request) => {
+            if (operation === 'step') steps.push(Buffer.from(request));
+            return call(operation, request);
+          };
+          return { release, call: noting };
+        },
+      };
+    });
+    await nodes[0].migration.start({ mechanism: 'raft' });
+    const said = await early.promise;
+    await expect.poll(() => steps.some((step) => step.includes(said)), { timeout: 5000 }).toBe(true);
+  });
+
   it('is done when it asked for its own removal', async () => {
     await using nodes = await troubledNodes(host, 'raft', () => ({}));
     const [first, second] = nodes;

@@ -73,7 +73,9 @@ interface Fetch {
  */
 export class CatchUp {
   readonly #options: CatchUpOptions;
-  readonly #claims = new Map<NodeId, { readonly epoch: number; readonly digest: string; readonly runs: boolean }>();
+  readonly #claims = new Map<NodeId, Extract<PeerMessage, { t: 'at' }>>();
+  /** The first and the last data folder that a peer showed in an epoch that is still to come here. */
+  readonly #livesAhead = new Map<NodeId, { readonly epoch: number; readonly lives: readonly [string, string] }>();
   readonly #strangers = new Set<NodeId>();
   /** Members that came back without what they had promised in this epoch, and those that say so of us. */
   readonly #forgetful = new Set<NodeId>();
@@ -103,6 +105,11 @@ export class CatchUp {
     this.#adopted = null;
     this.#retryMs = FIRST_RETRY_MS;
     for (const gone of [this.#strangers, this.#forgetful, this.#reminders, this.#useless, this.#silent]) gone.clear();
+    // Who was there before us has said these things once, and will not again.
+    for (const [peer, { epoch, record }] of this.#claims)
+      if (epoch === own.epoch && record !== own.record) this.#strangers.add(peer);
+    for (const [peer, { epoch, lives }] of this.#livesAhead)
+      for (const life of lives) this.#recognise(own, peer, { epoch, life });
   }
 
   /** Tells a peer where we are. */
@@ -165,7 +172,7 @@ export class CatchUp {
         if (message.epoch > own.epoch) this.#hear(own, from);
         return;
       case 'life':
-        return this.#recognise(own, from, message);
+        return message.epoch > own.epoch ? this.#keepLife(from, message) : this.#recognise(own, from, message);
       case 'forgot':
         if (message.epoch !== own.epoch) return;
         this.#reminders.add(from);
@@ -176,6 +183,11 @@ export class CatchUp {
       case 'part':
         return this.#take(from, message);
     }
+  }
+
+  #keepLife(from: NodeId, { epoch, life }: Extract<PeerMessage, { t: 'life' }>): void {
+    const before = this.#livesAhead.get(from);
+    this.#livesAhead.set(from, { epoch, lives: [before?.epoch === epoch ? before.lives[0] : life, life] });
   }
 
   #recognise(

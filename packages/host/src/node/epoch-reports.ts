@@ -1,4 +1,4 @@
-import type { Misbehaviour, NodeId, Sealed } from '@hypersync/interface';
+import type { Misbehaviour, NodeId, Sealed, Status } from '@hypersync/interface';
 import type { NodeEvent } from './node-event.ts';
 
 /** Of one kind, against one member, in one epoch. */
@@ -14,6 +14,7 @@ export class EpochReports {
   readonly #self: NodeId;
   readonly #emit: (event: NodeEvent) => void;
   readonly #accusations = new Map<string, number>();
+  #reign: { readonly leader: NodeId; readonly term: number } | null = null;
 
   constructor(self: NodeId, emit: (event: NodeEvent) => void) {
     this.#self = self;
@@ -23,6 +24,18 @@ export class EpochReports {
   /** The next epoch has begun. */
   begin(): void {
     this.#accusations.clear();
+    this.#reign = null;
+  }
+
+  /** The last one that was reported in this epoch. */
+  get leader(): NodeId | null {
+    return this.#reign?.leader ?? null;
+  }
+
+  status({ leader, term }: Status): void {
+    if (leader === null || (this.#reign?.leader === leader && this.#reign.term === term)) return;
+    this.#reign = { leader, term };
+    this.#emit({ type: 'leader', node: this.#self, leader, term });
   }
 
   evidence(report: Misbehaviour): void {

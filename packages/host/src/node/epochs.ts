@@ -1,5 +1,5 @@
 import { errorFrom, HyperSyncError } from '@hypersync/base';
-import type { Lane, NodeId, Sealed, Status } from '@hypersync/interface';
+import type { Lane, NodeId, Sealed } from '@hypersync/interface';
 import type { PeerState, Transport, TransportHandlers } from '@hypersync/network';
 import type { News } from '../news.ts';
 import { orElse } from '../or-else.ts';
@@ -7,6 +7,7 @@ import { bringState } from './bring-state.ts';
 import { entranceTo, stateAt } from './carry.ts';
 import { CatchUp, GRACE_MS, ownEpoch, type OwnEpoch } from './catch-up.ts';
 import { contactsOf } from './contacts.ts';
+import { EarlyMessages } from './early-messages.ts';
 import { EpochMember, type MemberEvents } from './epoch-member.ts';
 import { type Beginning, type ClusterMember, type Entrance, type Epoch } from './epoch.ts';
 import { EpochReports } from './epoch-reports.ts';
@@ -35,6 +36,7 @@ export class Epochs {
   readonly #events: EpochsEvents;
   readonly #reports: EpochReports;
   readonly #rehearsal: Rehearsal;
+  readonly #early = new EarlyMessages();
   readonly #healer = new Healer();
   /** Tries again to enter an epoch. */
   readonly #doorman = new Healer();
@@ -44,7 +46,6 @@ export class Epochs {
   #member: EpochMember | null = null;
   #previous: EpochMember | null = null;
   #catchUp: CatchUp | null = null;
-  #leader: { readonly leader: NodeId; readonly term: number } | null = null;
   #offer: Entrance['offer'] = null;
   #invited: readonly ClusterMember[] = [];
   #becameAt = 0;
@@ -135,7 +136,7 @@ export class Epochs {
 
   /** As the mechanism last said. */
   get leader(): NodeId | null {
-    return this.#leader?.leader ?? null;
+    return this.#reports.leader;
   }
 
   /** What the other members say of where they are. */
@@ -198,7 +199,9 @@ export class Epochs {
       },
       membership: (membership) => emit({ type: 'membership', node, membership }),
       sealed: (end) => this.#onSealed(member(), end),
-      status: (status) => this.#onStatus(member(), status),
+      status: (status) => {
+        if (member() === this.#member) this.#reports.status(status);
+      },
       stepped: () => news.tell(),
       failed: (error) => this.#onFailure(member(), error),
     };
@@ -209,6 +212,7 @@ export class Epochs {
     if (this.#catchUp !== null && this.#catchUp.doubtOf(from) !== null) return;
     const member = [this.#member, this.#previous].find((one) => one?.beginning.epoch.number === channel);
     member?.receive(from, bytes, lane);
+    if (channel - 1 === this.#member?.beginning.epoch.number) this.#early.keep(from, channel, bytes, lane);
     // Whoever is in another epoch is told where this one is, unless it may still come by itself.
     const late = performance.now() - this.#becameAt > GRACE_MS;
     if (member == null || (member === this.#previous && late)) this.#catchUp?.meet(from);
@@ -279,7 +283,6 @@ export class Epochs {
     const { mechanism } = member.beginning.epoch;
     const { self, plugin, keys } = this.#parts;
     this.#invited = [];
-    this.#leader = null;
     this.#excluded = null;
     this.#reports.begin();
     this.#member = member;
@@ -287,6 +290,7 @@ export class Epochs {
     this.#connect();
     this.#follow(own);
     this.#tellAll();
+    for (const message of this.#early.take()) this.#receive(...message);
     this.#events.emit({ type: 'epoch', node: self, epoch, mechanism });
     const { module } = plugin(mechanism);
     const { record, digest: beginning } = own;
@@ -360,13 +364,6 @@ export class Epochs {
     void gone
       .then(() => this.#parts.storage.retire(number + 1))
       .catch((thrown: unknown) => this.#fail(errorFrom(thrown)));
-  }
-
-  #onStatus(member: EpochMember, { leader, term }: Status): void {
-    if (member !== this.#member || leader === null) return;
-    if (this.#leader?.leader === leader && this.#leader.term === term) return;
-    this.#leader = { leader, term };
-    this.#events.emit({ type: 'leader', node: this.#parts.self, leader, term });
   }
 
   #onFailure(member: EpochMember, error: HyperSyncError): void {

@@ -30,9 +30,12 @@ export async function durableLives(path: string, random: Random): Promise<Lives>
   const write = (now: Kept): Promise<void> => writeDurably(path, canonicalJsonBytes({ ...now }));
   if (kept === null) await write({ own, epoch: 0, others: {} });
   let written = Promise.resolve();
+  let newest: Kept | null = null;
   return livesFrom({ own, epoch: kept?.epoch ?? 0, others: kept?.others ?? {} }, (now) => {
+    // All members show theirs as an epoch begins, while clients wait for the same disk: only the newest is written.
+    newest = now;
     // A disk that takes nothing any more ends the mechanism, and says why.
-    written = written.then(() => write(now)).catch(() => {});
+    written = written.then(() => (now === newest ? write(now) : undefined)).catch(() => {});
   });
 }
 

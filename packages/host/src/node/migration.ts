@@ -219,7 +219,9 @@ export class Migration {
     const everybody = [...known, ...newcomers.map((member) => member.id)].sort();
     if (newcomers.length > 0) this.#parts.invite(newcomers);
     const others = everybody.filter((member) => member !== self);
-    await this.#until(() => !others.some((other) => presence(other) === 'awaited'), CONNECT_MS);
+    // A newcomer that replaces a member has its name, under which it may still count as gone.
+    const isAwaited = (id: NodeId): boolean => (known.has(id) ? presence(id) === 'awaited' : presence(id) !== 'here');
+    await this.#until(() => !others.some(isAwaited), CONNECT_MS);
     const id = ++this.#lastId;
     this.#asked.set(id, answers);
     for (const other of others) send(other, { t: 'prepare', id, epoch: encodeEpoch(to) });

@@ -1,0 +1,14 @@
+import { expect, it } from 'vitest';
+import { EarlyMessages } from '../src/node/early-messages.ts';
+
+it('keeps only so much of each sender, and hands it out once', () => {
+  const early = new EarlyMessages();
+  for (let i = 0; i < 100; i++) {
+    early.keep('many', 2, new Uint8Array(0), 'control');
+    early.keep('large', 2, new Uint8Array(100_000), 'bulk');
+  }
+  early.keep('honest', 2, Uint8Array.of(1), 'control');
+  const kept = Map.groupBy(early.take(), ([from]) => from);
+  expect([...kept.values()].map(({ length }) => length)).toEqual([64, 2, 1]);
+  expect(early.take()).toEqual([]);
+});
