@@ -17,6 +17,6 @@ it.each(['raft', 'paxos', 'simple-bft', 'pbft', 'tendermint', 'hotstuff', 'proof
     const members = ['a', 'b', 'c', 'd', 'e'].map((member) => ({ id: member, weight: 1 }));
     const config = effectiveConfig(catalog, 'qm-venture', id);
     const init = { self: 'a', members, epoch: 2, seed: 1, now: 0, config, applied: 0 };
-    expect(rehearse(plugin.descriptor, init, () => new Desk(plugin))).toBe(8);
+    expect(rehearse(plugin.descriptor, init, () => new Desk(plugin))).toBe(32);
   },
 );

@@ -41,7 +41,6 @@ export async function durableStorage(
     },
     async begin(entrance) {
       const folder = join(epochs, String(entrance.beginning.epoch.number));
-      await mkdir(folder, { recursive: true });
       await writeDurably(join(folder, 'begin'), encodeEntrance(entrance));
     },
     openDisk: (epoch) => openLog(join(epochs, String(epoch))),

@@ -16,12 +16,16 @@ import type { Desk } from './desk.ts';
 
 /** As many members as any mechanism needs. */
 const MEMBERS = 4;
-const PROPOSALS = 8;
+const PROPOSALS = 32;
+/** In flight. The next follows each answer, at the next member, so that every role runs often enough to be compiled. */
+const AT_ONCE = 8;
 /** Of all members together, however far they are: a rehearsal must be short where nothing is decided soon. */
 const MOST_STEPS = 1_000;
 /** Microseconds since 1970: any that lies after the beginning of a chain. */
 const TODAY = 1.75e15;
-const VALUE = new Uint8Array(64);
+const VALUE = new Uint8Array(256);
+/** As wide as those of clients: code that was compiled for small numbers is thrown away at the first large one. */
+const SESSION = 2 ** 47;
 const SIGNATURE = new Uint8Array(64).fill(1);
 
 /**
@@ -39,10 +43,11 @@ export function rehearse(descriptor: Descriptor, init: MechanismInit, open: () =
 class Troupe {
   readonly #desks = new Map<NodeId, Desk>();
   readonly #deadlines = new Map<NodeId, number | null>();
-  readonly #waiting: (readonly [NodeId, Input])[] = [];
+  #waiting: (readonly [NodeId, Input])[] = [];
   readonly #writer = new BorderWriter(1024 * 1024, 64 * 1024);
   readonly #tellsTime: boolean;
   #now: number;
+  #proposed = 0;
   steps = 0;
   answered = 0;
 
@@ -55,12 +60,18 @@ class Troupe {
       encodeInit(this.#writer, { ...init, self: id, seed: i + 1 }, new Map());
       this.#ask(id, OPERATIONS.create);
     }
-    const op = { kind: 'append', value: VALUE } as const;
-    for (let ticket = 1; ticket <= PROPOSALS; ticket++)
-      this.#waiting.push([init.members[0]!.id, { t: 'propose', ticket, op, session: 1, sequence: ticket }]);
+    for (let i = 0; i < AT_ONCE; i++) this.#propose();
   }
 
-  /** The next input, or the next deadline; false when nobody waits for anything. */
+  #propose(): void {
+    if (this.#proposed === PROPOSALS) return;
+    const ticket = ++this.#proposed;
+    const op = { kind: 'append', value: VALUE } as const;
+    const member = [...this.#desks.keys()][ticket % this.#desks.size]!;
+    this.#waiting.push([member, { t: 'propose', ticket, op, session: SESSION + ticket, sequence: 1 }]);
+  }
+
+  /** All that waits for the next member, or the next deadline; false when nobody waits for anything. */
   step(): boolean {
     const next = this.#waiting.shift() ?? this.#nextDeadline();
     if (next === null) return false;
@@ -71,6 +82,8 @@ class Troupe {
     const today = TODAY + this.#now;
     if (this.#tellsTime) encodeInput(this.#writer, { t: 'clock', earliest: today, latest: today });
     encodeInput(this.#writer, input);
+    for (const [to, more] of this.#waiting) if (to === id) encodeInput(this.#writer, more);
+    this.#waiting = this.#waiting.filter(([to]) => to !== id);
     this.#ask(id, OPERATIONS.step);
     return true;
   }
@@ -90,6 +103,7 @@ class Troupe {
     const { effects, deadline } = decodeEffects(this.#writer.written().slice());
     this.#deadlines.set(id, deadline);
     this.answered += effects.resolve.length;
+    effects.resolve.forEach(() => this.#propose());
     this.#waiting.push(...consequences(id, [...this.#desks.keys()], effects));
   }
 }
