@@ -1,6 +1,6 @@
 import { toUtf8 } from '@hypersync/base';
 import type { Outcome } from '@hypersync/interface';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { News } from '../src/news.ts';
 import { bringState } from '../src/node/bring-state.ts';
 import type { EpochMember } from '../src/node/epoch-member.ts';
@@ -29,4 +29,16 @@ it('offers a state in parts as large as the next mechanism takes them', async ()
   await bringState(member as unknown as EpochMember, offer, options);
   expect(state.complete).toBe(true);
   expect(machine.read('text')).toEqual(offer[0]!.values);
+});
+
+it('offers nothing for a member that was not there when the epoch ended: an empty state could be the first', async () => {
+  const propose = vi.fn(async () => ({ kind: 'committed' }));
+  const member = {
+    beginning: { carried: { kind: 'awaited' } },
+    descriptor: { guarantee: 'total-order' },
+    state: { complete: false },
+    driver: { propose },
+  };
+  await bringState(member as unknown as EpochMember, null, { session: 7, news: new News(), over: () => false });
+  expect(propose).not.toHaveBeenCalled();
 });

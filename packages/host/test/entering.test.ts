@@ -175,6 +175,15 @@ describe('a node on its way into the next epoch', () => {
     for (const key of ['key-0', 'key-7']) expect((await third.read(key)).values).toHaveLength(1);
   });
 
+  it('does not replace all members where one of them has to offer the state', async () => {
+    await using nodes = await troubledNodes(host, 'quorum', () => ({}));
+    const [first] = nodes;
+    const { members } = first.epoch;
+    await first.migration.start({ mechanism: 'quorum', members: members.slice(0, 2) }, { allowWeaker: true });
+    const plan = await first.migration.plan({ mechanism: 'raft', members: members.slice(2) });
+    expect(plan.problem).toMatch(/one present member has to stay/);
+  });
+
   it('serves again once it was taken back', async () => {
     await using nodes = await troubledNodes(host, 'raft', () => ({}));
     const [first, , third] = nodes;

@@ -21,9 +21,11 @@ export async function bringState(
     if (reading !== null) await member.driver.propose({ kind: 'input', value: reading }, 0, 0);
     return;
   }
+  // It was not there when the epoch ended. An empty offer would be the quickest of all.
+  if (offer === null) return;
   let { session } = options;
   let partBytes = PART_BYTES;
-  let parts = offerOf(offer ?? [], partBytes);
+  let parts = offerOf(offer, partBytes);
   for (let sequence = 1; sequence <= parts.length;) {
     if (member.state.complete || options.over()) return;
     const op = { kind: 'append', value: parts[sequence - 1]! } as const;
@@ -32,7 +34,7 @@ export async function bringState(
     else if (outcome.kind === 'rejected' && outcome.reason === 'too-large' && partBytes > LEAST_BYTES) {
       // Once more from the beginning, as another offer.
       partBytes /= 2;
-      parts = offerOf(offer ?? [], partBytes);
+      parts = offerOf(offer, partBytes);
       [session, sequence] = [session + 1, 1];
     } else await options.news.next(RETRY_MS);
   }

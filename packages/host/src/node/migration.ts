@@ -252,6 +252,9 @@ export class Migration {
     const away = new Set([...lost, ...unable.map(([id]) => id)]);
     const here = (members: Epoch['members']): Epoch['members'] => members.filter(({ id }) => !away.has(id));
     const next = this.#parts.descriptorOf(to.mechanism);
+    const stays = here(present.members).some((member) => to.members.some(({ id }) => id === member.id));
+    if (!stays && !endsAlike(descriptor) && next.guarantee === 'total-order')
+      return `one present member has to stay, to offer ${next.id} its state: migrate first, then change the members`;
     const enough =
       canGoOn(descriptor, present.config, present.members, here(present.members)) &&
       canGoOn(next, to.config, to.members, here(to.members));
