@@ -31,7 +31,7 @@ function laggard(options: Partial<CatchUpOptions> = {}, epoch: OwnEpoch = own) {
     later: (callback, ms) => void timers.push({ at: now + ms, callback }),
     send: (to, message) => void (message.t === 'want' && asked.push(`${to} ${message.offset}`)),
     adopt: async (_from, bytes) => adopted.push(bytes) > 0,
-    lives: { own: 'life', recognises: () => true },
+    lives: memoryLives(),
     runs: () => true,
     forgot: () => {},
     ...options,
@@ -44,8 +44,7 @@ function laggard(options: Partial<CatchUpOptions> = {}, epoch: OwnEpoch = own) {
     says,
     asked,
     adopted,
-    isAhead: (from: string, where = digest): void =>
-      says(from, { t: 'at', epoch: 2, record: 'r2', digest: where, runs: true }),
+    isAhead: (from: string, where = digest): void => says(from, { t: 'at', epoch: 2, digest: where, runs: true }),
     /** As `from` would answer, or other bytes. */
     gives: (from: string, offset: number, bytes = beginning.subarray(offset, offset + 256 * 1024)): void =>
       says(from, { t: 'part', digest, offset, total: beginning.length, bytes }),
@@ -148,19 +147,31 @@ describe('what a member said of an epoch before this one was there', () => {
   const next = { ...own, epoch: 2, record: 'r2' };
 
   it.each(['before', 'after'])('holds it to its data folder, when it shows another one %s', (when) => {
-    const { catchUp } = laggard({ lives: memoryLives() });
-    for (const peer of ['b', 'c']) catchUp.receive(peer, { t: 'life', epoch: 2, life: 'first' });
+    const { catchUp } = laggard({}, { ...own, epoch: 0 });
+    for (const peer of ['b', 'c']) catchUp.receive(peer, { t: 'life', epoch: 2, record: 'r2', life: 'first' });
     if (when === 'after') catchUp.enter(next);
-    for (const epoch of [0, 2]) catchUp.receive('b', { t: 'life', epoch, life: 'second' });
+    for (const epoch of [1, 2]) catchUp.receive('b', { t: 'life', epoch, record: 'r2', life: 'second' });
     if (when === 'before') catchUp.enter(next);
     expect(['b', 'c'].map((peer) => catchUp.doubtOf(peer))).toEqual(['forgetful', null]);
   });
 
   it('shows it as a stranger', () => {
-    const { catchUp, says, isAhead } = laggard();
-    says('b', { t: 'at', epoch: 2, record: 'another', digest, runs: true });
+    const { catchUp, isAhead } = laggard();
+    catchUp.receive('b', { t: 'life', epoch: 2, record: 'another', life: 'first' });
     isAhead('c');
     catchUp.enter(next);
     expect(['b', 'c'].map((peer) => catchUp.doubtOf(peer))).toEqual(['stranger', null]);
   });
+});
+
+it('a stranger is neither followed nor believed, and is welcome once it was set up anew', () => {
+  const forgot = vi.fn();
+  const { catchUp, says, asked, isAhead, passes } = laggard({ forgot }, { ...own, faults: CRASH });
+  catchUp.receive('b', { t: 'life', epoch: 1, record: 'another', life: 'first' });
+  says('b', { t: 'forgot', epoch: 1 });
+  isAhead('b');
+  passes(2);
+  expect([catchUp.doubtOf('b'), asked, forgot.mock.calls]).toEqual(['stranger', [], []]);
+  catchUp.receive('b', { t: 'life', epoch: 1, record: 'r1', life: 'second' });
+  expect(catchUp.doubtOf('b')).toBeNull();
 });

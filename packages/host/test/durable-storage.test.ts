@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
@@ -36,4 +36,32 @@ it('refuses an epoch whose log was taken away: the node would forget what it pro
   await (await storage.openDisk(1)).close();
   rmSync(join(folder, 'epochs/1/log'), { recursive: true });
   await expect(storage.openDisk(1)).rejects.toMatchObject({ code: 'HS-2024' });
+});
+
+it('knows the data folders of the others after a start, though the disk refused them at first', async () => {
+  const { lives } = await durableStorage(folder, 'a');
+  mkdirSync(join(folder, 'lives.new'));
+  lives.recognises(1, 'b', 'first');
+  await expect(lives.flush()).rejects.toMatchObject({ code: 'HS-2027' });
+  rmSync(join(folder, 'lives.new'), { recursive: true });
+  await lives.flush();
+  expect((await durableStorage(folder, 'a')).lives.recognises(1, 'b', 'second')).toBe(false);
+});
+
+it('knows after a start that it has forgotten its part in an epoch', async () => {
+  const { lives } = await durableStorage(folder, 'a');
+  lives.noteForgotten(3);
+  await lives.flush();
+  expect((await durableStorage(folder, 'a')).lives.forgotten).toBe(3);
+});
+
+it('promises nothing while it cannot write down whom it has met', async () => {
+  const storage = await durableStorage(folder, 'a');
+  const disk = await storage.openDisk(1);
+  mkdirSync(join(folder, 'lives.new'));
+  storage.lives.recognises(1, 'b', 'first');
+  disk.write({ token: 1, sync: true, writes: [{ op: 'put', key: 'vote', value: Uint8Array.of(1) }] });
+  await expect(disk.flush()).rejects.toMatchObject({ code: 'HS-2027' });
+  expect(disk.durable).toBe(0);
+  await disk.close();
 });

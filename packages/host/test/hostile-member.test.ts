@@ -102,7 +102,7 @@ describe('a member with a valid certificate that says what is not so', () => {
         ? { t: 'part', digest, offset: 0, total: bytes.length, bytes }
         : null,
     );
-    for (const { id } of [first, second]) impostor.say(id, { t: 'at', epoch: 9, record: digest, digest, runs: true });
+    for (const { id } of [first, second]) impostor.say(id, { t: 'at', epoch: 9, digest, runs: true });
     const asked = (): number => impostor.heard.filter(({ message }) => message.t === 'want').length;
     await expect.poll(asked).toBeGreaterThanOrEqual(2);
     await works(first);
@@ -115,8 +115,7 @@ describe('a member with a valid certificate that says what is not so', () => {
     await using running = await startNodes({ host, mechanism: 'raft', nodes: 3 });
     const [first] = running.nodes as [Node];
     await using impostor = await Impostor.replace(running, () => null);
-    for (let i = 0; i < 1000; i++)
-      impostor.say(first.id, { t: 'at', epoch: 1, record: `${i}`, digest: `${i}`, runs: true });
+    for (let i = 0; i < 1000; i++) impostor.say(first.id, { t: 'life', epoch: 1, record: `${i}`, life: `${i}` });
     impostor.say(first.id, { t: 'prepare', id: 1, epoch: new Uint8Array() });
     await expect
       .poll(() => impostor.heard.some(({ message }) => message.t === 'ready'), { timeout: 20_000 })

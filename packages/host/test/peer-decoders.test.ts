@@ -9,13 +9,13 @@ const bytes = fc.uint8Array({ maxLength: 100 });
 const count = fc.maxSafeNat();
 
 const messages: fc.Arbitrary<PeerMessage> = fc.oneof(
-  fc.record({ t: fc.constant('at' as const), epoch: count, record: text, digest: text, runs: fc.boolean() }),
+  fc.record({ t: fc.constant('at' as const), epoch: count, digest: text, runs: fc.boolean() }),
   fc.record({ t: fc.constant('want' as const), digest: text, offset: count }),
   fc.record({ t: fc.constant('part' as const), digest: text, offset: count, total: count, bytes }),
   fc.record({ t: fc.constant('prepare' as const), id: count, epoch: bytes }),
   fc.record({ t: fc.constant('ready' as const), id: count, problem: text }),
   fc.record({ t: fc.constant('vouch' as const), epoch: count, beginning: text, plugin: text, signature: bytes }),
-  fc.record({ t: fc.constant('life' as const), epoch: count, life: text }),
+  fc.record({ t: fc.constant('life' as const), epoch: count, record: text, life: text }),
   fc.record({ t: fc.constant('forgot' as const), epoch: count }),
 );
 
@@ -75,7 +75,7 @@ it('a damaged beginning is refused as HS-2050, or is one', () => {
 });
 
 it('no member gives its data folder a name that the others could not keep', () => {
-  const named = (life: string) => decodePeerMessage(encodePeerMessage({ t: 'life', epoch: 1, life }));
+  const named = (life: string) => decodePeerMessage(encodePeerMessage({ t: 'life', epoch: 1, record: '', life }));
   expect(named('x'.repeat(128))).not.toBeNull();
   expect(named('x'.repeat(129))).toBeNull();
 });

@@ -1,5 +1,5 @@
 /** @file Authenticated messages between the members of a cluster, and the service that clients talk to. */
-export type { PeerAddress, PeerState, Transport, TransportHandlers } from './transport.ts';
+export type { Greeting, PeerAddress, PeerState, Transport, TransportHandlers } from './transport.ts';
 export { MemoryNetwork } from './memory-network.ts';
 export { openTransport, type GrpcTransport, type TransportOptions } from './open-transport.ts';
 export { freePort } from './free-port.ts';

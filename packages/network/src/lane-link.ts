@@ -6,6 +6,7 @@ import { plainReason, type Dialled } from './grpc-dialer.ts';
 import type { Call } from './grpc-listener.ts';
 import { LaneStream, type LaneListener } from './lane-stream.ts';
 import type { TransportTime } from './time.ts';
+import type { Greeting } from './transport.ts';
 
 /** What every lane of a transport shares. */
 export interface LaneContext {
@@ -28,6 +29,8 @@ interface Connection {
   ready: boolean;
   /** Heartbeats that it has lasted. */
   age: number;
+  /** The last one that was sent over it. */
+  greeted: Greeting | null;
   hangUp(): void;
 }
 
@@ -83,9 +86,10 @@ export class LaneLink {
     return this.#connection?.lane.roundTrip ?? null;
   }
 
-  send(channel: number, bytes: Uint8Array): boolean {
-    const allowed = bytes.length <= this.#context.limits.messageBytes;
-    const sent = allowed && this.#connection?.ready === true && this.#connection.lane.send(channel, bytes);
+  send(channel: number, bytes: Uint8Array, greeting: Greeting | null): boolean {
+    const connection = this.#connection;
+    const allowed = bytes.length <= this.#context.limits.messageBytes && connection?.ready === true;
+    const sent = allowed && greet(connection, greeting) && connection.lane.send(channel, bytes);
     if (!sent) this.dropped++;
     return sent;
   }
@@ -143,15 +147,18 @@ export class LaneLink {
 
   #begin(stream: FrameStream, hangUp: () => void): Connection {
     const { time, limits } = this.#context;
-    const lane = new LaneStream(stream, time, limits, {
-      message: (channel, bytes) => this.#owner.message(channel, bytes),
+    const lane: LaneStream = new LaneStream(stream, time, limits, {
+      message: (channel, bytes) => {
+        // What a connection still brings after its end would pass for words of whoever greeted on the next.
+        if ((this.#connection?.lane ?? lane) === lane) this.#owner.message(channel, bytes);
+      },
       heartbeat: () => this.#owner.heartbeat(),
       fault: (what) => {
         this.#owner.fault(what);
         this.hangUp(`the peer sent ${what}`);
       },
     });
-    this.#connection = { lane, ready: false, age: 0, hangUp };
+    this.#connection = { lane, ready: false, age: 0, greeted: null, hangUp };
     return this.#connection;
   }
 
@@ -181,4 +188,12 @@ export class LaneLink {
     }
     this.#owner.changed(problem);
   }
+}
+
+/** False when it is due and there is no room for it. */
+function greet(connection: Connection, greeting: Greeting | null): boolean {
+  if (greeting === null || greeting === connection.greeted) return true;
+  if (!connection.lane.send(greeting.channel, greeting.bytes)) return false;
+  connection.greeted = greeting;
+  return true;
 }

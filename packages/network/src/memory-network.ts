@@ -1,5 +1,5 @@
 import { SUSPECT_PHI, type Lane, type NodeId } from '@hypersync/interface';
-import type { PeerAddress, PeerState, Transport, TransportHandlers } from './transport.ts';
+import type { Greeting, PeerAddress, PeerState, Transport, TransportHandlers } from './transport.ts';
 
 /**
  * A network inside one process, for tests and embedded clusters: every transport opened on it can reach every other, in
@@ -42,6 +42,8 @@ class MemoryTransport implements Transport {
   readonly #network: MemoryNetwork;
   readonly #dropped = new Map<NodeId, number>();
   readonly #heard = new Set<NodeId>();
+  /** The last one that it has received, by lane and sender. */
+  readonly #greetings = new Map<string, Greeting>();
   #peers: readonly PeerAddress[] = [];
   #closed = false;
 
@@ -64,7 +66,8 @@ class MemoryTransport implements Transport {
       this.#dropped.set(to, (this.#dropped.get(to) ?? 0) + 1);
       return false;
     }
-    queueMicrotask(() => peer.#receive(this.self, channel, bytes, lane));
+    const greeting = this.#handlers.greeting?.() ?? null;
+    queueMicrotask(() => peer.#receive(this.self, channel, bytes, lane, greeting));
     return true;
   }
 
@@ -101,9 +104,13 @@ class MemoryTransport implements Transport {
     return this.#peers.some((peer) => peer.id === id);
   }
 
-  #receive(from: NodeId, channel: number, bytes: Uint8Array, lane: Lane): void {
+  #receive(from: NodeId, channel: number, bytes: Uint8Array, lane: Lane, greeting: Greeting | null): void {
     if (this.#closed || !this.#knows(from)) return;
     this.#heard.add(from);
+    if (greeting !== null && greeting !== this.#greetings.get(`${lane} ${from}`)) {
+      this.#greetings.set(`${lane} ${from}`, greeting);
+      this.#handlers.message(from, greeting.channel, greeting.bytes, lane);
+    }
     this.#handlers.message(from, channel, bytes, lane);
   }
 }

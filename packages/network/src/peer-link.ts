@@ -72,7 +72,7 @@ export class PeerLink {
   }
 
   send(channel: number, bytes: Uint8Array, lane: Lane): boolean {
-    return this.#lanes[lane].send(channel, bytes);
+    return this.#lanes[lane].send(channel, bytes, this.#context.handlers.greeting?.() ?? null);
   }
 
   accept(lane: Lane, call: Call, hangUp: () => void): void {

@@ -23,6 +23,16 @@ export interface TransportHandlers {
   suspicion(peer: NodeId, phi: number): void;
   /** A peer came, went, or was refused. */
   changed(peer: PeerState): void;
+  /**
+   * What a peer has to know before it hears anything else; the only one that is asked within `send`. It goes ahead of the first message on
+   * each lane of each connection, and again whenever it is another object. Where it cannot be sent, neither is the message.
+   */
+  greeting?(): Greeting | null;
+}
+
+export interface Greeting {
+  readonly channel: number;
+  readonly bytes: Uint8Array;
 }
 
 export interface PeerState extends PeerAddress {

@@ -48,6 +48,25 @@ it('brings messages whole, in order, from whom the certificate names, on either 
   expect(n2.received[0]).toMatchObject({ from: 'n3', channel: 4, lane: 'control' });
 });
 
+it('says its greeting before anything else, on each connection, and again when it is another', async () => {
+  let greeting = { channel: 100, bytes: new Uint8Array(1) };
+  const handlers = { message: () => {}, suspicion: () => {}, changed: () => {}, greeting: () => greeting };
+  const [n1, n2] = [await member('n1', { handlers }), await member('n2')];
+  const send = (channel: number): boolean => n1.transport.send('n2', channel, new Uint8Array(1), 'bulk');
+  introduce(n1, n2);
+  await connected(n1, n2);
+  [1, 2].forEach(send);
+  greeting = { ...greeting, channel: 200 };
+  send(3);
+  await arrived(n2, 5);
+  n2.transport.connect([]);
+  introduce(n1, n2);
+  await connected(n1, n2);
+  send(4);
+  await arrived(n2, 7);
+  expect(n2.received.map(({ channel }) => channel)).toEqual([100, 1, 2, 200, 3, 200, 4]);
+});
+
 it('sends what is queued before it closes, and tells the others', async () => {
   const [n1, n2] = [await member('n1'), await member('n2')];
   introduce(n1, n2);

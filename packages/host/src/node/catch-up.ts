@@ -1,10 +1,13 @@
 import { concatBytes, LIMITS, sha512Hex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
+import type { Greeting } from '@hypersync/network';
 import { isHonest, type Electorate } from './is-honest.ts';
 import type { EpochMember } from './epoch-member.ts';
 import { encodeBeginning, encodeEpoch, type Epoch } from './epoch.ts';
 import type { Lives } from './lives.ts';
-import type { PeerMessage } from './peer-messages.ts';
+import { encodePeerMessage, PEER_CHANNEL, type PeerMessage } from './peer-messages.ts';
+
+type Life = Extract<PeerMessage, { t: 'life' }>;
 
 /** One message of a transfer. */
 const PART_BYTES = 256 * 1024;
@@ -75,7 +78,7 @@ export class CatchUp {
   readonly #options: CatchUpOptions;
   readonly #claims = new Map<NodeId, Extract<PeerMessage, { t: 'at' }>>();
   /** The first and the last data folder that a peer showed in an epoch that is still to come here. */
-  readonly #livesAhead = new Map<NodeId, { readonly epoch: number; readonly lives: readonly [string, string] }>();
+  readonly #livesAhead = new Map<NodeId, readonly [Life, Life]>();
   readonly #strangers = new Set<NodeId>();
   /** Members that came back without what they had promised in this epoch, and those that say so of us. */
   readonly #forgetful = new Set<NodeId>();
@@ -89,6 +92,7 @@ export class CatchUp {
   /** When each peer was told last, so that a busy laggard does not cause a flood. */
   readonly #told = new Map<NodeId, number>();
   #own: OwnEpoch | null = null;
+  #greeting: Greeting | null = null;
   #fetch: Fetch | null = null;
   /** The beginning that was handed over: it is entered as soon as that is possible. */
   #adopted: string | null = null;
@@ -105,20 +109,23 @@ export class CatchUp {
     this.#adopted = null;
     this.#retryMs = FIRST_RETRY_MS;
     for (const gone of [this.#strangers, this.#forgetful, this.#reminders, this.#useless, this.#silent]) gone.clear();
-    // Who was there before us has said these things once, and will not again.
-    for (const [peer, { epoch, record }] of this.#claims)
-      if (epoch === own.epoch && record !== own.record) this.#strangers.add(peer);
-    for (const [peer, { epoch, lives }] of this.#livesAhead)
-      for (const life of lives) this.#recognise(own, peer, { epoch, life });
+    const life = { t: 'life', epoch: own.epoch, record: own.record, life: this.#options.lives.own } as const;
+    this.#greeting = { channel: PEER_CHANNEL, bytes: encodePeerMessage(life) };
+    // Who was there before us has greeted once, and will not again.
+    for (const [peer, lives] of this.#livesAhead) for (const said of lives) this.#recognise(own, peer, said);
+  }
+
+  /** By which a peer knows, before this member's mechanism says anything, whether that counts. */
+  get greeting(): Greeting | null {
+    return this.#greeting;
   }
 
   /** Tells a peer where we are. */
   tell(to: NodeId): void {
     if (this.#own === null) return;
     this.#told.set(to, this.#options.now());
-    this.#options.send(to, { t: 'life', epoch: this.#own.epoch, life: this.#options.lives.own });
-    const { epoch, record, digest } = this.#own;
-    this.#options.send(to, { t: 'at', epoch, record, digest, runs: this.#options.runs() });
+    const { epoch, digest } = this.#own;
+    this.#options.send(to, { t: 'at', epoch, digest, runs: this.#options.runs() });
   }
 
   /** A peer spoke of an epoch that is not ours. */
@@ -166,15 +173,15 @@ export class CatchUp {
     switch (message.t) {
       case 'at':
         this.#claims.set(from, message);
-        if (message.epoch === own.epoch && message.record !== own.record) this.#strangers.add(from);
-        else this.#strangers.delete(from);
         if (message.epoch < own.epoch) this.meet(from);
+        // Its greeting may have come while the lane for the answer was not there.
+        if (this.#forgetful.has(from)) this.#options.send(from, { t: 'forgot', epoch: own.epoch });
         if (message.epoch > own.epoch) this.#hear(own, from);
         return;
       case 'life':
         return message.epoch > own.epoch ? this.#keepLife(from, message) : this.#recognise(own, from, message);
       case 'forgot':
-        if (message.epoch !== own.epoch) return;
+        if (message.epoch !== own.epoch || this.#strangers.has(from)) return;
         this.#reminders.add(from);
         if (isHonest(own, ({ id }) => this.#reminders.has(id))) this.#options.forgot(own.epoch);
         return;
@@ -185,17 +192,15 @@ export class CatchUp {
     }
   }
 
-  #keepLife(from: NodeId, { epoch, life }: Extract<PeerMessage, { t: 'life' }>): void {
-    const before = this.#livesAhead.get(from);
-    this.#livesAhead.set(from, { epoch, lives: [before?.epoch === epoch ? before.lives[0] : life, life] });
+  #keepLife(from: NodeId, said: Life): void {
+    const [first = said] = this.#livesAhead.get(from) ?? [];
+    if (said.epoch >= first.epoch) this.#livesAhead.set(from, [said.epoch === first.epoch ? first : said, said]);
   }
 
-  #recognise(
-    { epoch, members }: OwnEpoch,
-    from: NodeId,
-    said: { readonly epoch: number; readonly life: string },
-  ): void {
+  #recognise({ epoch, record, members }: OwnEpoch, from: NodeId, said: Life): void {
     if (said.epoch !== epoch || !members.some(({ id }) => id === from)) return;
+    if (said.record !== record) return void this.#strangers.add(from);
+    this.#strangers.delete(from);
     if (this.#options.lives.recognises(epoch, from, said.life)) return void this.#forgetful.delete(from);
     this.#forgetful.add(from);
     this.#options.send(from, { t: 'forgot', epoch });
@@ -222,7 +227,8 @@ export class CatchUp {
     if (claim === undefined || claim.epoch <= own.epoch) return;
     const { digest } = claim;
     if (this.#fetch?.digest === digest || this.#adopted === digest) return;
-    if (isHonest(own, ({ id }) => this.#claims.get(id)?.digest === digest)) this.#ask(digest);
+    if (isHonest(own, ({ id }) => !this.#strangers.has(id) && this.#claims.get(id)?.digest === digest))
+      this.#ask(digest);
   }
 
   #ask(digest: string): void {

@@ -7,7 +7,7 @@ import { readDurable, writeDurably } from '../storage/durable-file.ts';
 import type { Disk } from '../storage/disk.ts';
 import { openDisk } from '../storage/open-disk.ts';
 import { decodeBeginning, encodeBeginning, type Entrance } from './epoch.ts';
-import { durableLives } from './lives.ts';
+import { durableLives, type Lives } from './lives.ts';
 import type { NodeStorage } from './node-storage.ts';
 
 /**
@@ -29,8 +29,9 @@ export async function durableStorage(
   const epochs = join(directory, 'epochs');
   await mkdir(epochs, { recursive: true });
   await claim(join(directory, 'node'), self);
+  const lives = await durableLives(join(directory, 'lives'), random);
   return {
-    lives: await durableLives(join(directory, 'lives'), random),
+    lives,
     async latest() {
       for (const epoch of (await numbersIn(epochs)).reverse()) {
         const file = join(epochs, String(epoch), 'begin');
@@ -43,7 +44,7 @@ export async function durableStorage(
       const folder = join(epochs, String(entrance.beginning.epoch.number));
       await writeDurably(join(folder, 'begin'), encodeEntrance(entrance));
     },
-    openDisk: (epoch) => openLog(join(epochs, String(epoch))),
+    openDisk: (epoch) => openLog(join(epochs, String(epoch)), lives),
     async retire(before) {
       for (const epoch of await numbersIn(epochs))
         if (epoch < before) await rm(join(epochs, String(epoch)), { recursive: true, force: true });
@@ -52,11 +53,11 @@ export async function durableStorage(
 }
 
 /** A log that was there and is gone is no new one: the node would forget what it has promised. */
-async function openLog(epoch: string): Promise<Disk> {
+async function openLog(epoch: string, lives: Lives): Promise<Disk> {
   const [mark, directory] = [join(epoch, 'used'), join(epoch, 'log')];
   const used = (await readDurable(mark, 16)) !== null;
   if (used && !existsSync(directory)) throw new HyperSyncError('HS-2024', `${directory} is gone.`);
-  const disk = await openDisk({ directory });
+  const disk = await openDisk({ directory, together: () => lives.flush() });
   if (!used) await writeDurably(mark, Buffer.of(1));
   return disk;
 }

@@ -1,7 +1,6 @@
 import { errorFrom, HyperSyncError } from '@hypersync/base';
-import type { Lane, NodeId, Sealed } from '@hypersync/interface';
+import type { Descriptor, Lane, NodeId, Sealed } from '@hypersync/interface';
 import type { PeerState, Transport, TransportHandlers } from '@hypersync/network';
-import type { News } from '../news.ts';
 import { orElse } from '../or-else.ts';
 import { bringState } from './bring-state.ts';
 import { entranceTo, stateAt } from './carry.ts';
@@ -13,8 +12,7 @@ import { type Beginning, type ClusterMember, type Entrance, type Epoch } from '.
 import { EpochReports } from './epoch-reports.ts';
 import { Healer } from './healer.ts';
 import { DISOWNED_MS, forgotten, isDisowned, isRefusal, noMemberSince } from './exclusions.ts';
-import type { NodeEvent } from './node-event.ts';
-import type { NodeParts } from './node-parts.ts';
+import type { EpochsEvents, NodeParts } from './node-parts.ts';
 import { Notary } from './notary.ts';
 import { offeredBeginning } from './offered-beginning.ts';
 import { Rehearsal } from './rehearsal.ts';
@@ -22,13 +20,6 @@ import { rehearse } from './rehearse.ts';
 import { stabilityOf } from './stability.ts';
 import { sendToMembers } from './send-to-members.ts';
 import { decodePeerMessage, encodePeerMessage, PEER_CHANNEL, type PeerMessage } from './peer-messages.ts';
-
-export interface EpochsEvents {
-  readonly emit: (event: NodeEvent) => void;
-  readonly news: News;
-  /** What other members ask beside the epochs themselves. */
-  readonly peerMessage: (from: NodeId, message: Extract<PeerMessage, { t: 'prepare' | 'ready' }>) => void;
-}
 
 /** Leads a node from epoch to epoch: one mechanism at a time, the last one kept while a peer may need it. */
 export class Epochs {
@@ -88,6 +79,7 @@ export class Epochs {
         this.#events.news.tell();
       },
       changed: (peer) => this.#onPeer(peer),
+      greeting: () => this.#catchUp?.greeting ?? null,
     };
     this.#transport = await orElse(network(handlers), async (error) => member?.end(error));
     if (member === null) this.#wait(founding);
@@ -98,6 +90,7 @@ export class Epochs {
   async run(): Promise<void> {
     if (this.#member === null) return;
     const member = this.#member;
+    if (this.#hasForgotten(member)) return this.#forgot(member.beginning.epoch.number);
     await member.run();
     const over = (): boolean => member !== this.#member || this.ended !== null;
     void bringState(member, this.#offer, { session: this.#chance() + 1, news: this.#events.news, over });
@@ -224,9 +217,9 @@ export class Epochs {
     if (message.t === 'prepare' || message.t === 'ready') return this.#events.peerMessage(from, message);
     if (message.t === 'vouch') return this.notary.receive(from, message);
     this.#catchUp?.receive(from, message);
+    const doubt = message.t === 'life' ? this.#catchUp?.doubtOf(from) : null;
+    if (doubt != null) this.#reports.doubt(doubt, from);
     if (message.t !== 'at') return;
-    const doubt = this.#catchUp?.doubtOf(from) ?? null;
-    if (doubt !== null) this.#reports.doubt(doubt, from);
     // Not at once: who is no member any more learns it in the last epoch.
     const over = (last: EpochMember | null): void => this.#letPreviousGo(last);
     if (this.#catchUp?.behind.length === 0) setTimeout(over, GRACE_MS, this.#previous).unref();
@@ -266,7 +259,7 @@ export class Epochs {
       adopt: (from, bytes) => this.#adopt(from, bytes),
       lives: this.#parts.storage.lives,
       runs: () => this.#member?.driver.ended === null,
-      forgot: (epoch) => this.#exclude(forgotten(this.#parts.self, epoch), true),
+      forgot: (epoch) => this.#forgot(epoch),
     });
     this.#catchUp.enter(own);
   }
@@ -310,14 +303,15 @@ export class Epochs {
 
   #onSealed(member: EpochMember, end: Sealed): void {
     this.#reports.sealed(end);
-    if (member === this.#member)
-      this.#enter(() => entranceTo(member, end, (mechanism) => this.#parts.plugin(mechanism).descriptor));
+    const descriptorOf = (mechanism: string): Descriptor => this.#parts.plugin(mechanism).descriptor;
+    this.#enter(async () => (member === this.#member ? entranceTo(member, end, descriptorOf) : null));
   }
 
   /** Durable first, then the new mechanism, then the switch: a crash at any point goes on from the one or the other. */
-  #enter(find: () => Promise<Entrance>): void {
+  #enter(find: () => Promise<Entrance | null>): void {
     const change = async (): Promise<void> => {
       const entrance = await find();
+      if (entrance === null) return;
       const { beginning } = entrance;
       const { number, members } = beginning.epoch;
       if (this.#ended !== null || number <= (this.#member?.beginning.epoch.number ?? 0)) return;
@@ -347,11 +341,21 @@ export class Epochs {
       .finally(() => (this.#entering = false));
   }
 
-  /** Serves nobody any more; unless `atOnce`, it stays for peers who still need the last epoch. */
-  #exclude(error: HyperSyncError, atOnce = false): void {
+  #hasForgotten({ beginning }: EpochMember): boolean {
+    return this.#parts.storage.lives.forgotten === beginning.epoch.number;
+  }
+
+  #forgot(epoch: number): void {
+    const error = forgotten(this.#parts.self, epoch);
+    this.#parts.storage.lives.noteForgotten(epoch);
+    void this.#member?.end(error);
+    this.#exclude(error);
+  }
+
+  /** Serves nobody any more, but stays for peers who still need the last epoch. */
+  #exclude(error: HyperSyncError): void {
     if (this.#excluded !== null || this.#member === null) return;
     this.#excluded = error;
-    if (atOnce) void this.#member.end(error);
     this.#fail(error);
   }
 
@@ -378,12 +382,8 @@ export class Epochs {
   readonly #chance = (): number => new DataView(this.#parts.random.bytes(4).buffer).getUint32(0);
 
   async #heal(member: EpochMember): Promise<void> {
-    if (member !== this.#member || this.#ended !== null) return;
-    try {
-      await this.restart();
-    } catch (thrown) {
-      this.#onFailure(member, errorFrom(thrown));
-    }
+    if (member !== this.#member || this.#ended !== null || this.#hasForgotten(member)) return;
+    await this.restart().catch((thrown: unknown) => this.#onFailure(member, errorFrom(thrown)));
   }
 
   #fail(error: HyperSyncError): void {

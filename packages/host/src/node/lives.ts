@@ -11,11 +11,17 @@ export interface Lives {
   readonly own: string;
   /** False for another folder than the first one that this member showed in the epoch. */
   recognises(epoch: number, member: NodeId, life: string): boolean;
+  /** The epoch in which the others know this node by another folder; 0 for none. Those who know may be away at its next start. */
+  readonly forgotten: number;
+  noteForgotten(epoch: number): void;
+  /** Resolves when all of this is durable. Throws HS-2027, and tries again at the next call. */
+  flush(): Promise<void>;
 }
 
 interface Kept {
   readonly own: string;
   readonly epoch: number;
+  readonly forgotten?: number;
   readonly others: Readonly<Record<NodeId, string>>;
 }
 
@@ -26,34 +32,59 @@ export async function durableLives(path: string, random: Random): Promise<Lives>
   const bytes = await readDurable(path, MAX_BYTES);
   const kept =
     bytes === null ? null : (parseJson(bytes, { maxBytes: MAX_BYTES, maxDepth: 3, source: path }) as unknown as Kept);
-  const own = kept?.own ?? toHex(random.bytes(16));
+  const start = kept ?? { own: toHex(random.bytes(16)), epoch: 0, others: {} };
   const write = (now: Kept): Promise<void> => writeDurably(path, canonicalJsonBytes({ ...now }));
-  if (kept === null) await write({ own, epoch: 0, others: {} });
-  let written = Promise.resolve();
-  let newest: Kept | null = null;
-  return livesFrom({ own, epoch: kept?.epoch ?? 0, others: kept?.others ?? {} }, (now) => {
-    // All members show theirs as an epoch begins, while clients wait for the same disk: only the newest is written.
-    newest = now;
-    // A disk that takes nothing any more ends the mechanism, and says why.
-    written = written.then(() => (now === newest ? write(now) : undefined)).catch(() => {});
-  });
+  if (kept === null) await write(start);
+  return new KeptLives(start, write);
 }
 
 /** For clusters that live no longer than their process. */
-export const memoryLives = (own = 'in memory'): Lives => livesFrom({ own, epoch: 0, others: {} }, () => {});
+export const memoryLives = (own = 'in memory'): Lives => new KeptLives({ own, epoch: 0, others: {} }, async () => {});
 
-function livesFrom({ own, ...start }: Kept, keep: (now: Kept) => void): Lives {
-  let { epoch } = start;
-  let others = new Map(Object.entries(start.others));
-  return {
-    own,
-    recognises(present, member, life) {
-      if (present > epoch) [epoch, others] = [present, new Map()];
-      const known = others.get(member);
-      if (known !== undefined) return known === life;
-      others.set(member, life);
-      keep({ own, epoch, others: Object.fromEntries(others) });
-      return true;
-    },
-  };
+class KeptLives implements Lives {
+  readonly #write: (now: Kept) => Promise<void>;
+  #now: Kept;
+  #durable: Kept;
+  #writing: Promise<void> | null = null;
+
+  constructor(start: Kept, write: (now: Kept) => Promise<void>) {
+    this.#now = this.#durable = start;
+    this.#write = write;
+  }
+
+  get own(): string {
+    return this.#now.own;
+  }
+
+  get forgotten(): number {
+    return this.#now.forgotten ?? 0;
+  }
+
+  recognises(epoch: number, member: NodeId, life: string): boolean {
+    const others = epoch > this.#now.epoch ? {} : this.#now.others;
+    if (Object.hasOwn(others, member)) return others[member] === life;
+    this.#change({ epoch: Math.max(epoch, this.#now.epoch), others: { ...others, [member]: life } });
+    return true;
+  }
+
+  noteForgotten(epoch: number): void {
+    if (epoch !== this.forgotten) this.#change({ forgotten: epoch });
+  }
+
+  async flush(): Promise<void> {
+    while (this.#durable !== this.#now)
+      await (this.#writing ??= this.#writeNewest().finally(() => (this.#writing = null)));
+  }
+
+  async #writeNewest(): Promise<void> {
+    const now = this.#now;
+    await this.#write(now);
+    this.#durable = now;
+  }
+
+  #change(changed: Partial<Kept>): void {
+    this.#now = { ...this.#now, ...changed };
+    // Together with those that this turn still brings. A failure is told to the next flush of the log.
+    queueMicrotask(() => void this.flush().catch(() => {}));
+  }
 }

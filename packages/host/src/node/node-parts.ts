@@ -12,6 +12,8 @@ import type { RealmRecorder } from './epoch-member.ts';
 import type { Beginning, ClusterMember, Epoch } from './epoch.ts';
 import type { NodeEvent } from './node-event.ts';
 import type { NodeStorage } from './node-storage.ts';
+import type { PeerMessage } from './peer-messages.ts';
+import type { News } from '../news.ts';
 
 /** Everything that a node takes from its surroundings. */
 export interface NodeParts {
@@ -40,4 +42,12 @@ export interface NodeParts {
   readonly patience?: Patience;
   /** Tells how long requests took. */
   readonly traces?: Traces;
+}
+
+/** What a node is told by its epochs. */
+export interface EpochsEvents {
+  readonly emit: (event: NodeEvent) => void;
+  readonly news: News;
+  /** What other members ask beside the epochs themselves. */
+  readonly peerMessage: (from: NodeId, message: Extract<PeerMessage, { t: 'prepare' | 'ready' }>) => void;
 }

@@ -4,17 +4,17 @@ import { BorderReader, BorderWriter } from '@hypersync/interface';
 export const PEER_CHANNEL = 0;
 
 /**
- * - `at`: the epoch that the sender is in, digests of what describes it and of its whole beginning; whether its mechanism runs.
+ * - `at`: the epoch that the sender is in, the digest of its whole beginning; whether its mechanism runs.
  * - `want`, `part`: a member that missed an epoch's end is given the next one's beginning, piece by piece.
  * - `prepare`, `ready`: can everybody go on with that epoch? `problem` is empty for yes.
- * - `life`: the data folder with which the sender takes part in the epoch. `forgot`: the receiver has shown another one there before.
+ * - `life`: the data folder with which the sender takes part in the epoch, and the digest of what describes that; its greeting on every lane.
+ *   `forgot`: the receiver has shown another folder there before.
  * - `vouch`: the sender's signature on how the epoch began, for its certificate.
  */
 export type PeerMessage =
   | {
       readonly t: 'at';
       readonly epoch: number;
-      readonly record: string;
       readonly digest: string;
       readonly runs: boolean;
     }
@@ -28,7 +28,7 @@ export type PeerMessage =
     }
   | { readonly t: 'prepare'; readonly id: number; readonly epoch: Uint8Array }
   | { readonly t: 'ready'; readonly id: number; readonly problem: string }
-  | { readonly t: 'life'; readonly epoch: number; readonly life: string }
+  | { readonly t: 'life'; readonly epoch: number; readonly record: string; readonly life: string }
   | { readonly t: 'forgot'; readonly epoch: number }
   | {
       readonly t: 'vouch';
@@ -55,7 +55,6 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
   switch (message.t) {
     case 'at':
       writer.uint(message.epoch);
-      writer.text(message.record);
       writer.text(message.digest);
       writer.byte(message.runs ? 1 : 0);
       break;
@@ -79,6 +78,7 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
       break;
     case 'life':
       writer.uint(message.epoch);
+      writer.text(message.record);
       writer.text(message.life);
       break;
     case 'forgot':
@@ -119,7 +119,7 @@ function mark(reader: BorderReader): string {
 function read(reader: BorderReader, t: PeerMessage['t'] | undefined): PeerMessage {
   switch (t) {
     case 'at':
-      return { t, epoch: reader.uint(), record: mark(reader), digest: mark(reader), runs: reader.byte() === 1 };
+      return { t, epoch: reader.uint(), digest: mark(reader), runs: reader.byte() === 1 };
     case 'want':
       return { t, digest: mark(reader), offset: reader.uint() };
     case 'part':
@@ -135,7 +135,7 @@ function read(reader: BorderReader, t: PeerMessage['t'] | undefined): PeerMessag
     case 'ready':
       return { t, id: reader.uint(), problem: reader.text() };
     case 'life':
-      return { t, epoch: reader.uint(), life: mark(reader) };
+      return { t, epoch: reader.uint(), record: mark(reader), life: mark(reader) };
     case 'forgot':
       return { t, epoch: reader.uint() };
     case 'vouch':

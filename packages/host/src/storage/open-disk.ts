@@ -20,6 +20,8 @@ export interface DiskOptions {
   readonly random?: Random;
   /** Of a large file of the log, bytes. */
   readonly segmentBytes?: number;
+  /** What has to be durable, too, before anything is promised. Where it throws, so does the flush. */
+  readonly together?: () => Promise<void>;
   /** Hears once what was found, before anything is promised. */
   readonly onRecovery?: (report: Recovery) => void;
 }
@@ -40,14 +42,14 @@ export async function openDisk(options: DiskOptions): Promise<Disk> {
     await files.makeFolder(directory);
     release = locks.acquire(join(directory, 'lock'), 'exclusive');
     if (release === null) throw new HyperSyncError('HS-2026', `Another process uses ${directory}.`);
-    return await openLog(log, release, options.onRecovery);
+    return await openLog(log, release, options);
   } catch (thrown) {
     release?.();
     throw storageError(thrown, `Opening ${directory}`);
   }
 }
 
-async function openLog(options: LogOptions, release: () => void, onRecovery: DiskOptions['onRecovery']): Promise<Disk> {
+async function openLog(options: LogOptions, release: () => void, { onRecovery, together }: DiskOptions): Promise<Disk> {
   const { files, directory } = options;
   // A name may so far be known to this machine's memory only.
   await files.syncFolder(directory);
@@ -60,11 +62,13 @@ async function openLog(options: LogOptions, release: () => void, onRecovery: Dis
   }
   for (const name of recovered.leftovers) await files.remove(join(directory, name));
   onRecovery?.(recovered.report);
-  return new LogDisk(options, await Log.open(options, recovered), recovered.logBytes, image, release);
+  return new LogDisk({ ...options, together }, await Log.open(options, recovered), recovered.logBytes, image, release);
 }
 
+type LogDiskOptions = LogOptions & { readonly together: DiskOptions['together'] };
+
 class LogDisk implements Disk {
-  readonly #options: LogOptions;
+  readonly #options: LogDiskOptions;
   readonly #log: Log;
   readonly #image: LiveImage;
   readonly #release: () => void;
@@ -81,7 +85,7 @@ class LogDisk implements Disk {
   #failure: HyperSyncError | null = null;
   #closing: Promise<void> | null = null;
 
-  constructor(options: LogOptions, log: Log, logBytes: number, image: LiveImage, release: () => void) {
+  constructor(options: LogDiskOptions, log: Log, logBytes: number, image: LiveImage, release: () => void) {
     this.#options = options;
     this.#log = log;
     this.#image = image;
@@ -144,6 +148,7 @@ class LogDisk implements Disk {
       this.#asked = [];
       await this.#log.append(group.content);
       this.#image.apply(group);
+      await this.#options.together?.();
       this.#durable = newest;
       return asked;
     } catch (thrown) {
