@@ -18,7 +18,7 @@ import {
   type Place,
   type ProposeRequest,
 } from '@hypersync/network';
-import { FollowLeader, LONELY } from './follow-leader.ts';
+import { FollowLeader, sendsOn } from './follow-leader.ts';
 import { SeveralNodes } from './several-nodes.ts';
 import { SteadyWatch, type WatchNews } from './steady-watch.ts';
 import { bytesOf, comparisonOf, Value, type Writable } from './value.ts';
@@ -80,11 +80,14 @@ const OPEN_ENDED = [...PASSING, 'HS-2058', 'HS-2215'];
 export class Client {
   readonly #connection: ClientConnection;
   readonly #timeoutMs: number;
+  /** Nodes to go to, from one that is out. */
+  readonly #hasOthers: boolean;
   readonly #sessions: SessionPool;
   #session: SessionToken;
 
   constructor(options: ConnectOptions) {
     this.#connection = connectionFor(options);
+    this.#hasOthers = options.addresses.length > 1;
     this.#timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
     this.#sessions = new SessionPool(options.random ?? systemRandom);
     this.#session = options.session ?? NEW_SESSION;
@@ -245,8 +248,9 @@ export class Client {
       try {
         return await within(call(since === null ? 0 : Math.ceil(now - since)), left, late);
       } catch (error) {
-        if (!isPassing(error) || deadline - performance.now() <= RETRY_MS) throw error;
-        if (error.code === LONELY) this.#connection.leave();
+        const goesOn = isPassing(error) || (this.#hasOthers && sendsOn(error));
+        if (!goesOn || deadline - performance.now() <= RETRY_MS) throw error;
+        if (sendsOn(error)) this.#connection.leave();
         reason = openEnded(error);
         if (error.details['sent'] === true || UNCERTAIN.includes(error.code)) since ??= now;
       }

@@ -1,4 +1,4 @@
-import { isHyperSyncError, type JsonValue } from '@hypersync/base';
+import { isHyperSyncError, type HyperSyncError, type JsonValue } from '@hypersync/base';
 import {
   within,
   type ClientConnection,
@@ -15,8 +15,10 @@ const CALLS = 100;
 const PAUSE_MS = 5000;
 /** For a node to say who it is. */
 const ANSWER_MS = 2000;
-/** It is no use to ask that node again. */
-export const LONELY = 'HS-2059';
+/** The node is cut off, was removed, or has lost its data: the others may do well. */
+export function sendsOn(error: unknown): error is HyperSyncError {
+  return isHyperSyncError(error) && ['HS-2059', 'HS-2052', 'HS-2024'].includes(error.code);
+}
 
 /**
  * Talks to the leader once it is busy, which saves each call two messages between members. Any node answers correctly, so nothing waits for the
@@ -89,7 +91,7 @@ export class FollowLeader implements ClientConnection {
   #ask<T>(call: (connection: ClientConnection) => Promise<T>): Promise<T> {
     const connection = this.#current();
     return call(connection).catch((error: unknown) => {
-      if (isHyperSyncError(error) && error.code === LONELY) {
+      if (sendsOn(error)) {
         if (connection === this.#chosen) this.#chosen = this.#first;
         connection.leave();
       }

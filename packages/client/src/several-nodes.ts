@@ -21,8 +21,8 @@ export class SeveralNodes implements ClientConnection {
 
   /** Throws HS-1007 where the honest ones among the addresses could not convince. */
   constructor(options: ClientOptions, faulty: number) {
-    const { addresses } = options;
-    if (!Number.isSafeInteger(faulty) || faulty < 1 || new Set(addresses).size < 2 * faulty + 1) {
+    const addresses = [...new Set(options.addresses)];
+    if (!Number.isSafeInteger(faulty) || faulty < 1 || addresses.length < 2 * faulty + 1) {
       const message = `With ${faulty} faulty nodes it takes the addresses of at least ${2 * faulty + 1} different ones.`;
       throw new HyperSyncError('HS-1007', message);
     }
@@ -41,7 +41,7 @@ export class SeveralNodes implements ClientConnection {
   }
 
   read(request: ReadRequest): Promise<ValuesAnswer> {
-    const words = ({ values }: ValuesAnswer): string => values.map(toHex).join();
+    const words = ({ values }: ValuesAnswer): string => JSON.stringify(values.map(toHex));
     return this.#agreed((connection) => connection.read(request), words);
   }
 

@@ -237,6 +237,20 @@ describe('a client', () => {
     expect(first.asked[0]).not.toHaveProperty('repeats');
   });
 
+  it.each(['HS-2052', 'HS-2024'] as const)(
+    'leaves a node that is out (%s), or says so where it has no other',
+    async (code) => {
+      const first = await node(() => {
+        throw new HyperSyncError(code, 'out');
+      });
+      const second = await node();
+      await expect(to([first.service]).propose('a', 'b')).rejects.toMatchObject({ code });
+      expect(first.asked).toHaveLength(1);
+      await to([first.service, second.service]).propose('a', 'b');
+      expect(second.asked.map(({ repeats }) => repeats)).toEqual([undefined]);
+    },
+  );
+
   it('does not call a repetition what was refused before it could be done', async () => {
     let isFirst = true;
     const { service, asked } = await node(() => {
@@ -335,7 +349,13 @@ describe('a client', () => {
         await node(undefined, undefined, { ...liar, values: [toUtf8('another lie')] }),
       ];
       const addresses = [honest, one, other].map(({ service }) => service.address);
-      const client = connect({ addresses, insecure: true, faulty: 1, timeoutMs: 300 });
+      // Named twice, it has one voice all the same.
+      const client = connect({
+        addresses: [...addresses, one.service.address],
+        insecure: true,
+        faulty: 1,
+        timeoutMs: 300,
+      });
       open.push(client);
       await expect(client.read('a')).rejects.toMatchObject({ code: 'HS-2215' });
       expect(() => connect({ addresses: addresses.slice(1), insecure: true, faulty: 1 })).toThrow('at least 3');

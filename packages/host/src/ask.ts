@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { errorFrom, HyperSyncError } from '@hypersync/base';
 import type { Outcome } from '@hypersync/interface';
 import { within } from '@hypersync/network';
 import type { News } from './news.ts';
@@ -40,7 +40,7 @@ export interface Answer {
 
 /**
  * Asks until there is an answer. Throws HS-2018 for a final rejection, HS-2017 when the time is over, HS-2058 where repeating it could write
- * twice, what `member` throws.
+ * twice, what `member` throws (HS-2059 in its place after an attempt that may have taken effect).
  */
 export async function ask(question: Question): Promise<Answer> {
   const { what, timeoutMs, attemptMs, member, news, call } = question;
@@ -49,7 +49,7 @@ export async function ask(question: Question): Promise<Answer> {
   /** When it was first asked in a way that may have had an effect; null for never. */
   let since = question.repeats === undefined ? null : performance.now() - question.repeats - ON_ITS_WAY_MS;
   for (let attempts = 1; performance.now() < deadline; attempts++) {
-    const asked = member();
+    const asked = since === null || what === 'read' ? member() : stillMember(member);
     if (!asked.state.complete) {
       await news.next(deadline - performance.now());
       continue;
@@ -69,6 +69,7 @@ export async function ask(question: Question): Promise<Answer> {
     }
     if (last.kind === 'committed' || last.kind === 'values') return { member: asked, outcome: last, attempts };
     if (last.kind === 'rejected' && !last.retryable) {
+      if (since !== null && what === 'propose') throw refusedRepetition(last.reason);
       throw new HyperSyncError('HS-2018', `${asked.self} rejected the ${what}: ${last.reason}.`, {
         details: { node: asked.self, reason: last.reason },
       });
@@ -82,6 +83,21 @@ export async function ask(question: Question): Promise<Answer> {
   throw new HyperSyncError('HS-2017', `No answer to the ${what} within ${timeoutMs} ms${why}.`, {
     details: { mechanism: descriptor.id, last },
   });
+}
+
+/** For a write that may have taken effect: that this node is out by now must not read as if it had not. */
+function stillMember(member: () => EpochMember): EpochMember {
+  try {
+    return member();
+  } catch (thrown) {
+    const { code, message } = errorFrom(thrown);
+    throw code === 'HS-2020' || code === 'HS-2021' ? thrown : new HyperSyncError('HS-2059', message, { cause: thrown });
+  }
+}
+
+function refusedRepetition(reason: string): HyperSyncError {
+  const message = `The write may have taken effect, though its repetition was rejected: ${reason}.`;
+  return new HyperSyncError('HS-2058', message, { details: { retryable: false } });
 }
 
 function uncertain({ self, descriptor }: EpochMember): HyperSyncError {

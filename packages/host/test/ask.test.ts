@@ -1,3 +1,4 @@
+import { HyperSyncError } from '@hypersync/base';
 import type { Guarantee, Outcome } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
 import { ask } from '../src/ask.ts';
@@ -14,6 +15,8 @@ async function askWho(
     readonly what?: 'propose' | 'read';
     readonly timeoutMs?: number;
     readonly repeats?: number;
+    /** The node is no member any more after so many attempts. */
+    readonly outAfter?: number;
     readonly remembersSince?: number;
   } = {},
 ): Promise<number> {
@@ -27,7 +30,10 @@ async function askWho(
   const question = { what: 'propose', timeoutMs: 10_000, attemptMs: 20, ...options } as const;
   const { attempts } = await ask({
     ...question,
-    member: () => member as unknown as EpochMember,
+    member: () => {
+      if (asked === options.outAfter) throw new HyperSyncError('HS-2052', 'out');
+      return member as unknown as EpochMember;
+    },
     news: new News(),
     call,
   });
@@ -59,6 +65,15 @@ describe('without an answer', () => {
   it('what was refused for the moment has no effect, and may be asked again anywhere', async () => {
     const refused: Outcome = { kind: 'rejected', reason: 'sealed', retryable: true, hint: null };
     expect(await askWho('register', [refused, refused])).toBe(3);
+  });
+
+  it('what refuses the repetition of a write does not say that the write was refused', async () => {
+    const refused: Outcome = { kind: 'rejected', reason: 'too-large', retryable: false, hint: null };
+    const unknown: Outcome = { kind: 'unknown' };
+    await expect(askWho('total-order', [refused])).rejects.toMatchObject({ code: 'HS-2018' });
+    await expect(askWho('total-order', [unknown, refused])).rejects.toMatchObject({ code: 'HS-2058' });
+    await expect(askWho('total-order', [], { outAfter: 0 })).rejects.toMatchObject({ code: 'HS-2052' });
+    await expect(askWho('total-order', [unknown], { outAfter: 1 })).rejects.toMatchObject({ code: 'HS-2059' });
   });
 
   it('a read is repeated', async () => {
