@@ -62,6 +62,8 @@ it('promises nothing while it cannot write down whom it has met', async () => {
   storage.lives.recognises(1, 'b', 'first');
   disk.write({ token: 1, sync: true, writes: [{ op: 'put', key: 'vote', value: Uint8Array.of(1) }] });
   await expect(disk.flush()).rejects.toMatchObject({ code: 'HS-2027' });
-  expect(disk.durable).toBe(0);
   await disk.close();
+  const again = await storage.openDisk(1);
+  expect(again.image().size).toBe(0);
+  await again.close();
 });

@@ -173,15 +173,46 @@ describe('a node on its way into the next epoch', () => {
     await first.migration.start({ mechanism: 'paxos' });
     expect(await third.until(() => third.epoch.number === 3, 20_000)).toBe(true);
     for (const key of ['key-0', 'key-7']) expect((await third.read(key)).values).toHaveLength(1);
+    // What quorum was asked is unknown two epochs later, too.
+    await expect(first.propose('again', { repeats: 600_000 })).rejects.toMatchObject({ code: 'HS-2058' });
   });
 
-  it('does not replace all members where one of them has to offer the state', async () => {
-    await using nodes = await troubledNodes(host, 'quorum', () => ({}));
+  it('does not replace all members at once: those who leave hand nothing on', async () => {
+    await using nodes = await troubledNodes(host, 'raft', () => ({}));
     const [first] = nodes;
     const { members } = first.epoch;
-    await first.migration.start({ mechanism: 'quorum', members: members.slice(0, 2) }, { allowWeaker: true });
+    await first.migration.start({ mechanism: 'raft', members: members.slice(0, 2) });
     const plan = await first.migration.plan({ mechanism: 'raft', members: members.slice(2) });
-    expect(plan.problem).toMatch(/one present member has to stay/);
+    expect(plan.problem).toMatch(/too few present members stay/);
+  });
+
+  it('offers its state though the mechanism did not start at first', async () => {
+    await using nodes = await troubledNodes(host, 'quorum', failsOnce('raft', 'create', 0));
+    const third = nodes[2];
+    await third.propose({ key: 'color', value: 'blue' });
+    const target = { mechanism: 'raft', members: third.epoch.members.slice(2) };
+    await third.migration.start(target, { allowWeaker: true, timeoutMs: 15_000 });
+    expect((await third.read('color')).values).toHaveLength(1);
+  });
+
+  it('never runs the epoch before again, once the application has the state of the next', async () => {
+    const tried = Promise.withResolvers<void>();
+    await using nodes = await troubledNodes(host, 'raft', (id, { network }) => {
+      if (id !== 'n3') return {};
+      return {
+        // It hears no mechanism, and so misses the end of the epoch.
+        network: (handlers) =>
+          network({ ...handlers, message: (...said) => void (said[1] === 0 && handlers.message(...said)) }),
+        record: async (realm, _plugin, epoch) => {
+          if (epoch === 1) return realm;
+          tried.resolve();
+          throw new HyperSyncError('HS-2027', 'no space left');
+        },
+      };
+    });
+    await nodes[0].migration.start({ mechanism: 'raft' });
+    await tried.promise;
+    await expect(nodes[2].restart()).rejects.toMatchObject({ message: 'The cluster is in epoch 2.' });
   });
 
   it('serves again once it was taken back', async () => {

@@ -57,7 +57,7 @@ async function openLog(epoch: string, lives: Lives): Promise<Disk> {
   const [mark, directory] = [join(epoch, 'used'), join(epoch, 'log')];
   const used = (await readDurable(mark, 16)) !== null;
   if (used && !existsSync(directory)) throw new HyperSyncError('HS-2024', `${directory} is gone.`);
-  const disk = await openDisk({ directory, together: () => lives.flush() });
+  const disk = await openDisk({ directory, beforeWrite: () => lives.flush() });
   if (!used) await writeDurably(mark, Buffer.of(1));
   return disk;
 }

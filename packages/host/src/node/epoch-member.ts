@@ -33,6 +33,8 @@ export interface MemberParts {
   readonly plugin: AdmittedPlugin;
   readonly keys: KeyRing;
   readonly time: Time;
+  /** That of the epoch before, where this process took part in it. */
+  readonly remembersSince?: number | undefined;
   /** 32 bits of chance for each incarnation. */
   readonly seed: () => number;
   /** A fresh realm with the plugin in it; ends with its incarnation. */
@@ -75,6 +77,7 @@ export class EpochMember {
   #disk: Disk | null = null;
   #lastOutput: Uint8Array | null = null;
   #sealed = false;
+  #retired: HyperSyncError | null = null;
   #telling: Promise<Holdings> | null = null;
   /** By index of their decisions, the latest ones. */
   readonly #certificates = new Map<number, Uint8Array>();
@@ -88,7 +91,7 @@ export class EpochMember {
     this.#parts = parts;
     const { members, number } = beginning.epoch;
     const remembersAll = number === 1 || beginning.carried.kind === 'application';
-    this.remembersSince = remembersAll ? Number.NEGATIVE_INFINITY : performance.now();
+    this.remembersSince = remembersAll ? (parts.remembersSince ?? Number.NEGATIVE_INFINITY) : performance.now();
     const isFree = parts.plugin.descriptor.faults.model === 'crash';
     const place = isFree ? members.findIndex(({ id }) => id === self) : 0;
     this.#schedule = new SnapshotSchedule({ place, members: members.length });
@@ -133,8 +136,8 @@ export class EpochMember {
   async load(): Promise<void> {
     const { plugin, keys, time, openRealm, openDisk, record } = this.#parts;
     const { number } = this.beginning.epoch;
-    const realm = await openRealm(plugin);
-    this.#realm = record === undefined ? realm : await record(realm, plugin, number);
+    this.#realm = await openRealm(plugin);
+    if (record !== undefined) this.#realm = await record(this.#realm, plugin, number);
     const init = this.#init();
     this.#disk = await openDisk(number);
     if (this.#disk.image().size === 0) await this.#inherit(init);
@@ -159,11 +162,23 @@ export class EpochMember {
     }
   }
 
-  /** Goes on from what is durable, in a new realm. */
+  /** Goes on from what is durable, in a new realm. Throws why it was retired, also where that happens meanwhile. */
   async restart(): Promise<void> {
     await this.end(new HyperSyncError('HS-2020', `${this.self} is being restarted.`));
     await this.load();
-    await this.run();
+    if (this.#retired === null) return this.run();
+    await this.end(this.#retired);
+    throw this.#retired;
+  }
+
+  /** Ends it for good. */
+  retire(reason: HyperSyncError): Promise<void> {
+    this.#retired = reason;
+    return this.end(reason);
+  }
+
+  get isRetired(): boolean {
+    return this.#retired !== null;
   }
 
   /** What this member has heard of, as of what is durable. Who asks while somebody else is being told is told the same. */

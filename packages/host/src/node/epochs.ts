@@ -40,6 +40,8 @@ export class Epochs {
   #offer: Entrance['offer'] = null;
   #invited: readonly ClusterMember[] = [];
   #becameAt = 0;
+  /** The latest epoch that was entered, or tried to: the application's state is its own from then on. */
+  #begun = 0;
   #entering = false;
   #excluded: HyperSyncError | null = null;
   /** The exclusion that was only concluded from others' silence and refusals. */
@@ -90,10 +92,12 @@ export class Epochs {
   async run(): Promise<void> {
     if (this.#member === null) return;
     const member = this.#member;
-    if (this.#hasForgotten(member)) return this.#forgot(member.beginning.epoch.number);
-    await member.run();
+    const { number } = member.beginning.epoch;
+    if (this.#parts.storage.lives.forgotten === number) return this.#forgot(number);
     const over = (): boolean => member !== this.#member || this.ended !== null;
-    void bringState(member, this.#offer, { session: this.#chance() + 1, news: this.#events.news, over });
+    const options = { session: this.#chance() + 1, news: this.#events.news, over };
+    // Also where it fails: it is healed, and nobody else may have a state to offer.
+    await member.run().finally(() => void bringState(member, this.#offer, options));
   }
 
   /** So that members who are to come can be asked; an empty list takes it back. */
@@ -170,6 +174,7 @@ export class Epochs {
       keys: keys(epoch.members),
       time,
       seed: this.#chance,
+      remembersSince: this.#member?.remembersSince,
       openRealm: (wanted) => this.#rehearsal.openRealm(wanted),
       ...(record === undefined ? {} : { record }),
       openDisk: (number) => this.#rehearsal.openDisk(number),
@@ -311,18 +316,20 @@ export class Epochs {
   #enter(find: () => Promise<Entrance | null>): void {
     const change = async (): Promise<void> => {
       const entrance = await find();
-      if (entrance === null) return;
+      if (entrance === null || entrance.beginning.epoch.number < this.#begun) return;
       const { beginning } = entrance;
       const { number, members } = beginning.epoch;
       if (this.#ended !== null || number <= (this.#member?.beginning.epoch.number ?? 0)) return;
       if (!members.some(({ id }) => id === this.#parts.self))
         return this.#exclude(noMemberSince(this.#parts.self, number));
       await this.#parts.storage.begin(entrance);
+      this.#begun = number;
       this.#offer = entrance.offer;
       const last = this.#member;
       // One that missed the end of its epoch is still given decisions, which the new beginning holds already.
       this.#entering = true;
-      if (last?.sealed === false) await last.end(new HyperSyncError('HS-2021', `The cluster is in epoch ${number}.`));
+      if (last?.sealed === false)
+        await last.retire(new HyperSyncError('HS-2021', `The cluster is in epoch ${number}.`));
       const entered = await this.#load(beginning);
       this.#letPreviousGo();
       this.#previous = last?.sealed === true ? last : null;
@@ -341,14 +348,10 @@ export class Epochs {
       .finally(() => (this.#entering = false));
   }
 
-  #hasForgotten({ beginning }: EpochMember): boolean {
-    return this.#parts.storage.lives.forgotten === beginning.epoch.number;
-  }
-
   #forgot(epoch: number): void {
     const error = forgotten(this.#parts.self, epoch);
     this.#parts.storage.lives.noteForgotten(epoch);
-    void this.#member?.end(error);
+    this.#member?.retire(error).catch((thrown: unknown) => this.#fail(errorFrom(thrown)));
     this.#exclude(error);
   }
 
@@ -382,7 +385,7 @@ export class Epochs {
   readonly #chance = (): number => new DataView(this.#parts.random.bytes(4).buffer).getUint32(0);
 
   async #heal(member: EpochMember): Promise<void> {
-    if (member !== this.#member || this.#ended !== null || this.#hasForgotten(member)) return;
+    if (member !== this.#member || this.#ended !== null || member.isRetired) return;
     await this.restart().catch((thrown: unknown) => this.#onFailure(member, errorFrom(thrown)));
   }
 

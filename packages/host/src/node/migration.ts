@@ -1,10 +1,10 @@
 import { canonicalJson, HyperSyncError, isHyperSyncError, type JsonValue } from '@hypersync/base';
-import type { Descriptor, NodeId } from '@hypersync/interface';
+import type { Descriptor, Member, NodeId } from '@hypersync/interface';
 import type { News } from '../news.ts';
 import type { EpochMember } from './epoch-member.ts';
 import { endsAlike } from './carry.ts';
 import { decodeEpoch, encodeEpoch, type Epoch } from './epoch.ts';
-import { faultyStores } from './is-honest.ts';
+import { faultyStores, isHonest } from './is-honest.ts';
 import { askersOf, canGoOn, endsWithAll, judgeMove, type Move } from './moves.ts';
 import type { PeerMessage } from './peer-messages.ts';
 
@@ -252,9 +252,10 @@ export class Migration {
     const away = new Set([...lost, ...unable.map(([id]) => id)]);
     const here = (members: Epoch['members']): Epoch['members'] => members.filter(({ id }) => !away.has(id));
     const next = this.#parts.descriptorOf(to.mechanism);
-    const stays = here(present.members).some((member) => to.members.some(({ id }) => id === member.id));
-    if (!stays && !endsAlike(descriptor) && next.guarantee === 'total-order')
-      return `one present member has to stay, to offer ${next.id} its state: migrate first, then change the members`;
+    const stays = ({ id }: Member): boolean => !away.has(id) && to.members.some((member) => member.id === id);
+    const hasNewcomers = to.members.some(({ id }) => !present.members.some((member) => member.id === id));
+    if (hasNewcomers && !isHonest({ ...present, faults: descriptor.faults }, stays))
+      return 'too few present members stay to hand the state to the new ones: take those in first, then remove the others';
     const enough =
       canGoOn(descriptor, present.config, present.members, here(present.members)) &&
       canGoOn(next, to.config, to.members, here(to.members));

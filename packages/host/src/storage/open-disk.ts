@@ -20,8 +20,8 @@ export interface DiskOptions {
   readonly random?: Random;
   /** Of a large file of the log, bytes. */
   readonly segmentBytes?: number;
-  /** What has to be durable, too, before anything is promised. Where it throws, so does the flush. */
-  readonly together?: () => Promise<void>;
+  /** What has to be durable before anything more is written. Where it throws, so does the flush. */
+  readonly beforeWrite?: () => Promise<void>;
   /** Hears once what was found, before anything is promised. */
   readonly onRecovery?: (report: Recovery) => void;
 }
@@ -49,7 +49,11 @@ export async function openDisk(options: DiskOptions): Promise<Disk> {
   }
 }
 
-async function openLog(options: LogOptions, release: () => void, { onRecovery, together }: DiskOptions): Promise<Disk> {
+async function openLog(
+  options: LogOptions,
+  release: () => void,
+  { onRecovery, beforeWrite }: DiskOptions,
+): Promise<Disk> {
   const { files, directory } = options;
   // A name may so far be known to this machine's memory only.
   await files.syncFolder(directory);
@@ -62,10 +66,16 @@ async function openLog(options: LogOptions, release: () => void, { onRecovery, t
   }
   for (const name of recovered.leftovers) await files.remove(join(directory, name));
   onRecovery?.(recovered.report);
-  return new LogDisk({ ...options, together }, await Log.open(options, recovered), recovered.logBytes, image, release);
+  return new LogDisk(
+    { ...options, beforeWrite },
+    await Log.open(options, recovered),
+    recovered.logBytes,
+    image,
+    release,
+  );
 }
 
-type LogDiskOptions = LogOptions & { readonly together: DiskOptions['together'] };
+type LogDiskOptions = LogOptions & { readonly beforeWrite: DiskOptions['beforeWrite'] };
 
 class LogDisk implements Disk {
   readonly #options: LogDiskOptions;
@@ -146,9 +156,9 @@ class LogDisk implements Disk {
       const { asked, newest } = { asked: this.#asked, newest: this.#newest };
       const group = this.#gatherer.take();
       this.#asked = [];
+      await this.#options.beforeWrite?.();
       await this.#log.append(group.content);
       this.#image.apply(group);
-      await this.#options.together?.();
       this.#durable = newest;
       return asked;
     } catch (thrown) {
