@@ -241,7 +241,8 @@ it('one member that is left becomes a cluster again', async () => {
   const { head } = (await host.hypersync('audit', 'verify', data)).json;
   expect((await host.hypersync('recover', '--config', left)).code).toBe(64);
   const recovered = await host.hypersync('recover', '--config', left, '--force-new-cluster');
-  expect(recovered.json).toMatchObject({ kind: 'recovered', epoch: 2, members: ['n1', 'n2', 'n3'] });
+  expect(recovered.json).toMatchObject({ kind: 'recovered', members: ['n1', 'n2', 'n3'] });
+  expect(recovered.json.epoch).toBeGreaterThan(100_000);
   const audited = await host.hypersync('audit', 'verify', data, '--head', `${head.number}:${head.hash}`);
   expect(audited.json).toMatchObject({ entries: head.number + 1, events: { 'cluster.recovered': 1 } });
   const again = await Promise.all([

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '@hypersync/network';
@@ -47,15 +47,37 @@ describe.each(['raft', 'paxos'])('what a cluster of %s leaves', (mechanism) => {
     const [first] = peers as [(typeof peers)[number]];
     const dataDir = join(folder, 'new');
     const members = [{ id: first.id, address: '', weight: 1, publicKey: '' }];
-    await refound(remains, { dataDir, founding: { ...remains.epoch, members }, self: first.id });
+    const { number } = await refound(remains, { dataDir, founding: { ...remains.epoch, members }, self: first.id });
     const node = await start(first.id, dataDir, [first]);
     expect(text((await node.read('color', { timeoutMs: 20_000 })).values[0])).toBe('blue');
-    expect(node.epoch.number).toBe(2);
+    expect(node.epoch.number).toBeGreaterThan(100_000);
     await node.stop({ drainMs: 0 });
     const later = await start(first.id, dataDir, [first], 'uninstalled since');
-    expect(later.epoch).toMatchObject({ number: 2, mechanism });
+    expect(later.epoch).toMatchObject({ number, mechanism });
     await later.stop({ drainMs: 0 });
     const again = refound(remains, { dataDir, founding: remains.epoch, self: first.id });
     await expect(again).rejects.toMatchObject({ code: 'HS-2051' });
+  });
+
+  const salvaged = async (id: string): Promise<string> => {
+    const machine = new KeyValue();
+    await salvage(host, join(folder, id), id, machine);
+    return text(machine.read('color')[0]);
+  };
+
+  it('also after its log was compacted', async () => {
+    const nodes = await Promise.all(peers.map(({ id }) => start(id, join(folder, id))));
+    for (let i = 0; i < 10; i++) await nodes[1]!.propose({ key: 'bulk', value: new Uint8Array(800_000) });
+    await Promise.all(nodes.map((node) => node.stop({ drainMs: 0 })));
+    expect(await salvaged('b')).toBe('blue');
+  });
+
+  it('also when the epoch had ended, and the next had not begun', async () => {
+    const nodes = await Promise.all(peers.map(({ id }) => start(id, join(folder, id))));
+    for (const { id } of peers) mkdirSync(join(folder, id, 'epochs/2/begin.new'), { recursive: true });
+    const stuck = nodes[1]!.migration.start({ mechanism }).catch(() => {});
+    expect(await nodes[1]!.until(() => nodes[1]!.member.sealed, 20_000)).toBe(true);
+    await Promise.all([stuck, ...nodes.map((node) => node.stop({ drainMs: 0 }))]);
+    expect(await salvaged('b')).toBe('blue');
   });
 });

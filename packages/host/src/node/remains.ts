@@ -1,41 +1,49 @@
-import { HyperSyncError, systemRandom } from '@hypersync/base';
-import type { NodeId } from '@hypersync/interface';
+import { HyperSyncError, systemRandom, type Random } from '@hypersync/base';
+import type { Descriptor, DurableImage, NodeId } from '@hypersync/interface';
 import { MemoryNetwork } from '@hypersync/network';
 import { EventStream } from '../event-stream.ts';
 import type { Host } from '../host.ts';
 import { createKeyRing } from '../key-ring.ts';
 import { MemoryDisk } from '../memory-disk.ts';
 import { News } from '../news.ts';
+import type { NodeDriver } from '../node-driver.ts';
 import { DEFAULT_LIMITS } from '../plugin-worker.ts';
-import { realmSource } from '../realms.ts';
+import { realmSource, type RealmSource } from '../realms.ts';
 import { KeyValue } from '../state/key-value.ts';
 import type { StateMachine } from '../state/state-machine.ts';
 import { systemTime } from '../time.ts';
 import { durableStorage } from './durable-storage.ts';
-import type { Beginning, Epoch } from './epoch.ts';
+import type { Beginning, Entrance, Epoch } from './epoch.ts';
+import { canGoOn } from './moves.ts';
 import { memoryStorage } from './node-storage.ts';
 import { Node } from './node.ts';
+import { standIn } from './stand-in.ts';
+
+/** More epochs than a survivor can have missed: members follow whoever is in a later one, and would give up all that they wrote since. */
+const FENCE = 100_000;
 
 /**
- * Has an empty data folder begin with what `salvage` found, in an epoch after the one that it is from, so that members left over from
- * then follow or are turned away. Throws HS-2051 for a folder that is in use already.
+ * Has an empty data folder begin with what `salvage` found, in an epoch far beyond the one that it is from, so that members left over from
+ * then follow or are turned away. Partly by chance: of two survivors that were both recovered, one has to follow the other.
+ * Throws HS-2051 for a folder that is in use already.
  */
 export async function refound(
   { epoch, carried }: Beginning,
   { dataDir, founding, self }: { readonly dataDir: string; readonly founding: Epoch; readonly self: NodeId },
+  random: Random = systemRandom,
 ): Promise<Epoch> {
   const storage = await durableStorage(dataDir, self);
   if ((await storage.latest()) !== null)
     throw new HyperSyncError('HS-2051', `${dataDir} holds the data of a node already.`, {
       hint: 'Begin in an empty folder, or move the old one away.',
     });
-  const next = { ...founding, number: epoch.number + 1 };
+  const next = { ...founding, number: epoch.number + FENCE + Buffer.from(random.bytes(2)).readUInt16BE() };
   await storage.begin({ beginning: { epoch: next, carried }, offer: null });
   return next;
 }
 
 /**
- * What a node that lost its majority still has: its own copy of the log, taken as if it alone had a vote. Nothing of the data folder
+ * What a node that lost its majority still has: its own copy of the log, taken as if a quorum had the same. Nothing of the data folder
  * changes. Decisions that only the lost members knew are gone; what they had not decided yet may be in. Throws HS-2050 for an
  * empty folder, HS-2053 for a mechanism whose members must outvote liars, or that holds its own state.
  */
@@ -46,8 +54,9 @@ export async function salvage(
   machine: StateMachine = new KeyValue(),
 ): Promise<Beginning> {
   const storage = await durableStorage(dataDir, self);
-  const last = (await storage.latest())?.beginning;
-  if (last === undefined) throw new HyperSyncError('HS-2050', `${dataDir} holds no epoch to recover.`);
+  const entrance = await storage.latest();
+  if (entrance === null) throw new HyperSyncError('HS-2050', `${dataDir} holds no epoch to recover.`);
+  const last = entrance.beginning;
   const { descriptor } = host.plugin(last.epoch.mechanism);
   if (descriptor.guarantee !== 'total-order') throw holdsItself(descriptor.id);
   if (descriptor.faults.model !== 'crash') {
@@ -55,33 +64,70 @@ export async function salvage(
     throw new HyperSyncError('HS-2053', what, { hint: 'Restore a snapshot: hypersync snapshot restore.' });
   }
   const disk = await storage.openDisk(last.epoch.number);
-  const copy = new MemoryDisk(disk.image());
+  const image = disk.image();
   await disk.close();
-  const alone = { ...last, epoch: { ...last.epoch, members: last.epoch.members.filter(({ id }) => id === self) } };
-  const node = nodeAlone(host, alone, copy, machine);
+  const snapshot = await decideAll(host, { self, entrance, image, machine });
+  return { epoch: last.epoch, carried: { kind: 'application', snapshot } };
+}
+
+interface Survivor {
+  readonly self: NodeId;
+  readonly entrance: Entrance;
+  readonly image: DurableImage;
+  readonly machine: StateMachine;
+}
+
+const DECIDE_MS = 60_000;
+
+/** The state after all that the log holds. It cannot be told that it is alone: a mechanism may keep its members in the log itself, as Raft does. */
+async function decideAll(host: Host, survivor: Survivor): Promise<Uint8Array> {
+  const { epoch } = survivor.entrance.beginning;
+  const plugin = host.plugin(epoch.mechanism);
+  const [network, realms] = [new MemoryNetwork(), realmSource(host.parts, DEFAULT_LIMITS, 'per-node')];
+  const node = nodeInMemory(host, survivor, network, realms);
+  const standIns: NodeDriver[] = [];
   try {
+    for (const self of missingForQuorum(plugin.descriptor, epoch, survivor.self))
+      standIns.push(standIn({ self, epoch, plugin, realm: await realms.open(plugin), image: survivor.image, network }));
     await node.start();
-    // Decided after everything that the log holds.
-    await node.propose(new Uint8Array(), { timeoutMs: 60_000 });
-    return { epoch: last.epoch, carried: { kind: 'application', snapshot: node.member.state.snapshot() } };
+    for (const driver of standIns) await driver.start();
+    let isOver = false;
+    const last = node.propose(new Uint8Array(), { timeoutMs: DECIDE_MS }).finally(() => (isOver = true));
+    // Nothing is decided after a stop sign: then the majority was lost in a migration.
+    await Promise.race([last.catch(() => {}), node.until(() => isOver || node.member.sealed, DECIDE_MS)]);
+    if (!node.member.sealed) await last;
+    return node.member.state.snapshot();
   } finally {
+    const reason = new HyperSyncError('HS-2021', 'The salvage is over.');
+    for (const driver of standIns) driver.stop(reason);
     await node.stop({ drainMs: 0 });
+    await realms.end(reason);
   }
 }
 
-function nodeAlone(host: Host, founding: Beginning, disk: MemoryDisk, machine: StateMachine): Node {
-  const self = founding.epoch.members[0]!.id;
-  const network = new MemoryNetwork();
+function missingForQuorum(descriptor: Descriptor, { members, config }: Epoch, self: NodeId): readonly NodeId[] {
+  const here = members.filter(({ id }) => id === self);
+  for (const other of members) if (other.id !== self && !canGoOn(descriptor, config, members, here)) here.push(other);
+  return here.slice(1).map(({ id }) => id);
+}
+
+function nodeInMemory(host: Host, survivor: Survivor, network: MemoryNetwork, realms: RealmSource): Node {
+  const { self, entrance, image, machine } = survivor;
   const keys = createKeyRing([self]);
   return new Node(
     {
       self,
-      founding,
+      founding: entrance.beginning,
       joins: false,
       plugin: (mechanism) => host.plugin(mechanism),
       admit: () => {},
-      openRealm: realmSource(host.parts, DEFAULT_LIMITS, 'per-node').open,
-      storage: { ...memoryStorage(), openDisk: async () => disk },
+      openRealm: realms.open,
+      storage: {
+        ...memoryStorage(),
+        latest: async () => entrance,
+        begin: () => Promise.reject(new HyperSyncError('HS-2021', 'What is salvaged enters no further epoch.')),
+        openDisk: async () => new MemoryDisk(image),
+      },
       addressOf: () => null,
       network: async (handlers) => network.open(self, handlers),
       keys: () => keys,
