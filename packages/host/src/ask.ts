@@ -78,7 +78,7 @@ export async function ask(question: Question): Promise<Answer> {
     if (last.kind === 'unknown') since ??= began;
     await news.next(Math.min(RETRY_MS, deadline - performance.now()));
   }
-  const { descriptor } = member();
+  const { descriptor } = what === 'read' ? member() : stillMember(member);
   const why = last?.kind === 'rejected' ? `; the last answer was ${last.reason}` : '';
   throw new HyperSyncError('HS-2017', `No answer to the ${what} within ${timeoutMs} ms${why}.`, {
     details: { mechanism: descriptor.id, last },

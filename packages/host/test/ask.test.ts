@@ -74,6 +74,7 @@ describe('without an answer', () => {
     await expect(askWho('total-order', [unknown, refused])).rejects.toMatchObject({ code: 'HS-2058' });
     await expect(askWho('total-order', [], { outAfter: 0 })).rejects.toMatchObject({ code: 'HS-2052' });
     await expect(askWho('total-order', [unknown], { outAfter: 1 })).rejects.toMatchObject({ code: 'HS-2059' });
+    await expect(askWho('register', [null], { outAfter: 1, timeoutMs: 60 })).rejects.toMatchObject({ code: 'HS-2059' });
   });
 
   it('a read is repeated', async () => {

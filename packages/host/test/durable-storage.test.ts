@@ -67,3 +67,16 @@ it('promises nothing while it cannot write down whom it has met', async () => {
   expect(again.image().size).toBe(0);
   await again.close();
 });
+
+it.each(['epochs', 'epochs/1/log/0000000001.log'])('does not begin anew where only %s was removed', async (path) => {
+  const start = async (): Promise<void> => {
+    const storage = await durableStorage(folder, 'a');
+    if ((await storage.latest()) === null) await storage.begin(entrance(1));
+    await (await storage.openDisk(1)).close();
+    storage.lives.recognises(1, 'b', 'first');
+    await storage.lives.flush();
+  };
+  await start();
+  rmSync(join(folder, path), { recursive: true });
+  await expect(start()).rejects.toMatchObject({ code: 'HS-2024' });
+});

@@ -7,6 +7,7 @@ import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Host } from '../src/host.ts';
 import { createNode } from '../src/node/create-node.ts';
 import { durableStorage } from '../src/node/durable-storage.ts';
+import { encodeEpoch } from '../src/node/epoch.ts';
 import type { NodeParts } from '../src/node/node-parts.ts';
 import { reportOf } from '../src/node/report.ts';
 import { KeyValue } from '../src/state/key-value.ts';
@@ -139,6 +140,7 @@ describe('a node on its way into the next epoch', () => {
   it.each([
     ['paxos', 'create', 0],
     ['crdt', 'inherit', 1], // it was rehearsed
+    ['crdt', 'inherit', 2], // and asked as the epoch ended
   ])('tries again when the mechanism did not start (%s, %s)', async (mechanism, operation, after) => {
     await using nodes = await troubledNodes(host, 'raft', failsOnce(mechanism, operation, after));
     const [first, , third] = nodes;
@@ -162,6 +164,30 @@ describe('a node on its way into the next epoch', () => {
     const ends = first.record.noted.filter(({ event }) => event.type === 'sealed');
     expect(ends).toHaveLength(1);
     expect(JSON.stringify(ends).length).toBeLessThan(5000);
+  });
+
+  it('goes on as it was when the state has outgrown the next mechanism since the rehearsal', async () => {
+    await using nodes = await troubledNodes(host, 'raft', () => ({}));
+    const [first] = nodes;
+    const { to, problem } = await first.migration.plan({ mechanism: 'crdt', config: { maxStateBytes: 2 ** 20 } });
+    expect(problem).toBeNull();
+    for (const key of ['a', 'b']) await first.propose({ key, value: new Uint8Array(600_000) });
+    await first.member.driver.seal({ nextEpoch: 2, metadata: encodeEpoch(to) });
+    for (const node of nodes) {
+      expect((await node.read('b')).values).toHaveLength(1);
+      expect(node.epoch).toMatchObject({ number: 2, mechanism: 'raft' });
+    }
+  });
+
+  it('tells who asked for other members that another was first', async () => {
+    await using nodes = await troubledNodes(host, 'raft', () => ({}));
+    const [first, second] = nodes;
+    const { members } = first.epoch;
+    const ends = await Promise.allSettled([
+      first.migration.start({ mechanism: 'raft', members }),
+      second.migration.start({ mechanism: 'raft', members: members.slice(0, 2) }),
+    ]);
+    expect(ends.filter(({ status }) => status === 'rejected')).toMatchObject([{ reason: { code: 'HS-2054' } }]);
   });
 
   it('takes a state along that was still on its way', async () => {

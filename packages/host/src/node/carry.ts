@@ -6,16 +6,31 @@ import { ReplicatedState } from '../state/replicated-state.ts';
 import type { StateMachine } from '../state/state-machine.ts';
 import type { EpochMember } from './epoch-member.ts';
 import { decodeEpoch, type Beginning, type Carried, type Entrance, type Epoch } from './epoch.ts';
+import { holdsState } from './inheritance.ts';
+import type { NodeParts } from './node-parts.ts';
+import type { Rehearsal } from './rehearsal.ts';
 
-/** How the next epoch begins, out of how this one ended: the stop sign describes it, the state comes from here. */
+/**
+ * How the next epoch begins, out of how this one ended: the stop sign describes it, the state comes from here. Clients have written since the
+ * rehearsal; where the next mechanism cannot hold that, all members find so, and go on as they were.
+ */
 export async function entranceTo(
   member: EpochMember,
   end: Sealed,
-  descriptorOf: (mechanism: string) => Descriptor,
+  { plugin: pluginOf }: Pick<NodeParts, 'plugin'>,
+  rehearsal: Pick<Rehearsal, 'takes'>,
 ): Promise<Entrance> {
-  const epoch = decodeEpoch(end.sign.metadata, 'The stop sign');
+  const wanted = decodeEpoch(end.sign.metadata, 'The stop sign');
+  const plugin = pluginOf(wanted.mechanism);
+  const entrance = await entranceOf(member, end, wanted, plugin.descriptor);
+  const { carried } = entrance.beginning;
+  const inherits = holdsState(plugin.descriptor) && (carried.kind === 'keyed' || carried.kind === 'own');
+  if (!inherits || !endsAlike(member.descriptor) || (await rehearsal.takes(plugin, wanted, carried))) return entrance;
+  return entranceOf(member, end, { ...member.beginning.epoch, number: wanted.number }, member.descriptor);
+}
+
+async function entranceOf(member: EpochMember, end: Sealed, epoch: Epoch, to: Descriptor): Promise<Entrance> {
   const from = member.descriptor;
-  const to = descriptorOf(epoch.mechanism);
   const members = from.guarantee === 'total-order' ? withoutConvicted(epoch, end.state) : epoch.members;
   const next = { ...epoch, members };
   if (endsAlike(from)) return { beginning: { epoch: next, carried: await carry(member, end.state, to) }, offer: null };

@@ -5,6 +5,7 @@ import { HyperSyncError, LIMITS, systemRandom, type Random } from '@hypersync/ba
 import { BorderReader, BorderWriter, encodeEntries, readEntries, type NodeId } from '@hypersync/interface';
 import { readDurable, writeDurably } from '../storage/durable-file.ts';
 import type { Disk } from '../storage/disk.ts';
+import { parseFileName } from '../storage/log-format.ts';
 import { openDisk } from '../storage/open-disk.ts';
 import { decodeBeginning, encodeBeginning, type Entrance } from './epoch.ts';
 import { durableLives, type Lives } from './lives.ts';
@@ -34,11 +35,14 @@ export async function durableStorage(
     lives,
     async latest() {
       for (const epoch of (await numbersIn(epochs)).reverse()) {
+        if (epoch < lives.epoch) break;
         const file = join(epochs, String(epoch), 'begin');
         const bytes = await readDurable(file, LIMITS.beginningBytes);
         if (bytes !== null) return decodeEntrance(bytes, file);
       }
-      return null;
+      if (lives.epoch === 0) return null;
+      // The others would know the folder by its name, and believe it.
+      throw new HyperSyncError('HS-2024', `${join(epochs, String(lives.epoch))} is gone.`);
     },
     async begin(entrance) {
       const folder = join(epochs, String(entrance.beginning.epoch.number));
@@ -56,7 +60,8 @@ export async function durableStorage(
 async function openLog(epoch: string, lives: Lives): Promise<Disk> {
   const [mark, directory] = [join(epoch, 'used'), join(epoch, 'log')];
   const used = (await readDurable(mark, 16)) !== null;
-  if (used && !existsSync(directory)) throw new HyperSyncError('HS-2024', `${directory} is gone.`);
+  const hasLog = existsSync(directory) && (await readdir(directory)).some((name) => parseFileName(name) !== null);
+  if (used && !hasLog) throw new HyperSyncError('HS-2024', `${directory} is gone.`);
   const disk = await openDisk({ directory, beforeWrite: () => lives.flush() });
   if (!used) await writeDurably(mark, Buffer.of(1));
   return disk;

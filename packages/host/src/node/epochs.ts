@@ -1,5 +1,5 @@
 import { errorFrom, HyperSyncError } from '@hypersync/base';
-import type { Descriptor, Lane, NodeId, Sealed } from '@hypersync/interface';
+import type { Lane, NodeId, Sealed } from '@hypersync/interface';
 import type { PeerState, Transport, TransportHandlers } from '@hypersync/network';
 import { orElse } from '../or-else.ts';
 import { bringState } from './bring-state.ts';
@@ -308,8 +308,7 @@ export class Epochs {
 
   #onSealed(member: EpochMember, end: Sealed): void {
     this.#reports.sealed(end);
-    const descriptorOf = (mechanism: string): Descriptor => this.#parts.plugin(mechanism).descriptor;
-    this.#enter(async () => (member === this.#member ? entranceTo(member, end, descriptorOf) : null));
+    this.#enter(async () => (member === this.#member ? entranceTo(member, end, this.#parts, this.#rehearsal) : null));
   }
 
   /** Durable first, then the new mechanism, then the switch: a crash at any point goes on from the one or the other. */

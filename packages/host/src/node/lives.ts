@@ -9,6 +9,8 @@ import { readDurable, writeDurably } from '../storage/durable-file.ts';
 export interface Lives {
   /** Of this node's folder. */
   readonly own: string;
+  /** The latest in which it has met a member; 0 for none. */
+  readonly epoch: number;
   /** False for another folder than the first one that this member showed in the epoch. */
   recognises(epoch: number, member: NodeId, life: string): boolean;
   /** The epoch in which the others know this node by another folder; 0 for none. Those who know may be away at its next start. */
@@ -54,6 +56,10 @@ class KeptLives implements Lives {
 
   get own(): string {
     return this.#now.own;
+  }
+
+  get epoch(): number {
+    return this.#now.epoch;
   }
 
   get forgotten(): number {

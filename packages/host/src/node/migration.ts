@@ -299,6 +299,7 @@ export class Migration {
     const { self, member, ended } = this.#parts;
     const sign = { nextEpoch: to.number, metadata: encodeEpoch(to) };
     const stays = to.members.some(({ id }) => id === self);
+    const mayConvict = member().descriptor.faults.model !== 'crash';
     const arrived = (): boolean =>
       member().beginning.epoch.number >= to.number || (!stays && ended()?.code === 'HS-2052');
     while (!arrived() && performance.now() < until) {
@@ -316,9 +317,13 @@ export class Migration {
       throw new HyperSyncError('HS-2017', `Epoch ${to.number - 1} did not end in time${others}.`);
     }
     const now = member().beginning.epoch;
-    const wanted = canonicalJson({ ...to, members: now.members } as unknown as JsonValue);
+    const members = to.members.filter(({ id }) => !mayConvict || now.members.some((one) => one.id === id));
+    const wanted = canonicalJson({ ...to, members } as unknown as JsonValue);
     if (now.number === to.number && canonicalJson(now as unknown as JsonValue) !== wanted)
-      throw new HyperSyncError('HS-2054', `Epoch ${now.number} is one of ${now.mechanism}: another was first.`);
+      throw new HyperSyncError(
+        'HS-2054',
+        `Epoch ${now.number}, of ${now.mechanism}, is not the one asked for: another was first, or the state had outgrown it.`,
+      );
   }
 }
 

@@ -1,5 +1,5 @@
 import { HyperSyncError } from '@hypersync/base';
-import { BorderWriter, encodeInit, type KeyedValues, type MechanismInit } from '@hypersync/interface';
+import { BorderWriter, encodeInit, type Inheritance, type KeyedValues, type MechanismInit } from '@hypersync/interface';
 import type { AdmittedPlugin } from '../admit-plugin.ts';
 import { checkConfig } from '../check-config.ts';
 import type { Realm } from '../plugin-worker.ts';
@@ -56,9 +56,14 @@ export class Rehearsal {
 
   /** Has the mechanism take over what it would begin the epoch with: after the end of the present one there is no way back. Throws HS-2053, and as `hold`. */
   async inherit(plugin: AdmittedPlugin, epoch: Epoch, entries: readonly KeyedValues[]): Promise<void> {
+    if (!(await this.takes(plugin, epoch, { kind: 'keyed', entries }))) throw tooMuchFor(plugin.id);
+  }
+
+  /** Whether the mechanism can begin the epoch with that. Throws as `check`. */
+  async takes(plugin: AdmittedPlugin, epoch: Epoch, inheritance: Inheritance): Promise<boolean> {
     const held = await this.#holdRealm(plugin, epoch);
-    const image = held.opening.then((realm) => imageFrom(realm, { kind: 'keyed', entries }, initOf(epoch)));
-    if ((await this.#unlessLost(held, image)) === null) throw tooMuchFor(plugin.id);
+    const image = held.opening.then((realm) => imageFrom(realm, inheritance, initOf(epoch)));
+    return (await this.#unlessLost(held, image)) !== null;
   }
 
   /** Loads the mechanism and asks it about its configuration. Throws as `hold`, but for the disk. */
