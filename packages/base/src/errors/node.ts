@@ -33,7 +33,8 @@ export const NODE_ERRORS = {
   },
   'HS-2054': {
     title: 'Another migration is under way',
-    cause: 'The epoch of the cluster is ending already; of two migrations at once one wins.',
+    cause:
+      'The epoch of the cluster is ending already; of two migrations at once one wins. Or clients wrote more meanwhile than the next mechanism can hold, and the cluster went on as it was.',
     hint: 'Run hypersync migrate status, and start the next one when it is complete.',
     exit: 75,
     http: 409,
