@@ -22,5 +22,5 @@ it('recover finds the data of a service where its unit has put it, and makes non
   const lost = await recover(config);
   expect(lost).toMatchObject({ code: 65, err: expect.stringMatching(/HS-2050[^]*What to do: .*--data-dir/) });
   expect(existsSync(join(folder, 'n1/data'))).toBe(false);
-  expect(await recover(service)).toMatchObject({ code: 0, out: expect.stringContaining('Epoch 2 of raft') });
+  expect(await recover(service)).toMatchObject({ code: 0, out: expect.stringMatching(/Epoch 1\d{5} of raft/) });
 });

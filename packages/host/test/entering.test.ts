@@ -118,6 +118,8 @@ describe('a node on its way into the next epoch', () => {
     await using nodes = await withFullDisks(() => isFull);
     const [first] = nodes;
     await first.propose({ key: 'color', value: 'blue' });
+    // Rehearsed before, so that the second is not over before the epoch is.
+    await first.migration.plan({ mechanism: 'paxos' });
     await expect(first.migration.start({ mechanism: 'paxos' }, { timeoutMs: 1000 })).rejects.toMatchObject({
       code: 'HS-2017',
     });
