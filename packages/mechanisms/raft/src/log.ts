@@ -97,11 +97,6 @@ export class RaftLog {
     return held instanceof Pack ? held.at(index) : held;
   }
 
-  valueAt(index: number): Uint8Array | undefined {
-    const held = this.#held(index);
-    return held instanceof Pack ? held.valueAt(index) : held?.value;
-  }
-
   #held(index: number): Entry | Pack | undefined {
     return this.#entries[index - this.#base.index - 1];
   }

@@ -20,7 +20,6 @@ export class Pack {
   readonly #bytes: Uint8Array;
   readonly #starts: readonly number[];
   readonly #memory: readonly number[];
-  #values: readonly Uint8Array[] | null = null;
 
   private constructor(first: number, entries: readonly Entry[]) {
     const writer = new ByteWriter(entries.reduce((sum, entry) => sum + sizeOfEntry(entry), 0));
@@ -43,12 +42,6 @@ export class Pack {
   /** By log index; made anew each time. */
   at(index: number): Entry {
     return readEntry(new ByteReader(this.#bytes.subarray(this.#starts[index - this.#first])));
-  }
-
-  /** For invariant checks, which ask after every step: kept once asked for. */
-  valueAt(index: number): Uint8Array {
-    this.#values ??= this.#starts.map((_, i) => this.at(this.#first + i).value);
-    return this.#values[index - this.#first]!;
   }
 
   /** `memoryOfEntry` of it. */

@@ -131,7 +131,7 @@ export class Raft implements ConsensusMechanism<'total-order'> {
 
   /** Value of the entry at a log index, for invariant checks. */
   valueAt(index: number): Uint8Array | undefined {
-    return this.#node.log.valueAt(index);
+    return this.#node.log.at(index)?.value;
   }
 }
 
