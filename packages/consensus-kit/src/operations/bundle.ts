@@ -1,3 +1,4 @@
+import { concatBytes } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { Signed } from '../authenticator.ts';
 import { ByteReader, ByteWriter } from '../codec.ts';
@@ -76,7 +77,7 @@ export function makeBundle(
   const leaves = operations.map(operationLeaf);
   const id = bundleIdFrom({ origin, incarnation, number }, operations.length, rootOf(leaves));
   const bundle = { origin, incarnation, number, operations, id, key: hashKey(id), size, signature };
-  LEAVES.set(bundle, joined(leaves));
+  LEAVES.set(bundle, concatBytes(leaves));
   return bundle;
 }
 
@@ -102,23 +103,16 @@ const LEAVES = new WeakMap<object, Uint8Array>();
 
 /** The hash of each operation, in order. */
 export function leavesOf(bundle: Bundle): readonly Uint8Array[] {
-  const leaves = LEAVES.get(bundle) ?? joined(bundle.operations.map(operationLeaf));
+  const leaves = LEAVES.get(bundle) ?? concatBytes(bundle.operations.map(operationLeaf));
   LEAVES.set(bundle, leaves);
   return bundle.operations.length === 1
     ? [leaves]
     : bundle.operations.map((_, i) => leaves.subarray(32 * i, 32 * i + 32));
 }
 
-/** Logs keep operations by the ten thousand, and each buffer of theirs makes every full collection longer. */
-function joined(parts: readonly Uint8Array[]): Uint8Array {
-  const writer = new ByteWriter(parts.reduce((sum, { length }) => sum + length, 0));
-  for (const part of parts) writer.raw(part);
-  return writer.finish();
-}
-
-/** With their values in one buffer, which keeps nothing else of the message that they came in. */
+/** With their values in one buffer, which keeps nothing else of the message that they came in: each buffer in a log makes full collections longer. */
 function detached(operations: readonly Operation[]): readonly Operation[] {
-  const values = joined(operations.map(({ value }) => value));
+  const values = concatBytes(operations.map(({ value }) => value));
   let at = 0;
   return operations.map(({ kind, session, sequence, value: { length } }) => {
     const value = length === values.length ? values : values.subarray(at, (at += length));
