@@ -152,6 +152,16 @@ host.close();
   });
 });
 
+it('a package is the same, built by itself or with all others', async () => {
+  const tarball = (): string => {
+    const name = readdirSync(vendor.path('vendor/builds')).find((file) => /tendermint.*\.tgz$/.test(file))!;
+    return readFileSync(vendor.path('vendor/builds', name), 'base64');
+  };
+  const together = tarball();
+  await vendor.publish('build', 'tendermint');
+  expect(tarball() === together).toBe(true);
+});
+
 describe('one changed byte', () => {
   /** Replaces a file, read-only folders or not, and gives back how to undo it. */
   function flip(file: string): () => void {

@@ -2,8 +2,9 @@ import { join } from 'node:path';
 import { canonicalJsonBytes, HyperSyncError, LIMITS, parseJson, sha512Hex, type JsonValue } from '@hypersync/base';
 import { loadCatalog } from '@hypersync/manifest';
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
-import { buildPlugin, buildRuntime, type BuiltArtifact } from './build/artifact.ts';
+import { buildPlugin, buildRuntime, type BuildRequest, type BuiltArtifact } from './build/artifact.ts';
 import { readSourcePackage } from './build/bundle.ts';
+import { typesOfLibraries } from './build/libraries.ts';
 import { readBounded, writeDurably } from './durable-files.ts';
 import { fileBase } from './npm-surface.ts';
 import { anchorFrom } from './self-check.ts';
@@ -27,28 +28,33 @@ export async function buildPackages(workspace: Workspace, options: BuildOptions)
   const checkout = sourceRoot(options.source);
   const stamp = options.version === undefined ? {} : { version: checkVersion(options.version) };
   const made: StoredBuild[] = [];
-  for (const id of wantedIds(checkout, options.only)) {
+  const ids = wantedIds(checkout, options.only);
+  const types = await typesOfLibraries(
+    checkout,
+    ids.map((id) => sourceOf(checkout, id)),
+  );
+  for (const id of ids) {
     workspace.onProgress({ step: 'build', detail: id });
-    const build = id === 'runtime' ? await runtime(workspace, checkout, stamp) : await plugin(checkout, id, stamp);
+    const request = { checkout, directory: sourceOf(checkout, id), types, ...stamp };
+    const build = id === 'runtime' ? await runtime(workspace, request) : await buildPlugin(request);
     storeBuild(workspace, build);
     made.push(build);
   }
   return made;
 }
 
-function plugin(checkout: string, id: string, stamp: { version?: string }): Promise<BuiltArtifact> {
-  return buildPlugin({ checkout, directory: join(checkout, 'packages', 'mechanisms', id), ...stamp });
+function sourceOf(checkout: string, id: string): string {
+  return id === 'runtime' ? join(checkout, 'packages', 'cli') : join(checkout, 'packages', 'mechanisms', id);
 }
 
-function runtime(workspace: Workspace, checkout: string, stamp: { version?: string }): Promise<BuiltArtifact> {
-  const directory = join(checkout, 'packages', 'cli');
+function runtime(workspace: Workspace, request: BuildRequest): Promise<BuiltArtifact> {
   const root = readHeads(workspace.paths.tree).root?.document.signed.version ?? 1;
   // No floor: it would give the same version other bytes after every release. Installers carry one.
   const anchor = JSON.stringify(anchorFrom(workspace.paths.tree, workspace, root, 0));
-  const { hypersync } = readSourcePackage(directory) as { hypersync?: { interfaceRange?: string } };
+  const { hypersync } = readSourcePackage(request.directory) as { hypersync?: { interfaceRange?: string } };
   const interfaceRange = hypersync?.interfaceRange ?? '^1.0.0';
   const offer = JSON.stringify(loadCatalog());
-  return buildRuntime({ checkout, directory, name: '@hypersync/runtime', interfaceRange, anchor, offer, ...stamp });
+  return buildRuntime({ ...request, name: '@hypersync/runtime', interfaceRange, anchor, offer });
 }
 
 function sourceRoot(source: string): string {

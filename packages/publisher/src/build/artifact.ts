@@ -4,6 +4,7 @@ import { fromUtf8, HyperSyncError, sha512Hex, toUtf8, type JsonObject } from '@h
 import { OLDEST_NODE } from '@hypersync/base/old-node';
 import type { ArtifactFile } from '@hypersync/manifest';
 import { bundle, readSourcePackage } from './bundle.ts';
+import type { CompiledTypes } from './declarations.ts';
 import { buildLibraries, type Libraries } from './libraries.ts';
 import { softwareBillOfMaterials } from './sbom.ts';
 import { packTarball } from './tarball.ts';
@@ -31,6 +32,8 @@ export interface BuildRequest {
   readonly directory: string;
   /** Default: the version of its package.json. */
   readonly version?: string;
+  /** From `typesOfLibraries`, where several packages are built. Default: they are compiled for this one. */
+  readonly types?: CompiledTypes;
 }
 
 /** The parts of a plugin's descriptor that this room reads; the host checks the whole. */
@@ -67,16 +70,7 @@ export async function buildPlugin(request: BuildRequest): Promise<BuiltArtifact>
       `${entry} describes the mechanism ${plugin.descriptor.id}, but its package is ${subject.name}.`,
     );
   }
-  const { checkout, directory } = request;
-  const packageName = subject.name;
-  const libraries = await buildLibraries({
-    checkout,
-    directory,
-    source,
-    packageName,
-    kind: 'plugin',
-    replace: new Map(),
-  });
+  const libraries = await buildLibraries({ ...request, packageName: subject.name, kind: 'plugin', replace: new Map() });
   const files = papers(
     request,
     subject,
@@ -120,8 +114,7 @@ export async function buildRuntime(
     for (const module of made.modules) modules.add(module);
     for (const [name, text] of made.files) code.set(name, text);
   }
-  const { name: packageName } = request;
-  const libraries = await buildLibraries({ checkout, directory, source, packageName, kind: 'program', replace });
+  const libraries = await buildLibraries({ ...request, packageName: request.name, kind: 'program', replace });
   const files = papers(request, subject, [...modules], libraries);
   for (const [name, text] of code) files.set(name, toUtf8(text));
   return finish({ kind: 'runtime', ...subject, mechanism: null, interface: request.interfaceRange }, files);

@@ -16,15 +16,17 @@ const IN_PLACE = /\bimport\(['"]([^'"]+)['"]\)/g;
  * only pass on what others export are passed by, or each library would have the types of everything. Throws HS-1708 for a type of a package that
  * whoever installs the library does not have.
  */
-export async function declarationsOf(request: {
+export function declarationsOf(request: {
   readonly checkout: string;
+  /** Of at least these libraries. */
+  readonly compiled: CompiledTypes;
   /** Name of the library to the absolute path of its entry. */
   readonly libraries: Readonly<Record<string, string>>;
   /** npm name of the package that they travel in. */
   readonly packageName: string;
-}): Promise<Map<string, string>> {
-  const { checkout, libraries, packageName } = request;
-  const source = new Declared(await compile(checkout, Object.values(libraries)), packageName);
+}): Map<string, string> {
+  const { checkout, compiled, libraries, packageName } = request;
+  const source = new Declared(compiled, packageName);
   const entries = Object.entries(libraries).map(
     ([name, path]) => [name, moduleName(relative(checkout, path))] as const,
   );
@@ -124,8 +126,12 @@ const moduleName = (path: string): string =>
     .join('/')
     .replace(/(\.d)?\.ts$/, '');
 
-/** The compiler's declarations of these files and of all that they import. */
-async function compile(checkout: string, files: readonly string[]): Promise<Map<string, string>> {
+/** The compiler's declarations, by module. */
+export type CompiledTypes = ReadonlyMap<string, string>;
+
+/** Of these files and of all that they import. Throws HS-1708. */
+export async function compileTypes(checkout: string, files: readonly string[]): Promise<CompiledTypes> {
+  if (files.length === 0) return new Map();
   const stage = mkdtempSync(join(tmpdir(), 'hyper-publish-'));
   try {
     const compilerOptions = {
