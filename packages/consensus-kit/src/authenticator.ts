@@ -252,6 +252,10 @@ const SHORT = 256;
 /** Two statements never share a key; the first letter keeps a short envelope that looks like a digest from passing for one. */
 function statementKey(statement: Signed): string {
   const envelope = encodeEnvelope(statement);
-  if (envelope.length <= SHORT) return `e${String.fromCharCode(...envelope)}`;
-  return `d${String.fromCharCode(...sha256(envelope))}`;
+  return envelope.length <= SHORT ? `e${latin1(envelope)}` : `d${latin1(sha256(envelope))}`;
+}
+
+/** Spreading would go through the bytes with an iterator. */
+function latin1(bytes: Uint8Array): string {
+  return Reflect.apply(String.fromCharCode, null, bytes) as string;
 }

@@ -1,5 +1,4 @@
-import { createHash, timingSafeEqual } from 'node:crypto';
-import { toUtf8 } from '@hypersync/base';
+import { hash, timingSafeEqual } from 'node:crypto';
 import type { NodeId } from '@hypersync/interface';
 
 /**
@@ -10,19 +9,13 @@ export class SignatureOracle {
   readonly #secrets = new Map<NodeId, Uint8Array>();
 
   constructor(seed: number, ids: readonly NodeId[]) {
-    for (const id of ids)
-      this.#secrets.set(
-        id,
-        createHash('sha256')
-          .update(toUtf8(`secret of ${id} in ${seed}`))
-          .digest(),
-      );
+    for (const id of ids) this.#secrets.set(id, hash('sha256', `secret of ${id} in ${seed}`, 'buffer'));
   }
 
   sign(signer: NodeId, message: Uint8Array): Uint8Array {
     const secret = this.#secrets.get(signer);
     if (secret === undefined) return new Uint8Array(32);
-    return new Uint8Array(createHash('sha256').update(secret).update(message).digest());
+    return new Uint8Array(hash('sha256', Buffer.concat([secret, message]), 'buffer'));
   }
 
   verify(signer: NodeId, message: Uint8Array, signature: Uint8Array): boolean {
