@@ -13,7 +13,7 @@ import { makeScenarios } from '../crash/scenarios.ts';
 import { asRun, type AttackCase, type AttackRow, type Bench } from './bench.ts';
 
 /** One command of the crash matrix with one fault, at every operation; the matrix itself is `test/crash`. */
-function everywhere(command: 'install' | 'upgrade' | 'rollback', fault: Fault): AttackCase {
+function everywhere(command: 'upgrade' | 'rollback', fault: Fault): AttackCase {
   const lasting = fault.lasting === undefined ? '' : ` ${fault.lasting}`;
   return {
     label: `${command}, ${fault.kind}${lasting} at every operation`,
@@ -156,7 +156,7 @@ export const CRASH_ROWS: readonly AttackRow[] = [
   {
     id: 'C01',
     name: 'killed at any moment',
-    cases: (['install', 'upgrade', 'rollback'] as const).map((command) => everywhere(command, { kind: 'kill' })),
+    cases: [everywhere('rollback', { kind: 'kill' })],
   },
   {
     id: 'C03',

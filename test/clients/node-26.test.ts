@@ -2,6 +2,9 @@ import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
+import { hashOf } from '../sim/campaign.ts';
+import { seedLedgers } from '../sim/ledger.ts';
+import { simulatedMechanisms } from '../sim/simulations.ts';
 import { stockTools } from './tools.ts';
 
 const SIM = fileURLToPath(new URL('../sim/main.ts', import.meta.url));
@@ -9,16 +12,12 @@ const MECHANISMS = 14;
 
 const run = promisify(execFile);
 
-/** One line per mechanism: a hash over all that its simulated nodes did. */
-async function traces(node: string): Promise<readonly string[]> {
-  const { stdout } = await run(node, [SIM, '--hash-only', '--seeds', '1', '--jobs', '1']);
-  return stdout.trim().split('\n');
-}
-
 it('every mechanism does the same on Node 26, to the last bit', async () => {
   const { node26 } = stockTools();
   expect((await run(node26, ['--version'])).stdout).toMatch(/^v26\./);
-  const [here, there] = await Promise.all([traces(process.execPath), traces(node26)]);
+  // What the project's own Node does is in the ledgers, and sim/slice.sim.ts holds it to that.
+  const here = simulatedMechanisms().map((id) => `${id} 1..1 ${hashOf({ hashes: [seedLedgers.read(id)!.first] })}`);
+  const { stdout } = await run(node26, [SIM, '--hash-only', '--seeds', '1', '--jobs', '1']);
   expect(here).toHaveLength(MECHANISMS);
-  expect(there).toEqual(here);
+  expect(stdout.trim().split('\n')).toEqual(here);
 });

@@ -72,6 +72,6 @@ export async function campaign(simulators: Simulators, options: CampaignOptions)
 }
 
 /** One hash over the hashes of all seeds, in order. */
-export function hashOf(totals: CampaignTotals): string {
+export function hashOf(totals: Pick<CampaignTotals, 'hashes'>): string {
   return createHash('sha256').update(totals.hashes.join('\n')).digest('hex');
 }

@@ -1,6 +1,5 @@
 import { afterAll, describe, expect, it } from 'vitest';
 import { explore, FAULT_KINDS, runCampaign, worldOf } from '@hypersync/testkit/consensus';
-import { campaign, Simulators } from './campaign.ts';
 import { seedLedgers } from './ledger.ts';
 import { simulatedMechanisms, simulationOfMechanism } from './simulations.ts';
 import { worldsOf } from './worlds.ts';
@@ -9,38 +8,35 @@ import { worldsOf } from './worlds.ts';
 const FROM = 1_000_000;
 /** Signatures and more nodes make Byzantine runs the dearer ones, geometry the dearest. */
 const SEEDS = { crash: 6, byzantine: 2, approximate: 1 } as const;
-const SEEDS_TWICE = 1;
 
 const rows: string[] = [];
 const struck = new Set<string>();
-const simulators = new Simulators(2);
 
-describe('a slice of the long search, in processes of its own', () => {
+describe('a slice of the long search', () => {
+  it.each(simulatedMechanisms())('%s keeps its promises', async (mechanism) => {
+    const simulation = await simulationOfMechanism(mechanism);
+    const { guarantee, faults: bounds } = simulation.plugin.descriptor;
+    const seeds = SEEDS[guarantee === 'approximate' ? guarantee : bounds.model];
+    const totals = runCampaign(simulation, FROM, seeds);
+    const { broken, events, decisions, faults } = totals;
+    expect(broken, `replay: npm run sim -- --mechanism ${mechanism} --from ${broken?.seed} --seeds 1`).toBeNull();
+    expect(totals.hashes).toHaveLength(seeds);
+    expect(new Set(totals.hashes).size).toBe(seeds);
+    const strikes = Object.values(faults).reduce((sum, count) => sum + count, 0);
+    for (const [kind, count] of Object.entries(faults)) if (count > 0) struck.add(kind);
+    const numbers = [seeds, events, decisions, strikes].map((one) => one.toLocaleString('en').padStart(11));
+    rows.push(`${mechanism.padEnd(24)}${numbers.join('')}`);
+  });
+
   it.each(simulatedMechanisms())(
-    '%s keeps its promises, and its traces are the same in two processes',
+    '%s gives the trace that another process wrote into the ledger of its long search',
     async (mechanism) => {
-      const simulation = await simulationOfMechanism(mechanism);
-      const { guarantee, faults: bounds } = simulation.plugin.descriptor;
-      const seeds = SEEDS[guarantee === 'approximate' ? guarantee : bounds.model];
-      const totals = await campaign(simulators, { mechanism, from: FROM, seeds });
-      const { broken, events, decisions, faults } = totals;
-      expect(broken, `replay: npm run sim -- --mechanism ${mechanism} --from ${broken?.seed} --seeds 1`).toBeNull();
-      expect(totals.hashes).toHaveLength(seeds);
-      expect(new Set(totals.hashes).size).toBe(seeds);
-      expect(runCampaign(simulation, FROM, SEEDS_TWICE).hashes).toEqual(totals.hashes.slice(0, SEEDS_TWICE));
-      const strikes = Object.values(faults).reduce((sum, count) => sum + count, 0);
-      for (const [kind, count] of Object.entries(faults)) if (count > 0) struck.add(kind);
-      const numbers = [seeds, events, decisions, strikes].map((one) => one.toLocaleString('en').padStart(11));
-      rows.push(`${mechanism.padEnd(24)}${numbers.join('')}`);
+      const ledger = seedLedgers.read(mechanism);
+      const { hashes } = runCampaign(await simulationOfMechanism(mechanism), ledger?.from ?? 1, 1);
+      const searches = `npm run sim, explore, fuzz, planted-bugs, each with -- --mechanism ${mechanism} --ledger`;
+      expect(hashes, `the protocol has changed since the last long search: ${searches}`).toEqual([ledger?.first]);
     },
   );
-
-  it.each(simulatedMechanisms())('%s has a ledger of long searches with the code as it is', async (mechanism) => {
-    const ledger = seedLedgers.read(mechanism);
-    const { hashes } = runCampaign(await simulationOfMechanism(mechanism), ledger?.from ?? 1, 1);
-    const searches = `npm run sim, explore, fuzz, planted-bugs, each with -- --mechanism ${mechanism} --ledger`;
-    expect(hashes, `the protocol has changed since the last long search: ${searches}`).toEqual([ledger?.first]);
-  });
 
   it.each(simulatedMechanisms())('%s keeps its promises in the first of its small worlds', async (mechanism) => {
     const simulation = await simulationOfMechanism(mechanism);
@@ -54,7 +50,6 @@ describe('a slice of the long search, in processes of its own', () => {
   });
 
   afterAll(() => {
-    simulators[Symbol.dispose]();
     const head = ['seeds', 'events', 'decisions', 'faults'].map((one) => one.padStart(11)).join('');
     process.stdout.write(`\n${'mechanism'.padEnd(24)}${head}\n${rows.join('\n')}\n`);
   });
