@@ -21,7 +21,11 @@ export default class FileReporter implements Reporter {
 function reportOf(module: TestModule): FileReport {
   const tests = [...module.children.allTests()].map((test) => ({ name: test.fullName, state: test.result().state }));
   const failures = tests.filter(({ state }) => state === 'failed').map(({ name }) => name);
-  if (failures.length === 0 && !module.ok()) failures.push('does not load, or fails outside of its tests');
+  if (failures.length === 0 && !module.ok()) {
+    // Of a long log often only the end is kept.
+    const [error] = [module, ...module.children.allSuites()].flatMap((suite) => suite.errors());
+    failures.push(`does not load, or fails outside of its tests: ${error?.message.split('\n')[0] ?? 'see above'}`);
+  }
   return {
     part: module.project.name,
     seconds: (module.diagnostic().duration + module.diagnostic().collectDuration) / 1000,

@@ -75,8 +75,8 @@ export async function startLab(): Promise<RunningLab> {
   }
 }
 
-/** One run of hyper-publish takes a second or two. */
-const PUBLISHER_MS = 30_000;
+/** Only ends a run that hangs: `build` takes half a minute on a slow machine with other work. */
+const PUBLISHER_MS = 180_000;
 
 type Publisher = (...args: readonly string[]) => Promise<void>;
 

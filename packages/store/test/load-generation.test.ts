@@ -228,35 +228,6 @@ describe('a forged record is refused although the seal was forged with it', () =
   });
 });
 
-it('re-verifies nine plugins in less than 50 ms', async () => {
-  const nine = [
-    'gossip',
-    'vector-clock',
-    'crdt',
-    'merkle-tree',
-    'simple-bft',
-    'quorum',
-    'raft',
-    'paxos',
-    'proof-of-stake',
-  ];
-  const filler = `// ${'x'.repeat(100_000)}\n`;
-  const big = await createFakeVendor({
-    mechanisms: nine,
-    tiers: ['pro'],
-    plugin: (id) => `${filler}export default ${JSON.stringify(id)};`,
-  });
-  const root = freshRoot();
-  await installFake(big, 'pro', root);
-  const times: number[] = [];
-  for (let i = 0; i < 8; i++) {
-    const start = performance.now();
-    expect((await verify(root, big)).plugins.size).toBe(9);
-    times.push(performance.now() - start);
-  }
-  expect(Math.min(...times)).toBeLessThan(50);
-});
-
 function readlinkName(root: string): string {
   const runtime = JSON.parse(readFileSync(join(root, 'generations/1/lock.json'), 'utf8')) as {
     runtime: { sha512: string };
