@@ -11,7 +11,7 @@ import {
 import { join } from 'node:path';
 import { canonicalJsonBytes, fromUtf8, sha512Hex, type JsonValue } from '@hypersync/base';
 import { nodeFileSystem, type FileSystem } from '@hypersync/store';
-import { createFakeVendor, installFake, type FakeVendor } from '@hypersync/testkit';
+import { installFake, type FakeVendor } from '@hypersync/testkit';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { freshRoot, sharedVendor, smallVendor, storeAt, verify } from './fixture.ts';
 
