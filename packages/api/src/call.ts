@@ -44,12 +44,12 @@ export interface Call {
   readonly wantsStream: boolean;
 }
 
-/** An answer that is not sent as JSON. */
+/** An answer that is sent as it is. */
 export class Plain {
   readonly type: string;
-  readonly body: string | Readable;
+  readonly body: string | Buffer | Readable;
 
-  constructor(type: string, body: string | Readable) {
+  constructor(type: string, body: Plain['body']) {
     this.type = type;
     this.body = body;
   }

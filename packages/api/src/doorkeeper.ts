@@ -7,7 +7,7 @@ import { namesLoopback } from './listen.ts';
 import { RateLimit } from './rate-limit.ts';
 import { demandRole, identify, LOCAL_CALLER } from './tokens.ts';
 
-/** A token that is wrong costs as much as so many requests: nobody tries many. */
+/** A token that is wrong costs as much as so many requests. Of an account of its own: behind a balancer, probes have the same address. */
 const PRICE_OF_A_GUESS = 100;
 
 /** What is known of a request before it is read. */
@@ -69,7 +69,7 @@ export class Doorkeeper {
       const certified = isCertified ? certifiedClient(socket, tokens) : null;
       return certified ?? identify(tokens, authorization);
     } catch (error) {
-      this.#rate.take(address, PRICE_OF_A_GUESS);
+      this.#rate.take(`guesses ${address}`, PRICE_OF_A_GUESS);
       throw error;
     }
   }

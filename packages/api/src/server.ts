@@ -11,6 +11,7 @@ import { guard } from './guards.ts';
 import { Repetitions } from './idempotency.ts';
 import type { ApiLogger, TlsTexts } from './open-api.ts';
 import { addPages } from './pages.ts';
+import { limitPipelining } from './pipelining.ts';
 import { errorOf, problemOf } from './problem.ts';
 import { HANDLERS } from './routes/index.ts';
 
@@ -60,6 +61,7 @@ export function createServer(parts: ServerParts): FastifyInstance {
   app.addContentTypeParser('application/json', { parseAs: 'buffer' }, async (_request: unknown, body: Buffer) =>
     parseJson(body, { maxBytes: LIMITS.requestBytes, maxDepth: 16, source: 'The body' }),
   );
+  limitPipelining(app, doorkeeper.refusals);
   app.addHook('onRequest', async (_request, reply) => void reply.headers(HEADERS));
   addPages(app);
   app.setErrorHandler((error, _request, reply) => refuse(reply, error, logger));

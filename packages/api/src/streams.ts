@@ -58,8 +58,11 @@ async function pump<T>(source: Source<T>, tell: Telling<T>, out: PassThrough): P
 
 function room(out: PassThrough): Promise<void> {
   return new Promise((resolve) => {
-    out.once('drain', resolve);
-    out.once('close', resolve);
+    const done = (): void => {
+      out.off('drain', done).off('close', done);
+      resolve();
+    };
+    out.on('drain', done).on('close', done);
   });
 }
 

@@ -1,10 +1,11 @@
 import { issueCertificates, type KeyPair, type Role } from '@hypersync/network';
 import { fixedClock } from '@hypersync/base';
 import type { Host } from '@hypersync/host';
-import { X509Certificate } from 'node:crypto';
+import { createHash, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
+import { connect } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Doorkeeper } from '../src/doorkeeper.ts';
@@ -33,6 +34,23 @@ describe('who may use the API', () => {
       expect(refused, role).toBe(roles.indexOf(role) < roles.indexOf(needed));
     }
     expect([await codeFor(), await codeFor('secret-other')]).toEqual(['HS-2301', 'HS-2301']);
+    await api.close();
+  });
+
+  it('not who asks on and on without waiting for answers', async () => {
+    const api = await openApi({ host, catalog, node: null, listen: '127.0.0.1:0', tokens });
+    const answersTo = async (count: number): Promise<number> => {
+      const get = (more = ''): string => `GET /livez HTTP/1.1\r\nhost: a\r\n${more}\r\n`;
+      const socket = connect(Number(new URL(api.address).port), '127.0.0.1');
+      let heard = '';
+      socket.setEncoding('utf8').on('data', (text: string) => (heard += text));
+      socket.on('error', () => {}).write(get().repeat(count - 1) + get('connection: close\r\n'));
+      await new Promise((resolve) => socket.once('close', resolve));
+      return heard.split('200 OK').length - 1;
+    };
+    expect(await answersTo(8)).toBe(8);
+    expect(await answersTo(300)).toBeLessThanOrEqual(8);
+    expect(api.refusals().get('HS-2305')?.count).toBe(1);
     await api.close();
   });
 
@@ -71,6 +89,23 @@ describe('who may use the API', () => {
     await api.close();
   });
 });
+
+/** The same certificate with the other signature that ECDSA accepts, (r, n - s): anybody can make it. */
+function signedOtherwise(certificate: string): string {
+  const ORDER = 0xffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551n;
+  const { raw } = new X509Certificate(certificate);
+  const algorithm = 8 + raw.readUInt16BE(6);
+  const signature = algorithm + 2 + raw[algorithm + 1]!;
+  const r = raw.subarray(signature + 5, signature + 7 + raw[signature + 6]!);
+  const s = (ORDER - BigInt(`0x${raw.toString('hex', signature + 7 + r.length)}`)).toString(16);
+  const digits = s.length % 2 === 1 ? `0${s}` : s.replace(/^[89a-f]/, '00$&');
+  const der = (tag: number, ...content: number[]): number[] => [tag, content.length, ...content];
+  const body = [
+    ...raw.subarray(4, signature),
+    ...der(3, 0, ...der(0x30, ...r, ...der(2, ...Buffer.from(digits, 'hex')))),
+  ];
+  return new X509Certificate(Buffer.of(0x30, 0x82, body.length >> 8, body.length & 255, ...body)).toString();
+}
 
 describe('certificates in place of tokens', () => {
   it('open what their role allows; those of other authorities nothing', async () => {
@@ -113,12 +148,16 @@ describe('certificates in place of tokens', () => {
     expect(await codeFor('GET', '/v1/tiers', { ...ops, headers })).toBe('HS-2301');
     // What the list says of a certificate counts before what it says itself.
     const listed = (role: 'read' | 'none') => {
-      const sha256 = new X509Certificate(ops.cert).fingerprint256;
+      const key = new X509Certificate(ops.cert).publicKey.export({ type: 'spki', format: 'der' });
+      const sha256 = createHash('sha256').update(key).digest('hex');
       api.changeTokens(parseTokens(`none eye ${'0'.repeat(64)}\n${role} ops ${sha256}`, 'tokens'));
     };
+    const disguised = { ...ops, cert: signedOtherwise(ops.cert) };
+    expect(await codeFor('GET', '/v1/tiers', disguised)).toBe(200);
     listed('read');
     expect(await codeFor('POST', '/v1/cluster/migration', ops)).toBe('HS-2302');
     listed('none');
+    expect(await codeFor('GET', '/v1/tiers', disguised)).toBe('HS-2301');
     expect(await codeFor('GET', '/v1/tiers', ops)).toBe('HS-2301');
     expect(await codeFor('GET', '/v1/tiers', eye)).toBe(200);
     api.changeTokens([]);
@@ -164,7 +203,7 @@ describe('the doorkeeper', () => {
     expect(doorkeeper.admit(request('secret-read'), 'read').role).toBe('read');
   });
 
-  it('stops guessing long before', () => {
+  it('tells who guesses to wait long before, and lets others at that address in', () => {
     const doorkeeper = new Doorkeeper(tokens, fixedClock(0));
     const codes = Array.from({ length: 25 }, (_, i) => {
       try {
@@ -175,6 +214,7 @@ describe('the doorkeeper', () => {
     });
     expect(codes.slice(0, 20).every((code) => code === 'HS-2301')).toBe(true);
     expect(codes.slice(20).every((code) => code === 'HS-2305')).toBe(true);
+    expect(doorkeeper.admit(request(''), null).role, 'a probe').toBe('read');
     expect(doorkeeper.admit(request('secret-read'), 'read').role).toBe('read');
   });
 });

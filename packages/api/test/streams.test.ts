@@ -56,6 +56,20 @@ it('has a bounded number of readers, and room again when one leaves', async () =
   for (const reader of readers) reader.destroy();
 });
 
+it('keeps nothing of the times that it had to wait for a reader', async () => {
+  const listeners: number[] = [];
+  async function* large(): AsyncGenerator<object> {
+    for (let i = 0; i < 8; i++) {
+      yield { event: 'large', data: 'x'.repeat(200_000) };
+      listeners.push(body.listenerCount('close'));
+    }
+  }
+  const body = new Streams().answer(large, (event) => event).body as Readable;
+  await body.toArray();
+  expect(listeners).toHaveLength(8);
+  expect(listeners.at(-1)).toBe(listeners[0]);
+});
+
 describe('what an API streams', () => {
   let running: Running;
   beforeAll(async () => {

@@ -1,7 +1,7 @@
-import { createHash, timingSafeEqual } from 'node:crypto';
+import { createHash, timingSafeEqual, X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import { HyperSyncError } from '@hypersync/base';
+import { HyperSyncError, sha256Hex } from '@hypersync/base';
 import { ROLES, type ClientIdentity, type Role } from './client-messages.ts';
 import { clientOf, nodeOf } from './identity.ts';
 
@@ -14,7 +14,7 @@ export interface ClientToken {
   readonly name: string;
   /** `none`: taken back. */
   readonly role: Role | 'none';
-  /** Of the token, or of the certificate (DER), 64 hex digits. A token is at least 128 bits of chance, so a plain digest is enough. */
+  /** Of the token, or of a certificate's public key (SPKI, DER), 64 hex digits. A token is at least 128 bits of chance, so a plain digest is enough. */
   readonly sha256: string;
 }
 
@@ -71,12 +71,32 @@ export function holderOf(token: string, tokens: readonly ClientToken[]): ClientI
  */
 export function certifiedClient(socket: TLSSocket, tokens: readonly ClientToken[]): ClientIdentity | null {
   if (!socket.authorized) return null;
-  const { subjectaltname, fingerprint256 } = socket.getPeerCertificate();
-  const sha256 = fingerprint256.replaceAll(':', '').toLowerCase();
-  const listed = tokens.findLast((token) => token.sha256 === sha256);
+  const { digests, names } = shownOn(socket);
+  const listed = tokens.findLast(({ sha256 }) => digests.includes(sha256));
   if (listed !== undefined) return identityOf(listed);
-  const node = nodeOf(subjectaltname);
-  return node === null ? clientOf(subjectaltname) : { name: node, role: 'admin' };
+  const node = nodeOf(names);
+  return node === null ? clientOf(names) : { name: node, role: 'admin' };
+}
+
+interface Shown {
+  readonly digests: readonly string[];
+  readonly names: string | undefined;
+}
+
+/** In TLS 1.3 a connection keeps its certificate, and reading it costs more than a request. */
+const shown = new WeakMap<TLSSocket, Shown>();
+
+/**
+ * The key is what counts: whoever has a certificate can give it another signature that is as good, and so another fingerprint. That is
+ * still looked for, or lines that were written with it would let everybody in again.
+ */
+function shownOn(socket: TLSSocket): Shown {
+  if (!shown.has(socket)) {
+    const { raw, subjectaltname: names } = socket.getPeerCertificate();
+    const key = new X509Certificate(raw).publicKey.export({ type: 'spki', format: 'der' });
+    shown.set(socket, { digests: [sha256Hex(key), sha256Hex(raw)], names });
+  }
+  return shown.get(socket)!;
 }
 
 function identityOf({ name, role }: ClientToken): ClientIdentity | null {

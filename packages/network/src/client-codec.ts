@@ -1,5 +1,6 @@
 /** @file Between the messages of client.proto and what the program works with. */
 import { create, fromBinary, toBinary, type MessageInitShape } from '@bufbuild/protobuf';
+import { BinaryReader } from '@bufbuild/protobuf/wire';
 import {
   describeError,
   errorFrom,
@@ -22,6 +23,7 @@ import type {
 } from './client-messages.ts';
 import {
   AnswersSchema,
+  RequestSchema,
   RequestsSchema,
   type Answer,
   type AnswerSchema,
@@ -29,7 +31,6 @@ import {
   type Read,
   type Rejected,
   type Request,
-  type RequestSchema,
   type Watch,
 } from './client_pb.ts';
 
@@ -64,8 +65,20 @@ const KINDS: readonly string[] = [
 
 /** Throws for bytes that are no requests. What is unknown in them is not read: it would keep the whole frame with the request. */
 export function decodeRequests(frame: Uint8Array): readonly Request[] {
-  return fromBinary(RequestsSchema, frame, { readUnknownFields: false }).requests;
+  const reader = new BinaryReader(frame);
+  const requests: Request[] = [];
+  // Taken apart here, so that they are counted before they are made.
+  for (let count = 1; reader.pos < reader.len; count++) {
+    if (count > MOST_REQUESTS) throw new RangeError(`more than ${MOST_REQUESTS} requests in a frame`);
+    const [field, type] = reader.tag();
+    if (field !== RequestsSchema.field.requests.number) reader.skip(type, field);
+    else requests.push(fromBinary(RequestSchema, reader.bytes(), { readUnknownFields: false }));
+  }
+  return requests;
 }
+
+/** As many of the shortest as fit where a client joins them. The largest frame has room for half a million, seconds of work. */
+const MOST_REQUESTS = 16_384;
 
 /** Throws HS-2207 for numbers beyond 2^53, kinds that there are none of, and positions and tokens that are none. */
 export function proposeRequest(request: Propose): ProposeRequest {

@@ -59,11 +59,15 @@ export interface SessionParts {
 }
 
 const NOTHING_TO_END = (): void => {};
+/** After so many requests the node has a turn for other things, such as its heartbeats. */
+const IN_A_ROW = 1024;
 
 /** One stream of one client: any number of open requests, answered as they are done. */
 export class ClientSession implements Reader {
   readonly #parts: SessionParts;
+  readonly #call: Call;
   readonly #writer: BatchWriter;
+  #inARow = 0;
   /** Open requests, and what ends those that are watches. */
   readonly #open = new Map<number, () => void>();
   #idle: (() => void) | null = null;
@@ -73,6 +77,7 @@ export class ClientSession implements Reader {
 
   constructor(call: Call, parts: SessionParts) {
     this.#parts = parts;
+    this.#call = call;
     this.#writer = new BatchWriter(call);
     call.on('data', (frame: Buffer) => this.#read(frame));
     call.once('end', () => this.#writer.end());
@@ -109,13 +114,28 @@ export class ClientSession implements Reader {
     } catch {
       return this.#refuse('HS-2207', 'sent bytes that are no requests');
     }
-    const bytes = frame.length / requests.length;
-    for (const request of requests) {
+    this.#take(requests, frame.length / requests.length);
+  }
+
+  #take(requests: readonly Request[], bytes: number): void {
+    for (const [at, request] of requests.entries()) {
+      if (this.#over) return;
+      if (this.#inARow++ === IN_A_ROW) return this.#takeLater(requests.slice(at), bytes);
       const open = this.#open.get(request.id);
       if (request.ask.case === 'unwatch') open?.();
       else if (open === undefined) this.#serve(request, bytes);
       else return this.#refuse('HS-2207', 'gave two requests one number');
     }
+  }
+
+  #takeLater(requests: readonly Request[], bytes: number): void {
+    this.#call.pause();
+    setImmediate(() => {
+      this.#inARow = 0;
+      // Frames come again only after this turn, and not if it pauses again.
+      this.#call.resume();
+      this.#take(requests, bytes);
+    });
   }
 
   /** No async functions on the way of a proposal: each would keep a frame, and the request in it, while thousands wait. */

@@ -19,7 +19,7 @@ export const file_client: GenFile =
   );
 
 /**
- * All that was to be said when the stream was ready to take more.
+ * All that was to be said when the stream was ready to take more: at most 16,384, or the node hangs up.
  *
  * @generated from message hypersync.client.v1.Requests
  */

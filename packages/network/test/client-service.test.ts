@@ -348,6 +348,25 @@ describe('the service', () => {
     expect(await client(service).status()).toEqual({ node: 'n1', decided: 0 });
   });
 
+  it('lets the node do other things within a flood of requests, and answers them all', async () => {
+    const node = new FakeNode();
+    let [inThisTurn, most] = [0, 0];
+    node.gate = async () => {
+      if (inThisTurn++ === 0) setImmediate(() => (inThisTurn = 0));
+      most = Math.max(most, inThisTurn);
+    };
+    const connection = client(await serve(node));
+    await Promise.all(Array.from({ length: 6000 }, () => connection.propose({ value: bytes('') })));
+    expect(node.log).toHaveLength(6000);
+    expect(most).toBeLessThanOrEqual(2048);
+  });
+
+  it('does not read a frame of more requests than a client puts into one', () => {
+    const empty = (count: number): Uint8Array => Buffer.alloc(2 * count, Uint8Array.of(0x0a, 0));
+    expect(decodeRequests(empty(16_384))).toHaveLength(16_384);
+    expect(() => decodeRequests(empty(16_385))).toThrow(RangeError);
+  });
+
   it('keeps nothing of a frame but the requests that are open', () => {
     const unknown = Buffer.concat([Buffer.from([0xa2, 0x06, 0xe8, 0x07]), new Uint8Array(1000)]); // field 100
     const small = encodeRequest(1, { case: 'propose', value: { value: bytes('v') } });
@@ -355,7 +374,7 @@ describe('the service', () => {
     const [propose] = decodeRequests(frame);
     if (propose?.ask.case !== 'propose') throw new Error('no proposal');
     expect(proposeRequest(propose.ask.value).value.buffer.byteLength).toBe(1);
-    const inside = Buffer.concat([Buffer.from([0x0a, 0xed, 0x07, 0x08, 0x01]), unknown]); // a request that has it
+    const inside = Buffer.concat([Buffer.from([0x0a, 0xee, 0x07, 0x08, 0x01]), unknown]); // a request that has it
     expect(decodeRequests(new Uint8Array(inside))).toEqual([
       expect.not.objectContaining({ $unknown: expect.anything() }),
     ]);

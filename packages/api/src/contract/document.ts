@@ -80,7 +80,7 @@ const IDEMPOTENCY_KEY = {
   name: 'Idempotency-Key',
   in: 'header',
   description:
-    'Names one request: its repetitions have the same key, and the same body but for `timeoutMs`. A random UUID does. With a used key another request is refused (HS-2310) where the node remembers the first, and performed elsewhere.',
+    'Names one request: its repetitions have the same key, and the same body but for `timeoutMs`. A random UUID does. A proposal is recognised until 65,536 later operations have taken its place. With a used key another request is refused (HS-2310) where the node remembers the first, and performed elsewhere.',
   schema: { type: 'string', minLength: 1, maxLength: 255 },
   example: '5f2b9c1e-6a0d-4f6e-9a39-0c1d5b7f1a11',
 };

@@ -69,8 +69,14 @@ export const explainError: Handler = async ({ parameters }) => {
   return { code, title, cause, hint, status: http, exit };
 };
 
-export const getOpenApi: Handler = async () => openApi31();
-export const getOpenApi30: Handler = async () => openApi30();
+export const getOpenApi = madeOnce(openApi31);
+export const getOpenApi30 = madeOnce(openApi30);
+
+/** Everybody may ask for it, and making it keeps the node from its work for milliseconds. */
+function madeOnce(make: () => unknown): Handler {
+  let made: Plain | undefined;
+  return async () => (made ??= new Plain('application/json; charset=utf-8', Buffer.from(JSON.stringify(make()))));
+}
 
 function pluginsOf(host: Host): readonly object[] {
   return host.mechanisms.map(({ id, version }) => {

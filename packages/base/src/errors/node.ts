@@ -32,10 +32,10 @@ export const NODE_ERRORS = {
     http: 409,
   },
   'HS-2054': {
-    title: 'Another migration is under way',
+    title: 'The migration was overtaken',
     cause:
       'The epoch of the cluster is ending already; of two migrations at once one wins. Or clients wrote more meanwhile than the next mechanism can hold, and the cluster went on as it was.',
-    hint: 'Run hypersync migrate status, and start the next one when it is complete.',
+    hint: 'Run hypersync migrate status, and start the next one when it is complete; hypersync migrate plan says whether the state fits.',
     exit: 75,
     http: 409,
   },
@@ -71,7 +71,7 @@ export const NODE_ERRORS = {
   'HS-2059': {
     title: 'Node sees no quorum',
     cause:
-      'The node that was asked hears too few of the others to decide anything. It may be cut off while they go on. What it was given may still take effect.',
+      'The node that was asked hears too few of the others to decide anything. It may be cut off while they go on, or was removed meanwhile. What it was given may still take effect.',
     hint: 'Ask another node; clients that know several do so by themselves. If all say this, start members that are down: hypersync status shows them.',
     exit: 83,
     http: 503,
