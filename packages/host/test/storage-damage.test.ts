@@ -73,6 +73,20 @@ describe('a disk that was changed', () => {
     expect(await opened(young)).toBe(`HS-2024 in ${first}`);
   });
 
+  it('refuses when the newest file with records is lost or cut short, and what was prepared after it is lost', async () => {
+    for (let batches = 4; batches <= BATCHES.length; batches++) {
+      const files = await lived(batches);
+      const logs = (await pathsOf(files)).filter((path) => path.endsWith('.log'));
+      const newest = logs.findLast((path) => lengthOf(files, path) > 512)!;
+      for (const path of logs) if (path > newest) await files.remove(path);
+      files.damage(newest, (bytes) => bytes.subarray(0, 512));
+      expect(await opened(files.afterExit()), `${batches} batches, cut`).toMatch(/^HS-2024 /);
+      await files.remove(newest);
+      // An empty folder is for whoever knows that it was used.
+      if ((await pathsOf(files)).length > 0) expect(await opened(files), `${batches} batches`).toMatch(/^HS-2024 /);
+    }
+  });
+
   it('refuses when the end of a file is lost that another follows', async () => {
     const files = await lived(8);
     const [first] = (await pathsOf(files)) as [string];

@@ -137,6 +137,19 @@ describe('a disk in a folder', () => {
     expect(image.sorted().get('0')?.buffer).not.toBe(contents[0]!.buffer);
   });
 
+  it('counts a record that is larger than its file with all that it takes', async () => {
+    const files = new FakeFiles();
+    const disk = await openDisk({ directory: '/d', files, locks: memoryLockFiles(), segmentBytes: 4096 });
+    const value = new Uint8Array(64 * 1024);
+    for (let token = 1; token <= 40; token++) {
+      disk.write({ token, sync: true, writes: [{ op: 'put', key: 'k', value }] });
+      await disk.flush();
+    }
+    await disk.close();
+    const bytes = (await files.list('/d')).reduce((sum, name) => sum + files.content(`/d/${name}`).length, 0);
+    expect(bytes / value.length).toBeLessThan(10);
+  });
+
   it('writes no image that no mechanism could start from', async () => {
     const image = new LiveImage();
     image.apply({ content: new Uint8Array(1), writes: [{ op: 'put', key: 'a', from: 0, to: 2 ** 30 }] });

@@ -30,7 +30,7 @@ export async function writeImage(task: ImageTask): Promise<void> {
     const message = `${task.directory} holds ${bytes} bytes, more than the ${MOST_BYTES} that a mechanism can start from.`;
     throw new HyperSyncError('HS-2027', message, { details: { bytes } });
   }
-  await createFile(task, 'image', task.number, async (file, salt) => {
+  await createFile(task, { kind: 'image', number: task.number, prepared: 0 }, async (file, salt) => {
     let at = SECTOR;
     let sequence = 0;
     const write = async (content: Uint8Array): Promise<void> => {

@@ -11,6 +11,8 @@ export interface FileHead {
   readonly kind: FileKind;
   readonly number: number;
   readonly salt: number;
+  /** Bytes that a file of the log has at least. 0 in an image, and in logs of versions that did not say. */
+  readonly prepared: number;
 }
 
 /** Of the newest form that this program knows, and the only one so far. */
@@ -25,10 +27,10 @@ export function parseFileName(name: string): Pick<FileHead, 'kind' | 'number'> |
 }
 
 /** The first sector of a file. */
-export function encodeHead({ kind, number, salt }: FileHead): Buffer {
+export function encodeHead({ kind, number, salt, prepared }: FileHead): Buffer {
   const writer = new BorderWriter(SECTOR);
   writer.text(`hypersync ${kind}`);
-  for (const value of [FORMAT, number, salt]) writer.uint(value);
+  for (const value of [FORMAT, number, salt, prepared]) writer.uint(value);
   return frame(writer.written(), { sequence: 0, salt: 0 }, Buffer.alloc(0));
 }
 
@@ -36,9 +38,11 @@ export function encodeHead({ kind, number, salt }: FileHead): Buffer {
 export function readHead(bytes: Buffer): { readonly format: number | null; readonly head: FileHead | null } {
   const found = bytes.length < SECTOR ? null : readRecord(bytes, 0, 0);
   if (found?.what !== 'record') return { format: null, head: null };
-  const reader = new BorderReader(found.content, false);
+  // The zero is read where `prepared` is missing.
+  const reader = new BorderReader(Uint8Array.of(...found.content.subarray(0, SECTOR), 0), false);
   const kind = /^hypersync (log|image)$/.exec(reader.text())?.[1] as FileKind | undefined;
   const format = reader.uint();
   if (kind === undefined || format !== FORMAT) return { format, head: null };
-  return { format, head: { kind, number: reader.uint(), salt: reader.uint() } };
+  const [number, salt] = [reader.uint(), reader.uint()];
+  return { format, head: { kind, number, salt, prepared: reader.uint() } };
 }

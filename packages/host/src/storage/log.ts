@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { Random } from '@hypersync/base';
 import { createWhole } from './durable-file.ts';
 import type { LogFile, LogFiles } from './log-files.ts';
-import { encodeHead, fileName, type FileKind } from './log-format.ts';
+import { encodeHead, fileName, type FileHead } from './log-format.ts';
 import type { Recovered, Segment } from './recover.ts';
 import { frame, SECTOR } from './record.ts';
 
@@ -73,30 +73,42 @@ export class Log {
     return this.#offset >= this.#active.capacity;
   }
 
+  /** Bytes of the file's last record beyond what was prepared. */
+  get overhang(): number {
+    return Math.max(0, this.#offset - this.#active.capacity);
+  }
+
   /** Resolves when the content is durable. To be called again only then; after a rejection never again. */
   async append(content: Uint8Array): Promise<void> {
     const { file, salt, capacity, number } = this.#active;
     const record = frame(content, { sequence: this.#sequence + 1, salt }, this.#buffer);
     if (record.length <= CHUNK_BYTES && record.buffer !== this.#buffer.buffer) this.#buffer = record;
-    await file.write(record, this.#offset);
-    this.#sequence++;
-    this.#offset += record.length;
-    if (this.#spare === null && this.#offset > capacity / 2) {
+    const end = this.#offset + record.length;
+    if (this.#spare === null && end > capacity / 2) {
       this.#spare = prepareSegment(this.#options, number + 1);
       // Whoever needs it hears of it.
       this.#spare.catch(() => {});
     }
+    // So a full file that none follows shows that one is lost.
+    if (end >= capacity) await this.#following();
+    await file.write(record, this.#offset);
+    this.#sequence++;
+    this.#offset = end;
   }
 
   /** Goes over to the next file. */
   async next(): Promise<void> {
     const full = this.#active;
-    // Where it could not be prepared in time, there may be room by now.
-    const spare = await this.#spare?.catch(() => null);
-    this.#active = spare ?? (await prepareSegment(this.#options, full.number + 1));
+    this.#active = await this.#following();
     this.#offset = SECTOR;
     this.#spare = null;
     await full.file.close();
+  }
+
+  async #following(): Promise<Open> {
+    // Where it could not be prepared in time, there may be room by now.
+    const spare = await this.#spare?.catch(() => null);
+    return spare ?? (this.#spare = prepareSegment(this.#options, this.#active.number + 1));
   }
 
   async close(): Promise<void> {
@@ -109,13 +121,12 @@ export class Log {
 /** A file of the log with its first sector; `fill` writes the rest. Returns its salt. */
 export async function createFile(
   { directory, files, random }: Omit<LogOptions, 'segmentBytes'>,
-  kind: FileKind,
-  number: number,
+  head: Omit<FileHead, 'salt'>,
   fill: (file: LogFile, salt: number) => Promise<void>,
 ): Promise<number> {
   const salt = Buffer.from(random.bytes(4)).readUInt32LE();
-  await createWhole(files, join(directory, fileName({ kind, number })), async (file) => {
-    await file.write(encodeHead({ kind, number, salt }), 0);
+  await createWhole(files, join(directory, fileName(head)), async (file) => {
+    await file.write(encodeHead({ ...head, salt }), 0);
     await fill(file, salt);
   });
   return salt;
@@ -124,7 +135,7 @@ export async function createFile(
 async function prepareSegment(options: LogOptions, number: number): Promise<Open> {
   const bytes = Math.min(options.segmentBytes, FIRST_BYTES * 2 ** (number - 1));
   const capacity = Math.ceil(bytes / SECTOR) * SECTOR;
-  const salt = await createFile(options, 'log', number, async (file) => {
+  const salt = await createFile(options, { kind: 'log', number, prepared: capacity }, async (file) => {
     const zeros = new Uint8Array(Math.min(CHUNK_BYTES, capacity));
     for (let at = SECTOR; at < capacity; at += zeros.length)
       await file.write(zeros.subarray(0, Math.min(zeros.length, capacity - at)), at);

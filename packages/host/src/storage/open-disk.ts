@@ -169,6 +169,7 @@ class LogDisk implements Disk {
   /** Where a file of the log ends, all files so far may be worth an image. It is written while the next batches go on. */
   async #nextFile(): Promise<void> {
     const after = this.#log.sequence;
+    this.#logBytes += this.#log.overhang;
     await this.#log.next();
     const { number, capacity } = this.#log.segment;
     const enough = LOG_PER_IMAGE * Math.max(this.#options.segmentBytes, this.#image.bytes);

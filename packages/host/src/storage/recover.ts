@@ -52,6 +52,7 @@ export interface Recovered {
 
 interface OpenFile extends Segment {
   readonly path: string;
+  readonly prepared: number;
   readonly bytes: Buffer;
 }
 
@@ -148,6 +149,7 @@ class Replay {
     const { file, offset } = end;
     if (this.#sequence < covers)
       throw damaged(file.path, offset, `record ${covers} is lost, though the image already holds it`);
+    if (file.prepared > 0 && offset >= file.capacity) throw damaged(file.path, offset, 'the file after it is missing');
     // The kernel may hold as clean what a failed sync never brought to the disk; only written again it is sure to be there.
     const repairs = this.#last === null ? [] : [this.#last];
     let used = file.bytes.length;
@@ -198,5 +200,6 @@ async function openFile(files: LogFiles, directory: string, kind: FileKind, numb
   }
   if (head === null || head.kind !== kind || head.number !== number)
     throw damaged(path, 0, 'it does not begin as it must');
-  return { path, number, salt: head.salt, capacity: bytes.length, bytes };
+  if (read.length < head.prepared) throw damaged(path, read.length, 'the rest of the file is missing');
+  return { path, number, salt: head.salt, prepared: head.prepared, capacity: bytes.length, bytes };
 }
