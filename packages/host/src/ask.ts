@@ -22,6 +22,8 @@ export interface Question {
   readonly what: 'propose' | 'read';
   /** It was first asked so many milliseconds ago, elsewhere, and may have taken effect. */
   readonly repeats?: number | undefined;
+  /** Of a proposal. */
+  readonly session?: { readonly id: number; readonly sequence: number } | undefined;
   /** Whole time for all attempts, milliseconds. */
   readonly timeoutMs: number;
   readonly attemptMs: number;
@@ -56,7 +58,7 @@ export async function ask(question: Question): Promise<Answer> {
     }
     // Only an order of all operations knows a repetition from a second write.
     const isRepeatable = what === 'read' || asked.descriptor.guarantee === 'total-order';
-    if (since !== null && what === 'propose' && !(isRepeatable && since >= asked.remembersSince))
+    if (since !== null && what === 'propose' && !(isRepeatable && recognises(asked, since, question)))
       throw uncertain(asked);
     const began = performance.now();
     const waitMs = isRepeatable ? Math.min(attemptMs, deadline - began) : deadline - began;
@@ -83,6 +85,10 @@ export async function ask(question: Question): Promise<Answer> {
   throw new HyperSyncError('HS-2017', `No answer to the ${what} within ${timeoutMs} ms${why}.`, {
     details: { mechanism: descriptor.id, last },
   });
+}
+
+function recognises({ remembersSince, state }: EpochMember, since: number, { session }: Question): boolean {
+  return since >= remembersSince && state.recognises(since, session);
 }
 
 /** For a write that may have taken effect: that this node is out by now must not read as if it had not. */

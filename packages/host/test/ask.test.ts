@@ -4,6 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { ask } from '../src/ask.ts';
 import { News } from '../src/news.ts';
 import type { EpochMember } from '../src/node/epoch-member.ts';
+import { KeyValue } from '../src/state/key-value.ts';
+import { ReplicatedState } from '../src/state/replicated-state.ts';
 
 const answer = { kind: 'committed' } as unknown as Outcome;
 
@@ -18,10 +20,12 @@ async function askWho(
     /** The node is no member any more after so many attempts. */
     readonly outAfter?: number;
     readonly remembersSince?: number;
+    readonly session?: { readonly id: number; readonly sequence: number };
+    readonly state?: ReplicatedState;
   } = {},
 ): Promise<number> {
-  const { remembersSince = Number.NEGATIVE_INFINITY } = options;
-  const member = { state: { complete: true }, descriptor: { id: 'x', guarantee }, self: 'a', remembersSince };
+  const { remembersSince = Number.NEGATIVE_INFINITY, state = new ReplicatedState(new KeyValue()) } = options;
+  const member = { state, descriptor: { id: 'x', guarantee }, self: 'a', remembersSince };
   let asked = 0;
   const call = async (): Promise<Outcome> => {
     const outcome = outcomes[asked++];
@@ -54,6 +58,18 @@ describe('without an answer', () => {
     });
     expect(await askWho('total-order', [], { repeats: 1000, remembersSince })).toBe(1);
     expect(await askWho('total-order', [null], { remembersSince })).toBe(2);
+  });
+
+  it('nor where so many others have written since that its session may be forgotten', async () => {
+    const state = new ReplicatedState(new KeyValue());
+    const write = (session: number) => state.apply(session, { session, sequence: 1, value: new Uint8Array() });
+    for (let session = 1; session <= 65_536; session++) write(session);
+    expect(await askWho('total-order', [], { repeats: 60_000, state })).toBe(1);
+    write(65_537);
+    state.restore(state.applied, state.snapshot());
+    expect(await askWho('total-order', [], { repeats: 60_000, state, session: { id: 2, sequence: 1 } })).toBe(1);
+    await expect(askWho('total-order', [], { repeats: 60_000, state })).rejects.toMatchObject({ code: 'HS-2058' });
+    expect(await askWho('total-order', [null], { state })).toBe(2);
   });
 
   it('anything else is not: a write that comes late must not come twice', async () => {

@@ -328,8 +328,17 @@ export class Node {
       return after === null ? Promise.resolve(BEHIND) : request(asked, after);
     };
     const { attemptMs } = this.#patience;
-    const { repeats } = options;
-    return ask({ what, repeats, timeoutMs: this.#timeoutOf(options), attemptMs, member, news: this.#news, call });
+    const { repeats, session } = options;
+    return ask({
+      what,
+      repeats,
+      session,
+      timeoutMs: this.#timeoutOf(options),
+      attemptMs,
+      member,
+      news: this.#news,
+      call,
+    });
   }
 
   #timeoutOf({ timeoutMs }: CallOptions): number {

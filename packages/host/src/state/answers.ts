@@ -12,6 +12,8 @@ class Session {
   readonly id: number;
   readonly sequences: number[] = [];
   readonly answers: Answer[] = [];
+  /** On the clock of `performance`; no part of what members have in common. */
+  usedAt = Number.NEGATIVE_INFINITY;
   older: Session = this;
   newer: Session = this;
 
@@ -42,6 +44,8 @@ export class Answers {
   /** Stands between the session that was used last and the one unused for longest. */
   readonly #seam = new Session(0);
   #count = 0;
+  /** When a session was last used that is forgotten by now. Of what came in a snapshot nobody knows. */
+  forgottenUntil = Number.NEGATIVE_INFINITY;
 
   /** Undefined when the operation is new. Null also for one before the session's latest 16: its client has long gone on. */
   find(session: number, sequence: number): Answer | undefined {
@@ -54,7 +58,7 @@ export class Answers {
   }
 
   /** Session 0 is none. */
-  record(session: number, sequence: number, answer: Answer): void {
+  record(session: number, sequence: number, answer: Answer, now = Number.NEGATIVE_INFINITY): void {
     if (session === 0) return;
     let known = this.#sessions.get(session);
     if (known === undefined) this.#sessions.set(session, (known = new Session(session)));
@@ -70,6 +74,7 @@ export class Answers {
       sequences.shift();
       answers.shift();
     } else this.#count++;
+    known.usedAt = now;
     known.moveBefore(this.#seam);
     if (this.#count > MOST) this.#forgetOldest();
   }
@@ -99,6 +104,7 @@ export class Answers {
 
   #forgetOldest(): void {
     const oldest = this.#seam.newer;
+    this.forgottenUntil = Math.max(this.forgottenUntil, oldest.usedAt);
     oldest.leaveRing();
     this.#sessions.delete(oldest.id);
     this.#count -= oldest.sequences.length;

@@ -63,13 +63,19 @@ export class ReplicatedState {
     // The value lies in the buffer of a whole reply, which would be kept with it; so would a piece of Node's pool.
     const command = this.machine.borrows === true ? value : Buffer.from(new Uint8Array(value).buffer);
     const answer = this.machine.apply(command, { epoch: this.#epoch, index });
-    this.#answers.record(session, sequence, answer);
+    this.#answers.record(session, sequence, answer, performance.now());
     return answer !== UNCHANGED;
   }
 
   /** What an operation was answered that is applied; null also when that is too long ago. */
   answer(session: number, sequence: number): Answer {
     return this.#answers.find(session, sequence) ?? null;
+  }
+
+  /** Whether it would know a repetition of an operation that was first asked at `since`, on the clock of `performance`. */
+  recognises(since: number, session?: { readonly id: number; readonly sequence: number }): boolean {
+    if (since >= this.#answers.forgottenUntil) return true;
+    return session !== undefined && this.#answers.find(session.id, session.sequence) !== undefined;
   }
 
   snapshot(): Uint8Array {
@@ -86,6 +92,7 @@ export class ReplicatedState {
     const state = reader.bytes();
     reader.end();
     this.machine.restore(state);
+    answers.forgottenUntil = this.#answers.forgottenUntil;
     this.#answers = answers;
     this.#applied = index;
     this.#awaited = null;
