@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { once } from 'node:events';
@@ -240,11 +241,16 @@ it('one member that is left becomes a cluster again', async () => {
   writeFileSync(left, readFileSync(left, 'utf8').replace(/ {2}protocol:\n {4}type: raft\n/, ''));
   const { head } = (await host.hypersync('audit', 'verify', data)).json;
   expect((await host.hypersync('recover', '--config', left)).code).toBe(64);
+  // Root recovers a service, whose folder is another user's.
+  const owner = process.getuid!() === 0 ? '65534' : String(process.getuid!());
+  execFileSync('chmod', ['-R', 'go+X', host.folder]);
+  execFileSync('chown', ['-R', owner, data]);
   const recovered = await host.hypersync('recover', '--config', left, '--force-new-cluster');
   expect(recovered.json).toMatchObject({ kind: 'recovered', members: ['n1', 'n2', 'n3'] });
+  expect(execFileSync('find', [data, '!', '-uid', owner], { encoding: 'utf8' })).toBe('');
   expect(recovered.json.epoch).toBeGreaterThan(100_000);
   const audited = await host.hypersync('audit', 'verify', data, '--head', `${head.number}:${head.hash}`);
-  expect(audited.json).toMatchObject({ entries: head.number + 1, events: { 'cluster.recovered': 1 } });
+  expect(audited.json).toMatchObject({ entries: head.number + 2, events: { 'cluster.recovered': 1 } });
   const again = await Promise.all([
     host.serve(left),
     ...lost.map((path) => host.serve(path, { CONSENSUS_JOIN: 'true' })),

@@ -1,6 +1,7 @@
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { lockDataFolder } from '@hypersync/host';
 import { freePort } from '@hypersync/network';
 import { afterAll, expect, it } from 'vitest';
 import { hostWith } from '../../api/test/running.ts';
@@ -9,7 +10,7 @@ import { program, programWith } from './program.ts';
 const folder = mkdtempSync(join(tmpdir(), 'hypersync recover '));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-it('recover finds the data of a service where its unit has put it, and makes none elsewhere', async () => {
+it('recover finds the data of a service where its unit has put it, leaves it to a node that runs, and makes none elsewhere', async () => {
   const host = hostWith('raft');
   const nodes = `n1=127.0.0.1:${await freePort()},n2=127.0.0.1:1,n3=127.0.0.1:2`;
   expect(await program(null, 'certs', '--nodes', nodes, '--out', folder)).toMatchObject({ code: 0 });
@@ -22,5 +23,14 @@ it('recover finds the data of a service where its unit has put it, and makes non
   const lost = await recover(config);
   expect(lost).toMatchObject({ code: 65, err: expect.stringMatching(/HS-2050[^]*What to do: .*--data-dir/) });
   expect(existsSync(join(folder, 'n1/data'))).toBe(false);
+  const data = join(folder, 'services/n1');
+  const release = await lockDataFolder(data);
+  expect((await recover(service)).err).toContain('HS-2026');
+  expect((await programWith({ interrupted: stop.signal }, host, 'serve', ...service)).err).toContain('HS-2026');
+  release();
+  const { ino } = statSync(data);
   expect(await recover(service)).toMatchObject({ code: 0, out: expect.stringMatching(/Epoch 1\d{5} of raft/) });
+  // It may be a volume of its own, in a container where nothing else can be written.
+  expect([statSync(data).ino, readdirSync(join(folder, 'services'))]).toEqual([ino, ['n1']]);
+  expect(existsSync(join(data, 'before-recovery/1/begin'))).toBe(true);
 });

@@ -8,6 +8,7 @@ export type { Migration, MigrationPhase, MigrationPlan, MigrationTarget } from '
 export { judgeMove, type Move } from './node/moves.ts';
 export type { Cluster, ClusterCallOptions, ClusterReport } from './cluster.ts';
 export { clientHandler } from './client-handler.ts';
+export { keepEpochsBefore, lockDataFolder } from './node/durable-storage.ts';
 export { refound, salvage } from './node/remains.ts';
 export { reportOf, type MemberReport, type NodeReport } from './node/report.ts';
 export type { CallOptions, Committed, Node, ProposeOptions, ReadAnswer } from './node/node.ts';
@@ -24,7 +25,6 @@ export { Metrics, type MetricsOptions } from './observe/metrics.ts';
 export { openAuditLog, type AuditedAct, type AuditHead, type AuditLog } from './observe/audit/audit-log.ts';
 export { verifyAudit, type AuditSummary } from './observe/audit/verify-audit.ts';
 export type { AuditEntry } from './observe/audit/entry.ts';
-export { copyAuditLog } from './observe/audit/files.ts';
 export { migrateFor } from './observe/audit/migrate-for.ts';
 export { reportRefusals } from './observe/refusal-reports.ts';
 export { Traces } from './observe/traces.ts';

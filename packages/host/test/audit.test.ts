@@ -1,8 +1,7 @@
 import { HyperSyncError } from '@hypersync/base';
 import type { Decision } from '@hypersync/interface';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { openAuditLog, type AuditLog } from '../src/observe/audit/audit-log.ts';
-import { copyAuditLog } from '../src/observe/audit/files.ts';
 import { verifyAudit } from '../src/observe/audit/verify-audit.ts';
 import { systemTime } from '../src/time.ts';
 import { FakeFiles } from './storage-fake.ts';
@@ -43,6 +42,7 @@ describe('the audit log', () => {
   it.each<[string, (lines: string[]) => string[]]>([
     ['changed', ([a, b, ...rest]) => [a!, b!.replace('"ops"', '"bob"'), ...rest]],
     ['removed', ([a, , ...rest]) => [a!, ...rest]],
+    ['removed from the beginning', ([, ...rest]) => rest],
     ['inserted twice', ([a, b, ...rest]) => [a!, b!, b!, ...rest]],
     ['swapped', ([a, b, ...rest]) => [b!, a!, ...rest]],
   ])('shows an entry that was %s', async (_what, change) => {
@@ -75,18 +75,50 @@ describe('the audit log', () => {
     }
   });
 
-  it('goes on with the same chain in another folder', async () => {
-    const files = await threeActs();
-    const { head: known } = await verifyAudit(directory, { files });
-    await copyAuditLog(directory, '/new/audit', files);
-    const log = await openAuditLog({ directory: '/new/audit', node: 'n1', files });
-    await log.record(act('four'));
+  it('does not take zeros for a torn write where more follows than a write has', async () => {
+    const files = new FakeFiles();
+    const log = await open(files);
+    for (let i = 0; i < 1000; i++) log.note(act('noise'));
     await log.close();
-    expect(await verifyAudit('/new/audit', { files, known })).toMatchObject({
-      entries: 4,
-      events: { one: 1, four: 1 },
-    });
-    expect(await verifyAudit(directory, { files })).toMatchObject({ entries: 3, head: known });
+    files.damage(FIRST, (bytes) => bytes.fill(0, 512, 1024));
+    await expect(verifyAudit(directory, { files })).rejects.toMatchObject({ code: 'HS-2081' });
+    await expect(open(files)).rejects.toMatchObject({ code: 'HS-2081' });
+  });
+
+  it('survives a power cut while very much waits', async () => {
+    const files = await threeActs();
+    const log = await open(files);
+    for (let i = 0; i < 1000; i++) log.note(act('lost'));
+    await new Promise((resolve) => setImmediate(resolve));
+    const after = files.afterPowerCut((i) => i >= 40, true);
+    expect(await verifyAudit(directory, { files: after })).toMatchObject({ entries: 3, torn: 1 });
+  });
+
+  it('writes over nothing, also where no entry of a file can be read', async () => {
+    const files = await threeActs();
+    files.damage(FIRST, (bytes) => bytes.fill(0, 5, 6));
+    const damaged = Buffer.from(files.content(FIRST));
+    const log = await open(files);
+    await log.record(act('four'));
+    expect((await files.list(directory)).some((name) => damaged.equals(files.content(`${directory}/${name}`)))).toBe(
+      true,
+    );
+  });
+
+  it('goes on when a disk has room again after more has come than may wait, and says how much', async () => {
+    const files = new FakeFiles();
+    const log = await open(files);
+    const full = vi.spyOn(files, 'open').mockRejectedValue(Object.assign(new Error('full'), { code: 'ENOSPC' }));
+    for (let i = 0; i < 10_004; i++) log.note(act('noise'));
+    await expect(log.record(act('refused'))).rejects.toMatchObject({ code: 'HS-2027' });
+    full.mockRestore();
+    await log.record(act('done'));
+    const told: unknown[] = [];
+    await verifyAudit(directory, { files, entry: ({ event, facts }) => told.push([event, facts]) });
+    expect(told.slice(10_000)).toEqual([
+      ['audit.skipped', { entries: 5 }],
+      ['done', {}],
+    ]);
   });
 
   it('says when an act could not be written, and writes it once the disk works again', async () => {

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
@@ -79,4 +79,14 @@ it.each(['epochs', 'epochs/1/log/0000000001.log'])('does not begin anew where on
   await start();
   rmSync(join(folder, path), { recursive: true });
   await expect(start()).rejects.toMatchObject({ code: 'HS-2024' });
+});
+
+it('tells where it has cut off a write that was torn', async () => {
+  const cuts: unknown[] = [];
+  const storage = await durableStorage(folder, 'a', { onCut: (cut) => cuts.push(cut) });
+  await (await storage.openDisk(1)).close();
+  const file = join(folder, 'epochs/1/log/0000000001.log');
+  writeFileSync(file, readFileSync(file).fill(7, 2048, 2100));
+  for (let times = 0; times < 2; times++) await (await storage.openDisk(1)).close();
+  expect(cuts).toEqual([{ file, offset: 512 }]);
 });

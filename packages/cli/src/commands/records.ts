@@ -28,10 +28,12 @@ export async function audit(context: Context, flags: AuditFlags, [action, folder
   const directory = `${folderOf(context, flags, folder)}/audit`;
   const known = headOf(flags.head);
   const summary = await verifyAudit(directory, known === undefined ? {} : { known });
-  const { entries, head, from, to, decisions, torn } = summary;
+  const { entries, first, head, from, to, decisions, torn } = summary;
   const cut = torn === 0 ? '' : `\nA crash tore ${torn} lines; nothing had been said of them.`;
+  const absent =
+    first <= 1 ? '' : `\nEntries 1 to ${first - 1} are not here: unless they were archived, somebody removed them.`;
   const text = `${entries} entries from ${from ?? '-'} to ${to ?? '-'}, ${decisions} decisions: nothing was changed.
-Head ${head.number}:${head.hash}. Written down elsewhere, it shows later that nothing was cut off (--head).${cut}`;
+Head ${head.number}:${head.hash}. Written down elsewhere, it shows later that nothing was cut off (--head).${absent}${cut}`;
   context.report.result({ schemaVersion: 1, kind: 'audit', directory, ...summary }, text);
   return 0;
 }

@@ -1,12 +1,11 @@
-import { existsSync, renameSync, rmSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { HyperSyncError } from '@hypersync/base';
-import { copyAuditLog, openAuditLog, refound, salvage, type AuditedAct } from '@hypersync/host';
+import { keepEpochsBefore, lockDataFolder, openAuditLog, refound, salvage } from '@hypersync/host';
 import { offerOf, readConfiguration, readSigningKey, type ConfigurationFlags } from '../configuration.ts';
 import { publicKeyOf } from '../cluster-files.ts';
 import { wrongUsage, type Context } from '../context.ts';
 import { dataDirOf, hasEpochs } from '../data-folder.ts';
 import { withInstallation } from '../installation.ts';
-import { keepSelection, readSelection } from '../selection.ts';
 
 export interface RecoverFlags extends ConfigurationFlags {
   readonly forceNewCluster?: boolean;
@@ -28,6 +27,11 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
         hint: 'A service, as any node that was started with --data-dir, has its data there: name the folder here, too.',
       });
     const signingKey = readSigningKey(configuration);
+    await using opened = new AsyncDisposableStack();
+    opened.defer(actAsOwnerOf(dataDir));
+    opened.defer(await lockDataFolder(dataDir));
+    const audit = await openAuditLog({ directory: `${dataDir}/audit`, node: self });
+    opened.defer(() => audit.close());
     context.report.note('Reading what this member has; its data folder stays as it is until that is done');
     const remains = await salvage(host, dataDir, self);
     const members = [
@@ -39,14 +43,12 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
         publicKey: publicKey ?? '',
       })),
     ].sort((a, b) => (a.id < b.id ? -1 : 1));
-    const fresh = `${dataDir}.new`;
-    rmSync(fresh, { recursive: true, force: true });
-    const epoch = await refound(remains, { dataDir: fresh, founding: { ...remains.epoch, members }, self });
-    const kept = `${dataDir}.epoch-${remains.epoch.number}`;
     const ids = members.map(({ id }) => id);
-    const facts = { from: remains.epoch.number, epoch: epoch.number, mechanism: epoch.mechanism, members: ids, kept };
-    await carryRecords({ dataDir, fresh, self }, facts);
-    exchange(dataDir, fresh, kept);
+    const facts = { from: remains.epoch.number, mechanism: remains.epoch.mechanism, members: ids };
+    await audit.record({ by: 'local', event: 'cluster.recovering', facts });
+    const epoch = await refound(remains, { dataDir, founding: { ...remains.epoch, members }, self });
+    const kept = await keepEpochsBefore(dataDir, epoch.number);
+    await audit.record({ by: 'local', event: 'cluster.recovered', facts: { ...facts, epoch: epoch.number, kept } });
     const body = {
       schemaVersion: 1,
       kind: 'recovered',
@@ -68,26 +70,19 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
   });
 }
 
-/** What does not belong to the epoch goes on: the audit log, with the recovery in it, and what somebody selected. */
-async function carryRecords(
-  { dataDir, fresh, self }: { readonly dataDir: string; readonly fresh: string; readonly self: string },
-  facts: NonNullable<AuditedAct['facts']>,
-): Promise<void> {
-  const selection = readSelection(dataDir);
-  if (selection !== null) keepSelection(fresh, selection);
-  const directory = `${fresh}/audit`;
-  if (existsSync(`${dataDir}/audit`)) await copyAuditLog(`${dataDir}/audit`, directory);
-  const audit = await openAuditLog({ directory, node: self });
-  await audit.record({ by: 'local', event: 'cluster.recovered', facts });
-  await audit.close();
-}
-
-/** The old folder is never gone before the new one is whole. */
-function exchange(dataDir: string, fresh: string, kept: string): void {
-  if (existsSync(kept))
-    throw new HyperSyncError('HS-2051', `${kept} is there already, from an earlier recovery.`, {
-      hint: 'Move it away, and run this again.',
-    });
-  renameSync(dataDir, kept);
-  renameSync(fresh, dataDir);
+/** What root made in the folder of a service, the service could not use. Returns how to be root again. */
+function actAsOwnerOf(folder: string): () => void {
+  if (process.geteuid?.() !== 0) return () => {};
+  const [{ uid, gid }, ownGroup] = [statSync(folder), process.getegid!()];
+  process.setegid!(gid);
+  process.seteuid!(uid);
+  const back = (): void => {
+    process.seteuid!(0);
+    process.setegid!(ownGroup);
+  };
+  if (hasEpochs(folder)) return back;
+  back();
+  throw new HyperSyncError('HS-2027', `${folder} belongs to user ${uid}, who cannot reach it here.`, {
+    hint: 'Run this where the node runs: of a volume, in a container that has it.',
+  });
 }

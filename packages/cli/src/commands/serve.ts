@@ -2,6 +2,7 @@ import type { Api, Selection } from '@hypersync/api';
 import { HyperSyncError } from '@hypersync/base';
 import {
   createNode,
+  lockDataFolder,
   logEvents,
   openAuditLog,
   Traces,
@@ -41,6 +42,7 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     const options = nodeOptions(host, configuration, dataDir, environment.env);
     const log = await openEventLog(context, nodeId, logLevel);
     await using opened = new AsyncDisposableStack();
+    opened.defer(await lockDataFolder(dataDir));
     const audit = await openAuditLog({ directory: `${dataDir}/audit`, node: nodeId });
     opened.defer(() => audit.close());
     const choice = choiceOf(host, configuration, dataDir);

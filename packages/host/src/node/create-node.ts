@@ -120,7 +120,10 @@ async function start(
     const keyless = members.filter(({ publicKey }) => publicKey === '').map(({ id }) => id);
     demandKeys(plugin.descriptor, keyless);
   };
-  const storage = await durableStorage(options.dataDir, self, random);
+  const storage = await durableStorage(options.dataDir, self, {
+    random,
+    onCut: (cut) => node.emit({ type: 'log-cut', node: self, ...cut }),
+  });
   // What the cluster was founded with may be uninstalled long since.
   const latest = await storage.latest();
   const epoch = latest?.beginning.epoch ?? foundingEpoch(options, signingKey === null ? '' : publicKeyOf(signingKey));

@@ -1,15 +1,22 @@
 import { existsSync } from 'node:fs';
-import { mkdir, readdir, rm } from 'node:fs/promises';
+import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { HyperSyncError, LIMITS, systemRandom, type Random } from '@hypersync/base';
 import { BorderReader, BorderWriter, encodeEntries, readEntries, type NodeId } from '@hypersync/interface';
+import { nodeLockFiles } from '@hypersync/store';
 import { readDurable, writeDurably } from '../storage/durable-file.ts';
 import type { Disk } from '../storage/disk.ts';
 import { parseFileName } from '../storage/log-format.ts';
+import { nodeLogFiles } from '../storage/node-log-files.ts';
 import { openDisk } from '../storage/open-disk.ts';
+import type { Recovery } from '../storage/recover.ts';
+import { storageError } from '../storage/storage-error.ts';
 import { decodeBeginning, encodeBeginning, type Entrance } from './epoch.ts';
 import { durableLives, type Lives } from './lives.ts';
 import type { NodeStorage } from './node-storage.ts';
+
+/** Hears where a write was cut off that a crash had torn. */
+type OnCut = (cut: NonNullable<Recovery['cut']>) => void;
 
 /**
  * A node's data folder:
@@ -19,13 +26,15 @@ import type { NodeStorage } from './node-storage.ts';
  *     epochs/<k>/begin how epoch k began here
  *     epochs/<k>/used  that there is such a log
  *     epochs/<k>/log/  what its mechanism keeps
+ *     before-recovery/ epochs that a recovery has replaced; nothing reads or removes them
+ *     lock             held by a program that works with all of it
  *
  * Throws HS-2051 for a folder of another node.
  */
 export async function durableStorage(
   directory: string,
   self: NodeId,
-  random: Random = systemRandom,
+  { random = systemRandom, onCut = () => {} }: { readonly random?: Random; readonly onCut?: OnCut } = {},
 ): Promise<NodeStorage> {
   const epochs = join(directory, 'epochs');
   await mkdir(epochs, { recursive: true });
@@ -48,7 +57,7 @@ export async function durableStorage(
       const folder = join(epochs, String(entrance.beginning.epoch.number));
       await writeDurably(join(folder, 'begin'), encodeEntrance(entrance));
     },
-    openDisk: (epoch) => openLog(join(epochs, String(epoch)), lives),
+    openDisk: (epoch) => openLog(join(epochs, String(epoch)), lives, onCut),
     async retire(before) {
       for (const epoch of await numbersIn(epochs))
         if (epoch < before) await rm(join(epochs, String(epoch)), { recursive: true, force: true });
@@ -56,13 +65,42 @@ export async function durableStorage(
   };
 }
 
+/** Keeps other programs out of a data folder until what it returns is called, or the process ends. Throws HS-2026, HS-2027. */
+export async function lockDataFolder(directory: string): Promise<() => void> {
+  try {
+    await nodeLogFiles.makeFolder(directory);
+    const release = nodeLockFiles.acquire(join(directory, 'lock'), 'exclusive');
+    if (release === null) throw new HyperSyncError('HS-2026', `Another process uses ${directory}.`);
+    return release;
+  } catch (thrown) {
+    throw storageError(thrown, `Opening ${directory}`);
+  }
+}
+
+/** Moves all epochs before one that has begun to where they are not retired; returns where that is. Throws HS-2027. */
+export async function keepEpochsBefore(directory: string, begun: number): Promise<string> {
+  const [epochs, kept] = [join(directory, 'epochs'), join(directory, 'before-recovery')];
+  try {
+    await nodeLogFiles.makeFolder(kept);
+    for (const epoch of await numbersIn(epochs))
+      if (epoch < begun) await rename(join(epochs, String(epoch)), join(kept, String(epoch)));
+    await nodeLogFiles.syncFolder(kept);
+    return kept;
+  } catch (thrown) {
+    throw storageError(thrown, `Epoch ${begun} has begun. Moving those before it`);
+  }
+}
+
 /** A log that was there and is gone is no new one: the node would forget what it has promised. */
-async function openLog(epoch: string, lives: Lives): Promise<Disk> {
+async function openLog(epoch: string, lives: Lives, onCut: OnCut): Promise<Disk> {
   const [mark, directory] = [join(epoch, 'used'), join(epoch, 'log')];
   const used = (await readDurable(mark, 16)) !== null;
   const hasLog = existsSync(directory) && (await readdir(directory)).some((name) => parseFileName(name) !== null);
   if (used && !hasLog) throw new HyperSyncError('HS-2024', `${directory} is gone.`);
-  const disk = await openDisk({ directory, beforeWrite: () => lives.flush() });
+  const onRecovery = ({ cut }: Recovery): void => {
+    if (cut !== null) onCut(cut);
+  };
+  const disk = await openDisk({ directory, onRecovery, beforeWrite: () => lives.flush() });
   if (!used) await writeDurably(mark, Buffer.of(1));
   return disk;
 }

@@ -21,5 +21,7 @@ export type NodeEvent =
   | { readonly type: 'forgetful'; readonly node: NodeId; readonly peer: NodeId }
   /** Members that move cannot be found (HS-2209); told once, until it is for another reason. */
   | { readonly type: 'lookup-failed'; readonly node: NodeId; readonly error: HyperSyncError }
+  /** A write that a crash had torn was dropped from the log; it had been promised to nobody. */
+  | { readonly type: 'log-cut'; readonly node: NodeId; readonly file: string; readonly offset: number }
   | { readonly type: 'node-failed'; readonly node: NodeId; readonly error: HyperSyncError }
   | { readonly type: 'node-restarted'; readonly node: NodeId };

@@ -23,9 +23,10 @@ import { standIn } from './stand-in.ts';
 const FENCE = 100_000;
 
 /**
- * Has an empty data folder begin with what `salvage` found, in an epoch far beyond the one that it is from, so that members left over from
+ * Has the data folder that was salvaged, or an empty one, begin in one step with what `salvage` found,
+ * in an epoch far beyond the one that it is from, so that members left over from
  * then follow or are turned away. Partly by chance: of two survivors that were both recovered, one has to follow the other.
- * Throws HS-2051 for a folder that is in use already.
+ * Throws HS-2051 for a folder that is in another epoch.
  */
 export async function refound(
   { epoch, carried }: Beginning,
@@ -33,7 +34,8 @@ export async function refound(
   random: Random = systemRandom,
 ): Promise<Epoch> {
   const storage = await durableStorage(dataDir, self);
-  if ((await storage.latest()) !== null)
+  const latest = await storage.latest();
+  if (latest !== null && latest.beginning.epoch.number !== epoch.number)
     throw new HyperSyncError('HS-2051', `${dataDir} holds the data of a node already.`, {
       hint: 'Begin in an empty folder, or move the old one away.',
     });
@@ -86,15 +88,18 @@ async function decideAll(host: Host, survivor: Survivor): Promise<Uint8Array> {
   const [network, realms] = [new MemoryNetwork(), realmSource(host.parts, DEFAULT_LIMITS, 'per-node')];
   const node = nodeInMemory(host, survivor, network, realms);
   const standIns: NodeDriver[] = [];
+  const { promise: failure, reject: failed } = Promise.withResolvers<never>();
+  failure.catch(() => {});
   try {
+    const common = { epoch, plugin, image: survivor.image, network, failed };
     for (const self of missingForQuorum(plugin.descriptor, epoch, survivor.self))
-      standIns.push(standIn({ self, epoch, plugin, realm: await realms.open(plugin), image: survivor.image, network }));
+      standIns.push(standIn({ ...common, self, realm: await realms.open(plugin) }));
     await node.start();
     for (const driver of standIns) await driver.start();
     let isOver = false;
     const last = node.propose(new Uint8Array(), { timeoutMs: DECIDE_MS }).finally(() => (isOver = true));
     // Nothing is decided after a stop sign: then the majority was lost in a migration.
-    await Promise.race([last.catch(() => {}), node.until(() => isOver || node.member.sealed, DECIDE_MS)]);
+    await Promise.race([failure, last.catch(() => {}), node.until(() => isOver || node.member.sealed, DECIDE_MS)]);
     if (!node.member.sealed) await last;
     return node.member.state.snapshot();
   } finally {

@@ -17,6 +17,7 @@ export interface StandInOptions {
   /** The survivor's. */
   readonly image: DurableImage;
   readonly network: MemoryNetwork;
+  readonly failed: (error: Error) => void;
 }
 
 const ignore = (): void => {};
@@ -25,7 +26,7 @@ const ignore = (): void => {};
  * A lost member as if it had known exactly what a survivor knows: its mechanism alone, in memory, not started yet. It has no application, and so
  * never makes a snapshot that could replace the survivor's state.
  */
-export function standIn({ self, epoch, plugin, realm, image, network }: StandInOptions): NodeDriver {
+export function standIn({ self, epoch, plugin, realm, image, network, failed }: StandInOptions): NodeDriver {
   const { number, members, config } = epoch;
   const transport = network.open(self, {
     message: (from, channel, bytes, lane) => {
@@ -52,7 +53,7 @@ export function standIn({ self, epoch, plugin, realm, image, network }: StandInO
       status: ignore,
       stepped: ignore,
       membership: ignore,
-      failed: ignore,
+      failed,
     },
   });
   return driver;

@@ -61,9 +61,16 @@ export function tellEvent(event: Telling): ToldEvent {
       const { code, message } = event.error;
       return { id: 'node.failed', level: 'error', text: `${code}: ${message}`, facts: { code } };
     }
+    case 'log-cut':
+      return tellCut(event);
     case 'node-restarted':
       return { id: 'node.restarted', level: 'info', text: 'The mechanism was started again', facts: {} };
   }
+}
+
+function tellCut({ file, offset }: Extract<NodeEvent, { type: 'log-cut' }>): ToldEvent {
+  const text = `A torn write was cut off at byte ${offset} of ${file}; without a crash before, suspect the disk`;
+  return { id: 'log.cut', level: 'warn', text, facts: { file, offset } };
 }
 
 function tellPeer({ id, connected, problem }: Extract<NodeEvent, { type: 'peer' }>['peer']): ToldEvent {

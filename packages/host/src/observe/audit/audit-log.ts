@@ -8,7 +8,7 @@ import { systemTime, type Time } from '../../time.ts';
 import { tellEvent } from '../event-texts.ts';
 import { DecisionDigest } from './decision-digest.ts';
 import { NOTHING_BEFORE, sealEntry, type AuditEntry } from './entry.ts';
-import { auditFile, auditFiles, lastEntry, linesOf } from './files.ts';
+import { auditFile, auditFiles, lastEntry, linesOf, WRITE_BYTES } from './files.ts';
 
 /** What somebody did, or wanted to. */
 export interface AuditedAct {
@@ -40,7 +40,7 @@ export async function openAuditLog(options: {
   readonly files?: LogFiles;
   readonly time?: Time;
 }): Promise<AuditLog> {
-  const { directory, files = nodeLogFiles } = options;
+  const { directory, files = nodeLogFiles, time = systemTime } = options;
   try {
     await files.makeFolder(directory);
   } catch (thrown) {
@@ -51,13 +51,25 @@ export async function openAuditLog(options: {
   for (const path of (await auditFiles(directory, files)).toReversed()) {
     const { lines, size, torn } = await linesOf(path, files);
     const last = lastEntry(lines, path);
-    if (last === null) continue; // a crash while its first entry was written
+    if (last === null) {
+      // A crash while its first entry was written, or damage: its name is needed again, and what it holds may be.
+      if (torn) await setAside(path, `${path}.torn-${time.wall().at}`, files);
+      continue;
+    }
     head = { number: last.number, hash: last.hash };
     // What a crash tore stays where it is; the log goes on in a new file.
     if (!torn) place = { path, size };
     break;
   }
-  return new AuditLog({ directory, node: options.node, files, time: options.time ?? systemTime, head, place });
+  return new AuditLog({ directory, node: options.node, files, time, head, place });
+}
+
+async function setAside(path: string, to: string, files: LogFiles): Promise<void> {
+  try {
+    await files.rename(path, to);
+  } catch (thrown) {
+    throw storageError(thrown, `Moving ${path}`);
+  }
 }
 
 interface AuditLogParts {
@@ -77,6 +89,7 @@ export class AuditLog {
   #waiting: { readonly number: number; readonly line: string }[] = [];
   #skipped = 0;
   #writing: Promise<void> = Promise.resolve();
+  #isWriteDue = false;
   #problem: HyperSyncError | null = null;
   #cancelDigest: (() => void) | null = null;
 
@@ -117,6 +130,8 @@ export class AuditLog {
 
   /** Resolves when the act is durable: do it only then. Throws HS-2027. */
   async record(act: AuditedAct): Promise<void> {
+    // The disk may work again, and so make room.
+    if (this.#problem !== null) await this.#writeSoon();
     const isTaken = this.#append(act);
     await this.#writing;
     if (this.#problem !== null) throw this.#problem;
@@ -131,7 +146,7 @@ export class AuditLog {
   /** Writes what waits. Throws HS-2027. */
   async close(): Promise<void> {
     this.#endBatch();
-    await (this.#writing = this.#writing.then(() => this.#write()));
+    await this.#writeSoon();
     await this.#place.file?.close();
     if (this.#problem !== null) throw this.#problem;
   }
@@ -144,14 +159,10 @@ export class AuditLog {
 
   /** False where too much waits already: then it is only counted. */
   #append({ by, event, facts = {} }: AuditedAct): boolean {
+    void this.#writeSoon();
     if (this.#waiting.length >= MOST_WAITING) {
       this.#skipped++;
       return false;
-    }
-    if (this.#skipped > 0) {
-      const skipped = this.#skipped;
-      this.#skipped = 0;
-      this.#append({ by: 'node', event: 'audit.skipped', facts: { entries: skipped } });
     }
     const { node, time } = this.#parts;
     const number = this.#head.number + 1;
@@ -159,12 +170,25 @@ export class AuditLog {
     const { hash, line } = sealEntry({ number, at, node, by, event, facts: bounded(facts), previous: this.#head.hash });
     this.#head = { number, hash };
     this.#waiting.push({ number, line });
-    this.#writing = this.#writing.then(() => this.#write());
     return true;
+  }
+
+  /** After the write that runs, and once for all who ask until then. */
+  #writeSoon(): Promise<void> {
+    if (!this.#isWriteDue) this.#writing = this.#writing.then(() => this.#write());
+    this.#isWriteDue = true;
+    return this.#writing;
+  }
+
+  #tellSkipped(): void {
+    const entries = this.#skipped;
+    this.#skipped = 0;
+    if (entries > 0) this.#append({ by: 'node', event: 'audit.skipped', facts: { entries } });
   }
 
   /** What fails stays, and goes with the next entry to the same place. */
   async #write(): Promise<void> {
+    this.#isWriteDue = false;
     try {
       while (this.#waiting.length > 0) {
         const file = await this.#fileFor(this.#waiting[0]!.number);
@@ -174,6 +198,7 @@ export class AuditLog {
         this.#place.size += bytes.length;
         this.#waiting = this.#waiting.slice(lines.length);
         this.#problem = null;
+        this.#tellSkipped();
       }
     } catch (thrown) {
       this.#problem = storageError(thrown, `Writing ${this.#place.path}`);
@@ -183,7 +208,7 @@ export class AuditLog {
   /** A file ends with the line that reaches its limit, however much waits. */
   #linesThatFit(): readonly string[] {
     const lines: string[] = [];
-    let room = LIMITS.auditFileBytes - this.#place.size;
+    let room = Math.min(WRITE_BYTES, LIMITS.auditFileBytes - this.#place.size);
     for (const { line } of this.#waiting) {
       if (room <= 0) break;
       lines.push(line);

@@ -1,12 +1,14 @@
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { HyperSyncError, LIMITS } from '@hypersync/base';
 import type { LogFiles } from '../../storage/log-files.ts';
-import { nodeLogFiles } from '../../storage/node-log-files.ts';
 import { storageError } from '../../storage/storage-error.ts';
 import { readEntry, type AuditEntry } from './entry.ts';
 
 const SUFFIX = '.ndjson';
 const NEWLINE = 0x0a;
+
+/** A write ends with the line that reaches so many bytes: no more than that can be torn. */
+export const WRITE_BYTES = 64 * 1024;
 
 /** A file is named by the number of its first entry, so that names are in order. */
 export function auditFile(directory: string, first: number): string {
@@ -26,7 +28,7 @@ export async function auditFiles(directory: string, files: LogFiles): Promise<re
   }
 }
 
-/** The whole lines of a file, and what a crash left of one more. Throws HS-2027, HS-2081 for a file that is too large. */
+/** The whole lines of a file, and what a crash left of one more. Throws HS-2027, HS-2081 for a file that is too large or has a hole. */
 export async function linesOf(
   path: string,
   files: LogFiles,
@@ -41,6 +43,10 @@ export async function linesOf(
   }
   // Of a write that a power cut tore, a later part may be there without an earlier one: then there are zeros between.
   const hole = bytes.indexOf(0);
+  if (hole >= 0 && bytes.length - hole > WRITE_BYTES + LIMITS.auditLineBytes)
+    throw new HyperSyncError('HS-2081', `${path} has lost what was at byte ${hole}, long before its end.`, {
+      hint: 'Check the disk. Move the folder audit aside and keep it; the node then begins a new log.',
+    });
   if (hole >= 0) bytes = bytes.subarray(0, hole);
   const lines: Uint8Array[] = [];
   let start = 0;
@@ -49,25 +55,6 @@ export async function linesOf(
     start = end + 1;
   }
   return { lines, size: start, torn: hole >= 0 || start < bytes.length };
-}
-
-/**
- * All files of an audit log into another folder, durable when it resolves: a log that is opened there goes on with the same chain.
- * Throws HS-2027.
- */
-export async function copyAuditLog(from: string, to: string, files: LogFiles = nodeLogFiles): Promise<void> {
-  const paths = await auditFiles(from, files);
-  try {
-    await files.makeFolder(to);
-    for (const path of paths) {
-      const copy = await files.open(join(to, basename(path)), 'new');
-      await copy.write(await files.read(path, LIMITS.auditFileBytes + LIMITS.auditLineBytes), 0);
-      await copy.close();
-    }
-    await files.syncFolder(to);
-  } catch (thrown) {
-    throw storageError(thrown, `Copying ${from}`);
-  }
 }
 
 export function lastEntry(lines: readonly Uint8Array[], path: string): AuditEntry | null {

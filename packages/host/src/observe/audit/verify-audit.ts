@@ -3,7 +3,7 @@ import type { LogFiles } from '../../storage/log-files.ts';
 import { nodeLogFiles } from '../../storage/node-log-files.ts';
 import type { AuditHead } from './audit-log.ts';
 import { NOTHING_BEFORE, readEntry, type AuditEntry } from './entry.ts';
-import { auditFiles, linesOf } from './files.ts';
+import { auditFile, auditFiles, linesOf } from './files.ts';
 
 /** What a sound audit log holds. */
 export interface AuditSummary {
@@ -42,6 +42,8 @@ export async function verifyAudit(
     for (const [i, line] of lines.entries()) {
       const source = `${path}:${i + 1}`;
       const entry = readEntry(line, source);
+      if (i === 0 && path !== auditFile(directory, entry.number))
+        throw new HyperSyncError('HS-2081', `${path} begins with entry ${entry.number}: those before it were removed.`);
       if (found.entries === 0) head = { number: entry.number - 1, hash: firstBefore(entry, source) };
       follow(head, entry, source);
       head = { number: entry.number, hash: entry.hash };
