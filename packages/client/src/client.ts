@@ -28,7 +28,7 @@ export type ConnectOptions = ClientOptions & {
   readonly timeoutMs?: number;
   /**
    * So many nodes may lie, with a mechanism that bears it: every node is asked, and believed is what one more than these say alike. Takes the
-   * addresses of at least `2 * faulty + 1` nodes. What `watch` tells stays the word of one.
+   * addresses of at least `2 * faulty + 1` nodes. What `watch` tells stays the word of one, and so does a `certificate` until it is checked.
    */
   readonly faulty?: number;
   /** False: a busy client, too, stays with the first node that answers, such as the one next to it. Default: it goes to the leader. */

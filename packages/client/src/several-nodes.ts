@@ -5,6 +5,7 @@ import {
   type ClientNews,
   type ClientOptions,
   type CommittedAnswer,
+  type NodeConnection,
   type Place,
   type ProposeRequest,
   type ReadRequest,
@@ -16,7 +17,7 @@ import {
  * Liskov 1999, section 4.1). A write is the same operation at all of them, so it takes effect once.
  */
 export class SeveralNodes implements ClientConnection {
-  readonly #connections: readonly ClientConnection[];
+  readonly #connections: readonly NodeConnection[];
   readonly #enough: number;
 
   /** Throws HS-1007 where the honest ones among the addresses could not convince. */
@@ -37,11 +38,13 @@ export class SeveralNodes implements ClientConnection {
   propose(request: ProposeRequest): Promise<CommittedAnswer> {
     const words = ({ position, result }: CommittedAnswer): string =>
       JSON.stringify([position, result === null ? null : toHex(result)]);
-    return this.#agreed((connection) => connection.propose(request), words);
+    return this.#agreed((connection) => connection.propose(request), words).catch(maybeTaken);
   }
 
   read(request: ReadRequest): Promise<ValuesAnswer> {
-    const words = ({ values }: ValuesAnswer): string => JSON.stringify(values.map(toHex));
+    // Honest ones are not equally far. But an update goes by the class, and by all of a causal position.
+    const words = ({ values, position }: ValuesAnswer): string =>
+      JSON.stringify([values.map(toHex), position.class === 'causal' ? position : [position.class, position.epoch]]);
     return this.#agreed((connection) => connection.read(request), words);
   }
 
@@ -74,23 +77,38 @@ export class SeveralNodes implements ClientConnection {
   /** As soon as enough say the same, in a value or in the code of a refusal. Throws HS-2215 when they cannot any more. */
   #agreed<T>(ask: (connection: ClientConnection) => Promise<T>, words: (answer: T) => string): Promise<T> {
     return new Promise((resolve, reject) => {
-      const said = new Map<string, number>();
+      // By who they proved to be: one may answer at several addresses.
+      const said = new Map<string, Set<string | NodeConnection>>();
       let open = this.#connections.length;
-      const hear = (what: string, settle: () => void): void => {
-        const count = (said.get(what) ?? 0) + 1;
-        said.set(what, count);
+      const hear = (from: NodeConnection, what: string, settle: () => void): void => {
+        const voices = (said.get(what) ?? new Set()).add(from.node ?? from);
+        said.set(what, voices);
         open--;
-        if (count >= this.#enough) return settle();
-        if (Math.max(...said.values()) + open < this.#enough) reject(dissent(said.size));
+        if (voices.size >= this.#enough) return settle();
+        if (said.values().every(({ size }) => size + open < this.#enough)) reject(dissent(said.size));
       };
-      for (const connection of this.#connections) {
-        ask(connection).then(
-          (answer) => hear(`said ${words(answer)}`, () => resolve(answer)),
-          (error: unknown) => hear(`refused ${isHyperSyncError(error) ? error.code : ''}`, () => reject(error)),
-        );
+      for (const from of this.#connections) {
+        ask(from)
+          .then((answer) => hear(from, `said ${words(answer)}`, () => resolve(answer)))
+          .catch((error: unknown) => hear(from, `refused ${wordsOfRefusal(error)}`, () => reject(error)));
       }
     });
   }
+}
+
+function wordsOfRefusal(error: unknown): string {
+  return isHyperSyncError(error) ? `${error.code} ${error.details['retryable'] === true}` : '';
+}
+
+/** That some nodes are busy or away says nothing of what the others did with a write. */
+function maybeTaken(error: unknown): never {
+  if (!isHyperSyncError(error) || (error.details['retryable'] !== true && error.code !== 'HS-2213')) throw error;
+  const code = error.code === 'HS-2212' ? 'HS-2017' : error.code;
+  throw new HyperSyncError(code, error.message, {
+    cause: error,
+    hint: error.hint,
+    details: { ...error.details, sent: true },
+  });
 }
 
 function dissent(opinions: number): HyperSyncError {

@@ -49,8 +49,13 @@ export interface ClientConnection {
   close(): void;
 }
 
+export interface NodeConnection extends ClientConnection {
+  /** Who the other side has last proved to be; null in plain text, and for a certificate that names no node. */
+  readonly node: string | null;
+}
+
 /** Throws HS-1007 for no address and for a token that is none, HS-2202, and HS-2203 for plain text that was not asked for. */
-export function connectClient(options: ClientOptions): ClientConnection {
+export function connectClient(options: ClientOptions): NodeConnection {
   const { credentials, addresses } = options;
   // Out of a file it ends with a line break.
   const token = options.token?.trim();
@@ -86,7 +91,7 @@ function asking(ask: codec.Ask): Encode {
   return (id) => codec.encodeRequest(id, ask);
 }
 
-class Connection implements ClientConnection {
+class Connection implements NodeConnection {
   readonly #link: ClientLink;
   readonly #takers = new OpenCalls<Taker>();
   /** Requests that wait for a connection. */
@@ -109,6 +114,10 @@ class Connection implements ClientConnection {
       },
       unreachable: (error) => this.#fail(() => true, error),
     });
+  }
+
+  get node(): string | null {
+    return this.#link.node;
   }
 
   get address(): string | null {

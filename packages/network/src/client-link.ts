@@ -40,6 +40,8 @@ export class ClientLink {
   readonly #time: TransportTime;
   writer: BatchWriter | null = null;
   address: string | null = null;
+  /** Whom the certificate of the latest connection names. */
+  node: string | null = null;
   #next = 0;
   /** Addresses tried in vain, in a row. */
   #failures = 0;
@@ -82,7 +84,10 @@ export class ClientLink {
       address,
       tls: this.#tls,
       // A certificate of the cluster's authority that names a node is good wherever it runs.
-      mismatch: (shown) => (nodeOf(shown.subjectaltname) === null ? checkServerIdentity(host, shown) : undefined),
+      mismatch: (shown) => {
+        this.node = nodeOf(shown.subjectaltname);
+        return this.node === null ? checkServerIdentity(host, shown) : undefined;
+      },
       path: CLIENT_METHOD,
       metadata: token === undefined ? {} : { authorization: `Bearer ${token}` },
       frameBytes: ANSWER_BYTES,

@@ -13,7 +13,7 @@ export { podApi, type KubernetesApi } from './kubernetes-source.ts';
 export { openClientService, type ClientService, type ClientServiceOptions } from './client-service.ts';
 export type { ClientHandler, ClientLimits } from './client-session.ts';
 export { certifiedClient, holderOf, type ClientToken } from './client-access.ts';
-export { connectClient, type ClientConnection, type ClientOptions } from './client-connection.ts';
+export { connectClient, type ClientConnection, type ClientOptions, type NodeConnection } from './client-connection.ts';
 export { ROLES } from './client-messages.ts';
 export type {
   ClientIdentity,

@@ -1,0 +1,68 @@
+import { HyperSyncError, toUtf8 } from '@hypersync/base';
+import { issueCertificates, openClientService, type ClientHandler, type ProposeRequest } from '@hypersync/network';
+import { expect, it, onTestFinished } from 'vitest';
+import { connect, type Client } from '../src/index.ts';
+
+const issued = issueCertificates({
+  nodes: ['a', 'b', 'c'].map((id) => ({ id, hosts: [] })),
+  clients: [{ name: 'shop', role: 'write' }],
+});
+const ca = issued.authority.certificate;
+const position = { class: 'total-order', epoch: 1, index: 1 } as const;
+const holding = (value: string) => ({ position, values: [toUtf8(value)], node: 'any' });
+
+/** Of nodes that each show the certificate of that name. */
+async function clientOf(timeoutMs: number, ...nodes: readonly [string, Partial<ClientHandler>][]): Promise<Client> {
+  const addresses: string[] = [];
+  for (const [id, handler] of nodes) {
+    const credentials = { ca, ...issued.nodes.get(id)! };
+    const service = await openClientService({
+      listen: '127.0.0.1:0',
+      tokens: [],
+      credentials,
+      handler: handler as ClientHandler,
+    });
+    onTestFinished(() => service.close({ drainMs: 0 }));
+    addresses.push(service.address);
+  }
+  const client = connect({ addresses, credentials: { ca, ...issued.clients.get('shop')! }, faulty: 1, timeoutMs });
+  onTestFinished(() => client.close());
+  return client;
+}
+
+it('a liar at two addresses has one voice', async () => {
+  const liar = { read: async () => holding('a lie') };
+  const client = await clientOf(2000, ['a', liar], ['a', liar], ['b', { read: async () => holding('true') }]);
+  await expect(client.read('k')).rejects.toMatchObject({ code: 'HS-2215' });
+});
+
+it('what kind of order there is, on which an update depends, is not taken from a liar', async () => {
+  const causal = { class: 'causal', epoch: 1, vector: {} } as never;
+  const client = await clientOf(
+    2000,
+    ['a', { read: async () => holding('v') }],
+    ['b', { read: async () => ({ ...holding('v'), position: causal }) }],
+    ['c', { read: async () => holding('older') }],
+  );
+  await expect(client.read('k')).rejects.toMatchObject({ code: 'HS-2215' });
+});
+
+it.each([false, true])(
+  'a busy node and a liar (retryable: %s) do not make a refusal of what another has taken',
+  async (retryable) => {
+    const repeats: number[] = [];
+    const committed = { position, result: null, certificate: new Uint8Array(), node: 'any' };
+    const busy = (details: { retryable: boolean }) =>
+      Promise.reject(new HyperSyncError('HS-2212', 'Busy.', { details }));
+    const atFirstBusy = async (request: ProposeRequest) =>
+      repeats.push(request.repeats ?? 0) === 1 ? busy({ retryable: true }) : committed;
+    const client = await clientOf(
+      20_000,
+      ['a', { propose: atFirstBusy }],
+      ['b', { propose: () => busy({ retryable }) }],
+      ['c', { propose: async () => committed }],
+    );
+    expect(await client.propose('k', 'v')).toMatchObject({ success: true });
+    expect(repeats[1]).toBeGreaterThan(0);
+  },
+);
