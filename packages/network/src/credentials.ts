@@ -19,11 +19,18 @@ export function tlsOptions(credentials: ClientCredentials): SecureContextOptions
   const own = 'key' in credentials ? { cert: credentials.certificate, key: credentials.key } : {};
   const options: SecureContextOptions = { ca: credentials.ca, ...own, minVersion: 'TLSv1.3' };
   try {
+    demandAuthorities(credentials.ca);
     createSecureContext(options);
     return options;
   } catch (cause) {
     throw new HyperSyncError('HS-2202', `The credentials cannot be used: ${(cause as Error).message}.`, { cause });
   }
+}
+
+/** Node passes over what it cannot read, and in place of no text at all it trusts the authorities of the whole web. */
+function demandAuthorities(ca: string): void {
+  const blocks = ca.split(/(?=-----BEGIN )/).filter((block) => /^-----BEGIN [A-Z ]*CERTIFICATE-/.test(block));
+  if (blocks.map((block) => new X509Certificate(block)).length === 0) throw new Error('ca holds no certificate');
 }
 
 /** The same for a member, whose certificate must name it. Throws HS-2202. */

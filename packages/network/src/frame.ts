@@ -22,6 +22,9 @@ export interface FrameReader extends Record<'ping' | 'pong', (stamp: number) => 
 /** No part adds more than this to its payload. */
 export const PART_OVERHEAD = 24;
 
+/** More than an outbox puts into a frame. Ten times as many empty ones would fit, and each is work. */
+const MOST_FIELDS = 3000;
+
 const [PARTS, PING, PONG] = [0x0a, 0x10, 0x18];
 const [CHANNEL, REMAINING, PAYLOAD] = [0x08, 0x10, 0x1a];
 /** The first tag beyond the fields of either message. */
@@ -90,7 +93,8 @@ function writeVarint(frame: Buffer, start: number, value: number): number {
  */
 export function readFrame(frame: Uint8Array, reader: FrameReader): boolean {
   const cursor = new Cursor(frame, 0, frame.length);
-  while (cursor.more()) {
+  for (let fields = 1; cursor.more(); fields++) {
+    if (fields > MOST_FIELDS) return false;
     const tag = cursor.varint();
     if (tag === PARTS) readPart(cursor, reader);
     else if (tag === PING) reader.ping(cursor.varint());

@@ -4,10 +4,11 @@ import { connect as connectTls } from 'node:tls';
 import type { ErrorCode } from '@hypersync/base';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { memberTlsOptions, tlsOptions } from '../src/credentials.ts';
-import { encodeFrame, readFrame, type Part } from '../src/frame.ts';
+import { encodeFrame, PART_OVERHEAD, readFrame, type Part } from '../src/frame.ts';
 import { dial, type Dialled } from '../src/grpc-dialer.ts';
 import { listen } from '../src/grpc-listener.ts';
 import { issueCertificates } from '../src/index.ts';
+import { FRAME_PAYLOAD } from '../src/outbox.ts';
 import { allConnected, credentialsOf, eventually, openMember, testAuthority, type Member } from './members.ts';
 
 const LIMITS = { queueBytes: 200_000, messageBytes: 100_000, connections: 20 };
@@ -204,7 +205,7 @@ it('answers a flood of heartbeats once a turn, not once each', async () => {
     });
   });
   // Many in one frame, as no honest peer sends them: fields may be repeated.
-  const many = Buffer.concat(Array.from({ length: 10_000 }, () => encodeFrame([], { ping: 1, pong: null })));
+  const many = Buffer.concat(Array.from({ length: 2500 }, () => encodeFrame([], { ping: 1, pong: null })));
   for (let i = 0; i < 100; i++) stream.write(many);
   stream.write(encodeFrame([], { ping: 999_999, pong: null }));
   await last;
@@ -220,6 +221,21 @@ it('refuses connections beyond its limit, and keeps those it has', async () => {
   await eventually(() => expect(refused('HS-2208')).toBeGreaterThanOrEqual(LIMITS.connections));
   expect(n3.transport.refusals().get('HS-2208')?.last).toBe('too many connections');
   await stillServes();
+});
+
+it('lets a member in while all places are taken by connections that say nothing', async () => {
+  const [host, port] = n3.transport.address.split(':') as [string, string];
+  for (let i = 0; i < 2 * LIMITS.connections; i++) sockets.push(connect(Number(port), host).on('error', () => {}));
+  await eventually(() => expect(refused('HS-2208')).toBeGreaterThanOrEqual(LIMITS.connections));
+  const { accepted, ended } = call('n1', n3);
+  expect(await Promise.race([accepted.then(() => 'accepted'), ended])).toBe('accepted');
+});
+
+it('takes no frame of more parts than a member can make', async () => {
+  const empty = (count: number): Buffer => Buffer.alloc(2 * count, Uint8Array.of(0x0a, 0));
+  const reader = { part() {}, ping() {}, pong() {} };
+  expect(readFrame(empty(Math.ceil(FRAME_PAYLOAD / PART_OVERHEAD) + 2), reader)).toBe(true);
+  expect(readFrame(empty(32_768), reader)).toBe(false);
 });
 
 it('closes connections that speak no TLS, and those that speak no HTTP/2 in it', async () => {

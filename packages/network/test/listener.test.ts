@@ -1,0 +1,58 @@
+import { once } from 'node:events';
+import { connect, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import { expect, it, onTestFinished } from 'vitest';
+import { tlsOptions } from '../src/credentials.ts';
+import { listen } from '../src/grpc-listener.ts';
+import { freePort } from '../src/index.ts';
+import { credentialsOf } from './members.ts';
+
+async function listening(handshakeMs: number) {
+  const refusals: string[] = [];
+  const listener = await listen({
+    address: '0.0.0.0:0',
+    tls: tlsOptions(credentialsOf('n3')),
+    certificateNeeded: true,
+    path: '/a/b',
+    frameBytes: 100,
+    connections: 4,
+    handshakeMs,
+    accept: () => true,
+    refused: (reason) => refusals.push(reason),
+  });
+  onTestFinished(() => listener.close());
+  return { port: Number(listener.address.split(':')[1]), refusals };
+}
+
+it('ends a connection that never begins its handshake', async () => {
+  const { port, refusals } = await listening(50);
+  const socket = connect(port, '127.0.0.1').resume();
+  await expect.poll(() => socket.destroyed).toBe(true);
+  expect(refusals).toEqual([expect.stringContaining('timeout')]);
+});
+
+// Elsewhere 127.0.0.2 is no address of this machine.
+it.runIf(process.platform === 'linux')(
+  'takes no second connection from one address and port, whose calls it could not tell apart (needs Linux)',
+  async () => {
+    const { port, refusals } = await listening(60_000);
+    const from = { localAddress: '127.0.0.1', localPort: await freePort() };
+    const as = (id: string, host: string): Socket => {
+      const options = { ...tlsOptions(credentialsOf(id)), ALPNProtocols: ['h2'], checkServerIdentity: () => undefined };
+      return connectTls({ socket: connect({ host, port, ...from }), ...options })
+        .on('error', () => {})
+        .resume();
+    };
+    await once(as('n1', '127.0.0.1'), 'data');
+    const second = as('n2', '127.0.0.2');
+    await expect.poll(() => second.destroyed).toBe(true);
+    expect(refusals).toEqual([expect.stringContaining('same address and port')]);
+  },
+);
+
+it('trusts no list of authorities that is empty or broken off, as while its file is written', () => {
+  const { ca } = credentialsOf('n1');
+  expect(tlsOptions({ ca: `# two\n${ca}\n${ca}` }).ca).toContain(ca);
+  for (const broken of ['', ca.slice(0, 200), `${ca}\n${ca.slice(0, 200)}`])
+    expect(() => tlsOptions({ ca: broken })).toThrow(expect.objectContaining({ code: 'HS-2202' }));
+});
