@@ -5,6 +5,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { watchPace } from './pace.ts';
 import type { FileReport } from './reporter.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -12,7 +13,7 @@ const bin = join(root, 'node_modules', '.bin');
 
 /** The promise of DESIGN 10 for the whole: ten minutes on two cores, in CPU seconds, which other work on the machine does not stretch. */
 const WHOLE = 2 * 600;
-/** Machines differ by half and more in what a CPU second does: above the promise it is said, this much above it is a fault. */
+/** Above the promise it is said; this much above it, at the pace of a usual machine, it is a fault. */
 const WHOLE_LATE = 2;
 
 /** As what lands is judged: a test that is skipped fails the run, and coverage is held, whose measuring takes a third more time for `unit`. */
@@ -141,9 +142,10 @@ function main(wanted: readonly string[]): number {
   const folder = mkdtempSync(join(tmpdir(), 'hypersync-test-'));
   const stages = STAGES.map((parts) => parts.filter(({ name }) => wanted.length === 0 || wanted.includes(name)));
   if (wanted.length === 0) fetchClients();
+  const slowness = watchPace();
   const rows = stages.filter((parts) => parts.length > 0).flatMap((parts) => runStage(parts, folder));
   rmSync(folder, { recursive: true, force: true });
-  return report(rows);
+  return report(rows, slowness());
 }
 
 /** CPU seconds of all processes that ended below this one, their own children included; 0 where the system does not say. */
@@ -154,7 +156,7 @@ function cpuOfChildren(): number {
   return (Number(fields[13]) + Number(fields[14])) / 100;
 }
 
-function report(rows: readonly Row[]): number {
+function report(rows: readonly Row[], slowness: number): number {
   process.stdout.write('\npart      seconds   share  passed  failed  skipped\n');
   for (const { part, seconds, passed, failures, skipped } of rows) {
     const cells = [seconds.toFixed(1), part.share, passed, failures.length, skipped.length];
@@ -167,7 +169,9 @@ function report(rows: readonly Row[]): number {
   const spent = cpuOfChildren();
   process.stdout.write(`all together: ${Math.round(performance.now() / 1000)} s, ${Math.round(spent)} s of CPU`);
   process.stdout.write(spent > WHOLE ? `, more than ${WHOLE}\n` : '\n');
-  if (spent > WHOLE_LATE * WHOLE) failures.push('the time is over');
+  if (slowness > 1)
+    process.stdout.write(`this machine took ${slowness.toFixed(2)} times as long as a usual one for a fixed task\n`);
+  if (spent / slowness > WHOLE_LATE * WHOLE) failures.push('the time is over');
   if (IS_STRICT && skipped.length > 0) failures.push('skips are not allowed here (HYPERSYNC_STRICT=1)');
   for (const name of failures) process.stdout.write(`failed: ${name}\n`);
   const passed = rows.reduce((sum, row) => sum + row.passed, 0);
