@@ -1,6 +1,6 @@
-import type { Socket } from 'node:net';
 import type { SecureContextOptions } from 'node:tls';
 import { HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
+import { Places } from '@hypersync/network';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import { Plain, type Call, type Handler, type Surroundings } from './call.ts';
 import { Checks } from './contract/checks.ts';
@@ -22,7 +22,7 @@ export interface ServerParts {
   readonly logger: ApiLogger;
 }
 
-const HTTP = { maxHeaderSize: 16 * 1024 };
+const HTTP = { maxHeaderSize: 16 * 1024, handshakeTimeout: LIMITS.handshakeMs };
 
 /** Answers are data: nothing here is to be shown by a browser, framed, sniffed or run. */
 const HEADERS = {
@@ -53,19 +53,21 @@ export function createServer(parts: ServerParts): FastifyInstance {
     routerOptions: { maxParamLength: 4096 },
     frameworkErrors: (error: unknown, _request: unknown, reply: FastifyReply) => refuse(reply, error, logger),
   } as object);
-  app.server.maxConnections = LIMITS.connections;
-  app.server.on('tlsClientError', (error: Error, { remoteAddress }: Socket) =>
-    doorkeeper.refusals.add('HS-2208', error.message, remoteAddress),
+  const places = new Places(app.server, LIMITS.connections, (why, from) =>
+    doorkeeper.refusals.add('HS-2208', why, from),
   );
   app.removeAllContentTypeParsers();
   app.addContentTypeParser('application/json', { parseAs: 'buffer' }, async (_request: unknown, body: Buffer) =>
     parseJson(body, { maxBytes: LIMITS.requestBytes, maxDepth: 16, source: 'The body' }),
   );
   limitPipelining(app, doorkeeper.refusals);
-  app.addHook('onRequest', async (_request, reply) => void reply.headers(HEADERS));
+  app.addHook('onRequest', async (request, reply) => {
+    void reply.headers(HEADERS);
+    // Fastify would first read the body, of anybody.
+    if (request.is404) throw nothingFor(request, reply);
+  });
   addPages(app);
   app.setErrorHandler((error, _request, reply) => refuse(reply, error, logger));
-  app.setNotFoundHandler((request, reply) => refuse(reply, nothingFor(request, reply), logger));
   const pipeline = new Pipeline(surroundings, doorkeeper);
   for (const [id, operation] of Object.entries(OPERATIONS) as [OperationId, Operation][]) {
     app.route({
@@ -74,7 +76,10 @@ export function createServer(parts: ServerParts): FastifyInstance {
       // Balancers probe with HEAD; a stream would never end for them.
       exposeHeadRoute: operation.method === 'GET' && !Object.values(operation.answers).some(({ stream }) => stream),
       // Before a body is read: who may not ask is not listened to.
-      onRequest: async (request) => pipeline.admit(request, operation),
+      onRequest: async (request) => {
+        pipeline.admit(request, operation);
+        if (operation.role !== null) places.admit(request.socket);
+      },
       handler: async (request, reply) => {
         const answer = await pipeline.answer(request, id, operation, HANDLERS[id]);
         if (answer instanceof Plain) return reply.type(answer.type).send(answer.body);

@@ -1,11 +1,11 @@
 import { issueCertificates, type KeyPair, type Role } from '@hypersync/network';
-import { fixedClock } from '@hypersync/base';
+import { fixedClock, LIMITS } from '@hypersync/base';
 import type { Host } from '@hypersync/host';
 import { createHash, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
-import { connect } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Doorkeeper } from '../src/doorkeeper.ts';
@@ -51,6 +51,35 @@ describe('who may use the API', () => {
     expect(await answersTo(8)).toBe(8);
     expect(await answersTo(300)).toBeLessThanOrEqual(8);
     expect(api.refusals().get('HS-2305')?.count).toBe(1);
+    await api.close();
+  });
+
+  it('reads no body that is sent to where nothing is, and so nobody is asked for a token', async () => {
+    const api = await openApi({ host, catalog, node: null, listen: '127.0.0.1:0', tokens });
+    const answer = await fetch(`${api.address}/nope`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: '{',
+    });
+    expect(await answer.json()).toMatchObject({ code: 'HS-2303' });
+    await api.close();
+  });
+
+  it('also while strangers hold all connections; who has shown a token keeps theirs', async () => {
+    const api = await openApi({ host, catalog, node: null, listen: '127.0.0.1:0', tokens });
+    const open = (): Socket => connect(Number(new URL(api.address).port), '127.0.0.1').on('error', () => {});
+    const statusOn = (socket: Socket): Promise<string> =>
+      new Promise((resolve) => {
+        socket.write('HEAD /v1/tiers HTTP/1.1\r\nhost: a\r\nauthorization: Bearer secret-read\r\n\r\n');
+        socket.once('data', (bytes) => resolve(String(bytes).slice(9, 12))).once('close', () => resolve('closed'));
+      });
+    const sockets = [open()];
+    expect(await statusOn(sockets[0]!)).toBe('200');
+    while (sockets.push(open()) < LIMITS.connections + 2) await once(sockets.at(-1)!, 'connect');
+    expect(await statusOn(sockets.at(-1)!)).toBe('200');
+    expect(sockets[0]!.destroyed || (await statusOn(sockets[0]!))).toBe('200');
+    expect(api.refusals().get('HS-2208')).toMatchObject({ count: 2, last: 'too many connections' });
+    for (const socket of sockets) socket.destroy();
     await api.close();
   });
 

@@ -42,9 +42,14 @@ export class SeveralNodes implements ClientConnection {
   }
 
   read(request: ReadRequest): Promise<ValuesAnswer> {
-    // Honest ones are not equally far. But an update goes by the class, and by all of a causal position.
+    // Honest ones are not equally far. But an update goes by the class, and by a causal context.
     const words = ({ values, position }: ValuesAnswer): string =>
-      JSON.stringify([values.map(toHex), position.class === 'causal' ? position : [position.class, position.epoch]]);
+      JSON.stringify([
+        values.map(toHex),
+        position.class,
+        position.epoch,
+        position.class === 'causal' && position.context,
+      ]);
     return this.#agreed((connection) => connection.read(request), words);
   }
 

@@ -11,6 +11,9 @@ const ca = issued.authority.certificate;
 const position = { class: 'total-order', epoch: 1, index: 1 } as const;
 const holding = (value: string) => ({ position, values: [toUtf8(value)], node: 'any' });
 
+const causal = (node: string) =>
+  ({ class: 'causal', epoch: 1, dot: { node, counter: 1 }, context: { a: 1, b: 1, c: 1 } }) as const;
+
 /** Of nodes that each show the certificate of that name. */
 async function clientOf(timeoutMs: number, ...nodes: readonly [string, Partial<ClientHandler>][]): Promise<Client> {
   const addresses: string[] = [];
@@ -37,14 +40,19 @@ it('a liar at two addresses has one voice', async () => {
 });
 
 it('what kind of order there is, on which an update depends, is not taken from a liar', async () => {
-  const causal = { class: 'causal', epoch: 1, vector: {} } as never;
   const client = await clientOf(
     2000,
     ['a', { read: async () => holding('v') }],
-    ['b', { read: async () => ({ ...holding('v'), position: causal }) }],
+    ['b', { read: async () => ({ ...holding('v'), position: causal('b') }) }],
     ['c', { read: async () => holding('older') }],
   );
   await expect(client.read('k')).rejects.toMatchObject({ code: 'HS-2215' });
+});
+
+it('nodes that have seen the same agree, though each names itself in a causal position', async () => {
+  const at = (id: string) => ({ read: async () => ({ ...holding('v'), position: causal(id) }) });
+  const client = await clientOf(2000, ['a', at('a')], ['b', at('b')], ['c', at('c')]);
+  expect((await client.read('k')).value?.text()).toBe('v');
 });
 
 it.each([false, true])(

@@ -1,10 +1,11 @@
 import type { ServerHttp2Stream } from 'node:http2';
 import { createServer, type AddressInfo, type Server as NetServer, type Socket } from 'node:net';
-import { createServer as createTlsServer, type SecureContextOptions, type TLSSocket } from 'node:tls';
+import { createServer as createTlsServer, type SecureContextOptions, TLSSocket } from 'node:tls';
 import { Server, ServerCredentials, type ServerDuplexStream, type ServiceDefinition } from '@grpc/grpc-js';
 import { HyperSyncError, LIMITS } from '@hypersync/base';
 import { formatAddress, listenAddress } from './address.ts';
 import { WINDOW } from './grpc-dialer.ts';
+import { peerOf, Places } from './places.ts';
 
 export type Call = ServerDuplexStream<Buffer, Buffer>;
 
@@ -64,31 +65,34 @@ export async function listen(options: {
     'grpc.max_concurrent_streams': 16,
     ...(options.keepalive === true ? KEEPALIVE : {}),
   });
-  const places = new Places(options.connections, (from) => refused(CROWDED.message, from));
   const guests = new Map<string, Guest>();
   const accept = (call: Call): void => {
     const guest = guests.get(call.getPeer());
     if (guest === undefined) return;
     widen(call);
-    if (options.accept(call, guest.socket)) guest.stay(call);
+    if (!options.accept(call, guest.socket)) return;
+    places.admit(guest.socket);
+    guest.stay(call);
   };
   grpc.addService({ stream: streamMethod(options.path) }, { stream: accept });
   const injector = grpc.createConnectionInjector(ServerCredentials.createInsecure());
   const open = (socket: Socket): void => {
     const peer = peerOf(socket);
-    places.greeted(socket);
     if (guests.has(peer)) {
       // To another address of this machine. Calls of the one would have the certificate of the other.
       refused('a second connection from the same address and port', socket.remoteAddress);
       return void socket.destroy();
     }
+    if (socket instanceof TLSSocket && socket.authorized) places.admit(socket);
     guests.set(peer, new Guest(socket, handshakeMs));
     socket.once('close', () => guests.delete(peer));
     socket.setNoDelay(true);
     injector.injectConnection(socket);
   };
-  const server = tls === null ? createServer(open) : secureServer(tls, { ...options, handshakeMs }, open);
-  server.on('connection', (socket: Socket) => places.take(socket, tls !== null));
+  const handshake = { ALPNProtocols: ['h2'], requestCert: true, rejectUnauthorized: options.certificateNeeded };
+  const server =
+    tls === null ? createServer(open) : createTlsServer({ ...tls, ...handshake, handshakeTimeout: handshakeMs }, open);
+  const places = new Places(server, options.connections, refused);
   await bind(server, wanted);
   return {
     address: formatAddress({ host: wanted.host, port: (server.address() as AddressInfo).port }),
@@ -100,51 +104,6 @@ export async function listen(options: {
       await closed;
     },
   };
-}
-
-/** As grpc-js names it. */
-const peerOf = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddress}:${remotePort}`;
-
-const CROWDED = new Error('too many connections');
-
-/** Where there is no place left, whoever has been longest at its handshake goes: silent strangers must not keep members out. */
-class Places {
-  readonly #most: number;
-  readonly #sentAway: (from: string | undefined) => void;
-  readonly #all = new Set<Socket>();
-  /** By `peerOf`, since the end of a handshake comes with another object for the socket. */
-  readonly #greeting = new Map<string, Socket>();
-
-  constructor(most: number, sentAway: (from: string | undefined) => void) {
-    this.#most = most;
-    this.#sentAway = sentAway;
-  }
-
-  take(socket: Socket, hasHandshake: boolean): void {
-    const peer = peerOf(socket);
-    this.#all.add(socket);
-    if (hasHandshake) this.#greeting.set(peer, socket);
-    socket.once('close', () => this.#free(peer, socket));
-    socket.on('error', () => {}); // followed by close, and told by whoever used the socket
-    if (this.#all.size <= this.#most) return;
-    const [name, loser] = this.#greeting.entries().next().value ?? [peer, socket];
-    this.#free(name, loser);
-    this.#sentAway(loser.remoteAddress);
-    loser.destroy(CROWDED);
-  }
-
-  greeted(socket: Socket): void {
-    this.#greeting.delete(peerOf(socket));
-  }
-
-  clear(): void {
-    for (const socket of this.#all) socket.destroy();
-  }
-
-  #free(peer: string, socket: Socket): void {
-    this.#all.delete(socket);
-    if (this.#greeting.get(peer) === socket) this.#greeting.delete(peer);
-  }
 }
 
 /** A connection. It takes one of few places, for nothing unless a call on it was let in; refused ones may be left half open for ever. */
@@ -179,36 +138,6 @@ function widen(call: Call): void {
   const { session } = inner.stream;
   session?.settings({ initialWindowSize: WINDOW });
   session?.setLocalWindowSize(WINDOW);
-}
-
-function secureServer(
-  tls: SecureContextOptions,
-  {
-    certificateNeeded,
-    refused,
-    handshakeMs,
-  }: Pick<Parameters<typeof listen>[0], 'certificateNeeded' | 'refused'> & {
-    readonly handshakeMs: number;
-  },
-  open: (socket: Socket) => void,
-) {
-  const server = createTlsServer(
-    {
-      ...tls,
-      ALPNProtocols: ['h2'],
-      requestCert: true,
-      rejectUnauthorized: certificateNeeded,
-      handshakeTimeout: handshakeMs,
-    },
-    open,
-  );
-  return server.on('tlsClientError', (error: Error, socket: TLSSocket) => {
-    const { authorizationError, remoteAddress } = socket;
-    // Node only tells that the time for the handshake is over.
-    socket.destroy();
-    if (error === CROWDED) return;
-    refused(authorizationError ? `certificate refused: ${String(authorizationError)}` : error.message, remoteAddress);
-  });
 }
 
 async function bind(server: NetServer, address: { readonly host: string; readonly port: number }): Promise<void> {

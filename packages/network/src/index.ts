@@ -30,3 +30,4 @@ export { SessionPool } from './session-pool.ts';
 export { decodeWrite, demandKey, encodeWrite, type KeyWrite } from './key-write.ts';
 export { within } from './within.ts';
 export { OpenCalls } from './open-calls.ts';
+export { Places } from './places.ts';

@@ -7,12 +7,12 @@ import { listen } from '../src/grpc-listener.ts';
 import { freePort } from '../src/index.ts';
 import { credentialsOf } from './members.ts';
 
-async function listening(handshakeMs: number) {
+async function listening(handshakeMs: number, certificateNeeded = true) {
   const refusals: string[] = [];
   const listener = await listen({
     address: '0.0.0.0:0',
     tls: tlsOptions(credentialsOf('n3')),
-    certificateNeeded: true,
+    certificateNeeded,
     path: '/a/b',
     frameBytes: 100,
     connections: 4,
@@ -29,6 +29,18 @@ it('ends a connection that never begins its handshake', async () => {
   const socket = connect(port, '127.0.0.1').resume();
   await expect.poll(() => socket.destroyed).toBe(true);
   expect(refusals).toEqual([expect.stringContaining('timeout')]);
+});
+
+it('takes a handshake without a certificate for no introduction', async () => {
+  const { port, refusals } = await listening(60_000, false);
+  const sockets: Socket[] = [];
+  while (sockets.length < 5) {
+    const socket = connectTls({ host: '127.0.0.1', port, ALPNProtocols: ['h2'], rejectUnauthorized: false });
+    sockets.push(socket.on('error', () => {}).resume());
+    await once(socket, 'data');
+  }
+  await expect.poll(() => sockets.map(({ destroyed }) => destroyed)).toEqual([true, false, false, false, false]);
+  expect(refusals).toEqual(['too many connections']);
 });
 
 // Elsewhere 127.0.0.2 is no address of this machine.
