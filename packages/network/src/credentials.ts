@@ -30,7 +30,7 @@ export function tlsOptions(credentials: ClientCredentials): SecureContextOptions
 /** Node passes over what it cannot read, and in place of no text at all it trusts the authorities of the whole web. */
 function demandAuthorities(ca: string): void {
   const blocks = ca.split(/(?=-----BEGIN )/).filter((block) => /^-----BEGIN [A-Z ]*CERTIFICATE-/.test(block));
-  if (blocks.map((block) => new X509Certificate(block)).length === 0) throw new Error('ca holds no certificate');
+  if (blocks.map((block) => new X509Certificate(block)).length === 0) throw new RangeError('ca holds no certificate');
 }
 
 /** The same for a member, whose certificate must name it. Throws HS-2202. */
