@@ -76,4 +76,12 @@ export const NODE_ERRORS = {
     exit: 83,
     http: 503,
   },
+  'HS-2060': {
+    title: 'State is full',
+    cause:
+      'With this write the state would come near the size that can still be given to a member that is behind. It did not take effect.',
+    hint: 'Delete keys, or write smaller values over them. For raft and paxos a migration to a larger maxSnapshotBytes makes room, too.',
+    exit: 73,
+    http: 507,
+  },
 } as const satisfies ErrorTable;

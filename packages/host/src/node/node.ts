@@ -27,6 +27,7 @@ import type { EpochMember } from './epoch-member.ts';
 import type { Epoch } from './epoch.ts';
 import { Epochs } from './epochs.ts';
 import type { NodeParts } from './node-parts.ts';
+import { demandRoom } from './quota.ts';
 import { Migration, type Presence } from './migration.ts';
 import type { NodeEvent } from './node-event.ts';
 import { endsWithAll } from './moves.ts';
@@ -298,9 +299,13 @@ export class Node {
 
   async #propose(proposal: Proposal, session: number, sequence: number, options: ProposeOptions): Promise<Committed> {
     const until = performance.now() + this.#timeoutOf(options);
-    const { member, outcome, attempts } = await this.#ask('propose', options, (asked, after) =>
-      asked.driver.propose(toOp(asked.descriptor, proposal), session, sequence, after),
-    );
+    let tries = 0;
+    const { member, outcome, attempts } = await this.#ask('propose', options, (asked, after) => {
+      const op = toOp(asked.descriptor, proposal);
+      // Later on it may have taken effect.
+      if (tries++ === 0) demandRoom(asked, op);
+      return asked.driver.propose(op, session, sequence, after);
+    });
     if (outcome.kind !== 'committed') throw odd(this.id, 'propose', outcome.kind);
     const { position } = outcome;
     if (position.class === 'total-order') await this.#applied(member, position.index, until);

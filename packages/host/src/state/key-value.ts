@@ -21,12 +21,17 @@ const pack = ({ buffer, byteOffset, length }: Uint8Array): Packed =>
   Buffer.from(buffer, byteOffset, length).toString('latin1');
 const unpack = (packed: Packed): Uint8Array => new Uint8Array(Buffer.from(packed, 'latin1'));
 
+/** At most, in a snapshot; 0 for a key without a value. */
+const sizeOf = (key: string, value: { readonly length: number } | null | undefined): number =>
+  value == null ? 0 : 3 * key.length + value.length + LENGTHS;
+
 /** The built-in application: a map from keys to values, and the latest decided values in order. */
 export class KeyValue implements StateMachine {
   readonly borrows = true;
   #recent: Packed[] = [];
   #recentBytes = 0;
   #map = new Map<string, Packed>();
+  #mapBytes = 0;
 
   /** Oldest first: the last 256 at least, or as many of them as have a megabyte together. */
   get recent(): readonly Uint8Array[] {
@@ -42,6 +47,13 @@ export class KeyValue implements StateMachine {
     return write === null ? null : this.#perform(write, packed);
   }
 
+  outgrows(command: Uint8Array, bytes: number): boolean {
+    if (this.#mapBytes + 3 * command.length + LENGTHS <= bytes) return false;
+    const write = decodeWrite(command);
+    const growth = write === null ? 0 : this.#growth(write);
+    return growth > 0 && this.#mapBytes + growth > bytes;
+  }
+
   read(key: string): readonly Uint8Array[] {
     const value = this.#map.get(key);
     return value === undefined ? [] : [unpack(value)];
@@ -49,8 +61,7 @@ export class KeyValue implements StateMachine {
 
   snapshot(): Uint8Array {
     const [recent, entries] = [latest(this.#recent), this.#sorted()];
-    const values = entries.reduce((sum, [key, value]) => sum + 3 * key.length + value.length + LENGTHS, 0);
-    const writer = new BorderWriter(Number.MAX_SAFE_INTEGER, values + 2 * RECENT_BYTES);
+    const writer = new BorderWriter(Number.MAX_SAFE_INTEGER, this.#mapBytes + 2 * RECENT_BYTES);
     writer.list(recent, (value) => writer.bytes(unpack(value)));
     writer.list(entries, ([key, value]) => {
       writer.text(key);
@@ -65,7 +76,7 @@ export class KeyValue implements StateMachine {
     const map = new Map(reader.list(() => [reader.text(), pack(reader.bytes())] as const));
     reader.end();
     this.#keep(recent);
-    this.#map = map;
+    this.#hold(map);
   }
 
   entries(): readonly KeyedValues[] {
@@ -75,9 +86,18 @@ export class KeyValue implements StateMachine {
   /** Of several values the last one stays: one key holds one value here. */
   load(entries: readonly KeyedValues[]): void {
     this.#keep([]);
-    this.#map = new Map(
-      entries.flatMap(({ key, values }) => values.slice(-1).map((value) => [key, pack(value)] as const)),
+    this.#hold(
+      new Map(entries.flatMap(({ key, values }) => values.slice(-1).map((value) => [key, pack(value)] as const))),
     );
+  }
+
+  #hold(map: Map<string, Packed>): void {
+    this.#map = map;
+    this.#mapBytes = map.entries().reduce((sum, [key, value]) => sum + sizeOf(key, value), 0);
+  }
+
+  #growth({ key, value }: KeyWrite): number {
+    return sizeOf(key, value) - sizeOf(key, this.#map.get(key));
   }
 
   #keep(recent: Packed[]): void {
@@ -87,6 +107,7 @@ export class KeyValue implements StateMachine {
 
   #perform({ key, value, expected }: KeyWrite, command: Packed): Uint8Array | null {
     if (expected !== undefined && (this.#map.get(key) ?? null) !== (expected && pack(expected))) return UNCHANGED;
+    this.#mapBytes += this.#growth({ key, value });
     if (value === null) this.#map.delete(key);
     // The value ends the command, and a slice keeps all of that: not what was expected, which may be far more.
     else this.#map.set(key, expected === undefined ? command.slice(command.length - value.length) : pack(value));

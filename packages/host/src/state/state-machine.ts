@@ -10,6 +10,8 @@ export interface StateMachine {
   apply(command: Uint8Array, place: Place): Uint8Array | null;
   /** It keeps nothing of a command, not in an answer either, and changes none: so it needs no copy. */
   readonly borrows?: true;
+  /** Whether the command would make a snapshot grow, to more than about `bytes`: then it is not proposed (HS-2060). Absent: never. */
+  outgrows?(command: Uint8Array, bytes: number): boolean;
   /** What `query` (a key, for the built-in state) asks for; empty where there is nothing. */
   read(query: string): readonly Uint8Array[];
   /** Equal states, equal bytes. */

@@ -16,7 +16,7 @@ export const DATA = {
     body: { schema: 'Proposal', example: { key: 'color', value: 'blue' } },
     idempotent: 'cluster',
     answers: { 200: { description: 'Decided.', schema: 'Committed' } },
-    errors: [...CALL_ERRORS, 'HS-2058'],
+    errors: [...CALL_ERRORS, 'HS-2058', 'HS-2060'],
   },
   read: {
     method: 'GET',
