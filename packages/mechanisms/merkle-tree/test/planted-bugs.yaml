@@ -128,6 +128,7 @@
   anchor: "return at < changes.length && (high === null || changes[at]!.key <= high);"
   replacement: "return at < changes.length && (high === null || changes[at]!.key < high);"
   story: The pages beside a row that goes are not shown, although they grow together. The proof of an honest collection does not verify.
+  run: { nodes: 3, faults: none, config: { collectIntervalMs: 200 }, workload: { keys: 24 } }
 - id: copies-share-their-collector
   file: src/merkle-tree.ts
   anchor: "copy.#collector = this.#collector.clone();"

@@ -12,6 +12,7 @@
   replacement: "if (vote.view !== view) continue;"
   story: >
     Votes are counted by number and not by digest: backups that were told different requests believe that they agree.
+  run: { nodes: 4, attackers: [double-voting], duration: 1000000, faults: { partition-symmetric: 6 } }
 
 - id: second-pre-prepare-accepted
   file: src/normal-case.ts
@@ -75,7 +76,7 @@
       countOwnCommit
   story: >
     A replica counts its own commit while the claim behind it may still be lost, and answers a client on the strength of it.
-  run: { nodes: 4, attackers: [amnesiac], faults: { power-cut: 8, slow-disk: 6, partition-symmetric: 4 } }
+  run: { nodes: 4, attackers: [amnesiac], faults: { crash: 12, loss: 0.2 }, diskLatency: [100, 20000] }
 
 - id: prepared-claim-not-stored
   file: src/normal-case.ts

@@ -6,6 +6,7 @@
   story: >-
     The second commandment of Casper FFG is not kept: after its view has gone to a branch with an older justified checkpoint,
     an honest node signs a link that surrounds an earlier one of its own, and is slashed for it.
+  run: { nodes: 4, faults: { loss: 0.3 } }
 - id: double-vote-after-restart
   file: src/slash-protection.ts
   anchor: "return target.epoch > this.record.target && source.epoch >= this.record.source;"
@@ -93,6 +94,7 @@
   anchor: "const isConvicted = (id: NodeId): boolean => (slashed.get(id)?.slot ?? Infinity) <= finalized.slot;"
   replacement: "const isConvicted = (id: NodeId): boolean => slashed.has(id);"
   story: "A vote is lost by evidence that is not final: one branch counts it and the other does not, and both may finalize."
+  run: { nodes: 4, attackers: [double-voting], duration: 800000, faults: { partition-symmetric: 4, loss: 0.05 } }
 - id: the-convicted-go-on-voting
   file: src/transition.ts
   anchor: "const whole = isConvicted(id) ? 0 : (capped?.get(id) ?? weight);"

@@ -4,7 +4,7 @@
   anchor: if (index > node.commit && node.log.termAt(index) === node.term) node.commit = index;
   replacement: if (index > node.commit) node.commit = index;
   story: Figure 8 of the paper. An entry of an earlier term on a majority can still be overwritten, and here it counts as committed.
-  run: { nodes: 5, config: { maxAppendBytes: 1024, maxInflightAppends: 1, electionTimeoutMs: 60, heartbeatIntervalMs: 12, leaseMs: 0 }, workload: { clients: 6, think: [100, 3000], valueBytes: 1000, readPercent: 0, timeout: 30000 }, latency: [2000, 9000], faults: { partition-symmetric: 16, partition-asymmetric: 8, crash: 6 }, recoverWithin: 90000000 }
+  run: { nodes: 3, config: { maxAppendBytes: 1024, maxInflightAppends: 1, electionTimeoutMs: 60, heartbeatIntervalMs: 12, leaseMs: 0 }, workload: { clients: 6, think: [100, 3000], valueBytes: 1000, readPercent: 0, timeout: 30000 }, latency: [2000, 9000], faults: { partition-symmetric: 16, partition-asymmetric: 8, crash: 6 }, recoverWithin: 90000000 }
 - id: vote-forgotten-in-a-crash
   file: src/election.ts
   anchor: "send(node, from, { type: 'vote-reply', pre: false, term: node.term, granted }, 'hard');"
