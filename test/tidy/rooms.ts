@@ -87,5 +87,5 @@ export const ROOMS: readonly Room[] = [
     'vitest fast-check tar @tufjs/models @sigstore/sign',
   ),
   room(5, 'packages/examples', 'client host consensus-kit governance mechanism-crdt mechanism-pbft', 'yaml'),
-  room(6, 'packages/benchmark', 'client base interface governance host manifest trust store testkit'),
+  room(6, 'packages/benchmark', 'client base interface governance host manifest trust store testkit', '@grpc/grpc-js'),
 ];

@@ -1,27 +1,25 @@
 /**
- * @file Replication with nothing but what physics asks for: `bare-replica.ts <file> <port> [<ports of followers>]` passes on what it is sent, writes
- * all that waits with one sync, and answers a byte for every 256 that are on a majority of the disks. No protocol, no TLS, no state.
+ * @file Replication with nothing but what its parts ask for: `bare-replica.ts <file> <way> <port> [<ports of followers>]` passes on what it is sent,
+ * writes all that waits with one sync, and answers a byte for every 256 that are on a majority of the disks. No protocol, no plugin, no state.
  */
 import { constants, openSync, write, writeSync } from 'node:fs';
-import { createConnection, createServer, type Socket } from 'node:net';
+import { dialBare, listenBare, type BareStream } from './bare-streams.ts';
 
 const VALUE_BYTES = 256;
 /** Written round and round, and filled before, as the host's log is. */
 const LOG_BYTES = 16 * 1024 * 1024;
 
-const [file = '', port, ...followerPorts] = process.argv.slice(2);
+const [file = '', way = '-', port, ...followerPorts] = process.argv.slice(2);
 const log = openSync(file, constants.O_CREAT | constants.O_WRONLY | constants.O_DSYNC);
 writeSync(log, Buffer.alloc(LOG_BYTES));
 
-function serve(sender: Socket): void {
-  const followers = followerPorts.map((one) =>
-    createConnection({ host: '127.0.0.1', port: Number(one), noDelay: true }),
-  );
+function serve(sender: BareStream): void {
+  const followers = followerPorts.map((one) => ({ stream: dialBare(way, Number(one)), held: 0 }));
   const waiting: Buffer[] = [];
   let [durableBytes, answered, isWriting] = [0, 0, false];
 
   const answer = (): void => {
-    const held = [Math.floor(durableBytes / VALUE_BYTES), ...followers.map(({ bytesRead }) => bytesRead)];
+    const held = [Math.floor(durableBytes / VALUE_BYTES), ...followers.map((follower) => follower.held)];
     const byMajority = held.sort((a, b) => a - b)[held.length >> 1]!;
     if (byMajority > answered) sender.write(Buffer.alloc(byMajority - answered));
     answered = byMajority;
@@ -39,13 +37,18 @@ function serve(sender: Socket): void {
     });
   };
 
-  for (const socket of [sender, ...followers]) socket.on('error', () => {}); // they are ended without a word
-  for (const follower of followers) follower.on('data', answer);
+  for (const stream of [sender, ...followers.map((one) => one.stream)]) stream.on('error', () => {}); // they are ended without a word
+  for (const follower of followers) {
+    follower.stream.on('data', ({ length }: Buffer) => {
+      follower.held += length;
+      answer();
+    });
+  }
   sender.on('data', (bytes: Buffer) => {
-    for (const follower of followers) follower.write(bytes);
+    for (const { stream } of followers) stream.write(bytes);
     waiting.push(bytes);
     if (!isWriting) flush();
   });
 }
 
-createServer({ noDelay: true }, serve).listen(Number(port), '127.0.0.1', () => console.log('ready'));
+listenBare(way, Number(port), serve, () => console.log('ready'));

@@ -1,16 +1,14 @@
 /**
- * @file A client as a process. `cluster-load.ts <kind> <addresses> <folder> write|read <depth> <ms>` keeps so many requests of 256 bytes in
- * flight and prints their rate and delays as JSON; `... failover <pid>` kills that process and prints how long the next write takes.
- * `hypersync` speaks our client protocol; `etcd` the v3 API by plain HTTP/2, one stream a request, which is less work for this process
- * than a gRPC library's. `bare` sends the bytes alone, to `bare-replica.ts`. Reads are linearizable.
+ * @file A client as a process that stays, as an application's does: a new one for each round would measure how fast its code is compiled. It is
+ * forked with the kind of its cluster and carries out one `Order` at a time. `hypersync` speaks our client protocol; `etcd` the v3 API by plain
+ * HTTP/2, one stream a request, which is less work for this process than a gRPC library's. `bare` sends the bytes alone, to `bare-replica.ts`.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { connect as connectHttp2, type ClientHttp2Session } from 'node:http2';
-import { createConnection } from 'node:net';
-import { clientOf, type Contestant } from './contestants.ts';
+import { dialBare } from './bare-streams.ts';
+import { clientOf, type Contestant, type Measured, type Order } from './contestants.ts';
 
 const VALUE = Buffer.alloc(256, 'v');
-const WARM_UP_MS = 1000;
 const ASK_MS = 50;
 
 interface Target {
@@ -33,14 +31,17 @@ function etcd([address = '']: readonly string[]): Target {
   };
 }
 
-function bare([address = '']: readonly string[]): Target {
-  const socket = createConnection({ host: '127.0.0.1', port: Number(address.split(':')[1]), noDelay: true });
+function bare([address = '']: readonly string[], way: string): Target {
+  const stream = dialBare(way, Number(address.split(':')[1]));
   const waiting: (() => void)[] = [];
-  socket.on('data', ({ length }) => waiting.splice(0, length).forEach((resolve) => resolve()));
+  let unsent = 0;
+  stream.on('data', ({ length }: Buffer) => waiting.splice(0, length).forEach((resolve) => resolve()));
+  const send = (): void => {
+    stream.write(Buffer.alloc(unsent * VALUE.length, 'v'));
+    unsent = 0;
+  };
   const write = (): Promise<void> => {
-    socket.cork();
-    socket.write(VALUE);
-    process.nextTick(() => socket.uncork());
+    if (unsent++ === 0) process.nextTick(send);
     return new Promise((resolve) => waiting.push(resolve));
   };
   return { write, read: () => Promise.reject(new Error('bare replicas keep no state')) };
@@ -70,27 +71,25 @@ function call(session: ClientHttp2Session, method: string, message: Buffer): Pro
   });
 }
 
-async function measure(request: Target['write'], depth: number, ms: number): Promise<object> {
+/** The last requests are waited for and counted, so that none of them is in the way of the next contestant. */
+async function measure(request: Target['write'], depth: number, ms: number): Promise<Measured> {
   const delays: number[] = [];
-  let requests = 0;
-  const start = performance.now() + WARM_UP_MS;
-  const end = start + ms;
+  const start = performance.now();
   const work = Array.from({ length: depth }, async (_, writer) => {
-    for (let now = performance.now(); now < end; requests++) {
-      const called = now;
+    for (let called = start; called < start + ms;) {
       await request(`key-${writer}`);
-      now = performance.now();
-      if (called >= start && now < end) delays.push(now - called);
+      const now = performance.now();
+      delays.push(now - called);
+      called = now;
     }
   });
   await Promise.all(work);
-  delays.sort((a, b) => a - b);
-  const at = (share: number): number => delays[Math.floor(delays.length * share)] ?? Number.NaN;
-  return { rate: (1000 * delays.length) / ms, p50: at(0.5), p99: at(0.99), requests };
+  const [requests, seconds] = [delays.length, (performance.now() - start) / 1000];
+  return { rate: requests / seconds, p99: Float64Array.from(delays).sort()[Math.floor(0.99 * requests)]!, requests };
 }
 
 /** Asks again and again: a server may keep a request until it gives up, and take one that comes later at once. */
-async function failover({ write }: Target, pid: number): Promise<object> {
+async function failover({ write }: Target, pid: number): Promise<number> {
   await write('key');
   process.kill(pid, 'SIGKILL');
   const start = performance.now();
@@ -103,14 +102,20 @@ async function failover({ write }: Target, pid: number): Promise<object> {
     setInterval(ask, ASK_MS);
     ask();
   });
-  return { ms: performance.now() - start };
+  return performance.now() - start;
 }
 
-const [kind, addresses = '', folder = '', action = 'write', first = '1', ms = '1000'] = process.argv.slice(2);
-const target = { hypersync: ours, etcd, bare }[kind as Contestant['kind']](addresses.split(','), folder);
-const result =
-  action === 'failover'
-    ? await failover(target, Number(first))
-    : await measure(action === 'read' ? target.read : target.write, Number(first), Number(ms));
-process.stdout.write(JSON.stringify(result));
-process.exit(0);
+const connectTo = { hypersync: ours, etcd, bare }[process.argv[2] as Contestant['kind']];
+const targets = new Map<string, Target>();
+
+async function carryOut(order: Order, [addresses, folder]: ReturnType<Contestant['target']>): Promise<void> {
+  const target = targets.get(addresses) ?? connectTo(addresses.split(','), folder);
+  targets.set(addresses, target);
+  const answer = await (order.action === 'failover'
+    ? failover(target, order.pid)
+    : measure(target[order.action], order.depth, order.ms));
+  process.send!({ answer });
+}
+
+process.on('message', (message: Parameters<typeof carryOut>) => void carryOut(...message));
+process.on('disconnect', () => process.exit());

@@ -1,15 +1,21 @@
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { bare, etcd, load, ours, type Contestant } from './contestants.ts';
+import { bare, ClientProcess, etcd, ours, type Contestant, type Load, type Measured } from './contestants.ts';
 import { mustRun, withLab } from './lab.ts';
+import { pairedRatio } from './paired.ts';
 import { median, type BenchmarkRow } from './result.ts';
 
 const DEPTHS = [1, 16, 64, 256, 1024];
-const ROUNDS = 3;
-const ROUND_MS = 3000;
-/** Before anything is measured, each: a node's code reaches its speed after some ten thousand requests, and then keeps it. */
-const WARM_UP_MS = 10_000;
+/** Short and many: the speed of a shared machine changes within seconds. */
+const ROUNDS = 7;
+const ROUND_MS = 1000;
+const FAILOVERS = 3;
+/** Before anything is measured. What runs once a batch is compiled only after thousands of batches, which deep queues do not make. */
+const WARM_UP: readonly Load[] = [
+  { action: 'write', depth: 64, ms: 5000 },
+  { action: 'write', depth: 1, ms: 10_000 },
+];
 /** By the names that Linux knows them under. */
 const THREADS = {
   MainThread: 'network, clients and state',
@@ -18,66 +24,91 @@ const THREADS = {
   'libuv-worker': 'disk',
 };
 
-interface Measured {
-  readonly rate: number;
-  readonly p99: number;
-  /** With those of its warm-up. */
-  readonly requests: number;
-}
-
 /** Raft through the whole host against etcd: every write synced by a majority; ours with mutual TLS. */
 export function clusterRows(): Promise<readonly BenchmarkRow[]> {
   return withLab(async ({ folder, installer, licenses }) => {
     const root = join(folder, 'cluster-host');
     mustRun([process.execPath, installer, '--tier', 'PRO', '--license', licenses.PRO, '--root', root]);
-    const [mine, limit] = [ours(root, join(folder, 'cluster')), bare(folder)];
-    const all = [mine];
-    if (spawnSync('etcd', ['--version']).status === 0) all.push(etcd(join(folder, 'etcd')));
-    try {
-      const rows = [await startRow(all)];
-      for (const one of all) await load(one, [await one.leader()], 'write', 64, WARM_UP_MS);
-      for (const depth of DEPTHS) rows.push(await rateRow(all, 'write', depth, 1));
-      rows.push(await rateRow(all, 'write', 1024, 8));
-      for (const depth of [1, 64, 1024]) rows.push(await rateRow(all, 'read', depth, 1));
-      rows.push(memoryRow(all, 'middle'), memoryRow(all, 'largest'));
-      for (const place of [0, 1, 2]) limit.processes.push(await limit.start(place));
-      for (const depth of [1, 256]) rows.push(...(await profileRows(mine, limit, depth)));
-      return [...rows, await failoverRow(all)];
-    } finally {
-      for (const { processes } of [...all, limit]) for (const child of processes) child.kill('SIGKILL');
+    const mine = ours(root, join(folder, 'cluster'));
+    const all = spawnSync('etcd', ['--version']).status === 0 ? [mine, etcd(join(folder, 'etcd'))] : [mine];
+    const ceilings = [bare(folder, mine.target([0])[1]), bare(folder, '-')];
+    using running = new DisposableStack();
+    for (const { processes } of [...all, ...ceilings])
+      running.defer(() => processes.forEach((one) => one.kill('SIGKILL')));
+    const clientsOf = (clusters: readonly Contestant[], count: number): Promise<readonly Clients[]> =>
+      warm(clusters.map((one) => Array.from({ length: count }, () => running.use(new ClientProcess(one)))));
+
+    const rows = [await startRow(all)];
+    const clients = await clientsOf(all, 1);
+    for (const depth of DEPTHS) rows.push(await rateRow(clients, 'write', depth));
+    rows.push(await rateRow(await clientsOf(all, 8), 'write', 1024));
+    for (const depth of [1, 64, 1024]) rows.push(await rateRow(clients, 'read', depth));
+    rows.push(...memoryRows(all));
+    for (const one of ceilings) for (const place of [0, 1, 2]) one.processes.push(await one.start(place));
+    const ceilingClients = await clientsOf(ceilings, 1);
+    for (const depth of [1, 256]) {
+      rows.push(...(await ceilingRows(clients, ceilingClients, depth)));
+      rows.push(...(await profileRows(mine, clients[0]![0]!, depth)));
     }
+    return [...rows, await failoverRow(all)];
   });
 }
 
-/** By that many client processes, which share the requests in flight. All talk to the leader: by chance, one side would pay for forwarding. */
-async function rateRow(
-  all: readonly Contestant[],
-  action: 'write' | 'read',
-  depth: number,
-  clients: number,
-): Promise<BenchmarkRow> {
-  const measured = new Map<Contestant, Measured[]>(all.map((one) => [one, []]));
+/** Of one cluster; they share the requests in flight. */
+type Clients = readonly ClientProcess[];
+
+async function warm(all: readonly Clients[]): Promise<readonly Clients[]> {
+  for (const clients of all) for (const load of WARM_UP) await measureShared(clients, load);
+  return all;
+}
+
+async function measureShared(clients: Clients, load: Load): Promise<Omit<Measured, 'requests'>> {
+  const depth = Math.ceil(load.depth / clients.length);
+  const each = await Promise.all(clients.map((client) => client.measure({ ...load, depth })));
+  return { rate: each.reduce((sum, { rate }) => sum + rate, 0), p99: Math.max(...each.map(({ p99 }) => p99)) };
+}
+
+/** Round by round, of each cluster. */
+async function inTurns(all: readonly Clients[], action: Load['action'], depth: number): Promise<Rounds[]> {
+  const measured = all.map((): Rounds => ({ rates: [], p99s: [] }));
   for (let round = 0; round < ROUNDS; round++) {
-    for (const [one, results] of measured) {
-      const leader = await one.leader();
-      const share = Array.from({ length: clients }, () =>
-        load<Measured>(one, [leader], action, depth / clients, ROUND_MS),
-      );
-      const each = await Promise.all(share);
-      results.push({
-        rate: each.reduce((sum, { rate }) => sum + rate, 0),
-        p99: Math.max(...each.map(({ p99 }) => p99)),
-        requests: each.reduce((sum, { requests }) => sum + requests, 0),
-      });
+    for (const [i, clients] of all.entries()) {
+      const { rate, p99 } = await measureShared(clients, { action, depth, ms: ROUND_MS });
+      measured[i]!.rates.push(rate);
+      measured[i]!.p99s.push(p99);
     }
   }
-  const [mine, theirs] = [...measured.values()] as [Measured[], Measured[]?];
-  const whom = clients === 1 ? '' : `, ${clients} client processes`;
-  const what = `${action === 'write' ? 'writes' : 'linearizable reads'} of 256 B through the whole host, ${depth} in flight${whom}, p99 ${median(mine.map(({ p99 }) => p99)).toFixed(1)} ms`;
-  const rates = (results: readonly Measured[]): number[] => results.map(({ rate }) => rate);
-  return versus(what, '/s', rates(mine), theirs && rates(theirs), {
-    words: 'ahead of etcd',
-    isMet: (ratio) => ratio > 1,
+  return measured;
+}
+
+interface Rounds {
+  readonly rates: number[];
+  readonly p99s: number[];
+}
+
+async function rateRow(all: readonly Clients[], action: Load['action'], depth: number): Promise<BenchmarkRow> {
+  const [mine, theirs] = (await inTurns(all, action, depth)) as [Rounds, Rounds?];
+  const { length } = all[0]!;
+  const whom = length === 1 ? '' : `, ${length} client processes`;
+  const what = `${action === 'write' ? 'writes' : 'linearizable reads'} of 256 B through the whole host, ${depth} in flight${whom}, p99 ${median(mine.p99s).toFixed(1)} ms`;
+  return versus(what, '/s', mine.rates, theirs?.rates, { words: 'ahead of etcd', isMet: (ratio) => ratio > 1 });
+}
+
+/** What a host could make at the very most, with its libraries and without: beside ours, and beside etcd. */
+async function ceilingRows(
+  all: readonly Clients[],
+  ceilings: readonly Clients[],
+  depth: number,
+): Promise<readonly BenchmarkRow[]> {
+  const [grpc, tcp, mine, theirs] = await inTurns([...ceilings, ...all], 'write', depth);
+  const ways = Object.entries({ 'grpc-js with mutual TLS': grpc!, 'plain TCP': tcp! });
+  return ways.flatMap(([way, { rates }]) => {
+    const row = { group: 'cluster', unit: '/s', budget: null };
+    const what = `writes beside bare replication by ${way}, ${depth} in flight`;
+    return [
+      { ...row, what, ours: median(mine!.rates), peer: beside('bare', mine!.rates, rates) },
+      versus(`bare replication by ${way} itself, ${depth} in flight`, '/s', rates, theirs?.rates, null),
+    ];
   });
 }
 
@@ -103,8 +134,8 @@ async function startRow(all: readonly Contestant[]): Promise<BenchmarkRow> {
   };
 }
 
-/** How far the physical limit is, and which threads the time goes to. */
-async function profileRows(mine: Contestant, limit: Contestant, depth: number): Promise<readonly BenchmarkRow[]> {
+/** Which threads the time goes to. */
+async function profileRows(mine: Contestant, client: ClientProcess, depth: number): Promise<readonly BenchmarkRow[]> {
   const leader = await mine.leader();
   const members = Object.entries({ leader, follower: (leader + 1) % 3 });
   const clocks = members.flatMap(([role, place]) =>
@@ -113,20 +144,9 @@ async function profileRows(mine: Contestant, limit: Contestant, depth: number): 
       return { what: `processor time of a write, ${depth} in flight, ${role}: ${work}`, read, before: read() };
     }),
   );
-  const { rate, requests } = await load<Measured>(mine, [leader], 'write', depth, ROUNDS * ROUND_MS);
-  const row = { group: 'cluster', peer: null, budget: null };
-  const rows = clocks.map(({ what, read, before }) => ({
-    ...row,
-    what,
-    unit: 'µs',
-    ours: (read() - before) / requests,
-  }));
-  const { rate: value } = await load<Measured>(limit, [await limit.leader()], 'write', depth, ROUND_MS);
-  const peer = { name: 'plain TCP and synced writes', value, ratio: rate / value };
-  return [
-    { ...row, what: `writes beside the physical limit, ${depth} in flight`, unit: '/s', ours: rate, peer },
-    ...rows,
-  ];
+  const { requests } = await client.measure({ action: 'write', depth, ms: ROUNDS * ROUND_MS });
+  const row = { group: 'cluster', unit: 'µs', peer: null, budget: null };
+  return clocks.map(({ what, read, before }) => ({ ...row, what, ours: (read() - before) / requests }));
 }
 
 /** Processor time of all threads of that name. */
@@ -136,30 +156,29 @@ function microsecondsOf(pid: number, thread: string): number {
   return tasks.reduce((sum, task) => sum + Number(read(task, 'schedstat').split(' ')[0]) / 1000, 0);
 }
 
-function memoryRow(all: readonly Contestant[], which: 'middle' | 'largest'): BenchmarkRow {
-  const resident = ({ processes }: Contestant): number => {
-    const pages = processes.map(({ pid }) => Number(readFileSync(`/proc/${pid}/statm`, 'utf8').split(' ')[1]));
-    return ((which === 'middle' ? median(pages) : Math.max(...pages)) * 4096) / 1e6;
-  };
-  const [mine, theirs] = all.map(resident) as [number, number?];
+function memoryRows(all: readonly Contestant[]): readonly BenchmarkRow[] {
   const budget = { words: 'below etcd', isMet: (ratio: number) => ratio < 1 };
-  return versus(
-    `resident memory after that, the ${which} node`,
-    'MB',
-    [mine],
-    theirs === undefined ? undefined : [theirs],
-    budget,
+  const picks = { middle: median, largest: (sizes: readonly number[]) => Math.max(...sizes) };
+  return Object.entries({ 'at its most': 'VmHWM', 'after the reads': 'VmRSS' }).flatMap(([when, field]) =>
+    Object.entries(picks).map(([which, pick]) => {
+      const [mine, theirs] = all.map(({ processes }) => [pick(processes.map(({ pid }) => megabytesOf(pid!, field)))]);
+      return versus(`resident memory ${when}, the ${which} node`, 'MB', mine!, theirs, budget);
+    }),
   );
+}
+
+function megabytesOf(pid: number, field: string): number {
+  const [, kibibytes] = new RegExp(`^${field}:\\s*(\\d+)`, 'm').exec(readFileSync(`/proc/${pid}/status`, 'utf8')) ?? [];
+  return (Number(kibibytes) * 1024) / 1e6;
 }
 
 async function failoverRow(all: readonly Contestant[]): Promise<BenchmarkRow> {
   const delays = new Map<Contestant, number[]>(all.map((one) => [one, []]));
-  for (let round = 0; round < ROUNDS; round++) {
+  for (let round = 0; round < FAILOVERS; round++) {
     for (const [one, results] of delays) {
+      using client = new ClientProcess(one);
       const leader = await one.leader();
-      const others = [0, 1, 2].filter((place) => place !== leader);
-      const { ms } = await load<{ readonly ms: number }>(one, others, 'failover', one.processes[leader]!.pid!);
-      results.push(ms);
+      results.push(await client.failover(leader));
       one.processes[leader] = await one.start(leader);
     }
   }
@@ -178,11 +197,13 @@ function versus(
   unit: string,
   mine: readonly number[],
   theirs: readonly number[] | undefined,
-  wanted: Wanted,
+  wanted: Wanted | null,
 ): BenchmarkRow {
-  const ours = median(mine);
-  if (theirs === undefined) return { group: 'cluster', what, unit, ours, peer: null, budget: null };
-  const ratio = median(mine.map((value, i) => value / theirs[i]!));
-  const budget = { words: wanted.words, met: wanted.isMet(ratio) };
-  return { group: 'cluster', what, unit, ours, peer: { name: 'etcd', value: median(theirs), ratio }, budget };
+  const peer = theirs === undefined ? null : beside('etcd', mine, theirs);
+  const budget = peer && wanted && { words: wanted.words, met: wanted.isMet(peer.ratio) };
+  return { group: 'cluster', what, unit, ours: median(mine), peer, budget };
+}
+
+function beside(name: string, mine: readonly number[], theirs: readonly number[]): NonNullable<BenchmarkRow['peer']> {
+  return { name, value: median(theirs), ratio: pairedRatio(mine, theirs) };
 }

@@ -1,17 +1,25 @@
-import { execFile, spawn, type ChildProcess } from 'node:child_process';
+import { fork, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { connect, type Client } from '@hypersync/client';
+import { askProcess } from './ask-process.ts';
+import type { Way } from './bare-streams.ts';
 import { mustRun } from './lab.ts';
 
 const LOAD = fileURLToPath(new URL('cluster-load.ts', import.meta.url));
 const BARE = fileURLToPath(new URL('bare-replica.ts', import.meta.url));
-const PORTS = { peers: 17_001, clients: 17_011, etcdPeers: 17_021, etcdClients: 17_031, bare: 17_041 };
+const PORTS = {
+  peers: 17_001,
+  clients: 17_011,
+  etcdPeers: 17_021,
+  etcdClients: 17_031,
+  bareTcp: 17_041,
+  bareGrpc: 17_051,
+};
 const NODES = ['n1', 'n2', 'n3'];
 
 /** A cluster of processes on this machine. */
@@ -102,31 +110,68 @@ export function etcd(folder: string): Contestant {
   };
 }
 
-/** What disk and loopback allow. The last one leads, and has to be started last. */
-export function bare(folder: string): Contestant {
+/** What disk, loopback and the way over it allow. The last one leads, and has to be started last. */
+export function bare(folder: string, way: Way): Contestant {
   const last = NODES.length - 1;
+  const first = way === '-' ? PORTS.bareTcp : PORTS.bareGrpc;
   return {
     kind: 'bare',
     processes: [],
     start: async (place) => {
-      const ports = (place === last ? [place, 0, 1] : [place]).map((one) => String(PORTS.bare + one));
-      const args = [BARE, join(folder, `bare-${place}.log`), ...ports];
+      const ports = (place === last ? [place, 0, 1] : [place]).map((one) => String(first + one));
+      const args = [BARE, join(folder, `bare-${first + place}.log`), way, ...ports];
       const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
       await once(child.stdout, 'data');
       return child;
     },
     leader: async () => last,
-    target: () => [`127.0.0.1:${PORTS.bare + last}`, '-'],
+    target: () => [`127.0.0.1:${first + last}`, way],
   };
 }
 
-/** What `cluster-load.ts` prints for that action against these members. */
-export async function load<T>(
-  { kind, target }: Contestant,
-  places: readonly number[],
-  ...action: readonly (string | number)[]
-): Promise<T> {
-  const args = [LOAD, kind, ...target(places), ...action.map(String)];
-  const { stdout } = await promisify(execFile)(process.execPath, args, { encoding: 'utf8' });
-  return JSON.parse(stdout) as T;
+/** So many requests of 256 bytes in flight for so long; reads are linearizable. */
+export interface Load {
+  readonly action: 'write' | 'read';
+  readonly depth: number;
+  readonly ms: number;
+}
+
+export type Order = Load | { readonly action: 'failover'; readonly pid: number };
+
+export interface Measured {
+  /** Per second. */
+  readonly rate: number;
+  /** Milliseconds. */
+  readonly p99: number;
+  readonly requests: number;
+}
+
+/** One `cluster-load.ts`. */
+export class ClientProcess implements Disposable {
+  readonly #cluster: Contestant;
+  readonly #child: ChildProcess;
+
+  constructor(cluster: Contestant) {
+    this.#cluster = cluster;
+    this.#child = fork(LOAD, [cluster.kind]);
+  }
+
+  /** At the leader: by chance, one side would pay for forwarding. */
+  async measure(load: Load): Promise<Measured> {
+    return (await this.#order(load, [await this.#cluster.leader()])) as Measured;
+  }
+
+  /** Kills that member; milliseconds until the others take a write. This process is good for nothing else afterwards. */
+  async failover(place: number): Promise<number> {
+    const others = [...NODES.keys()].filter((other) => other !== place);
+    return (await this.#order({ action: 'failover', pid: this.#cluster.processes[place]!.pid! }, others)) as number;
+  }
+
+  [Symbol.dispose](): void {
+    this.#child.kill('SIGKILL');
+  }
+
+  #order(order: Order, places: readonly number[]): Promise<unknown> {
+    return askProcess(this.#child, [order, this.#cluster.target(places)]);
+  }
 }

@@ -2,6 +2,7 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { setTimeout as pause } from 'node:timers/promises';
+import { askProcess } from './ask-process.ts';
 import type { Contact } from './replica-links.ts';
 
 /** What one replica is told at its start. */
@@ -164,23 +165,7 @@ function summary(
   };
 }
 
-/** One question at a time; a replica that dies fails the run. */
-async function ask(child: ChildProcess, command: Command): Promise<unknown> {
-  const gone = new AbortController();
-  const died = once(child, 'exit', { signal: gone.signal }).then(() => {
-    throw new TypeError('a replica has died');
-  });
-  const answered = once(child, 'message', { signal: gone.signal });
-  child.send(command);
-  try {
-    const [message] = (await Promise.race([answered, died])) as [{ readonly answer: unknown }];
-    return message.answer;
-  } finally {
-    gone.abort();
-    died.catch(() => {});
-    answered.catch(() => {});
-  }
-}
+const ask: (child: ChildProcess, command: Command) => Promise<unknown> = askProcess;
 
 async function endOf(child: ChildProcess): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;

@@ -1,0 +1,20 @@
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+
+/** What a forked process sends back as `{ answer }`. One question at a time; a process that dies fails the run. */
+export async function askProcess(child: ChildProcess, question: object): Promise<unknown> {
+  const gone = new AbortController();
+  const died = once(child, 'exit', { signal: gone.signal }).then(() => {
+    throw new TypeError(`${child.spawnargs.join(' ')} has died`);
+  });
+  const answered = once(child, 'message', { signal: gone.signal });
+  child.send(question);
+  try {
+    const [message] = (await Promise.race([answered, died])) as [{ readonly answer: unknown }];
+    return message.answer;
+  } finally {
+    gone.abort();
+    died.catch(() => {});
+    answered.catch(() => {});
+  }
+}
