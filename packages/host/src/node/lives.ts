@@ -1,6 +1,6 @@
 import { canonicalJsonBytes, parseJson, toHex, type Random } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { readDurable, writeDurably } from '../storage/durable-file.ts';
+import { readDurable, replaceDurably, writeDurably } from '../storage/durable-file.ts';
 
 /**
  * Which data folders take part in an epoch. A member that comes back with an empty one has forgotten what it promised and what it was given: it would vote
@@ -35,9 +35,8 @@ export async function durableLives(path: string, random: Random): Promise<Lives>
   const kept =
     bytes === null ? null : (parseJson(bytes, { maxBytes: MAX_BYTES, maxDepth: 3, source: path }) as unknown as Kept);
   const start = kept ?? { own: toHex(random.bytes(16)), epoch: 0, others: {} };
-  const write = (now: Kept): Promise<void> => writeDurably(path, canonicalJsonBytes({ ...now }));
-  if (kept === null) await write(start);
-  return new KeptLives(start, write);
+  if (kept === null) await writeDurably(path, canonicalJsonBytes({ ...start }));
+  return new KeptLives(start, (now) => replaceDurably(path, canonicalJsonBytes({ ...now })));
 }
 
 /** For clusters that live no longer than their process. */

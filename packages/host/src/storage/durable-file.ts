@@ -22,14 +22,23 @@ export async function createWhole(
 
 const PLACE = { sequence: 0, salt: 0 };
 
-/**
- * Replaces a small file as a whole: after a crash at any moment it has the old content or the new, and the new once this has
- * resolved. Makes its folder where that is missing. One call at a time for a path. Throws HS-2027.
- */
+/** As `replaceDurably`, and makes its folder where that is missing. */
 export async function writeDurably(path: string, content: Uint8Array, files: LogFiles = nodeLogFiles): Promise<void> {
   try {
     // Also where somebody just made it: then its own name may not be durable yet.
     await files.makeFolder(dirname(path));
+  } catch (thrown) {
+    throw storageError(thrown, `Writing ${path}`);
+  }
+  await replaceDurably(path, content, files);
+}
+
+/**
+ * Replaces a small file as a whole, in a folder that is durable: after a crash at any moment it has the old content or the new, and the
+ * new once this has resolved. One call at a time for a path. Throws HS-2027.
+ */
+export async function replaceDurably(path: string, content: Uint8Array, files: LogFiles = nodeLogFiles): Promise<void> {
+  try {
     await createWhole(files, path, (file) => file.write(frame(content, PLACE, Buffer.alloc(0)), 0));
   } catch (thrown) {
     throw storageError(thrown, `Writing ${path}`);

@@ -18,7 +18,7 @@ const write = promisify(fs.write) as (
   length: number,
   at: number,
 ) => Promise<{ bytesWritten: number }>;
-const fdatasync = promisify(fs.fdatasync);
+const [fdatasync, fsync] = [promisify(fs.fdatasync), promisify(fs.fsync)];
 
 /** The real disk. */
 export const nodeLogFiles: LogFiles = {
@@ -57,14 +57,18 @@ export const nodeLogFiles: LogFiles = {
   syncFolder,
 };
 
+/**
+ * Opening a folder that is in use, and closing what is durable, wait for no disk. By way of the thread pool each would wait for a turn
+ * of a busy process, and clients wait for all of them while an epoch begins.
+ */
 async function syncFolder(path: string): Promise<void> {
   // Windows cannot open folders; its file system keeps the order of names itself.
   if (process.platform === 'win32') return;
-  const folder = await fs.promises.open(path, fs.constants.O_RDONLY);
+  const folder = fs.openSync(path, fs.constants.O_RDONLY);
   try {
-    await folder.sync();
+    await fsync(folder);
   } finally {
-    await folder.close();
+    fs.closeSync(folder);
   }
 }
 
@@ -84,6 +88,6 @@ class NodeLogFile implements LogFile {
   }
 
   async close(): Promise<void> {
-    await promisify(fs.close)(this.#handle);
+    fs.closeSync(this.#handle);
   }
 }
