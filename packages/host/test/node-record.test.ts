@@ -30,7 +30,7 @@ describe('what a node records of itself', () => {
     const time = heldTime();
     const record = new NodeRecord(time);
     record.saw({ type: 'decision', node: 'a', decision, applied: true });
-    await record.proposal(async () => void (time.seconds += 0.3));
+    await record.proposal(Promise.resolve().then(() => void (time.seconds += 0.3)));
     time.seconds += 1;
     expect(record.seconds().at(-1)).toEqual({ at: 1_000_000, decisions: 1, proposals: 1, median: 0.5, p99: 0.5 });
     time.seconds += 300;
@@ -41,7 +41,7 @@ describe('what a node records of itself', () => {
   it('tells apart how proposals end', async () => {
     const record = new NodeRecord(heldTime());
     for (const code of ['HS-2017', 'HS-2018', 'HS-2020'] as const) {
-      const proposing = record.proposal(() => Promise.reject(new HyperSyncError(code, '')));
+      const proposing = record.proposal(Promise.reject(new HyperSyncError(code, '')));
       await expect(proposing).rejects.toMatchObject({ code });
     }
     expect(record.proposals).toEqual({ committed: 0, rejected: 1, unanswered: 1, failed: 1 });

@@ -147,42 +147,32 @@ export class ClientSession implements Reader {
       return this.#answer(id, rejection(id, tooMuch(why)));
     }
     this.#open.set(id, NOTHING_TO_END);
-    const close = (): void => {
-      this.#open.delete(id);
-      share.close(bytes);
-      if (this.#open.size === 0) this.#idle?.();
-    };
-    const reject = (thrown: unknown): void => {
-      this.#answer(id, rejection(id, thrown));
-      close();
-    };
     try {
-      this.#ask(request).then(close, reject);
+      this.#ask(request, bytes);
     } catch (thrown) {
-      reject(thrown);
+      this.#close(id, bytes, rejection(id, thrown));
     }
   }
 
-  /** Until the request has its last answer. */
-  #ask({ id, ask }: Request): Promise<void> {
+  #ask({ id, ask }: Request, bytes: number): void {
     const { handler, client, proposals } = this.#parts;
     if (this.#idle !== null) throw new HyperSyncError('HS-2213', 'The node is stopping.');
     switch (ask.case) {
       case 'propose':
         this.#demand('write');
         if (!proposals.take()) throw tooMuch(`${client.name} proposes too often`);
-        return this.#tell(id, handler.propose(proposeRequest(ask.value), client), encodeCommitted);
+        return this.#tell(id, bytes, handler.propose(proposeRequest(ask.value), client), encodeCommitted);
       case 'read':
-        return this.#tell(id, handler.read(readRequest(ask.value), client), values);
+        return this.#tell(id, bytes, handler.read(readRequest(ask.value), client), values);
       case 'watch':
-        return this.#watch(id, ask.value);
+        return this.#tell(id, bytes, this.#watch(id, ask.value), () => null);
       case 'status':
-        return this.#tell(id, handler.status(client), json);
+        return this.#tell(id, bytes, handler.status(client), json);
       case 'admin': {
         this.#demand('admin');
         const { command, body } = ask.value;
         const limits = { maxBytes: LIMITS.configBytes, maxDepth: 32, source: command };
-        return this.#tell(id, handler.admin(command, parseJson(toUtf8(body), limits), client), json);
+        return this.#tell(id, bytes, handler.admin(command, parseJson(toUtf8(body), limits), client), json);
       }
       case 'unwatch':
       case undefined:
@@ -190,8 +180,19 @@ export class ClientSession implements Reader {
     }
   }
 
-  #tell<T>(id: number, result: Promise<T>, encode: (id: number, result: T) => Uint8Array): Promise<void> {
-    return result.then((value) => this.#answer(id, encode(id, value)));
+  #tell<T>(id: number, bytes: number, result: Promise<T>, encode: (id: number, result: T) => Uint8Array | null): void {
+    result.then(
+      (value) => this.#close(id, bytes, orRejection(encode, id, value)),
+      (thrown: unknown) => this.#close(id, bytes, rejection(id, thrown)),
+    );
+  }
+
+  /** With its last answer; a watch that the client has ended has none. */
+  #close(id: number, bytes: number, answer: Uint8Array | null): void {
+    if (answer !== null) this.#answer(id, answer);
+    this.#open.delete(id);
+    this.#parts.share.close(bytes);
+    if (this.#open.size === 0) this.#idle?.();
   }
 
   /** Throws HS-2211. */
@@ -233,6 +234,18 @@ export class ClientSession implements Reader {
     this.#over = true;
     this.#parts.refused(code, `${this.#parts.client.name} ${what}`);
     this.#parts.hangUp();
+  }
+}
+
+function orRejection<T>(
+  encode: (id: number, result: T) => Uint8Array | null,
+  id: number,
+  result: T,
+): Uint8Array | null {
+  try {
+    return encode(id, result);
+  } catch (thrown) {
+    return rejection(id, thrown);
   }
 }
 

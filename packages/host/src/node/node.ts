@@ -204,7 +204,7 @@ export class Node {
   propose(proposal: Proposal, options: ProposeOptions = {}): Promise<Committed> {
     const { session } = options;
     return this.#traced('propose', options, () =>
-      this.record.proposal(() =>
+      this.record.proposal(
         session === undefined
           ? this.#sessions.use((id, sequence) => this.#propose(proposal, id, sequence, options))
           : this.#propose(proposal, session.id, session.sequence, options),
@@ -217,7 +217,7 @@ export class Node {
    * applied what the read must see. Throws as `propose`.
    */
   read(key: string, options: CallOptions & { readonly level?: ReadLevel } = {}): Promise<ReadAnswer> {
-    return this.#traced('read', options, () => this.record.reading(() => this.#read(key, options)));
+    return this.#traced('read', options, () => this.record.reading(this.#read(key, options)));
   }
 
   /**
@@ -293,7 +293,7 @@ export class Node {
     const { position } = outcome;
     if (position.class !== 'total-order')
       return { node: this.id, position, values: readable(member.descriptor, outcome.values) };
-    await this.#applied(member, position.index, until);
+    if (member.state.applied < position.index) await this.#applied(member, position.index, until);
     return { node: this.id, position, values: member.state.machine.read(key) };
   }
 
@@ -308,12 +308,11 @@ export class Node {
     });
     if (outcome.kind !== 'committed') throw odd(this.id, 'propose', outcome.kind);
     const { position } = outcome;
-    if (position.class === 'total-order') await this.#applied(member, position.index, until);
-    const [answer, certificate] =
-      position.class === 'total-order'
-        ? [member.state.answer(session, sequence), member.certificateOf(position.index)]
-        : [null, new Uint8Array()];
-    return { position, node: this.id, attempts, answer, certificate };
+    if (position.class !== 'total-order')
+      return { position, node: this.id, attempts, answer: null, certificate: new Uint8Array() };
+    if (member.state.applied < position.index) await this.#applied(member, position.index, until);
+    const answer = member.state.answer(session, sequence);
+    return { position, node: this.id, attempts, answer, certificate: member.certificateOf(position.index) };
   }
 
   #ask(
@@ -353,7 +352,6 @@ export class Node {
 
   /** An answer may come before the decision itself does: the leader knew first. */
   async #applied({ state }: EpochMember, index: number, until: number): Promise<void> {
-    if (state.applied >= index) return;
     if (await this.#news.until(() => state.applied >= index, until - performance.now())) return;
     throw new HyperSyncError('HS-2017', `${this.id} did not apply decision ${index} in time.`);
   }

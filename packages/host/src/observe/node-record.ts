@@ -101,27 +101,27 @@ export class NodeRecord {
     this.#stream.push(noted);
   }
 
-  /** Runs a proposal and counts how it ended. */
-  async proposal<T>(propose: () => Promise<T>): Promise<T> {
+  /** Counts how a proposal ends that has just begun, and returns it: no promise more on the way of the answer. */
+  proposal<T>(answer: Promise<T>): Promise<T> {
     const began = this.#seconds();
-    try {
-      const answer = await propose();
+    answer.then(() => {
       const seconds = this.#seconds() - began;
       this.proposals.committed++;
       this.commitLatencies.add(seconds);
       this.#activity.answered(this.#now(), seconds);
-      return answer;
-    } catch (error) {
-      this.proposals[endOf(error)]++;
-      throw error;
-    }
+    }, this.#failed);
+    return answer;
   }
 
-  /** Runs a read; only those that were answered count. */
-  async reading<T>(read: () => Promise<T>): Promise<T> {
+  readonly #failed = (error: unknown): void => void this.proposals[endOf(error)]++;
+
+  /** The same of a read; only those that were answered count. */
+  reading<T>(answer: Promise<T>): Promise<T> {
     const began = this.#seconds();
-    const answer = await read();
-    this.readLatencies.add(this.#seconds() - began);
+    answer.then(
+      () => this.readLatencies.add(this.#seconds() - began),
+      () => {},
+    );
     return answer;
   }
 
