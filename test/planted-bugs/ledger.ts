@@ -85,6 +85,8 @@ export function ledgerTable(): string {
     `| all | ${total(({ mutants }) => mutants)} | ${total(({ caught }) => caught)} | |`,
     '',
     'Each check switched off in turn: the bug named is caught with it and slips through the same seeds without it.',
+    'Three checks are groups of rules, switched off together: `figure 2` and `figure 3` of raft, `acceptors keep the rules` of paxos.',
+    'Their rules overlap, so each group is shown to be needed, not each rule in it ([README](README.md#what-this-does-not-show)).',
     '',
     '| check | needed by |',
     '|---|---|',

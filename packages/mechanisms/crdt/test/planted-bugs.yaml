@@ -120,3 +120,9 @@
   replacement: copy.#fresh = this.#fresh;
   story: A copy of the state shares a list with the original; what one collects, the other forgets.
   run: { check: clone }
+- id: fingerprint-of-the-data-alone
+  file: src/crdt.ts
+  anchor: writeDelta(state, this.#state.whole());
+  replacement: writeDelta(state, this.#state.whole()); return state.digest();
+  story: The fingerprint covers the replicated data and nothing of the protocol around it. The explorer takes a member that waits for its disk for one that has answered, and looks no further.
+  run: { check: fingerprint }
