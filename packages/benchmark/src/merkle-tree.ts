@@ -80,7 +80,10 @@ function shuffled<T>(items: readonly T[]): readonly T[] {
 const usual = (data: Uint8Array): Buffer => createHash('sha256').update(data).digest();
 const fastest = (data: Uint8Array): Buffer => hash('sha256', data, 'buffer');
 
-/** From pairs of key and value to the root; both hash every pair with SHA-256. */
+/**
+ * From pairs of key and value to the root; both hash every pair with SHA-256. Keys in order spare only us a sort, and the usual hash
+ * slows only the peer: so all four cases are held to the budget, not the kindest alone.
+ */
 async function buildRows({ treeOf, rootHash }: Library, { MerkleTree }: Peer): Promise<readonly BenchmarkRow[]> {
   const rows = makeRows();
   const mixed = shuffled(rows);
@@ -94,7 +97,7 @@ async function buildRows({ treeOf, rootHash }: Library, { MerkleTree }: Peer): P
     ],
     ROUNDS,
   );
-  const row = (what: string, ours: string, theirs: string, budget: boolean): BenchmarkRow => {
+  const row = (what: string, ours: string, theirs: string): BenchmarkRow => {
     const [mine, peer] = [timings.get(ours)!, timings.get(theirs)!];
     const ratio = pairedRatio(mine, peer);
     return {
@@ -103,13 +106,14 @@ async function buildRows({ treeOf, rootHash }: Library, { MerkleTree }: Peer): P
       unit: 'ms',
       ours: median(mine),
       peer: { name: PEER, value: median(peer), ratio },
-      budget: budget ? { words: 'at least 3x faster', met: ratio <= 1 / 3 } : null,
+      budget: { words: 'at least 3x faster', met: ratio <= 1 / 3 },
     };
   };
   return [
-    row('build from 100,000 pairs, SHA-256 leaves, keys in order', 'in order', 'usual', true),
-    row('the same, keys in no order (ours sorts)', 'in no order', 'usual', false),
-    row("the same in order, peer with Node's one-shot hash", 'in order', 'fastest', false),
+    row('build from 100,000 pairs, keys in order, peer with createHash', 'in order', 'usual'),
+    row('build, keys in no order (ours sorts), peer with createHash', 'in no order', 'usual'),
+    row("build, keys in order, peer with Node's one-shot hash", 'in order', 'fastest'),
+    row("build, keys in no order, peer with Node's one-shot hash", 'in no order', 'fastest'),
   ];
 }
 

@@ -16,7 +16,18 @@ export function median(values: readonly number[]): number {
   return sorted.length % 2 === 1 ? (sorted[middle] ?? 0) : ((sorted[middle - 1] ?? 0) + (sorted[middle] ?? 0)) / 2;
 }
 
-/** Text for people: one table, and below it, plainly, what is not reached. */
+/** Peers that a machine may lack, by the names that rows give them. Without one, its ratios and their budgets are in no row. */
+const OPTIONAL_PEERS = [
+  { group: 'raft', name: "etcd's library", how: "install Debian's golang-go and golang-etcd-server-dev" },
+  { group: 'cluster', name: 'etcd', how: "install Debian's etcd-server" },
+  {
+    group: 'pbft',
+    name: 'BFT-SMaRt',
+    how: 'build github.com/bft-smart/library, and set BFT_SMART_HOME to a folder with its config and, in jars, the library and what it needs',
+  },
+];
+
+/** Text for people: one table, and below it, plainly, what is not reached and who was not run. */
 export function renderTable(rows: readonly BenchmarkRow[]): string {
   const head = ['what', 'ours', 'peer', 'ratio', 'budget', ''];
   const body = rows.map((row) => [
@@ -38,9 +49,17 @@ export function renderTable(rows: readonly BenchmarkRow[]): string {
   const missed = rows.filter((row) => row.budget?.met === false);
   const verdict =
     missed.length === 0
-      ? 'Every budget is met.'
+      ? 'Every budget in the table is met.'
       : `Not reached: ${missed.map((row) => `${row.group}: ${row.what}`).join('; ')}.`;
-  return [line(head), line(widths.map((width) => '-'.repeat(width))), ...body.map(line), '', verdict, ''].join('\n');
+  const table = [line(head), line(widths.map((width) => '-'.repeat(width))), ...body.map(line)];
+  return [...table, '', verdict, ...notRun(rows), ''].join('\n');
+}
+
+function notRun(rows: readonly BenchmarkRow[]): string[] {
+  return OPTIONAL_PEERS.filter(({ group, name }) => {
+    const measured = rows.filter((row) => row.group === group);
+    return measured.length > 0 && !measured.some(({ peer }) => peer?.name === name);
+  }).map(({ group, name, how }) => `Not run: ${name}, so nothing of ${group} is held against it. To run it, ${how}.`);
 }
 
 function figure(value: number, unit: string): string {
