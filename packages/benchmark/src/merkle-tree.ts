@@ -33,7 +33,11 @@ interface PeerTree {
 }
 
 interface Peer {
-  readonly MerkleTree: new (leaves: readonly Buffer[], hash: (data: Buffer) => Buffer) => PeerTree;
+  readonly MerkleTree: new (
+    leaves: readonly Buffer[],
+    hash: (data: Buffer) => Buffer,
+    options?: { sortLeaves: boolean },
+  ) => PeerTree;
 }
 
 const PEER = nameOfPeer('merkletreejs');
@@ -81,8 +85,8 @@ const usual = (data: Uint8Array): Buffer => createHash('sha256').update(data).di
 const fastest = (data: Uint8Array): Buffer => hash('sha256', data, 'buffer');
 
 /**
- * From pairs of key and value to the root; both hash every pair with SHA-256. Keys in order spare only us a sort, and the usual hash
- * slows only the peer: so all four cases are held to the budget, not the kindest alone.
+ * From pairs of key and value to the root; both hash every pair with SHA-256. Of pairs in no order replicas need a root that does not depend
+ * on it: then both sort. The last row is for whoever needs no such root.
  */
 async function buildRows({ treeOf, rootHash }: Library, { MerkleTree }: Peer): Promise<readonly BenchmarkRow[]> {
   const rows = makeRows();
@@ -94,6 +98,7 @@ async function buildRows({ treeOf, rootHash }: Library, { MerkleTree }: Peer): P
       { name: 'in no order', run: () => void rootHash(treeOf(mixed)) },
       { name: 'usual', run: () => void new MerkleTree(pairs.map(usual), usual).getRoot() },
       { name: 'fastest', run: () => void new MerkleTree(pairs.map(fastest), fastest).getRoot() },
+      { name: 'sorting', run: () => void new MerkleTree(pairs.map(fastest), fastest, { sortLeaves: true }).getRoot() },
     ],
     ROUNDS,
   );
@@ -111,9 +116,9 @@ async function buildRows({ treeOf, rootHash }: Library, { MerkleTree }: Peer): P
   };
   return [
     row('build from 100,000 pairs, keys in order, peer with createHash', 'in order', 'usual'),
-    row('build, keys in no order (ours sorts), peer with createHash', 'in no order', 'usual'),
     row("build, keys in order, peer with Node's one-shot hash", 'in order', 'fastest'),
-    row("build, keys in no order, peer with Node's one-shot hash", 'in no order', 'fastest'),
+    row('build, keys in no order, both sort, peer with the one-shot hash', 'in no order', 'sorting'),
+    { ...row('the same where only we sort: its root depends on the order', 'in no order', 'fastest'), budget: null },
   ];
 }
 

@@ -1,14 +1,11 @@
 import { ByteWriter, sha256 } from '@hypersync/consensus-kit';
+import { inOrder, type Keyed } from './key-order.ts';
 import { leafHash, levelOf, type Row } from './row.ts';
 
 /** A row in the tree, with what is derived from it. Trees of proofs have headers instead of rows. */
 export interface Leaf<R extends Keyed = Row> {
   readonly row: R;
   readonly hash: Uint8Array;
-}
-
-export interface Keyed {
-  readonly key: string;
 }
 
 /**
@@ -77,7 +74,21 @@ export function hashOfPage(
 }
 
 export function leafOf(row: Row): Leaf {
-  return { row, hash: leafHash(row) };
+  return new RowLeaf(row);
+}
+
+/** Keeps its hash only once it was asked for: that takes more memory than the row, and most pages that are read from a disk never change. */
+class RowLeaf implements Leaf {
+  readonly row: Row;
+  #hash: Uint8Array | null = null;
+
+  constructor(row: Row) {
+    this.row = row;
+  }
+
+  get hash(): Uint8Array {
+    return (this.#hash ??= leafHash(this.row));
+  }
 }
 
 /** A page that may still grow at its right end; what follows its last row comes when it is closed. */
@@ -108,15 +119,20 @@ function closeBelow(open: OpenPage[], level: number): Tree {
   for (let top = open[open.length - 1]; top !== undefined && top.level < level; top = open[open.length - 1]) {
     open.pop();
     top.children.push(child);
-    child = pageOf(top.level, top.leaves, top.children);
+    child = hashedPage(top);
   }
   return child;
 }
 
-function inOrder(rows: readonly Row[]): readonly Row[] {
-  for (let i = 1; i < rows.length; i++)
-    if (rows[i - 1]!.key >= rows[i]!.key) return rows.toSorted((a, b) => (a.key < b.key ? -1 : 1));
-  return rows;
+function hashedPage({ level, leaves, children }: OpenPage): Page {
+  const page = pageOf(level, leaves, children);
+  page.hash = hashOfPage(
+    level,
+    leaves.length,
+    (i) => leafHash(leaves[i]!.row),
+    (i) => children[i]?.hash ?? null,
+  );
+  return page;
 }
 
 export function find<R extends Keyed>(tree: Tree<R>, key: string): R | undefined {
