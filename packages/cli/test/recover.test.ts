@@ -1,10 +1,11 @@
 import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { lockDataFolder } from '@hypersync/host';
+import { createNode, lockDataFolder } from '@hypersync/host';
 import { freePort } from '@hypersync/network';
 import { afterAll, expect, it } from 'vitest';
 import { hostWith } from '../../api/test/running.ts';
+import { Sum } from '../../examples/src/embedded-sum/sum.ts';
 import { program, programWith } from './program.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'hypersync recover '));
@@ -33,4 +34,29 @@ it('recover finds the data of a service where its unit has put it, leaves it to 
   // It may be a volume of its own, in a container where nothing else can be written.
   expect([statSync(data).ino, readdirSync(join(folder, 'services'))]).toEqual([ino, ['n1']]);
   expect(existsSync(join(data, 'before-recovery/1/begin'))).toBe(true);
+});
+
+it('neither recover nor serve touches the data of an application with a state machine of its own', async () => {
+  const host = hostWith('raft');
+  const [out, bindAddress] = [join(folder, 'embedded'), `127.0.0.1:${await freePort()}`];
+  await program(null, 'certs', '--nodes', `n1=${bindAddress},n2=127.0.0.1:1,n3=127.0.0.1:2`, '--out', out);
+  const dataDir = join(out, 'n1/data');
+  const peers = ['n2', 'n3'].map((id, i) => ({ id, address: `127.0.0.1:${i + 1}` }));
+  const made = createNode({
+    host: await host,
+    nodeId: 'n1',
+    bindAddress,
+    peers,
+    mechanism: 'raft',
+    dataDir,
+    credentials: null,
+  });
+  made.registerStateMachine(new Sum());
+  await (await made.start()).stop({ drainMs: 0 });
+  const config = ['--config', join(out, 'n1/node.yaml')];
+  const refused = { code: 78, err: expect.stringMatching(/HS-2051[^]*state machine[^]*What to do: .*recover\(\)/) };
+  expect(await program(host, 'recover', ...config, '--force-new-cluster')).toMatchObject(refused);
+  const serve = ['serve', ...config, '--api-address', '127.0.0.1:0'];
+  expect(await programWith({ interrupted: AbortSignal.abort() }, host, ...serve)).toMatchObject(refused);
+  expect(readdirSync(join(dataDir, 'epochs'))).toEqual(['1']);
 });

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createNode, type Node } from '@hypersync/host';
+import { createNode, type NewNode, type Node } from '@hypersync/host';
 import { afterAll, expect, it } from 'vitest';
 import { handMadeHost } from '../../host/test/hand-made.ts';
 import { realMechanism } from '../../host/test/real.ts';
@@ -13,12 +13,12 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 const text = (bytes: Uint8Array | null | undefined): string => Buffer.from(bytes ?? []).toString();
 
-it('three nodes with a state machine of their own have one sum, also after a restart', async () => {
+it('three nodes with a state machine of their own have one sum, also after a restart, and after two are lost', async () => {
   const host = await handMadeHost([await realMechanism('raft')]);
   const peers = await Promise.all(
     ['n1', 'n2', 'n3'].map(async (id) => ({ id, address: `127.0.0.1:${await freePort()}` })),
   );
-  const start = ({ id, address }: (typeof peers)[number]): Promise<Node> => {
+  const make = ({ id, address }: (typeof peers)[number], joins = false): NewNode => {
     const dataDir = join(folder, id);
     const made = createNode({
       host,
@@ -28,10 +28,12 @@ it('three nodes with a state machine of their own have one sum, also after a res
       mechanism: 'raft',
       dataDir,
       credentials: null,
+      joins,
     });
     made.registerStateMachine(new Sum());
-    return made.start();
+    return made;
   };
+  const start = (peer: (typeof peers)[number]): Promise<Node> => make(peer).start();
   const nodes = await Promise.all(peers.map(start));
   expect(text((await nodes[0]!.propose('5')).answer)).toBe('5');
   expect(text((await nodes[1]!.propose('7')).answer)).toBe('12');
@@ -39,6 +41,13 @@ it('three nodes with a state machine of their own have one sum, also after a res
   nodes[2] = await start(peers[2]!);
   expect(text((await nodes[2].read('')).values[0])).toBe('12');
   await Promise.all(nodes.map((node) => node.stop({ drainMs: 0 })));
+
+  for (const lost of ['n1', 'n2']) rmSync(join(folder, lost), { recursive: true });
+  const left = make(peers[2]!);
+  await left.recover();
+  const again = await Promise.all([left.start(), make(peers[0]!, true).start()]);
+  expect(text((await again[0].propose('1', { timeoutMs: 20_000 })).answer)).toBe('13');
+  await Promise.all(again.map((node) => node.stop({ drainMs: 0 })));
 });
 
 it('the guide to integration shows this very class', () => {

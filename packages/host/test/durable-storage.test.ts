@@ -2,8 +2,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
-import { durableStorage } from '../src/node/durable-storage.ts';
+import { claimForMachine, durableStorage } from '../src/node/durable-storage.ts';
 import type { Entrance } from '../src/node/epoch.ts';
+import type { StateMachine } from '../src/state/state-machine.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'hypersync data '));
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
@@ -27,6 +28,11 @@ it('finds the newest epoch that was begun, and forgets those that nobody needs',
 it('refuses the folder of another node', async () => {
   await durableStorage(folder, 'a');
   await expect(durableStorage(folder, 'b')).rejects.toMatchObject({ code: 'HS-2051' });
+});
+
+it('refuses keys and values to the machine of an application', async () => {
+  await durableStorage(folder, 'a');
+  await expect(claimForMachine(folder, {} as StateMachine, false)).rejects.toMatchObject({ code: 'HS-2051' });
 });
 
 it('refuses an epoch whose log was taken away: the node would forget what it promised', async () => {

@@ -12,7 +12,8 @@ export const NODE_ERRORS = {
   },
   'HS-2051': {
     title: 'Data folder belongs to another node',
-    cause: 'The data folder was written by a node with another name, or of another cluster.',
+    cause:
+      'The data folder was written by a node with another name, of another cluster, or with another state machine.',
     hint: 'Correct data_dir: a node goes on in the folder that it wrote itself.',
     exit: 78,
     http: 500,

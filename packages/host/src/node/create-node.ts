@@ -1,4 +1,4 @@
-import { createPrivateKey } from 'node:crypto';
+import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { errorFrom, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { openTransport, type Credentials, type DiscoverySource, type GrpcTransport } from '@hypersync/network';
@@ -15,12 +15,13 @@ import { recorderIn } from '../replay/replay-node.ts';
 import { KeyValue } from '../state/key-value.ts';
 import type { StateMachine } from '../state/state-machine.ts';
 import { systemTime, type Time } from '../time.ts';
-import { durableStorage } from './durable-storage.ts';
+import { claimForMachine, durableStorage, keepEpochsBefore } from './durable-storage.ts';
 import type { Epoch } from './epoch.ts';
 import type { Traces } from '../observe/traces.ts';
 import type { NodeParts } from './node-parts.ts';
 import type { NodeEvent } from './node-event.ts';
 import { Node } from './node.ts';
+import { refound, salvage } from './remains.ts';
 
 /** A member as this node's configuration has it. */
 export interface PeerOptions {
@@ -81,6 +82,12 @@ export interface NewNode {
   registerStateMachine(machine: StateMachine): void;
   /** Listens, goes on from what is durable, or founds the cluster with its peers. */
   start(): Promise<Node>;
+  /**
+   * Before `start`, once, when the majority is gone for good: what this node has, as its state machine makes it, begins a later epoch with
+   * `peers` as the other members. Nothing else may use the data folder meanwhile. Throws as `start`, HS-2050 for an empty folder,
+   * HS-2053 for a mechanism where one member cannot speak for all; then the folder is as it was.
+   */
+  recover(): Promise<Epoch>;
   /** Once started: for connections from now on; those that are open stay. Throws HS-2202, and then nothing has changed. */
   reload(credentials: Credentials): void;
   /** Who was refused as a peer, by code: as `GrpcTransport.refusals`. */
@@ -89,7 +96,7 @@ export interface NewNode {
 
 /**
  * One member of a cluster of machines. Throws HS-2012 to HS-2016 for what this installation or the mechanism does not allow,
- * HS-2051 for a data folder of another node, HS-22xx when it cannot listen.
+ * HS-2051 for a data folder of another node or state machine, HS-22xx when it cannot listen.
  */
 export function createNode(options: CreateNodeOptions): NewNode {
   let machine: StateMachine = new KeyValue();
@@ -97,6 +104,7 @@ export function createNode(options: CreateNodeOptions): NewNode {
   return {
     registerStateMachine: (own) => void (machine = own),
     start: () => start(options, machine, (opened) => void (transport = opened)),
+    recover: () => recover(options, machine),
     reload: (credentials) => transport?.reload(credentials),
     refusals: () => transport?.refusals() ?? new Map(),
   };
@@ -108,26 +116,19 @@ async function start(
   onTransport: (transport: GrpcTransport) => void,
 ): Promise<Node> {
   const { host, nodeId: self, random = systemRandom } = options;
-  const signingKey = options.signingKey === undefined ? null : createPrivateKey(options.signingKey);
-  if (signingKey !== null && signingKey.asymmetricKeyType !== 'ed25519')
-    throw new HyperSyncError('HS-1007', 'The signing key is of another kind than Ed25519.');
+  const signingKey = signingKeyOf(options);
   const addresses = new Map(options.peers.map(({ id, address }) => [id, address]));
   const realms = realmSource(host.parts, { ...DEFAULT_LIMITS, ...options.limits }, 'per-node');
-  const admit = ({ mechanism, members }: Epoch, from: number | null): void => {
-    const plugin = host.plugin(mechanism);
-    if (from !== null && members.length > from) checkGrowth(host.limits, systemTime.wall().at / 1000);
-    checkNodes(members.length, plugin.entry, host.limits, from === null ? 'present' : 'work');
-    const keyless = members.filter(({ publicKey }) => publicKey === '').map(({ id }) => id);
-    demandKeys(plugin.descriptor, keyless);
-  };
+  const admit = admission(host);
   const storage = await durableStorage(options.dataDir, self, {
     random,
     onCut: (cut) => node.emit({ type: 'log-cut', node: self, ...cut }),
   });
   // What the cluster was founded with may be uninstalled long since.
   const latest = await storage.latest();
-  const epoch = latest?.beginning.epoch ?? foundingEpoch(options, signingKey === null ? '' : publicKeyOf(signingKey));
+  const epoch = latest?.beginning.epoch ?? foundingEpoch(options);
   admit(epoch, latest === null ? epoch.members.length : null);
+  await claimForMachine(options.dataDir, machine, latest === null);
   const node: Node = new Node(
     {
       self,
@@ -163,6 +164,33 @@ async function start(
   }
 }
 
+async function recover(options: CreateNodeOptions, machine: StateMachine): Promise<Epoch> {
+  const { host, dataDir, nodeId: self, random } = options;
+  const remains = await salvage(host, dataDir, self, machine);
+  const founding = { ...remains.epoch, members: membersOf(options) };
+  admission(host)(founding, founding.members.length);
+  const epoch = await refound(remains, { dataDir, founding, self }, random);
+  await keepEpochsBefore(dataDir, epoch.number);
+  return epoch;
+}
+
+function admission(host: Host): NodeParts['admit'] {
+  return ({ mechanism, members }, from) => {
+    const plugin = host.plugin(mechanism);
+    if (from !== null && members.length > from) checkGrowth(host.limits, systemTime.wall().at / 1000);
+    checkNodes(members.length, plugin.entry, host.limits, from === null ? 'present' : 'work');
+    const keyless = members.filter(({ publicKey }) => publicKey === '').map(({ id }) => id);
+    demandKeys(plugin.descriptor, keyless);
+  };
+}
+
+function signingKeyOf({ signingKey: pem }: CreateNodeOptions): KeyObject | null {
+  const signingKey = pem === undefined ? null : createPrivateKey(pem);
+  if (signingKey !== null && signingKey.asymmetricKeyType !== 'ed25519')
+    throw new HyperSyncError('HS-1007', 'The signing key is of another kind than Ed25519.');
+  return signingKey;
+}
+
 function networkOf(
   options: CreateNodeOptions,
   emit: (event: NodeEvent) => void,
@@ -186,16 +214,20 @@ function networkOf(
   };
 }
 
-function foundingEpoch({ host, nodeId, peers, weight = 1, mechanism, config }: CreateNodeOptions, key: string): Epoch {
+function foundingEpoch(options: CreateNodeOptions): Epoch {
+  const { host, mechanism } = options;
+  const config = plainConfig({ ...host.plugin(mechanism).entry.config, ...options.config });
+  return { number: 1, mechanism, config, members: membersOf(options) };
+}
+
+function membersOf(options: CreateNodeOptions): Epoch['members'] {
+  const { nodeId, peers, weight = 1 } = options;
+  const signingKey = signingKeyOf(options);
+  const self = { id: nodeId, address: '', weight, publicKey: signingKey === null ? '' : publicKeyOf(signingKey) };
   const others = peers
     .filter(({ id }) => id !== nodeId)
     .map((peer) => ({ id: peer.id, address: '', weight: peer.weight ?? 1, publicKey: peer.publicKey ?? '' }));
-  return {
-    number: 1,
-    mechanism,
-    config: plainConfig({ ...host.plugin(mechanism).entry.config, ...config }),
-    members: [{ id: nodeId, address: '', weight, publicKey: key }, ...others].sort((a, b) => (a.id < b.id ? -1 : 1)),
-  };
+  return [self, ...others].sort((a, b) => (a.id < b.id ? -1 : 1));
 }
 
 /** Machines' clocks differ: mechanisms that ask for the time are told by how much. */

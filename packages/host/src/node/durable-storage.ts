@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { HyperSyncError, LIMITS, systemRandom, type Random } from '@hypersync/base';
 import { BorderReader, BorderWriter, encodeEntries, readEntries, type NodeId } from '@hypersync/interface';
 import { nodeLockFiles } from '@hypersync/store';
+import { KeyValue } from '../state/key-value.ts';
+import type { StateMachine } from '../state/state-machine.ts';
 import { readDurable, writeDurably } from '../storage/durable-file.ts';
 import type { Disk } from '../storage/disk.ts';
 import { parseFileName } from '../storage/log-format.ts';
@@ -22,6 +24,7 @@ type OnCut = (cut: NonNullable<Recovery['cut']>) => void;
  * A node's data folder:
  *
  *     node             whose it is
+ *     application      that its state is of an application's own machine, not keys and values
  *     lives            which folder this is, and those of the other members in this epoch
  *     epochs/<k>/begin how epoch k began here
  *     epochs/<k>/used  that there is such a log
@@ -63,6 +66,28 @@ export async function durableStorage(
         if (epoch < before) await rm(join(epochs, String(epoch)), { recursive: true, force: true });
     },
   };
+}
+
+/**
+ * A machine would go through the log of another one without a complaint, and its snapshot would take the log's place. `isNew`: no
+ * epoch has begun in the folder. Throws HS-2051.
+ */
+export async function claimForMachine(directory: string, machine: StateMachine, isNew: boolean): Promise<void> {
+  const mark = join(directory, 'application');
+  const [isMarked, isOwn] = [(await readDurable(mark, 16)) !== null, !(machine instanceof KeyValue)];
+  if (isMarked === isOwn) return;
+  if (isMarked)
+    throw new HyperSyncError('HS-2051', `${directory} is of an application with a state machine of its own.`, {
+      hint: 'Only that application can work with it: after registerStateMachine it calls start(), or recover() when the majority is gone for good.',
+    });
+  if (isNew) return writeDurably(mark, Buffer.of(1));
+  throw new HyperSyncError(
+    'HS-2051',
+    `${directory} holds keys and values, not the state of an application's machine.`,
+    {
+      hint: 'Register no state machine, or found a new cluster in empty folders.',
+    },
+  );
 }
 
 /** Keeps other programs out of a data folder until what it returns is called, or the process ends. Throws HS-2026, HS-2027. */

@@ -12,7 +12,7 @@ import { realmSource, type RealmSource } from '../realms.ts';
 import { KeyValue } from '../state/key-value.ts';
 import type { StateMachine } from '../state/state-machine.ts';
 import { systemTime } from '../time.ts';
-import { durableStorage } from './durable-storage.ts';
+import { claimForMachine, durableStorage } from './durable-storage.ts';
 import type { Beginning, Entrance, Epoch } from './epoch.ts';
 import { canGoOn } from './moves.ts';
 import { memoryStorage } from './node-storage.ts';
@@ -47,7 +47,7 @@ export async function refound(
 /**
  * What a node that lost its majority still has: its own copy of the log, taken as if a quorum had the same. Nothing of the data folder
  * changes. Decisions that only the lost members knew are gone; what they had not decided yet may be in. Throws HS-2050 for an
- * empty folder, HS-2053 for a mechanism whose members must outvote liars, or that holds its own state.
+ * empty folder, HS-2051 for one of another machine, HS-2053 for a mechanism whose members must outvote liars, or that holds its own state.
  */
 export async function salvage(
   host: Host,
@@ -58,6 +58,7 @@ export async function salvage(
   const storage = await durableStorage(dataDir, self);
   const entrance = await storage.latest();
   if (entrance === null) throw new HyperSyncError('HS-2050', `${dataDir} holds no epoch to recover.`);
+  await claimForMachine(dataDir, machine, false);
   const last = entrance.beginning;
   const { descriptor } = host.plugin(last.epoch.mechanism);
   if (descriptor.guarantee !== 'total-order') throw holdsItself(descriptor.id);
