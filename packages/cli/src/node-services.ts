@@ -69,7 +69,7 @@ export async function serveClients(
   const credentials = readCredentials(configuration);
   return openClientService({
     listen,
-    tokens: readTokens(configuration) ?? [],
+    tokens: readTokens(configuration),
     handler: clientHandler(node, audit),
     ...(credentials === null ? { insecure: true } : { credentials }),
   });

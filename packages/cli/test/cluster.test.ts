@@ -15,7 +15,7 @@ beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'hypersync commands '));
   running = await startRunning({ mechanisms: ['raft', 'paxos', 'crdt'] });
   const handler = clientHandler(running.nodes[0]!);
-  clients = await openClientService({ listen: '127.0.0.1:0', insecure: true, tokens: [], handler });
+  clients = await openClientService({ listen: '127.0.0.1:0', insecure: true, tokens: null, handler });
   await running.nodes[0]!.propose('first', { timeoutMs: 30_000 });
 });
 afterAll(async () => {

@@ -8,7 +8,7 @@ it('a watch misses nothing when its node is lost and the cluster goes on with an
   await using running = await startRunning({ mechanisms: ['raft', 'paxos'] });
   const [first, second] = running.nodes as [(typeof running.nodes)[0], (typeof running.nodes)[0]];
   const open = (node: typeof first) =>
-    openClientService({ listen: '127.0.0.1:0', insecure: true, tokens: [], handler: clientHandler(node) });
+    openClientService({ listen: '127.0.0.1:0', insecure: true, tokens: null, handler: clientHandler(node) });
   const [lost, left] = [await open(second), await open(first)];
   const client = connect({ addresses: [lost.address, left.address], insecure: true, timeoutMs: 30_000 });
   const write = (value: number) => first.propose({ key: 'n', value: String(value) }, { timeoutMs: 30_000 });

@@ -83,7 +83,7 @@ describe('a client', () => {
       status: async () => ({ node: 'n' }),
       admin: async () => null,
     };
-    const service = await openClientService({ listen: '127.0.0.1:0', insecure: true, tokens: [], handler });
+    const service = await openClientService({ listen: '127.0.0.1:0', insecure: true, tokens: null, handler });
     open.push(service);
     return { service, asked };
   };

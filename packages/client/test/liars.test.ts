@@ -21,7 +21,7 @@ async function clientOf(timeoutMs: number, ...nodes: readonly [string, Partial<C
     const credentials = { ca, ...issued.nodes.get(id)! };
     const service = await openClientService({
       listen: '127.0.0.1:0',
-      tokens: [],
+      tokens: null,
       credentials,
       handler: handler as ClientHandler,
     });

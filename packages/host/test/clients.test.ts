@@ -11,7 +11,7 @@ import { startNodes } from './running-nodes.ts';
 /** `host:port` of a service for clients, until the test is over. */
 async function served(node: Node, lies: Partial<ClientHandler> = {}): Promise<string> {
   const handler = { ...clientHandler(node), ...lies };
-  const service = await openClientService({ listen: '127.0.0.1:0', insecure: true, tokens: [], handler });
+  const service = await openClientService({ listen: '127.0.0.1:0', insecure: true, tokens: null, handler });
   onTestFinished(() => service.close({ drainMs: 0 }));
   return service.address;
 }

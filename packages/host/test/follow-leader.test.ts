@@ -14,7 +14,7 @@ it('a busy client finds the leader of a real cluster, unless it is to stay', asy
   const leaderLast = running.nodes.toSorted((a, b) => Number(a.leader === a.id) - Number(b.leader === b.id));
   const addresses: string[] = [];
   for (const handler of leaderLast.map((node) => clientHandler(node))) {
-    const service = await openClientService({ listen: '127.0.0.1:0', insecure: true, tokens: [], handler });
+    const service = await openClientService({ listen: '127.0.0.1:0', insecure: true, tokens: null, handler });
     opened.defer(() => service.close({ drainMs: 0 }));
     addresses.push(service.address);
   }

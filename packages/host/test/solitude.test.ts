@@ -54,7 +54,7 @@ describe('a node that sees no quorum', () => {
     await using running = await startNodes({ host, mechanism: 'raft', nodes: 3 });
     const [first, ...others] = running.nodes;
     const handler = clientHandler(first!);
-    const service = await openClientService({ listen: '127.0.0.1:0', insecure: true, tokens: [], handler });
+    const service = await openClientService({ listen: '127.0.0.1:0', insecure: true, tokens: null, handler });
     const client = connect({ addresses: [service.address], insecure: true, timeoutMs: 5000 });
     try {
       await client.propose('color', 'blue');

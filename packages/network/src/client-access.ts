@@ -19,29 +19,29 @@ export interface ClientToken {
 }
 
 /**
- * Says who a client is: by its token, else by its certificate. On a plain listener without tokens whoever reaches it, from this
+ * Says who a client is: by its token, else by its certificate. On a plain listener without a list of tokens whoever reaches it, from this
  * machine, is its administrator.
  */
 export class ClientAccess {
-  /** May be replaced at any time. */
-  tokens: readonly ClientToken[];
+  /** May be replaced at any time. An empty list is one whose last token was taken back. */
+  tokens: readonly ClientToken[] | null;
 
-  constructor(tokens: readonly ClientToken[]) {
+  constructor(tokens: readonly ClientToken[] | null) {
     this.tokens = tokens;
   }
 
   /** `authorization` is the header's text, empty without one. Throws HS-2210. */
   identify(authorization: string, socket: Socket): ClientIdentity {
     if (authorization !== '') {
-      const holder = holderOf(authorization.replace(/^Bearer /i, ''), this.tokens);
+      const holder = holderOf(authorization.replace(/^Bearer /i, ''), this.tokens ?? []);
       if (holder === null) throw new HyperSyncError('HS-2210', 'the token is not known');
       return holder;
     }
     if (!(socket instanceof TLSSocket)) {
-      if (this.tokens.length === 0) return { name: 'this machine', role: 'admin' };
+      if (this.tokens === null) return { name: 'this machine', role: 'admin' };
       throw new HyperSyncError('HS-2210', 'a token is needed');
     }
-    const identity = certifiedClient(socket, this.tokens);
+    const identity = certifiedClient(socket, this.tokens ?? []);
     if (identity === null) throw new HyperSyncError('HS-2210', 'a token or the certificate of a client is needed');
     return identity;
   }

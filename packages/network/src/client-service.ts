@@ -16,9 +16,10 @@ export interface ClientServiceOptions {
   /** `host:port`; port 0 takes a free one. */
   readonly listen: string;
   readonly credentials?: Credentials;
-  /** Instead of credentials: plain text, on loopback only. Without tokens, everybody on this machine is administrator. */
+  /** Instead of credentials: plain text, on loopback only. */
   readonly insecure?: true;
-  readonly tokens: readonly ClientToken[];
+  /** With null and plain text, everybody on this machine is administrator; with an empty list nobody is. */
+  readonly tokens: readonly ClientToken[] | null;
   readonly handler: ClientHandler;
   /** Default: those of `LIMITS`. */
   readonly limits?: Partial<ClientLimits>;

@@ -251,7 +251,7 @@ describe('the service', () => {
 
   it('speaks plain text on this machine only, and there to whoever comes, if it has no tokens', async () => {
     const handler = new FakeNode();
-    const open = client(await serve(handler, { insecure: true, tokens: [] }), { insecure: true });
+    const open = client(await serve(handler, { insecure: true, tokens: null }), { insecure: true });
     expect(await open.admin('x', {})).toBeNull();
     const closed = client(await serve(handler, { insecure: true }), { insecure: true });
     await expect(closed.status()).rejects.toEqual(withCode('HS-2210'));
@@ -261,6 +261,12 @@ describe('the service', () => {
     );
     await expect(openClientService({ listen: '127.0.0.1:0', tokens: TOKENS, handler })).rejects.toEqual(refused);
     expect(() => connectClient({ addresses: ['127.0.0.1:1'] })).toThrow(expect.objectContaining({ code: 'HS-2203' }));
+  });
+
+  it('lets nobody in once the last token is taken back, in plain text either', async () => {
+    const service = await serve(new FakeNode(), { insecure: true });
+    service.changeTokens([]);
+    await expect(client(service, { insecure: true }).admin('x', {})).rejects.toEqual(withCode('HS-2210'));
   });
 
   it('certificates of clients open nothing between members', async () => {
