@@ -28,6 +28,11 @@ export function isLoopback(host: string): boolean {
   return family === 0 ? host === 'localhost' : loopback.check(host, family === 6 ? 'ipv6' : 'ipv4');
 }
 
+/** Whether others can reach an API that listens there. Throws HS-1007. */
+export function isBeyondLoopback(text: string): boolean {
+  return !isLoopback(parseListen(text).host);
+}
+
 /** Where the API may listen. Throws HS-1007, and HS-2312 where others could reach it without tokens or listen in. */
 export function safeListenAddress(
   text: string,

@@ -1,6 +1,6 @@
 import { createPrivateKey } from 'node:crypto';
 import { HyperSyncError, LIMITS } from '@hypersync/base';
-import { parseTokens, safeListenAddress } from '@hypersync/api';
+import { isBeyondLoopback, parseTokens, safeListenAddress } from '@hypersync/api';
 import type { NodeConfiguration } from '@hypersync/manifest';
 import { listenAddress, memberTlsOptions, type ClientToken } from '@hypersync/network';
 import { publicKeyOf } from './cluster-files.ts';
@@ -16,15 +16,20 @@ export function checkStart(configuration: NodeConfiguration): void {
   const credentials = readCredentials(configuration);
   if (credentials !== null) memberTlsOptions(nodeId, credentials);
   checkSigningKey(configuration);
-  const tokens = readTokens(configuration);
+  readTokens(configuration);
   const hasTls = credentials !== null;
   checkPorts([
     { key: 'bind_address', ...listenAddress(bindAddress, hasTls) },
     ...(clientAddress === null ? [] : [{ key: 'client_address', ...listenAddress(clientAddress, hasTls) }]),
     ...(apiAddress === null
       ? []
-      : [{ key: 'api_address', ...safeListenAddress(apiAddress, { hasTokens: tokens !== null, hasTls }) }]),
+      : [{ key: 'api_address', ...safeListenAddress(apiAddress, { hasTokens: isApiGuarded(configuration), hasTls }) }]),
   ]);
+}
+
+/** Whether callers of the REST API must say who they are: where others reach it, certificates do for that without any token. */
+export function isApiGuarded({ apiAddress, apiTokens, tls }: NodeConfiguration): boolean {
+  return apiTokens !== null || (tls !== null && apiAddress !== null && isBeyondLoopback(apiAddress));
 }
 
 /** Null where nobody needs one. */

@@ -2,6 +2,7 @@ import { LIMITS } from '@hypersync/base';
 import { connect, type Client } from '@hypersync/client';
 import type { NodeConfiguration } from '@hypersync/manifest';
 import type { ClientCredentials } from '@hypersync/network';
+import { isApiGuarded } from './check-start.ts';
 import { findConfiguration, offerOfVendor, readConfiguration, readCredentials } from './configuration.ts';
 import { aborted, absolute, wrongUsage, type Context } from './context.ts';
 import { readBytes } from './files.ts';
@@ -32,7 +33,7 @@ export function remoteOf(context: Context, flags: NodeFlags): Remote {
   const address = named ?? configuration?.apiAddress;
   if (address == null)
     throw wrongUsage('Which node? Neither --api nor a configuration with api_address says.', ADDRESSES);
-  const isTls = configuration?.apiTokens != null && configuration.tls !== null;
+  const isTls = configuration?.tls != null && isApiGuarded(configuration);
   return new Remote({
     api: named === undefined ? `${isTls ? 'https' : 'http'}://${reachable(address)}` : urlOf(named),
     token: textOf(context, flags.tokenFile ?? environment.env['HYPERSYNC_TOKEN_FILE']),

@@ -11,7 +11,7 @@ import {
 } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/manifest';
 import { openClientService, type ClientService, type Credentials, type Refusal } from '@hypersync/network';
-import { readTokens } from './check-start.ts';
+import { isApiGuarded, readTokens } from './check-start.ts';
 import { readCredentials } from './configuration.ts';
 import type { Context } from './context.ts';
 
@@ -30,7 +30,7 @@ export interface ApiParts {
   readonly select?: (selection: Selection) => Promise<void>;
 }
 
-/** Null where none is configured. With tokens it speaks TLS, with the certificate of the node, and takes those of clients. */
+/** Null where none is configured. Where it is guarded it speaks TLS, with the certificate of the node, and takes those of clients. */
 export async function startApi(
   { environment }: Context,
   configuration: NodeConfiguration,
@@ -39,7 +39,7 @@ export async function startApi(
   const { apiAddress } = configuration;
   if (apiAddress === null) return null;
   const { credentials } = shown;
-  const tokens = readTokens(configuration);
+  const tokens = isApiGuarded(configuration) ? (readTokens(configuration) ?? []) : null;
   return openApi({
     host,
     catalog: environment.catalog(),
@@ -109,7 +109,7 @@ export function reloadAccess(
     if (credentials !== null) {
       node.reload(credentials);
       clients?.reload(credentials);
-      if (tokens !== null) api?.reload(credentials);
+      if (isApiGuarded(configuration)) api?.reload(credentials);
       shown.credentials = credentials;
     }
     if (tokens !== null) for (const service of [clients, api]) service?.changeTokens(tokens);

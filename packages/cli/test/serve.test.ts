@@ -36,14 +36,19 @@ interface Served {
 }
 
 /** A member whose cluster is away, in this process: it runs, and everybody who may can ask it. */
-async function serve(): Promise<Served> {
+async function serve(
+  env: Readonly<Record<string, string>> = {
+    CONSENSUS_API_TOKENS: join(folder, 'tokens'),
+    CONSENSUS_API_ADDRESS: '127.0.0.1:0',
+  },
+): Promise<Served> {
   const interrupted = new AbortController();
   const first = Promise.withResolvers<string>();
   const log: Record<string, unknown>[] = [];
   let hangUp = (): void => {};
   const ended = programWith(
     {
-      env: { CONSENSUS_API_TOKENS: join(folder, 'tokens') },
+      env,
       interrupted: interrupted.signal,
       stdout: { write: (text) => first.resolve(text) },
       stderr: { write: (text) => void (text.startsWith('{') && log.push(JSON.parse(text) as Record<string, unknown>)) },
@@ -53,8 +58,6 @@ async function serve(): Promise<Served> {
     'serve',
     '--config',
     configuration,
-    '--api-address',
-    '127.0.0.1:0',
     '--output',
     'json',
   );
@@ -79,7 +82,7 @@ describe('what keeps a node from starting', () => {
     ['a signing key that is none', 'HS-1007', /signing\.key/, 'node.yaml'],
     ['a port that no machine has', 'HS-2201', /(bind_address: .*:)\d+/, '$170010'],
     ['one port for two services', 'HS-1007', /(bind_address: (.*)\n +client_address:).*/, '$1 $2'],
-    ['an API that is open to everybody', 'HS-2312', /api_address: .*/, 'api_address: "0.0.0.0:0"'],
+    ['an API that is open to everybody', 'HS-2312', /(api_address: ).*([^]*tls_enabled: )true/, '$1"0.0.0.0:0"$2false'],
   ])('%s: validate says the same as serve', async (_, problem, from, to) => {
     await certify(`n1=127.0.0.1:${await freePort()},n2=127.0.0.1:1,n3=127.0.0.1:2`);
     const installed = hostWith('raft', 'simple-bft');
@@ -124,6 +127,25 @@ describe('a node of hypersync serve', () => {
     node.hangUp();
     expect(node.told('access.read')).toHaveLength(1);
     expect(await expiries()).toEqual({ peers: onDisk(), api: onDisk() });
+    expect(await node.stop()).toBe(0);
+  });
+
+  it('beyond loopback and without tokens, lets those into the REST API who have a certificate', async () => {
+    await certify(`n1=127.0.0.1:${await freePort()},n2=127.0.0.1:1,n3=127.0.0.1:2`);
+    const port = await freePort();
+    const written = readFileSync(configuration, 'utf8');
+    writeFileSync(configuration, written.replace(/api_address: .*/, `api_address: "0.0.0.0:${port}"`));
+    const node = await serve({});
+    expect(await program(null, 'members', '--config', configuration)).toMatchObject({ code: 0 });
+    const stranger = await program(
+      null,
+      'members',
+      '--api',
+      `https://127.0.0.1:${port}`,
+      '--ca',
+      join(folder, 'ca.crt'),
+    );
+    expect(stranger.err).toContain('HS-2301');
     expect(await node.stop()).toBe(0);
   });
 
