@@ -1,5 +1,7 @@
+import { loadCatalog } from '@hypersync/manifest';
 import { expect, it } from 'vitest';
-import { checkGrowth, type NodeLimits } from '../src/node-limits.ts';
+import { checkGrowth, checkNodes, type NodeLimits } from '../src/node-limits.ts';
+import { SEQUENCER, verifiedPlugin } from './hand-made.ts';
 
 const DAY = 86_400_000;
 const license = {
@@ -28,4 +30,18 @@ it('a cluster grows while its license runs, and not after it', () => {
   expect([5, 50, 105, 120].map((day) => codeAt(day))).toEqual(['HS-1302', null, 'HS-1305', 'HS-1303']);
   expect(codeAt(50, 105)).toBe('HS-1304');
   expect(() => checkGrowth({ ...limits, tier: 'core', license: null }, 0)).not.toThrow();
+});
+
+it('names the first tier of the catalogue that allows so many nodes', () => {
+  const { tiers } = loadCatalog();
+  const { entry } = verifiedPlugin(SEQUENCER);
+  for (const nodes of [9, 1000, ...tiers.flatMap(({ maxNodes }) => (maxNodes > 8 ? [maxNodes, maxNodes + 1] : []))]) {
+    const { id, title } = tiers.find(({ maxNodes }) => maxNodes === 0 || nodes <= maxNodes)!;
+    expect(() => checkNodes(nodes, entry, { ...limits, tier: 'core', byTier: 8 }), `${nodes} nodes`).toThrow(
+      expect.objectContaining({
+        hint: expect.stringContaining(title),
+        details: expect.objectContaining({ liftedBy: id }),
+      }),
+    );
+  }
 });
