@@ -16,6 +16,7 @@ const messages: fc.Arbitrary<PeerMessage> = fc.oneof(
   fc.record({ t: fc.constant('ready' as const), id: count, problem: text }),
   fc.record({ t: fc.constant('vouch' as const), epoch: count, beginning: text, plugin: text, signature: bytes }),
   fc.record({ t: fc.constant('life' as const), epoch: count, record: text, life: text }),
+  fc.record({ t: fc.constant('over' as const) }),
   fc.record({ t: fc.constant('forgot' as const), epoch: count }),
 );
 

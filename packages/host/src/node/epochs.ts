@@ -219,7 +219,8 @@ export class Epochs {
   #onPeerMessage(from: NodeId, bytes: Uint8Array): void {
     const message = decodePeerMessage(bytes);
     if (message === null) return;
-    if (message.t === 'prepare' || message.t === 'ready') return this.#events.peerMessage(from, message);
+    if (message.t === 'prepare' || message.t === 'ready' || message.t === 'over')
+      return this.#events.peerMessage(from, message);
     if (message.t === 'vouch') return this.notary.receive(from, message);
     this.#catchUp?.receive(from, message);
     const doubt = message.t === 'life' ? this.#catchUp?.doubtOf(from) : null;

@@ -6,7 +6,7 @@ import { endsAlike } from './carry.ts';
 import { decodeEpoch, encodeEpoch, type Epoch } from './epoch.ts';
 import { faultyStores, isHonest } from './is-honest.ts';
 import { askersOf, canGoOn, endsWithAll, judgeMove, type Move } from './moves.ts';
-import type { PeerMessage } from './peer-messages.ts';
+import type { MigrationMessage, PeerMessage } from './peer-messages.ts';
 
 /** What the cluster is to go on with. */
 export interface MigrationTarget {
@@ -67,7 +67,7 @@ const RETRY_MS = 100;
 const AWAY = 'is away';
 /** Questions of one member that wait for an answer. */
 const MOST_QUESTIONS = 4;
-/** Longer than others prepare. */
+/** Longer than others prepare: one that is lost meanwhile never says that it is over. */
 const HEARD_MS = CONNECT_MS + PREPARE_MS;
 
 /**
@@ -84,8 +84,10 @@ export class Migration {
   #lastId = 0;
   #phase: 'idle' | 'preparing' | 'sealing' = 'idle';
   #isGivenUp = false;
-  /** When another member asked, and for which epoch. */
-  #heard = { at: -Infinity, epoch: 0 };
+  /** When other members asked, and for which epoch. */
+  readonly #heard = new Map<NodeId, { readonly at: number; readonly epoch: number }>();
+  /** Who was asked by this node, and not yet told that it is over. */
+  readonly #told = new Set<NodeId>();
 
   constructor(parts: MigrationParts) {
     this.#parts = parts;
@@ -96,7 +98,9 @@ export class Migration {
     if (this.#phase !== 'idle') return this.#phase;
     const { sealed, beginning } = this.#parts.member();
     if (sealed) return 'sealing';
-    const isAsked = this.#heard.epoch > beginning.epoch.number && performance.now() - this.#heard.at < HEARD_MS;
+    const isAsked = this.#heard
+      .values()
+      .some(({ at, epoch }) => epoch > beginning.epoch.number && performance.now() - at < HEARD_MS);
     if (isAsked) return 'preparing';
     return this.#parts.behind().length > 0 ? 'draining' : 'idle';
   }
@@ -123,8 +127,14 @@ export class Migration {
     try {
       return await this.#plan(target);
     } finally {
-      if (this.#phase === 'idle') this.#parts.invite([]);
+      if (this.#phase === 'idle') this.#letGo();
     }
+  }
+
+  #letGo(): void {
+    for (const other of this.#told) this.#parts.send(other, { t: 'over' });
+    this.#told.clear();
+    this.#parts.invite([]);
   }
 
   #demandIdle(): void {
@@ -180,7 +190,7 @@ export class Migration {
       await this.#stateIsHere(until);
       return plan;
     } finally {
-      this.#parts.invite([]);
+      this.#letGo();
       this.#phase = 'idle';
       this.#parts.news.tell();
     }
@@ -205,9 +215,10 @@ export class Migration {
     throw ended()!;
   }
 
-  receive(from: NodeId, message: Extract<PeerMessage, { t: 'prepare' | 'ready' }>): void {
+  receive(from: NodeId, message: MigrationMessage): void {
     if (message.t === 'prepare') return this.#queue(from, message);
-    this.#asked.get(message.id)?.set(from, message.problem);
+    if (message.t === 'over') this.#heard.delete(from);
+    else this.#asked.get(message.id)?.set(from, message.problem);
     this.#parts.news.tell();
   }
 
@@ -224,7 +235,10 @@ export class Migration {
     await this.#until(() => !others.some(isAwaited), CONNECT_MS);
     const id = ++this.#lastId;
     this.#asked.set(id, answers);
-    for (const other of others) send(other, { t: 'prepare', id, epoch: encodeEpoch(to) });
+    for (const other of others) {
+      this.#told.add(other);
+      send(other, { t: 'prepare', id, epoch: encodeEpoch(to) });
+    }
     if (everybody.includes(self)) answers.set(self, await this.#problemWith(to));
     // whoever is lost on the way was not asked, or cannot answer
     await this.#until(() => others.every((other) => answers.has(other) || presence(other) !== 'here'), PREPARE_MS);
@@ -279,7 +293,7 @@ export class Migration {
   async #problemWithProposal(from: NodeId, bytes: Uint8Array): Promise<string> {
     try {
       const epoch = decodeEpoch(bytes, `What ${from} proposes`);
-      this.#heard = { at: performance.now(), epoch: epoch.number };
+      this.#heard.set(from, { at: performance.now(), epoch: epoch.number });
       return await this.#problemWith(epoch);
     } catch (thrown) {
       return (thrown as Error).message;

@@ -12,7 +12,7 @@ import type { RealmRecorder } from './epoch-member.ts';
 import type { Beginning, ClusterMember, Epoch } from './epoch.ts';
 import type { NodeEvent } from './node-event.ts';
 import type { NodeStorage } from './node-storage.ts';
-import type { PeerMessage } from './peer-messages.ts';
+import type { MigrationMessage } from './peer-messages.ts';
 import type { News } from '../news.ts';
 
 /** Everything that a node takes from its surroundings. */
@@ -49,5 +49,5 @@ export interface EpochsEvents {
   readonly emit: (event: NodeEvent) => void;
   readonly news: News;
   /** What other members ask beside the epochs themselves. */
-  readonly peerMessage: (from: NodeId, message: Extract<PeerMessage, { t: 'prepare' | 'ready' }>) => void;
+  readonly peerMessage: (from: NodeId, message: MigrationMessage) => void;
 }

@@ -6,7 +6,7 @@ export const PEER_CHANNEL = 0;
 /**
  * - `at`: the epoch that the sender is in, the digest of its whole beginning; whether its mechanism runs.
  * - `want`, `part`: a member that missed an epoch's end is given the next one's beginning, piece by piece.
- * - `prepare`, `ready`: can everybody go on with that epoch? `problem` is empty for yes.
+ * - `prepare`, `ready`: can everybody go on with that epoch? `problem` is empty for yes. `over`: the sender prepares nothing any more.
  * - `life`: the data folder with which the sender takes part in the epoch, and the digest of what describes that; its greeting on every lane.
  *   `forgot`: the receiver has shown another folder there before.
  * - `vouch`: the sender's signature on how the epoch began, for its certificate.
@@ -28,6 +28,7 @@ export type PeerMessage =
     }
   | { readonly t: 'prepare'; readonly id: number; readonly epoch: Uint8Array }
   | { readonly t: 'ready'; readonly id: number; readonly problem: string }
+  | { readonly t: 'over' }
   | { readonly t: 'life'; readonly epoch: number; readonly record: string; readonly life: string }
   | { readonly t: 'forgot'; readonly epoch: number }
   | {
@@ -38,6 +39,8 @@ export type PeerMessage =
       readonly signature: Uint8Array;
     };
 
+export type MigrationMessage = Extract<PeerMessage, { t: 'prepare' | 'ready' | 'over' }>;
+
 const TAGS = [
   'at',
   'want',
@@ -47,6 +50,7 @@ const TAGS = [
   'vouch',
   'life',
   'forgot',
+  'over',
 ] as const satisfies readonly PeerMessage['t'][];
 
 export function encodePeerMessage(message: PeerMessage): Uint8Array {
@@ -75,6 +79,8 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
     case 'ready':
       writer.uint(message.id);
       writer.text(message.problem);
+      break;
+    case 'over':
       break;
     case 'life':
       writer.uint(message.epoch);
@@ -134,6 +140,8 @@ function read(reader: BorderReader, t: PeerMessage['t'] | undefined): PeerMessag
       return { t, id: reader.uint(), epoch: reader.bytes() };
     case 'ready':
       return { t, id: reader.uint(), problem: reader.text() };
+    case 'over':
+      return { t };
     case 'life':
       return { t, epoch: reader.uint(), record: mark(reader), life: mark(reader) };
     case 'forgot':

@@ -51,17 +51,21 @@ it('quorum with stores that may lie: who alone was asked goes on serving; a seco
   await world.stop();
 });
 
-it('is given up while members are asked, and every member knows that they are', async () => {
+it('is given up while members are asked, and every member knows that they are, and when it is over', async () => {
   const nodes = ['a', 'b', 'c'];
   const made = await mechanismsAt(['raft', 'paxos']);
   const world = new World({ ...made, mechanism: 'raft', nodes, machine: () => new KeyValue() });
   await world.start();
   const [a, b] = ['a', 'b'].map((id) => world.nodes.get(id)!) as [Node, Node];
   expect(a.migration.cancel()).toBe(false);
+  const prepares = (is: boolean) => world.news.until(() => (b.migration.phase === 'preparing') === is, 5_000);
+  await a.migration.plan({ mechanism: 'paxos' });
+  expect(await prepares(false)).toBe(true);
+  const heard = prepares(true);
   const start = a.migration.start({ mechanism: 'paxos' });
   expect([a.migration.phase, a.migration.cancel()]).toEqual(['preparing', true]);
   await expect(start).rejects.toMatchObject({ code: 'HS-2057' });
-  expect([a.epoch.number, b.migration.phase]).toEqual([1, 'preparing']);
+  expect([a.epoch.number, await heard, await prepares(false)]).toEqual([1, true, true]);
   await a.migration.start({ mechanism: 'paxos' });
   expect(await world.news.until(() => Object.values(b.migration.agreement).every((same) => same), 10_000)).toBe(true);
   expect([a.migration.cancel(), Object.keys(b.migration.agreement)]).toEqual([false, ['a', 'c']]);
