@@ -1,6 +1,7 @@
-import type { Node } from '@hypersync/host';
+import { HyperSyncError } from '@hypersync/base';
+import type { AuditedAct, Node } from '@hypersync/host';
 import { expect, it } from 'vitest';
-import { startMigration } from '../src/routes/migration.ts';
+import { cancelMigration, startMigration } from '../src/routes/migration.ts';
 
 it('another key or address of a member is a change', async () => {
   const member = (id: string) => ({ id, address: '10.0.0.1:7000', weight: 1, publicKey: '11'.repeat(32) });
@@ -22,4 +23,34 @@ it('another key or address of a member is a change', async () => {
   expect(await to(members)).toBe(0);
   expect(await to(members.map((one) => (one.id === 'b' ? { ...one, publicKey: '22'.repeat(32) } : one)))).toBe(1);
   expect(await to(members.map((one) => (one.id === 'b' ? { ...one, address: '10.0.9.9:7000' } : one)))).toBe(2);
+});
+
+/** What is done, and what has become durable in the audit log, in their order. */
+async function storyOf(handler: typeof startMigration, outcome: () => unknown): Promise<readonly string[]> {
+  const story: string[] = [];
+  const act = (): unknown => (story.push('the act'), outcome());
+  const node = {
+    epoch: { number: 4, mechanism: 'raft', config: {}, members: [] },
+    migration: { start: act, cancel: act },
+  };
+  const record = async ({ by, event }: AuditedAct): Promise<void> => {
+    await new Promise(setImmediate);
+    story.push(`${by} ${event}`);
+  };
+  const call = { body: { mechanism: 'pbft' }, caller: { name: 'ops', role: 'admin' } };
+  await handler(call as never, { node: () => node, audit: { record } } as never).catch(() => story.push('refused'));
+  return story;
+}
+
+it('the audit log has who asked for a migration before it begins, and how it ended', async () => {
+  const begun = ['ops migration.asked', 'the act'];
+  expect(await storyOf(startMigration, () => ({ to: {} }))).toEqual([...begun, 'ops migration.done']);
+  const fails = (): Promise<never> => Promise.reject(new HyperSyncError('HS-2053', 'No.'));
+  expect(await storyOf(startMigration, fails)).toEqual([...begun, 'ops migration.failed', 'refused']);
+});
+
+it('the audit log has who wanted to cancel before it is tried, and calls cancelled only what was', async () => {
+  const tried = ['ops migration.cancelling', 'the act'];
+  expect(await storyOf(cancelMigration, () => false)).toEqual(tried);
+  expect(await storyOf(cancelMigration, () => true)).toEqual([...tried, 'ops migration.cancelled']);
 });

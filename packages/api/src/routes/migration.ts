@@ -51,8 +51,12 @@ export const getMigration: Handler = async (_call, { node }) => {
 
 export const cancelMigration: Handler = async ({ caller }, { node, audit }) => {
   const { epoch, migration } = node();
-  await audit?.record({ by: caller.name, event: 'migration.cancelled', facts: { epoch: epoch.number } });
-  return { cancelled: migration.cancel() };
+  const act = { by: caller.name, facts: { epoch: epoch.number } };
+  // Whether it is in time shows only once this is durable.
+  await audit?.record({ ...act, event: 'migration.cancelling' });
+  const cancelled = migration.cancel();
+  if (cancelled) await audit?.record({ ...act, event: 'migration.cancelled' });
+  return { cancelled };
 };
 
 export const planMigration: Handler = async ({ body }, { node }) =>
