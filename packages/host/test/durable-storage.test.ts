@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
@@ -23,6 +23,17 @@ it('finds the newest epoch that was begun, and forgets those that nobody needs',
   for (const number of [1, 9, 10]) await storage.begin(entrance(number));
   await storage.retire(10);
   expect(await (await durableStorage(folder, 'a')).latest()).toEqual(entrance(10));
+});
+
+it('keeps of the epochs that are over only the record of the last one', async () => {
+  const storage = await durableStorage(folder, 'a');
+  const left = (): string[] => readdirSync(join(folder, 'epochs'), { recursive: true, encoding: 'utf8' }).sort();
+  for (const number of [1, 2, 3, 4]) await storage.begin(entrance(number));
+  for (const number of [1, 2]) mkdirSync(join(folder, `epochs/${number}/record`));
+  await storage.retire(3);
+  expect(left()).toEqual(['2', '2/record', '3', '3/begin', '4', '4/begin']);
+  await storage.retire(4);
+  expect(left()).toEqual(['4', '4/begin']);
 });
 
 it('refuses the folder of another node', async () => {

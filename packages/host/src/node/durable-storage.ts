@@ -23,14 +23,15 @@ type OnCut = (cut: NonNullable<Recovery['cut']>) => void;
 /**
  * A node's data folder:
  *
- *     node             whose it is
- *     application      that its state is of an application's own machine, not keys and values
- *     lives            which folder this is, and those of the other members in this epoch
- *     epochs/<k>/begin how epoch k began here
- *     epochs/<k>/used  that there is such a log
- *     epochs/<k>/log/  what its mechanism keeps
- *     before-recovery/ epochs that a recovery has replaced; nothing reads or removes them
- *     lock             held by a program that works with all of it
+ *     node               whose it is
+ *     application        that its state is of an application's own machine, not keys and values
+ *     lives              which folder this is, and those of the other members in this epoch
+ *     epochs/<k>/begin   how epoch k began here
+ *     epochs/<k>/used    that there is such a log
+ *     epochs/<k>/log/    what its mechanism keeps
+ *     epochs/<k>/record/ what it was asked, for a replay; stays until the next epoch is over, too
+ *     before-recovery/   epochs that a recovery has replaced; nothing reads or removes them
+ *     lock               held by a program that works with all of it
  *
  * Throws HS-2051 for a folder of another node.
  */
@@ -63,7 +64,7 @@ export async function durableStorage(
     openDisk: (epoch) => openLog(join(epochs, String(epoch)), lives, onCut),
     async retire(before) {
       for (const epoch of await numbersIn(epochs))
-        if (epoch < before) await rm(join(epochs, String(epoch)), { recursive: true, force: true });
+        if (epoch < before) await removeEpoch(join(epochs, String(epoch)), epoch === before - 1);
     },
   };
 }
@@ -114,6 +115,13 @@ export async function keepEpochsBefore(directory: string, begun: number): Promis
   } catch (thrown) {
     throw storageError(thrown, `Epoch ${begun} has begun. Moving those before it`);
   }
+}
+
+/** Right after a migration is when somebody wants to replay how the epoch ended. */
+async function removeEpoch(folder: string, isLast: boolean): Promise<void> {
+  const keepsRecord = isLast && existsSync(join(folder, 'record'));
+  const names = keepsRecord ? (await readdir(folder)).filter((name) => name !== 'record') : ['.'];
+  for (const name of names) await rm(join(folder, name), { recursive: true, force: true });
 }
 
 /** A log that was there and is gone is no new one: the node would forget what it has promised. */

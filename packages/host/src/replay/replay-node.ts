@@ -9,7 +9,7 @@ import { nodeRecordFiles } from './record-files.ts';
 import { recordRealm } from './recorder.ts';
 import { replayRecord, type ReplayedCall } from './replay.ts';
 
-/** Beside the epoch's other files, and gone with them. */
+/** Beside the epoch's other files, and kept one epoch longer than they are. */
 const recordOf = (dataDir: string, epoch: number): string => join(dataDir, 'epochs', String(epoch), 'record');
 
 /** What a node with this data folder keeps of the questions to its mechanism. */
