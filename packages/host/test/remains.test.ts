@@ -2,9 +2,10 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '@hypersync/network';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { Host } from '../src/host.ts';
 import { createNode } from '../src/node/create-node.ts';
+import { isRefusal } from '../src/node/exclusions.ts';
 import type { Node } from '../src/node/node.ts';
 import { refound, salvage } from '../src/node/remains.ts';
 import { KeyValue } from '../src/state/key-value.ts';
@@ -80,4 +81,58 @@ describe.each(['raft', 'paxos'])('what a cluster of %s leaves', (mechanism) => {
     await Promise.all([stuck, ...nodes.map((node) => node.stop({ drainMs: 0 }))]);
     expect(await salvaged('b')).toBe('blue');
   });
+});
+
+it('after a recovery, a member that comes back with its old folder is turned away, or follows and gives up what it had', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'hypersync fence '));
+  const host = await handMadeHost([await realMechanism('raft')]);
+  const all = await Promise.all(
+    ['a', 'b', 'c', 'd'].map(async (id) => ({ id, address: `127.0.0.1:${await freePort()}` })),
+  );
+  const make = (nodeId: string, members: string, joins = false) => {
+    const peers = all.filter(({ id }) => members.includes(id));
+    const bindAddress = all.find(({ id }) => id === nodeId)!.address;
+    const dataDir = join(folder, nodeId);
+    return createNode({ host, nodeId, bindAddress, peers, joins, mechanism: 'raft', dataDir, credentials: null });
+  };
+  const running: Node[] = [];
+  const start = async (...which: Parameters<typeof make>): Promise<Node> => {
+    const node = await make(...which).start();
+    running.push(node);
+    return node;
+  };
+  const stop = (...nodes: Node[]) => Promise.all(nodes.map((node) => node.stop({ drainMs: 0 })));
+  onTestFinished(async () => {
+    await stop(...running);
+    rmSync(folder, { recursive: true });
+  });
+  const patient = { timeoutMs: 20_000 };
+  const held = async (node: Node): Promise<readonly string[]> =>
+    Promise.all(['color', 'lost'].map(async (key) => text((await node.read(key, patient)).values[0])));
+
+  const [a, b, c] = await Promise.all([start('a', 'abc'), start('b', 'abc'), start('c', 'abc')]);
+  await a.propose({ key: 'color', value: 'blue' }, patient);
+  await stop(a);
+  // Their logs are longer than the survivor's: within the old epoch either would be elected over it.
+  await b.propose({ key: 'lost', value: 'with b and c' }, patient);
+  await stop(b, c);
+  const { number } = await make('a', 'abd').recover();
+  const recovered = await start('a', 'abd');
+
+  // Of the old members these two are a majority.
+  const outsider = await start('c', 'abc');
+  expect(await outsider.until(() => outsider.peers.some(isRefusal), 20_000)).toBe(true);
+  await expect(outsider.propose({ key: 'color', value: 'black' }, { timeoutMs: 300 })).rejects.toMatchObject({
+    code: expect.stringMatching(/HS-20(17|59)/),
+  });
+  expect([outsider.epoch.number, recovered.peers.map(({ id }) => id)]).toEqual([1, ['b', 'd']]);
+  await stop(outsider);
+
+  const follower = await start('b', 'abc');
+  expect(await follower.until(() => follower.epoch.number === number, 20_000)).toBe(true);
+  expect([await held(recovered), await held(follower), recovered.epoch.number]).toEqual([
+    ['blue', ''],
+    ['blue', ''],
+    number,
+  ]);
 });
