@@ -1,7 +1,10 @@
 import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text as textOf } from 'node:stream/consumers';
 import { fixedClock, systemClock } from '@hypersync/base';
 import { freePort } from '@hypersync/network';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -147,6 +150,24 @@ describe('a node of hypersync serve', () => {
     );
     expect(stranger.err).toContain('HS-2301');
     expect(await node.stop()).toBe(0);
+  });
+
+  it('tells the collector at traces_endpoint of a request, at the latest when it stops', async () => {
+    await certify(`n1=127.0.0.1:${await freePort()},n2=127.0.0.1:1,n3=127.0.0.1:2`);
+    const [port, collected] = [await freePort(), [] as string[]];
+    await using collector = createServer((request, response) => {
+      void textOf(request).then((body) => (collected.push(body), response.end()));
+    });
+    await once(collector.listen(port, '127.0.0.1'), 'listening');
+    const node = await serve({
+      CONSENSUS_API_ADDRESS: '127.0.0.1:0',
+      CONSENSUS_TRACES_ENDPOINT: `http://127.0.0.1:${port}/v1/traces`,
+    });
+    const trace = '0af7651916cd43dd8448eb211c80319c';
+    const headers = { traceparent: `00-${trace}-b7ad6b7169203331-01` };
+    await (await fetch(`${node.api}/v1/values/color?timeoutMs=100`, { headers })).text();
+    expect(await node.stop()).toBe(0);
+    expect(collected.join()).toMatch(new RegExp(`"traceId":"${trace}".*"name":"read"`));
   });
 
   it('says by status why it does not work, and what to do next', async () => {

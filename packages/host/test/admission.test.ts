@@ -2,11 +2,14 @@ import { generateKeyPairSync, sign } from 'node:crypto';
 import { toUtf8 } from '@hypersync/base';
 import { issueLicense } from '@hypersync/entitlement';
 import { INTERFACE_VERSION } from '@hypersync/interface';
+import { freePort } from '@hypersync/network';
 import { describe, expect, it } from 'vitest';
 import { admitPlugin, hostRange } from '../src/admit-plugin.ts';
 import { openHost } from '../src/host.ts';
 import { startCluster } from '../src/start-cluster.ts';
 import { handMadeHost, SEQUENCER, verifiedPlugin, type HandMade } from './hand-made.ts';
+import { realMechanism } from './real.ts';
+import { startNodes } from './running-nodes.ts';
 import { SEQUENCER_DESCRIPTOR, sequencerSource } from './sequencer.ts';
 
 const newerMinor = (): string => INTERFACE_VERSION.replace(/\.(\d+)\./, (_, minor) => `.${Number(minor) + 1}.`);
@@ -157,6 +160,25 @@ describe('how many nodes', () => {
   it('an expired license stops nothing from running', async () => {
     const license = await licensed({ expires: Date.UTC(2025, 0, 2) });
     await expect(start(3, handMadeHost([SEQUENCER], pro, license))).resolves.toBe('started');
+  });
+
+  it.each([
+    ['an expired license', { expires: Date.UTC(2025, 0, 2) }, 'HS-1303'],
+    ['a license for fewer', { nodes: 1 }, 'HS-2013'],
+  ])('with %s a running cluster may migrate, but not grow', async (_, terms, code) => {
+    const raft = await realMechanism('raft');
+    const host = await handMadeHost([raft], pro, await licensed(terms));
+    const [first, second] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
+    const alone = { mechanism: 'raft', nodes: 1 };
+    await using running = await startNodes({ ...alone, host, each: () => ({ bindAddress: first }) });
+    const { migration, epoch } = running.nodes[0]!;
+    expect(await migration.plan({ mechanism: 'raft' })).toMatchObject({ problem: null });
+    const newcomer = { nodeId: 'n2', bindAddress: second, joins: true, peers: [{ id: 'n1', address: first }] };
+    const members = [...epoch.members, { id: 'n2', address: second, weight: 1, publicKey: '' }];
+    const joining = startNodes({ ...alone, host: await handMadeHost([raft]), each: () => newcomer });
+    const growth = migration.start({ mechanism: 'raft', members });
+    await expect(growth).rejects.toThrow(`n1 says ${code}`);
+    await (await joining)[Symbol.asyncDispose]();
   });
 
   it.each([

@@ -40,6 +40,28 @@ describe('a client', () => {
     expect(values.map(({ bytes }) => fromUtf8(bytes))).toContain('red');
   });
 
+  it('reads the siblings of writes that knew nothing of each other, and replaces them by what it merges', async () => {
+    const host = await handMadeHost([await realMechanism('vector-clock')]);
+    await using running = await startNodes({ host, mechanism: 'vector-clock', nodes: 2 });
+    const [one, other] = (await Promise.all(running.nodes.map(async (node) => client([await served(node)])))) as [
+      Client,
+      Client,
+    ];
+    // Both have read the empty cart before either writes.
+    const { position: seen } = await running.nodes[0]!.read('cart');
+    await Promise.all(running.nodes.map((node, i) => node.propose({ key: 'cart', value: ['milk', 'eggs'][i]!, seen })));
+    const cartOf = async (who: Client) => (await who.read('cart')).values.map((value) => value.text()).sort();
+    await expect.poll(() => cartOf(one)).toEqual(['eggs', 'milk']);
+    await one.update('cart', (carts) =>
+      carts
+        .map((cart) => cart.text())
+        .sort()
+        .join(' '),
+    );
+    await expect.poll(() => cartOf(other)).toEqual(['eggs milk']);
+    expect(await cartOf(one)).toEqual(['eggs milk']);
+  });
+
   it('that knows how many members may lie is not deceived by one', async () => {
     const host = await handMadeHost([await realMechanism('pbft')]);
     await using running = await startNodes({ host, mechanism: 'pbft', nodes: 4 });
