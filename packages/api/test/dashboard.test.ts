@@ -114,13 +114,41 @@ describe.skipIf(executablePath === undefined)('the dashboard (needs the Debian p
     await api.close();
   });
 
-  it('shows a member that goes away, and the next leader', async () => {
+  it('shows who vouched for the plugins, what the tiers have, and how two mechanisms differ', async () => {
     const { page, context } = await open();
+    const { sha512 } = running.host.plugin('paxos').entry.tarball;
+    await page.click('nav a[href="#/trust"]');
+    await page.waitForSelector(`tr:has-text("paxos"):has(code:text-is("key")):has(code[title="${sha512}"])`);
+    await page.click('nav a[href="#/tiers"]');
+    await page.waitForSelector('th:text("PRO ●")');
+    expect(await page.textContent('main .lead')).toMatch(/^Advanced would add .*HotStuff and clusters of any size/);
+    expect(await page.locator('tr:has-text("Paxos") .yes').count()).toBe(5);
+    await page.click('nav a[href="#/choose"]');
+    await page.selectOption('label:has-text("The other") select', 'gossip');
+    await page.waitForSelector('table:has(th:text("raft")):has(th:text("gossip")) .better');
+    await context.close();
+  });
+
+  it('shows a leader that goes away, the next one, and a migration that waits for the first', async () => {
+    const { nodes, apis } = running;
+    const gone = nodes.find(({ id }) => id === nodes[0]!.leader)!;
+    const left = nodes.find((node) => node !== gone)!;
+    const { page, context } = await open({}, apis[nodes.indexOf(left)]!.address);
     await page.waitForSelector('header.well');
-    await running.nodes[2]!.stop({ drainMs: 0 });
-    await page.waitForSelector('.headline:text("The cluster works without n3.")');
+    await gone.stop();
+    await page.waitForSelector(`.headline:text("The cluster works without ${gone.id}.")`);
     await page.click('nav a:text("Members")');
-    await page.waitForSelector('tr:has-text("n3") .bad');
+    await page.waitForSelector(`tr:has-text("${gone.id}") .bad`);
+    await page.click('nav a:text("Mechanism")');
+    const leaders = page.locator('table:has-text("Reigns") tbody tr > :first-child');
+    await expect.poll(async () => (await leaders.allTextContents())[0] === left.leader).toBe(true);
+    expect(await leaders.allTextContents()).toContain(gone.id);
+    await page.click('nav a:text("Migration")');
+    await page.waitForSelector('.lead:text("Epoch 1 runs Raft. No migration is under way.")');
+    await left.migration.start({ mechanism: 'paxos' });
+    await page.waitForSelector('.lead:text("Epoch 2 runs Paxos.")');
+    await page.waitForSelector('.phases [aria-current=step]:has-text("Follow")');
+    await page.waitForSelector(`p:text("on the way: ${gone.id}.")`);
     await context.close();
   });
 });
