@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { Validator } from '@seriousme/openapi-schema-validator';
 import { expect, it } from 'vitest';
 import { buildDashboard } from '../build-dashboard.ts';
 import { openApi30 } from '../src/contract/document-30.ts';
@@ -10,6 +11,15 @@ it('the published documents are those of the contract (run `npm run docs`)', () 
   const current = (document: object): unknown => JSON.parse(JSON.stringify(document));
   expect(JSON.parse(committed('openapi.json'))).toEqual(current(openApi31()));
   expect(JSON.parse(committed('openapi-3.0.json'))).toEqual(current(openApi30()));
+});
+
+it.each([
+  ['openapi.json', '3.1'],
+  ['openapi-3.0.json', '3.0'],
+])('%s is what the schema of OpenAPI %s allows', async (name, version) => {
+  const validator = new Validator();
+  expect(await validator.validate(JSON.parse(committed(name)) as Record<string, unknown>)).toEqual({ valid: true });
+  expect(validator.version).toBe(version);
 });
 
 it('the dashboard that is served is the one in `src/dashboard` (run `npm run docs`)', () => {
