@@ -7,6 +7,8 @@ export interface Keyed {
 /** Fewer than these are compared. */
 const FEW = 16;
 const MANY = 4096;
+/** Units that are searched for a difference at once: without a bound, keys can be chosen so that each pass reads all of them to the end. */
+const LOOK_AHEAD = 8;
 
 /** In order of their keys' UTF-16 units; the same array where they are so already. */
 export function inOrder<R extends Keyed>(rows: readonly R[]): readonly R[] {
@@ -18,7 +20,7 @@ export function inOrder<R extends Keyed>(rows: readonly R[]): readonly R[] {
 
 /** Most significant unit first: comparing texts that lie all over the heap takes longer than hashing them. The keys agree before `from`. */
 function radixSort<R extends Keyed>(rows: readonly R[], from: number, sorted: R[]): void {
-  const at = rows.length < FEW || from > KEY_BYTES ? null : firstDifference(rows, from);
+  const at = rows.length < FEW || from > KEY_BYTES ? null : endOfCommon(rows, from);
   if (at === null) {
     for (const row of rows.toSorted((a, b) => (a.key < b.key ? -1 : 1))) sorted.push(row);
     return;
@@ -37,10 +39,10 @@ function digitOf(key: string, from: number, units: number): number {
   return digit;
 }
 
-/** The first place at which keys differ, or at which the first of them ends. */
-function firstDifference(rows: readonly Keyed[], from: number): number {
+/** Up to here, at least, all keys agree. */
+function endOfCommon(rows: readonly Keyed[], from: number): number {
   const first = rows[0]!.key;
-  let end = first.length;
+  let end = Math.min(first.length, from + LOOK_AHEAD);
   for (let i = 1; i < rows.length && end > from; i++) {
     let at = from;
     while (at < end && rows[i]!.key.charCodeAt(at) === first.charCodeAt(at)) at++;
