@@ -40,6 +40,7 @@ it('three nodes with a state machine of their own have one sum, also after a res
   await nodes[2]!.stop();
   nodes[2] = await start(peers[2]!);
   expect(text((await nodes[2].read('')).values[0])).toBe('12');
+  await expect(make(peers[2]!).recover()).rejects.toMatchObject({ code: 'HS-2026' });
   await Promise.all(nodes.map((node) => node.stop({ drainMs: 0 })));
 
   for (const lost of ['n1', 'n2']) rmSync(join(folder, lost), { recursive: true });

@@ -84,7 +84,7 @@ export interface NewNode {
   start(): Promise<Node>;
   /**
    * Before `start`, once, when the majority is gone for good: what this node has, as its state machine makes it, begins a later epoch with
-   * `peers` as the other members. Nothing else may use the data folder meanwhile. Throws as `start`, HS-2050 for an empty folder,
+   * `peers` as the other members. Nothing may start on the data folder meanwhile. Throws as `start`, HS-2026 while the node runs, HS-2050 for an empty folder,
    * HS-2053 for a mechanism where one member cannot speak for all; then the folder is as it was.
    */
   recover(): Promise<Epoch>;
