@@ -263,7 +263,7 @@ describe('a node on its way into the next epoch', () => {
         const send = transport.send.bind(transport);
         const misses = (id: string): boolean => isGone && self === 'n1' && id === 'n3';
         transport.peers = () =>
-          peers().map((peer) => (misses(peer.id) ? { ...peer, connected: false, phi: 99 } : peer));
+          peers().map((peer) => (misses(peer.id) ? { ...peer, connected: false, suspected: true } : peer));
         transport.send = (to, ...message) => !misses(to) && send(to, ...message);
         return transport;
       },

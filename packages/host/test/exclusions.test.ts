@@ -8,7 +8,17 @@ const memberOf = (faults: object) => ({ beginning: { epoch }, descriptor: { faul
 const crash = memberOf({ model: 'crash', safety: { numerator: 1, denominator: 2 } });
 const byzantine = memberOf({ model: 'byzantine', safety: { numerator: 1, denominator: 3 } });
 const peer = (id: string, problem: string | null): PeerState => {
-  return { id, address: '', connected: problem === null, phi: 0, roundTrip: null, queued: 0, dropped: 0, problem };
+  return {
+    id,
+    address: '',
+    connected: problem === null,
+    phi: 0,
+    suspected: false,
+    roundTrip: null,
+    queued: 0,
+    dropped: 0,
+    problem,
+  };
 };
 const REFUSAL = 'HS-2205: b knows no member a';
 

@@ -4,7 +4,7 @@ import type { NodeEvent } from '../src/node/node-event.ts';
 import { logEvents, openLog } from '../src/observe/log.ts';
 
 const node = 'n1';
-const peer = { id: 'n2', address: '', phi: 0, roundTrip: null, queued: 0, dropped: 0 };
+const peer = { id: 'n2', address: '', phi: 0, suspected: false, roundTrip: null, queued: 0, dropped: 0 };
 const nothing = { proof: new Uint8Array(), kind: 'double-vote' };
 const position = { class: 'total-order', epoch: 1, index: 9 } as const;
 

@@ -79,7 +79,8 @@ class MemoryTransport implements Transport {
       const problem = connected ? null : refusal;
       const silent = this.#heard.has(peer.id) ? SUSPECT_PHI : Number.POSITIVE_INFINITY;
       const phi = connected ? 0 : silent;
-      return { ...peer, connected, phi, roundTrip: 0, queued: 0, dropped: this.#dropped.get(peer.id) ?? 0, problem };
+      const dropped = this.#dropped.get(peer.id) ?? 0;
+      return { ...peer, connected, phi, suspected: phi === SUSPECT_PHI, roundTrip: 0, queued: 0, dropped, problem };
     });
   }
 

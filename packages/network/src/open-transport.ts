@@ -117,7 +117,7 @@ class MemberTransport implements GrpcTransport {
       handlers,
       interval,
       limits: this.#limits,
-      steps: [1 / 8, 1 / 4, 1 / 2, 1, 2].map((part) => part * suspectThreshold),
+      threshold: suspectThreshold,
       fault: (peer, what) => this.#refusals.add('HS-2207', `${peer.id} sent ${what}`),
     };
     this.#whereabouts = new Whereabouts(random);

@@ -10,14 +10,17 @@ export interface PeerContext extends LaneContext {
   readonly handlers: TransportHandlers;
   /** Microseconds between heartbeats. */
   readonly interval: number;
-  /** Values of phi that are told when they are crossed, rising. */
-  readonly steps: readonly number[];
+  /** The phi from which a peer counts as suspect. */
+  readonly threshold: number;
   /** A peer broke the protocol. */
   fault(peer: PeerAddress, what: string): void;
 }
 
 /** What a connection is for: to ask the peer to dial, where that is its part. */
 export type Purpose = Lane | 'knock';
+
+/** Shares of the threshold that are told when phi crosses them. */
+const STEPS = [1 / 8, 1 / 4, 1 / 2, 1, 2];
 
 /** One peer: its two lanes, and what is known of its health. */
 export class PeerLink {
@@ -60,10 +63,12 @@ export class PeerLink {
 
   get state(): PeerState {
     const { control, bulk } = this.#lanes;
+    const phi = this.#detector.phi(this.#context.time.monotonic());
     return {
       ...this.peer,
       connected: this.#connected,
-      phi: this.#heard ? this.#detector.phi(this.#context.time.monotonic()) : Number.POSITIVE_INFINITY,
+      phi: this.#heard ? phi : Number.POSITIVE_INFINITY,
+      suspected: this.#heard && phi >= this.#context.threshold,
       roundTrip: control.roundTrip,
       queued: control.queued + bulk.queued,
       dropped: control.dropped + bulk.dropped,
@@ -111,11 +116,11 @@ export class PeerLink {
 
   /** Tells the owner when phi has crossed a step since the last look. */
   watch(): void {
-    const phi = this.#detector.phi(this.#context.time.monotonic());
-    const step = this.#context.steps.filter((value) => phi >= value).length;
+    const share = this.#detector.phi(this.#context.time.monotonic()) / this.#context.threshold;
+    const step = STEPS.filter((value) => share >= value).length;
     if (step === this.#step) return;
     this.#step = step;
-    this.#context.handlers.suspicion(this.peer.id, phi);
+    this.#context.handlers.suspicion(this.peer.id, share * SUSPECT_PHI);
   }
 
   async end(): Promise<void> {

@@ -17,8 +17,8 @@ export interface TransportHandlers {
    */
   message(from: NodeId, channel: number, bytes: Uint8Array, lane: Lane): void;
   /**
-   * The failure detector's value for a peer has changed notably: advice, never proof. When a connection ends, which those of live processes
-   * hardly do, it is `SUSPECT_PHI` at once.
+   * The failure detector's value for a peer has changed notably: advice, never proof. Mechanisms know only `SUSPECT_PHI`, so it is scaled:
+   * that stands for the configured threshold. When a connection ends, which those of live processes hardly do, it is `SUSPECT_PHI` at once.
    */
   suspicion(peer: NodeId, phi: number): void;
   /** A peer came, went, or was refused. */
@@ -39,6 +39,8 @@ export interface PeerState extends PeerAddress {
   readonly connected: boolean;
   /** Phi (Hayashibara 2004) now; Infinity for a peer never heard. */
   readonly phi: number;
+  /** Heard before, and silent since until phi reached the configured threshold. */
+  readonly suspected: boolean;
   /** Round trip of the last heartbeat, microseconds; null before one. */
   readonly roundTrip: number | null;
   /** Waiting to leave, bytes, both lanes. */

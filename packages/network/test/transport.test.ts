@@ -1,7 +1,8 @@
 import { connect as connectHttp2 } from 'node:http2';
 import { connect } from 'node:tls';
+import { SUSPECT_PHI } from '@hypersync/interface';
 import { afterEach, expect, it } from 'vitest';
-import { issueCertificates, openTransport } from '../src/index.ts';
+import { issueCertificates, openTransport, type PeerState } from '../src/index.ts';
 import { WINDOW } from '../src/grpc-dialer.ts';
 import { systemTime, type TransportTime } from '../src/time.ts';
 import {
@@ -151,6 +152,30 @@ it('tells how surprising the silence of a peer is', async () => {
   await n2.transport.close();
   await eventually(() => expect(n1.suspicions.at(-1)?.phi).toBeGreaterThan(16));
   expect(n1.suspicions.at(-1)?.peer).toBe('n2');
+});
+
+it.each([3, 32])('suspects from a threshold of %d on, and still shows the true phi', async (suspectThreshold) => {
+  const told: { readonly phi: number; readonly shown: PeerState }[] = [];
+  // What is told and what is shown are of one instant.
+  const clock = { now: 0, stands: false };
+  const monotonic = (): number => (clock.stands ? clock.now : (clock.now = systemTime.monotonic()));
+  const suspicion = (_: string, phi: number): void => {
+    clock.stands = true;
+    told.push({ phi, shown: n1.transport.peers()[0]! });
+    clock.stands = false;
+  };
+  const handlers = { message: () => {}, suspicion, changed: () => {} };
+  const n1: Member = await member('n1', { suspectThreshold, handlers, time: { ...systemTime, monotonic } });
+  const n2 = await member('n2');
+  introduce(n1, n2);
+  await eventually(() => expect(n1.transport.peers()[0]?.phi).toBeLessThan(Infinity));
+  await n2.transport.close();
+  await eventually(() => expect(told.at(-1)?.phi).toBeGreaterThanOrEqual(2 * SUSPECT_PHI));
+  // The end of a connection is told whatever phi is.
+  for (const { phi, shown } of told.filter((one) => one.phi !== SUSPECT_PHI && one.shown.phi < Infinity)) {
+    expect(phi / SUSPECT_PHI).toBeCloseTo(shown.phi / suspectThreshold);
+    expect(shown.suspected).toBe(shown.phi >= suspectThreshold);
+  }
 });
 
 it('tells at once whose connection has ended', async () => {

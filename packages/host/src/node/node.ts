@@ -2,7 +2,6 @@ import { HyperSyncError } from '@hypersync/base';
 import type { AdaptiveQuorumManager } from '@hypersync/governance';
 import {
   afterIn,
-  SUSPECT_PHI,
   type Descriptor,
   type NodeId,
   type Outcome,
@@ -381,5 +380,5 @@ function odd(node: NodeId, what: string, kind: string): HyperSyncError {
 function presenceOf(peer: PeerState | undefined): Presence {
   if (peer === undefined) return 'awaited';
   if (peer.connected) return 'here';
-  return Number.isFinite(peer.phi) && peer.phi >= SUSPECT_PHI ? 'gone' : 'awaited';
+  return peer.suspected ? 'gone' : 'awaited';
 }
