@@ -16,12 +16,18 @@ const KEYS = ['x', 'y', 'z'];
 /** For each operation, its repetitions included. */
 const TIMEOUT_MS = 20_000;
 const PAUSE_MS = 20;
+/** Reads at once, in the end. */
+const READERS = 16;
 
-/** Clients that write and read the same keys at once, and note what they were told and when: a history to be judged. */
+/**
+ * Clients that write and read the same keys at once, and note what they were told and when: a history to be judged. A lost write to such a key is
+ * soon covered by the next, so they also write keys that nobody writes again.
+ */
 export class Load {
   readonly lines: Line[] = [];
   /** When writes were acknowledged. */
   readonly acknowledged: number[] = [];
+  readonly #name: string;
   readonly #keys: readonly string[];
   readonly #running: Promise<void>;
   #over = false;
@@ -29,6 +35,7 @@ export class Load {
 
   /** `name`: begins its keys, which are nobody else's. */
   constructor(clients: readonly Client[], name = '') {
+    this.#name = name;
     this.#keys = KEYS.map((key) => `${name}${key}`);
     this.#running = Promise.all(clients.map((client, i) => this.#run(client, i))).then(() => {});
   }
@@ -54,15 +61,24 @@ export class Load {
     await this.#running;
   }
 
-  /** Once stopped: reads everything that was written. */
+  /** Once stopped: reads everything that was written. Throws where there is no answer, or a key that was written once lacks its value. */
   async readAll(client: Client): Promise<void> {
     for (const key of this.#keys) await this.#read(client, -1, key);
+    const once = this.lines.filter(({ key, info }) => !this.#keys.includes(key) && info !== true);
+    const lost: string[] = [];
+    const read = async (): Promise<void> => {
+      for (let line = once.pop(); line !== undefined; line = once.pop())
+        if ((await valueOf(client, line.key)) !== line.value) lost.push(line.key);
+    };
+    await Promise.all(Array.from({ length: READERS }, read));
+    if (lost.length > 0) throw new Error(`${lost.length} acknowledged writes are lost: ${lost.slice(0, 9).join(', ')}`);
   }
 
   async #run(client: Client, number: number): Promise<void> {
     for (let i = 0; !this.#over; i++) {
       const key = this.#keys[i % KEYS.length]!;
-      if ((i + number) % 3 === 0) await this.#read(client, number, key);
+      if (i % 4 === 3) await this.#write(client, number, `${this.#name}once-${number}-${i}`);
+      else if ((i + number) % 3 === 0) await this.#read(client, number, key).catch(demandOurs);
       else await this.#write(client, number, key);
       await pause();
     }
@@ -83,14 +99,14 @@ export class Load {
 
   async #read(client: Client, number: number, key: string): Promise<void> {
     const call = performance.now();
-    try {
-      const { value } = await client.read(key, { timeoutMs: TIMEOUT_MS });
-      const output = value === undefined ? null : (value.json() as number);
-      this.lines.push({ client: number, op: 'read', key, output, call, return: performance.now() });
-    } catch (thrown) {
-      demandOurs(thrown);
-    }
+    const output = await valueOf(client, key);
+    this.lines.push({ client: number, op: 'read', key, output, call, return: performance.now() });
   }
+}
+
+async function valueOf(client: Client, key: string): Promise<number | null> {
+  const { value } = await client.read(key, { timeoutMs: TIMEOUT_MS });
+  return value === undefined ? null : (value.json() as number);
 }
 
 /** Whoever has no answer is told so in our words; anything else is a fault of the program. */
