@@ -23,6 +23,7 @@ interface Report {
   readonly mechanism: { readonly id: string; readonly version: string };
   /** Why it takes part no more; null while it does. */
   readonly fault: { readonly code: string } | null;
+  readonly members: readonly { readonly id: string; readonly peer: { readonly problem: string | null } | null }[];
 }
 
 /** Hosts with a network and an installation each, on which `hypersync serve` runs. */

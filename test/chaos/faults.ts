@@ -193,11 +193,22 @@ const damaged: Fault = {
 };
 
 const LIVES_MS = 3000;
+const NOTICE_MS = 60_000;
+
+/** Why each of the others is not connected to the host; null for who is. */
+function problemsWith(blow: Blow): Promise<readonly (string | null)[]> {
+  const problemAt = async (other: string): Promise<string | null> => {
+    const { members } = await blow.cluster.report(other);
+    return members.find(({ id }) => id === blow.host)!.peer!.problem;
+  };
+  return Promise.all(others(blow).map(problemAt));
+}
 
 const expired: Fault = {
   name: 'certificate expired, then renewed',
   programs: ['ss'],
-  async strike({ cluster, host }) {
+  async strike(blow) {
+    const { cluster, host } = blow;
     const read = (path: string): string => readFileSync(cluster.fileOf(host, path), 'utf8');
     const authority = { certificate: read('ca.crt'), key: read('../ca.key') };
     const address = cluster.lan.addressOf(host);
@@ -209,7 +220,12 @@ const expired: Fault = {
     cluster.signal(host, 'SIGHUP');
     await pause(LIVES_MS + 1000);
     cluster.lan.hangUp(host);
+    const isRefused = (problems: readonly (string | null)[]): boolean =>
+      !problems.includes(null) && problems.some((problem) => problem!.includes('expired'));
+    for (const end = performance.now() + NOTICE_MS; !isRefused(await problemsWith(blow)); await pause(100))
+      if (performance.now() > end) throw new Error(`${host} is not refused for its expired certificate`);
     return async () => {
+      if ((await problemsWith(blow)).includes(null)) throw new Error(`${host} got in with an expired certificate`);
       await cluster.configure('raft', [host]);
       cluster.signal(host, 'SIGHUP');
     };
@@ -219,14 +235,15 @@ const expired: Fault = {
 /** What an attack may cost the node in memory, MiB. */
 const MOST_GROWTH = 150;
 
-/** The first member is the attacker: between two, the one with the smaller id dials. */
-function attacked(name: string, attack: (blow: Blow, target: Target) => Attacker): Fault {
+/** The first member is the attacker: between two, the one with the smaller id dials. `code`: what it is refused with. */
+function attacked(name: string, code: string, attack: (blow: Blow, target: Target) => Attacker): Fault {
   return {
     name,
     hosts: (all) => all.slice(1),
     async strike(blow) {
       const { cluster, host } = blow;
       const before = cluster.memoryOf(host);
+      const written = refusals(cluster, host, code);
       const attacker = attack(blow, { id: host, address: cluster.peerAddressOf(host) });
       return async () => {
         const growth = cluster.memoryOf(host) - before;
@@ -235,21 +252,21 @@ function attacked(name: string, attack: (blow: Blow, target: Target) => Attacker
         // Told once a minute at most, and at the end.
         await cluster.end(host, 'SIGTERM');
         await cluster.serve(host);
-        if (entries(cluster, host, 'peers.refused') === 0)
+        if (refusals(cluster, host, code) <= written)
           throw new Error(`${host} did not write down that it was attacked`);
       };
     },
   };
 }
 
-const hostileMember = attacked('flooded by a member that turned hostile', ({ cluster, random }, target) => {
+const hostileMember = attacked('flooded by a member that turned hostile', 'HS-2207', ({ cluster, random }, target) => {
   const [as = ''] = cluster.hosts;
   const read = (name: string): string => readFileSync(cluster.fileOf(as, name), 'utf8');
   const credentials = { ca: read('ca.crt'), certificate: read('node.crt'), key: read('node.key') };
   return Attacker.member(as, credentials, target, random);
 });
 
-const stranger = attacked('flooded by somebody without a certificate', ({ random }, target) =>
+const stranger = attacked('flooded by somebody without a certificate', 'HS-2208', ({ random }, target) =>
   Attacker.stranger(target, random),
 );
 
@@ -280,11 +297,12 @@ const upgraded: Fault = {
   },
 };
 
-/** How many of the kind its audit log has. */
-function entries(cluster: HostCluster, host: string, event: string): number {
+/** How many entries of its audit log tell of peers that were refused so. */
+function refusals(cluster: HostCluster, host: string, code: string): number {
   const folder = join(cluster.dataOf(host), 'audit');
   const texts = readdirSync(folder).map((name) => readFileSync(join(folder, name), 'latin1'));
-  return texts.join('').split(`"event":"${event}"`).length - 1;
+  const lines = texts.flatMap((text) => text.split('\n'));
+  return lines.filter((line) => line.includes('"event":"peers.refused"') && line.includes(code)).length;
 }
 
 export const FAULTS: readonly Fault[] = [

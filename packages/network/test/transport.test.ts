@@ -216,6 +216,19 @@ it('refuses a good certificate of somebody who is no member', async () => {
   await connected(n1, n2);
 });
 
+it.each(['n1', 'n2'])('refuses %s while its certificate has expired, whoever dials', async (id) => {
+  const clock = { now: () => Date.now() - 2 * 86_400_000 };
+  const { nodes } = issueCertificates({ nodes: [{ id, hosts: [] }], authority: testAuthority, days: 1, clock });
+  const expired = await member(id, { credentials: { ...credentialsOf(id), ...nodes.get(id)! } });
+  const other = await member(id === 'n1' ? 'n2' : 'n1');
+  introduce(expired, other);
+  await eventually(() => expect(problemOf(other, id)).toContain('expired'));
+  await eventually(() => expect(other.transport.refusals().get('HS-2208')?.last).toMatch(/expired/i));
+  expect([expired, other].map(allConnected)).toEqual([false, false]);
+  expired.transport.reload(credentialsOf(id));
+  await connected(expired, other);
+});
+
 it('tells whom it does not know any more, whoever dials', async () => {
   const [n1, n2] = [await member('n1'), await member('n2')];
   n2.transport.connect([{ id: 'n1', address: n1.transport.address }]);
