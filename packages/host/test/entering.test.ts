@@ -315,6 +315,28 @@ describe('a node on its way into the next epoch', () => {
     await expect.poll(() => steps.some((step) => step.includes(said)), { timeout: 5000 }).toBe(true);
   });
 
+  it('drops the last epoch also when it is the last to enter the next', async () => {
+    const turn = Promise.withResolvers<void>();
+    const retired: string[] = [];
+    // Its members are silent once it is over, so nobody has a reason to say again where it is.
+    await using nodes = await troubledNodes(host, 'quorum', (self, { storage }) => ({
+      storage: {
+        ...storage,
+        async begin(entrance) {
+          if (self === 'n3' && entrance.beginning.epoch.number === 2) await turn.promise;
+          await storage.begin(entrance);
+        },
+        retire: async () => void retired.push(self),
+      },
+    }));
+    const [first, second, last] = nodes;
+    await first.migration.start({ mechanism: 'raft' });
+    await second.until(() => second.epoch.number === 2, 20_000);
+    await last.until(() => last.member.sealed, 20_000);
+    turn.resolve();
+    await expect.poll(() => retired).toContain('n3');
+  });
+
   it('is done when it asked for its own removal', async () => {
     await using nodes = await troubledNodes(host, 'raft', () => ({}));
     const [first, second] = nodes;

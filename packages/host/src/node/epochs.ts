@@ -225,8 +225,11 @@ export class Epochs {
     this.#catchUp?.receive(from, message);
     const doubt = message.t === 'life' ? this.#catchUp?.doubtOf(from) : null;
     if (doubt != null) this.#reports.doubt(doubt, from);
-    if (message.t !== 'at') return;
-    // Not at once: who is no member any more learns it in the last epoch.
+    if (message.t === 'at') this.#letPreviousGoSoon();
+  }
+
+  /** When all members are here. Not at once: who is no member any more learns it in the last epoch. */
+  #letPreviousGoSoon(): void {
     const over = (last: EpochMember | null): void => this.#letPreviousGo(last);
     if (this.#catchUp?.behind.length === 0) setTimeout(over, GRACE_MS, this.#previous).unref();
   }
@@ -288,6 +291,7 @@ export class Epochs {
     this.#becameAt = performance.now();
     this.#connect();
     this.#follow(own);
+    this.#letPreviousGoSoon();
     this.#tellAll();
     for (const message of this.#early.take()) this.#receive(...message);
     this.#events.emit({ type: 'epoch', node: self, epoch, mechanism });
