@@ -1,13 +1,15 @@
+import type { KeyedValues } from '@hypersync/interface';
+import { decodeWrite } from '@hypersync/network';
 import type { StateMachine } from '../../src/state/state-machine.ts';
 
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
 
-/** Remembers every command as often as it took effect; whoever reads is told how many there are. */
+/** Remembers every command (of a write, its key) as often as it took effect; whoever reads is told how many there are. */
 export class Ledger implements StateMachine {
   commands: string[] = [];
 
   apply(command: Uint8Array): null {
-    this.commands.push(text(command));
+    this.commands.push(decodeWrite(command)?.key ?? text(command));
     return null;
   }
 
@@ -21,5 +23,9 @@ export class Ledger implements StateMachine {
 
   restore(snapshot: Uint8Array): void {
     this.commands = JSON.parse(text(snapshot)) as string[];
+  }
+
+  load(entries: readonly KeyedValues[]): void {
+    this.commands = entries.map(({ key }) => key);
   }
 }

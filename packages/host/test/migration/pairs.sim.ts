@@ -48,4 +48,13 @@ describe('a cluster that goes on with another mechanism', () => {
     await cluster.propose({ key: 'color', value: 'red' });
     expect(text((await cluster.read('color')).values[0])).toBe('red');
   });
+
+  it('quorum to crdt is refused with the reason, consent or not, and the cluster goes on as it was', async () => {
+    const cluster = await start('quorum');
+    await cluster.propose({ key: 'color', value: 'blue' });
+    const refusal = { code: 'HS-2053', message: expect.stringContaining('only a total-order mechanism can settle') };
+    await expect(cluster.migrate({ mechanism: 'crdt' }, { allowWeaker: true })).rejects.toMatchObject(refusal);
+    expect(cluster.descriptor.id).toBe('quorum');
+    expect(text((await cluster.read('color')).values[0])).toBe('blue');
+  });
 });

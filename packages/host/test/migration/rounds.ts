@@ -2,8 +2,8 @@ import { sha512Hex } from '@hypersync/base';
 import { Prng } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import { encodeBeginning } from '../../src/node/epoch.ts';
-import type { NodeEvent } from '../../src/node/node-event.ts';
 import { Ledger } from './command-ledger.ts';
+import { Judge } from './judge.ts';
 import { mechanismsAt, World } from './world.ts';
 
 const NODES: readonly NodeId[] = ['a', 'b', 'c', 'd'];
@@ -23,7 +23,7 @@ export interface Rounds {
 
 /**
  * A cluster that goes from one mechanism to another and back, under load, while members die and messages of earlier epochs come again.
- * Throws when a promise of a migration is broken (M1 to M7, M12 and M14 of the design's list).
+ * Throws when a promise of a migration is broken (M1 to M7, M12 and M14 of README.md).
  */
 export async function goRounds(between: readonly [string, string], migrations: number, seed: number): Promise<Rounds> {
   const random = new Prng(seed);
@@ -150,46 +150,5 @@ class Load {
       if (found !== null) [seen, this.reads] = [found, this.reads + 1];
       await this.#world.news.next(5);
     }
-  }
-}
-
-/** What must hold at every member, and between them. */
-class Judge {
-  readonly #signs = new Map<number, string>();
-  readonly #mechanisms = new Map<number, string>();
-  readonly #sealed = new Map<NodeId, number>();
-
-  saw(event: NodeEvent): void {
-    if (event.type === 'sealed') {
-      const { position, sign } = event.end;
-      this.#agree(this.#signs, position.epoch, Buffer.from(sign.metadata).toString('hex'), 'ended by two signs'); // M1
-      this.#sealed.set(event.node, position.epoch);
-    }
-    if (event.type === 'epoch') this.#agree(this.#mechanisms, event.epoch, event.mechanism, 'of two mechanisms'); // M6
-    if (event.type === 'decision' && event.decision.position.epoch <= (this.#sealed.get(event.node) ?? 0))
-      throw new Error(`${event.node} decides in epoch ${event.decision.position.epoch} after its end`); // M2
-  }
-
-  #agree(known: Map<number, string>, epoch: number, what: string, broken: string): void {
-    if ((known.get(epoch) ?? what) !== what) throw new Error(`epoch ${epoch} is ${broken}`);
-    known.set(epoch, what);
-  }
-
-  /** It is told once more what it had decided since its last snapshot. */
-  startsAgain(node: NodeId): void {
-    this.#sealed.delete(node);
-  }
-
-  /** M3: everybody begins an epoch with the same state. */
-  sameBeginnings(digests: readonly string[]): void {
-    if (new Set(digests).size > 1) throw new Error('members began the epoch with different states');
-  }
-
-  /** M5: what was acknowledged took effect, and nothing twice. */
-  history(commands: readonly string[], acknowledged: readonly string[]): void {
-    const all = new Set(commands);
-    if (all.size < commands.length) throw new Error(`${commands.length - all.size} commands took effect twice`);
-    const lost = acknowledged.filter((command) => !all.has(command));
-    if (lost.length > 0) throw new Error(`acknowledged and lost: ${lost.slice(0, 9).join(', ')}`);
   }
 }

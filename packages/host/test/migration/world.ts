@@ -8,12 +8,13 @@ import type { Host } from '../../src/host.ts';
 import { createKeyRing } from '../../src/key-ring.ts';
 import { MemoryDisk } from '../../src/memory-disk.ts';
 import { News } from '../../src/news.ts';
-import type { Epoch } from '../../src/node/epoch.ts';
+import type { ClusterMember, Epoch } from '../../src/node/epoch.ts';
 import type { Migration, MigrationTarget } from '../../src/node/migration.ts';
 import { askersOf } from '../../src/node/moves.ts';
 import type { NodeEvent } from '../../src/node/node-event.ts';
 import { memoryStorage, type NodeStorage } from '../../src/node/node-storage.ts';
 import { Node } from '../../src/node/node.ts';
+import { decodePeerMessage } from '../../src/node/peer-messages.ts';
 import type { Realm } from '../../src/plugin-worker.ts';
 import { Desk } from '../../src/prelude/desk.ts';
 import { OPERATIONS } from '../../src/border.ts';
@@ -49,8 +50,8 @@ function quick<T extends Readonly<Record<string, unknown>>>(config: T): T {
   return { ...config, ...Object.fromEntries(times.map(([key, value]) => [key, Math.ceil(Number(value) / 5)])) };
 }
 
-/** What a node is about to do that others, or its next incarnation, can notice. */
-export type Boundary = (node: NodeId, what: string) => void;
+/** What a node is about to do that others, or its next incarnation, can notice; `about`: the kind of message, or the epoch of a disk. */
+export type Boundary = (node: NodeId, what: string, about?: string) => void;
 
 export interface Letter {
   readonly from: NodeId;
@@ -66,6 +67,8 @@ export interface WorldOptions {
   readonly mechanism: string;
   readonly nodes: readonly NodeId[];
   readonly machine: () => StateMachine;
+  /** Default: one vote, and no public key, so that it signs no beginning of an epoch. */
+  readonly member?: (id: NodeId) => Partial<ClusterMember>;
   /** What some nodes run in place of the mechanism. */
   readonly faulty?: Readonly<Record<NodeId, (honest: MechanismPlugin) => MechanismPlugin>>;
 }
@@ -112,6 +115,19 @@ export class World {
     await this.#make(id).start();
   }
 
+  /** Nothing passes between these and the others, and nobody is told. */
+  separate(ids: readonly NodeId[]): void {
+    for (const other of this.#options.nodes.filter((id) => !ids.includes(id)))
+      for (const id of ids) {
+        this.#network.cut(id, other);
+        this.#network.cut(other, id);
+      }
+  }
+
+  heal(): void {
+    this.#network.heal();
+  }
+
   #keep(letter: Letter): void {
     if (this.#sent++ % 17 !== 0) return;
     this.letters.push({ ...letter, bytes: letter.bytes.slice() });
@@ -138,11 +154,11 @@ export class World {
   }
 
   #make(id: NodeId): Node {
-    const { host, mechanism, nodes, machine } = this.#options;
+    const { host, mechanism, nodes, machine, member } = this.#options;
     const alive = { value: true };
     const kept = this.#storage.get(id)?.kept ?? memoryStorage();
     this.#storage.set(id, { kept, alive, disks: new Set() });
-    const members = nodes.map((member) => ({ id: member, address: '', weight: 1, publicKey: '' }));
+    const members = nodes.map((one) => ({ id: one, address: '', weight: 1, publicKey: '', ...member?.(one) }));
     const epoch: Epoch = {
       number: 1,
       mechanism,
@@ -198,7 +214,7 @@ export class World {
       peers: () => transport.peers(),
       close: (options) => transport.close(options),
       send: (to, channel, bytes, lane) => {
-        if (channel === 0) this.onBoundary(id, `tells ${to}`);
+        if (channel === 0) this.onBoundary(id, `tells ${to}`, decodePeerMessage(bytes)?.t);
         else this.#keep({ from: id, to, channel, bytes });
         return alive.value && transport.send(to, channel, bytes, lane);
       },
@@ -223,13 +239,18 @@ export class World {
       openDisk: async (epoch) => {
         const disk = (await kept.openDisk(epoch)) as MemoryDisk;
         this.#storage.get(id)!.disks.add(disk);
-        return this.#mortalDisk(id, disk, alive, off);
+        return this.#mortalDisk(id, epoch, disk, alive, off);
       },
-      retire: async (before) => (alive.value ? kept.retire(before) : undefined),
+      retire: async (before) => {
+        this.onBoundary(id, 'before it drops the last epoch');
+        if (!alive.value) return;
+        await kept.retire(before);
+        this.onBoundary(id, 'after it dropped the last epoch');
+      },
     };
   }
 
-  #mortalDisk(id: NodeId, disk: MemoryDisk, alive: { value: boolean }, off: () => never): Disk {
+  #mortalDisk(id: NodeId, epoch: number, disk: MemoryDisk, alive: { value: boolean }, off: () => never): Disk {
     return {
       get newest() {
         return disk.newest;
@@ -241,10 +262,10 @@ export class World {
         if (alive.value) disk.write(batch);
       },
       flush: async () => {
-        this.onBoundary(id, 'before a flush');
+        this.onBoundary(id, 'before a flush', `epoch ${epoch}`);
         if (!alive.value) off();
         const tokens = await disk.flush();
-        this.onBoundary(id, 'after a flush');
+        this.onBoundary(id, 'after a flush', `epoch ${epoch}`);
         return alive.value ? tokens : off();
       },
       image: () => disk.image(),

@@ -1,0 +1,43 @@
+import type { NodeId } from '@hypersync/interface';
+import type { NodeEvent } from '../../src/node/node-event.ts';
+
+/** What must hold at every member, and between them. */
+export class Judge {
+  readonly #signs = new Map<number, string>();
+  readonly #mechanisms = new Map<number, string>();
+  readonly #sealed = new Map<NodeId, number>();
+
+  saw(event: NodeEvent): void {
+    if (event.type === 'sealed') {
+      const { position, sign } = event.end;
+      this.#agree(this.#signs, position.epoch, Buffer.from(sign.metadata).toString('hex'), 'ended by two signs'); // M1
+      this.#sealed.set(event.node, position.epoch);
+    }
+    if (event.type === 'epoch') this.#agree(this.#mechanisms, event.epoch, event.mechanism, 'of two mechanisms'); // M6
+    if (event.type === 'decision' && event.decision.position.epoch <= (this.#sealed.get(event.node) ?? 0))
+      throw new Error(`${event.node} decides in epoch ${event.decision.position.epoch} after its end`); // M2
+  }
+
+  #agree(known: Map<number, string>, epoch: number, what: string, broken: string): void {
+    if ((known.get(epoch) ?? what) !== what) throw new Error(`epoch ${epoch} is ${broken}`);
+    known.set(epoch, what);
+  }
+
+  /** It is told once more what it had decided since its last snapshot. */
+  startsAgain(node: NodeId): void {
+    this.#sealed.delete(node);
+  }
+
+  /** M3: everybody begins an epoch with the same state. */
+  sameBeginnings(digests: readonly string[]): void {
+    if (new Set(digests).size > 1) throw new Error('members began the epoch with different states');
+  }
+
+  /** M5: what was acknowledged took effect, and nothing twice. */
+  history(commands: readonly string[], acknowledged: readonly string[]): void {
+    const all = new Set(commands);
+    if (all.size < commands.length) throw new Error(`${commands.length - all.size} commands took effect twice`);
+    const lost = acknowledged.filter((command) => !all.has(command));
+    if (lost.length > 0) throw new Error(`acknowledged and lost: ${lost.slice(0, 9).join(', ')}`);
+  }
+}
