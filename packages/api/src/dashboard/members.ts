@@ -34,10 +34,10 @@ function peerCells({ peer }: Member, node: string): readonly Child[] {
   ];
 }
 
-/** Phi 8 is where a member counts as suspect: the whole bar. */
+/** The whole bar is phi 8, where a member counts as suspect unless `suspect_threshold` says otherwise. */
 function suspicion(phi: number | null): Child {
   const value = phi ?? 16;
-  const label = phi === null ? 'never heard' : `phi ${figure(phi)} of 8`;
+  const label = phi === null ? 'never heard' : `phi ${figure(phi)}`;
   return g(
     'svg',
     { class: 'bar', viewBox: '0 0 80 6', width: 80, height: 6, role: 'img', 'aria-label': label },
