@@ -253,7 +253,9 @@ export class Migration {
     present: Epoch,
     to: Epoch,
   ): string | null {
-    const unable = Object.entries(members).filter(([id, problem]) => problem !== '' && !lost.includes(id));
+    // Who leaves has no say: a liar, or one whose disk is full, could otherwise never be removed.
+    const goesOn = new Set(to.members.map(({ id }) => id));
+    const unable = Object.entries(members).filter(([id, problem]) => problem !== '' && goesOn.has(id));
     const said = unable.map(([id, problem]) => `${id} ${problem}`).join('; ');
     const refusal = unable.find(([, problem]) => problem !== AWAY);
     if (refusal !== undefined) return said;
@@ -266,7 +268,7 @@ export class Migration {
     const away = new Set([...lost, ...unable.map(([id]) => id)]);
     const here = (members: Epoch['members']): Epoch['members'] => members.filter(({ id }) => !away.has(id));
     const next = this.#parts.descriptorOf(to.mechanism);
-    const stays = ({ id }: Member): boolean => !away.has(id) && to.members.some((member) => member.id === id);
+    const stays = ({ id }: Member): boolean => !away.has(id) && goesOn.has(id);
     const hasNewcomers = to.members.some(({ id }) => !present.members.some((member) => member.id === id));
     if (hasNewcomers && !isHonest({ ...present, faults: descriptor.faults }, stays))
       return 'too few present members stay to hand the state to the new ones: take those in first, then remove the others';

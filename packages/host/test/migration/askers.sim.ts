@@ -26,6 +26,23 @@ it('where members may lie, one that says that it was asked moves nobody; a secon
   await world.stop();
 });
 
+it('a member that says no to everything holds up a migration, but not its own removal', async () => {
+  const nodes = ['a', 'b', 'c', 'd', 'e'];
+  const made = await mechanismsAt(['pbft', 'raft']);
+  const world = new World({ ...made, mechanism: 'pbft', nodes, machine: () => new KeyValue() });
+  await world.start();
+  const [a, b, liar] = ['a', 'b', 'e'].map((id) => world.nodes.get(id)!) as [Node, Node, Node];
+  const receive = liar.migration.receive.bind(liar.migration);
+  liar.migration.receive = (from, message) =>
+    receive(from, message.t === 'prepare' ? { ...message, epoch: Uint8Array.of(0) } : message);
+  expect((await a.migration.plan(BACK)).problem).toMatch(/^e /);
+
+  const members = a.epoch.members.filter(({ id }) => id !== 'e');
+  await Promise.all([a, b].map((node) => node.migration.start({ ...BACK, members }, CONSENT)));
+  expect(a.epoch).toMatchObject({ mechanism: 'raft', members });
+  await world.stop();
+});
+
 it('quorum with stores that may lie: who alone was asked goes on serving; a second one moves all, with all that was written', async () => {
   const nodes = ['a', 'b', 'c', 'd'];
   const world = new World({
