@@ -68,7 +68,9 @@ export function kubernetesSource(
   };
   return {
     async list(signal) {
-      const bytes = await within(ANSWER_MS, { signal, time }, async (limited) => readAll(await ask('', limited)));
+      const bytes = await withTimeLimit(ANSWER_MS, { signal, time }, async (limited) =>
+        readAll(await ask('', limited)),
+      );
       const limits = { maxBytes: LIMITS.discoveryBytes, maxDepth: 32, source: api.address };
       const { metadata, items = [] } = parseJson(bytes, limits) as {
         readonly metadata?: { readonly resourceVersion?: string };
@@ -81,7 +83,7 @@ export function kubernetesSource(
     async change(signal) {
       const query = `&watch=true&timeoutSeconds=${WATCH_SECONDS}&resourceVersion=${encodeURIComponent(version)}`;
       try {
-        await within(WATCH_SECONDS * 1000 + ANSWER_MS, { signal, time }, async (limited) => {
+        await withTimeLimit(WATCH_SECONDS * 1000 + ANSWER_MS, { signal, time }, async (limited) => {
           const response = await ask(query, limited);
           await new Promise<void>((resolve) => response.once('data', () => resolve()).once('close', resolve));
           response.destroy();
@@ -99,7 +101,7 @@ export function kubernetesSource(
 }
 
 /** Has `body` end when `signal` aborts or the time is over. Throws HS-2209 then, unless it ended without a complaint. */
-async function within<T>(
+async function withTimeLimit<T>(
   ms: number,
   { signal, time }: { readonly signal: AbortSignal; readonly time: TransportTime },
   body: (limited: AbortSignal) => Promise<T>,
