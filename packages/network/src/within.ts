@@ -40,7 +40,7 @@ class Deadline {
 
 let latest: Deadline | null = null;
 
-/** What `answer` comes to, or what `late` does when so many milliseconds are over first. `late` must not throw. */
+/** What `answer` comes to, or what `late` does when so many milliseconds, and up to a hundredth more, are over first. `late` must not throw. */
 export function within<T>(answer: Promise<T>, ms: number, late: () => T | Promise<never>): Promise<T> {
   const now = performance.now();
   // Whole milliseconds: Node keeps one list for all timers of a length.
