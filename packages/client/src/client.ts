@@ -169,6 +169,7 @@ export class Client {
   /** At the given level; default: the strongest that the mechanism has. */
   async read(key: string, options: { readonly level?: ReadLevel; readonly timeoutMs?: number } = {}): Promise<Found> {
     const { level, timeoutMs } = options;
+    demandKey(key, Number.MAX_SAFE_INTEGER);
     const request = level === undefined ? { key } : { key, level };
     // Who wants whatever there is waits for nothing.
     const after = (): object => (level === 'eventual' ? {} : this.#after);

@@ -210,6 +210,11 @@ describe('a client', () => {
     expect(new Set(asked.map(({ session }) => `${session?.id}/${session?.sequence}`)).size).toBe(1);
   });
 
+  it('does not read another key in the place of one that is no text', async () => {
+    const { service } = await node();
+    await expect(to([service]).read('\ud800')).rejects.toMatchObject({ code: 'HS-2019' });
+  });
+
   it('does not repeat what was refused for good', async () => {
     const { service, asked } = await node(() => {
       throw new HyperSyncError('HS-2019', 'a register cannot do that');

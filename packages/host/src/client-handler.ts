@@ -1,8 +1,9 @@
 import { HyperSyncError, type JsonValue } from '@hypersync/base';
-import type { NodeId, Op, ReadLevel } from '@hypersync/interface';
+import type { NodeId, Op } from '@hypersync/interface';
 import type { ClientHandler, ClientNews, CommittedAnswer, Place, ProposeRequest } from '@hypersync/network';
 import type { PlainConfig } from './check-config.ts';
-import type { Committed, Node } from './node/node.ts';
+import type { Committed, ReadAnswer, ReadOptions } from './node/calls.ts';
+import type { Node } from './node/node.ts';
 import { reportOf } from './node/report.ts';
 import type { AuditLog } from './observe/audit/audit-log.ts';
 import { migrateFor } from './observe/audit/migrate-for.ts';
@@ -16,10 +17,16 @@ import { watchNode } from './watch-node.ts';
 export function clientHandler(node: Node, audit: AuditLog | null = null): ClientHandler {
   const solitude = new Solitude(node);
   return {
-    propose: (request) => solitude.unlessAlone(node.propose(proposalOf(request), request)).then(committedAnswer),
-    read({ key, level, after }) {
-      const options = { ...(level !== undefined && { level: level as ReadLevel }), ...(after && { after }) };
-      return solitude.unlessAlone(node.read(key, options));
+    propose(request) {
+      const call = solitude.call(committedAnswer);
+      node.proposeFor(call, proposalOf(request), request);
+      return call.answer;
+    },
+    read(request) {
+      const call = solitude.call(asItIs);
+      // Whether there is such a level, the mechanism of the moment says.
+      node.readFor(call, request.key, request as ReadOptions);
+      return call.answer;
     },
     watch: (from) => newsOf(node, from),
     status: async () => plain({ ...(await reportOf(node)), forwardsTo: forwardsTo(node) }),
@@ -35,6 +42,8 @@ function forwardsTo({ id, leader, descriptor }: Node): NodeId | null {
 function committedAnswer({ position, answer, certificate, node }: Committed): CommittedAnswer {
   return { position, result: answer, certificate, node };
 }
+
+const asItIs = (answer: ReadAnswer): ReadAnswer => answer;
 
 function proposalOf({ key, value, kind, expected, seen }: ProposeRequest): Proposal {
   if (kind === 'publish') return { kind, value };

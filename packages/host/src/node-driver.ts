@@ -54,6 +54,16 @@ export interface NodePort {
   failed(error: HyperSyncError): void;
 }
 
+/** Is told the one outcome of a ticket, maybe at once, maybe in the midst of a step's effects. Must neither throw nor call the driver. */
+export interface TicketHolder {
+  resolve(outcome: Outcome): void;
+}
+
+/** For callers that are not in their thousands. */
+export function outcomeOf(request: (holder: TicketHolder) => void): Promise<Outcome> {
+  return new Promise((resolve) => request({ resolve }));
+}
+
 export interface NodeOptions {
   readonly realm: Realm;
   readonly init: MechanismInit;
@@ -85,7 +95,7 @@ export class NodeDriver {
   /** What the node itself waits for, and control messages, go before everything else. */
   readonly #urgent: Input[] = [];
   readonly #normal: Input[] = [];
-  readonly #tickets = new OpenCalls<(outcome: Outcome) => void>();
+  readonly #tickets = new OpenCalls<TicketHolder>();
   #gated: { after: Token; send: Send }[] = [];
   readonly #inbox = new InboxQuota();
   #nextTicket: Ticket = 1;
@@ -145,26 +155,28 @@ export class NodeDriver {
   }
 
   /** `after`: causal class, what this node must have first. */
-  propose(op: Op, session: number, sequence: number, after?: VersionVector): Promise<Outcome> {
-    return this.#ticket((ticket) => ({ t: 'propose', ticket, op, session, sequence, ...(after && { after }) }));
+  propose(holder: TicketHolder, op: Op, session: number, sequence: number, after?: VersionVector): void {
+    const input = { t: 'propose', ticket: this.#nextTicket++, op, session, sequence } as const;
+    this.#submit(holder, after === undefined ? input : { ...input, after });
   }
 
-  read(level: ReadLevel, key: string, after?: VersionVector): Promise<Outcome> {
-    return this.#ticket((ticket) => ({ t: 'read', ticket, level, key, ...(after && { after }) }));
+  read(holder: TicketHolder, level: ReadLevel, key: string, after?: VersionVector): void {
+    const input = { t: 'read', ticket: this.#nextTicket++, level, key } as const;
+    this.#submit(holder, after === undefined ? input : { ...input, after });
   }
 
   /** Ends the epoch, without those who are lost for good; the outcome says whether by this sign. */
   seal(sign: StopSign, lost: readonly NodeId[] = []): Promise<Outcome> {
-    return this.#ticket((ticket) => ({ t: 'stop', ticket, sign, lost }));
+    return outcomeOf((holder) => this.#submit(holder, { t: 'stop', ticket: this.#nextTicket++, sign, lost }));
   }
 
   /** Hands leadership to `to`; null: this node is about to go, and whatever others need it for goes to whoever suits best. */
   transfer(to: NodeId | null): Promise<Outcome> {
-    return this.#ticket((ticket) => ({ t: 'transfer', ticket, to }));
+    return outcomeOf((holder) => this.#submit(holder, { t: 'transfer', ticket: this.#nextTicket++, to }));
   }
 
   reconfigure(membership: Membership): Promise<Outcome> {
-    return this.#ticket((ticket) => ({ t: 'reconfigure', ticket, membership }));
+    return outcomeOf((holder) => this.#submit(holder, { t: 'reconfigure', ticket: this.#nextTicket++, membership }));
   }
 
   /** The failure detector's word on a peer. */
@@ -193,17 +205,13 @@ export class NodeDriver {
     for (const ticket of this.#tickets.ids()) this.#resolve(ticket, { kind: 'unknown' });
   }
 
-  #ticket(input: (ticket: Ticket) => Input): Promise<Outcome> {
-    if (this.#ended !== null)
-      return Promise.resolve({ kind: 'rejected', reason: 'no-quorum', retryable: true, hint: null });
-    if (this.#tickets.size >= MAX_TICKETS) {
-      return Promise.resolve({ kind: 'rejected', reason: 'overloaded', retryable: true, hint: null });
+  #submit(holder: TicketHolder, input: Extract<Input, { ticket: Ticket }>): void {
+    if (this.#ended !== null || this.#tickets.size >= MAX_TICKETS) {
+      const reason = this.#ended === null ? 'overloaded' : 'no-quorum';
+      return holder.resolve({ kind: 'rejected', reason, retryable: true, hint: null });
     }
-    const ticket = this.#nextTicket++;
-    return new Promise((resolve) => {
-      this.#tickets.set(ticket, resolve);
-      this.#push(input(ticket), false);
-    });
+    this.#tickets.set(input.ticket, holder);
+    this.#push(input, false);
   }
 
   #push(input: Input, urgent: boolean): void {
@@ -358,9 +366,9 @@ export class NodeDriver {
   }
 
   #resolve(ticket: Ticket, outcome: Outcome): void {
-    const settle = this.#tickets.take(ticket);
-    if (settle === undefined) throw this.#broke(`ticket ${ticket} was answered twice, or never given`);
-    settle(outcome);
+    const holder = this.#tickets.take(ticket);
+    if (holder === undefined) throw this.#broke(`ticket ${ticket} was answered twice, or never given`);
+    holder.resolve(outcome);
   }
 
   #arm(deadline: Micros | null): void {

@@ -1,16 +1,17 @@
 import { HyperSyncError } from '@hypersync/base';
 import type { Guarantee, Outcome } from '@hypersync/interface';
-import { describe, expect, it } from 'vitest';
-import { ask } from '../src/ask.ts';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { ask, type Question } from '../src/ask.ts';
 import { News } from '../src/news.ts';
+import type { TicketHolder } from '../src/node-driver.ts';
 import type { EpochMember } from '../src/node/epoch-member.ts';
 import { KeyValue } from '../src/state/key-value.ts';
 import { ReplicatedState } from '../src/state/replicated-state.ts';
 
-const answer = { kind: 'committed' } as unknown as Outcome;
+const answer = { kind: 'committed', position: { class: 'register' } } as unknown as Outcome;
 
 /** Answers as said, and then that it is done. Returns how often it was asked. */
-async function askWho(
+function askWho(
   guarantee: Guarantee,
   outcomes: readonly (Outcome | null)[],
   options: {
@@ -22,27 +23,76 @@ async function askWho(
     readonly remembersSince?: number;
     readonly session?: { readonly id: number; readonly sequence: number };
     readonly state?: ReplicatedState;
+    readonly news?: News;
+    readonly onPut?: (holder: TicketHolder) => void;
   } = {},
 ): Promise<number> {
   const { remembersSince = Number.NEGATIVE_INFINITY, state = new ReplicatedState(new KeyValue()) } = options;
   const member = { state, descriptor: { id: 'x', guarantee }, self: 'a', remembersSince };
   let asked = 0;
-  const call = async (): Promise<Outcome> => {
-    const outcome = outcomes[asked++];
-    return outcome === null ? new Promise(() => {}) : (outcome ?? answer);
-  };
-  const question = { what: 'propose', timeoutMs: 10_000, attemptMs: 20, ...options } as const;
-  const { attempts } = await ask({
-    ...question,
+  const { timeoutMs = 10_000, news = new News() } = options;
+  const respondent = {
+    attemptMs: 20,
+    news,
     member: () => {
       if (asked === options.outAfter) throw new HyperSyncError('HS-2052', 'out');
       return member as unknown as EpochMember;
     },
-    news: new News(),
-    call,
+  };
+  const put: Question['put'] = (_member, holder) => {
+    const outcome = outcomes[asked++];
+    options.onPut?.(holder);
+    if (outcome !== null) holder.resolve(outcome ?? answer);
+  };
+  return new Promise((resolve, failed) => {
+    const answered: Question['answered'] = (_member, _answer, attempts) => resolve(attempts);
+    const until = performance.now() + timeoutMs;
+    ask({ what: 'propose', ...options, timeoutMs, until, put, answered, failed }, respondent);
   });
-  return attempts;
 }
+
+describe('an answer', () => {
+  const at = (index: number) => ({ kind: 'committed', position: { class: 'total-order', index } }) as Outcome;
+
+  it('waits for its decision to be applied', async () => {
+    const [state, news] = [new ReplicatedState(new KeyValue()), new News()];
+    await expect(askWho('total-order', [at(1)], { state, timeoutMs: 20 })).rejects.toThrow('did not apply decision 1');
+    const asking = askWho('total-order', [at(1)], { state, news });
+    state.apply(1, { session: 1, sequence: 1, value: new Uint8Array() });
+    news.tell();
+    expect(await asking).toBe(1);
+  });
+
+  it('to an attempt whose time is over goes into the void', async () => {
+    const holders: TicketHolder[] = [];
+    const refused: Outcome = { kind: 'rejected', reason: 'too-large', retryable: false, hint: null };
+    const onPut = (holder: TicketHolder): void => void (holders.push(holder) === 2 && holders[0]!.resolve(refused));
+    expect(await askWho('total-order', [null], { onPut })).toBe(2);
+  });
+
+  it('that says "not now" is not followed by the next attempt for the step that brought it', async () => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const [news, onPut] = [new News(), vi.fn<() => void>()];
+    const refused: Outcome = { kind: 'rejected', reason: 'sealed', retryable: true, hint: null };
+    const asking = askWho('register', [refused], { news, onPut });
+    news.tell();
+    await vi.advanceTimersByTimeAsync(1);
+    expect(onPut).toHaveBeenCalledOnce();
+    news.tell();
+    expect(await asking).toBe(2);
+  });
+});
+
+it('what cannot be put leaves no timer behind', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const onPut = (): void => {
+    throw new HyperSyncError('HS-2019', 'no such operation');
+  };
+  await expect(askWho('register', [], { onPut })).rejects.toMatchObject({ code: 'HS-2019' });
+  expect(vi.getTimerCount()).toBe(0);
+});
 
 describe('without an answer', () => {
   it('a proposal in one order of all is repeated: its session lets it take effect once', async () => {

@@ -2,6 +2,7 @@ import { toUtf8 } from '@hypersync/base';
 import type { Outcome } from '@hypersync/interface';
 import { expect, it, vi } from 'vitest';
 import { News } from '../src/news.ts';
+import type { TicketHolder } from '../src/node-driver.ts';
 import { bringState } from '../src/node/bring-state.ts';
 import type { EpochMember } from '../src/node/epoch-member.ts';
 import { KeyValue } from '../src/state/key-value.ts';
@@ -13,10 +14,15 @@ it('offers a state in parts as large as the next mechanism takes them', async ()
   state.await();
   const committed = { kind: 'committed' } as Outcome;
   const tooLarge: Outcome = { kind: 'rejected', reason: 'too-large', retryable: false, hint: null };
-  const propose = async ({ value }: { readonly value: Uint8Array }, session: number, sequence: number) => {
-    if (value.length > 1000) return tooLarge;
+  const propose = (
+    holder: TicketHolder,
+    { value }: { readonly value: Uint8Array },
+    session: number,
+    sequence: number,
+  ) => {
+    if (value.length > 1000) return holder.resolve(tooLarge);
     state.apply(state.applied + 1, { session, sequence, value });
-    return committed;
+    holder.resolve(committed);
   };
   const member = {
     beginning: { carried: { kind: 'awaited' } },
@@ -32,7 +38,7 @@ it('offers a state in parts as large as the next mechanism takes them', async ()
 });
 
 it('offers nothing for a member that was not there when the epoch ended: an empty state could be the first', async () => {
-  const propose = vi.fn(async () => ({ kind: 'committed' }));
+  const propose = vi.fn<(holder: TicketHolder) => void>((holder) => holder.resolve({ kind: 'unknown' }));
   const member = {
     beginning: { carried: { kind: 'awaited' } },
     descriptor: { guarantee: 'total-order' },

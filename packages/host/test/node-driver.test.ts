@@ -12,7 +12,7 @@ import { HyperSyncError } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
 import type { KeyRing } from '../src/key-ring.ts';
 import { MemoryDisk } from '../src/memory-disk.ts';
-import { NodeDriver } from '../src/node-driver.ts';
+import { NodeDriver, outcomeOf } from '../src/node-driver.ts';
 import type { Realm } from '../src/plugin-worker.ts';
 import type { Time } from '../src/time.ts';
 
@@ -122,7 +122,9 @@ describe('the duties of a driver, in order', () => {
         : {},
     );
     await world.driver.start();
-    const outcome = world.driver.propose({ kind: 'append', value: Uint8Array.of(1) }, 1, 1);
+    const outcome = outcomeOf((holder) =>
+      world.driver.propose(holder, { kind: 'append', value: Uint8Array.of(1) }, 1, 1),
+    );
     void outcome.then((value: Outcome) => world.log.push(`resolved ${value.kind}`));
     await world.step();
     await outcome;
@@ -192,7 +194,9 @@ describe('tickets', () => {
       ),
     }));
     await world.driver.start();
-    await expect(world.driver.read('sequential', 'k')).resolves.toEqual({ kind: 'unknown' });
+    await expect(outcomeOf((holder) => world.driver.read(holder, 'sequential', 'k'))).resolves.toEqual({
+      kind: 'unknown',
+    });
     await turn();
     expect(world.log).toEqual(['failed HS-2009']);
   });
@@ -200,11 +204,14 @@ describe('tickets', () => {
   it('open tickets end as unknown when the node stops', async () => {
     const world = stage(() => ({}));
     await world.driver.start();
-    const outcome = world.driver.read('sequential', 'k');
+    const outcome = outcomeOf((holder) => world.driver.read(holder, 'sequential', 'k'));
     await world.step();
     world.driver.stop(new HyperSyncError('HS-2020', 'stopped'));
     await expect(outcome).resolves.toEqual({ kind: 'unknown' });
-    await expect(world.driver.read('sequential', 'k')).resolves.toMatchObject({ kind: 'rejected', retryable: true });
+    await expect(outcomeOf((holder) => world.driver.read(holder, 'sequential', 'k'))).resolves.toMatchObject({
+      kind: 'rejected',
+      retryable: true,
+    });
   });
 });
 
@@ -310,9 +317,13 @@ describe('batches', () => {
       ),
     }));
     const value = Uint8Array.of(1);
-    const surrogate = world.driver.propose({ kind: 'write', key: '\ud800', value }, 1, 1);
-    const backwards = world.driver.propose({ kind: 'put', key: 'k', value, context: { a: -1 } }, 2, 1);
-    const fine = world.driver.propose({ kind: 'write', key: 'k', value }, 3, 1);
+    const surrogate = outcomeOf((holder) =>
+      world.driver.propose(holder, { kind: 'write', key: '\ud800', value }, 1, 1),
+    );
+    const backwards = outcomeOf((holder) =>
+      world.driver.propose(holder, { kind: 'put', key: 'k', value, context: { a: -1 } }, 2, 1),
+    );
+    const fine = outcomeOf((holder) => world.driver.propose(holder, { kind: 'write', key: 'k', value }, 3, 1));
     await world.driver.start();
     const invalid = { kind: 'rejected', reason: 'invalid', retryable: false, hint: null };
     expect(await Promise.all([surrogate, backwards, fine])).toEqual([invalid, invalid, { kind: 'unknown' }]);

@@ -26,11 +26,13 @@ const decision: Decision = {
 };
 
 describe('what a node records of itself', () => {
-  it('shows decisions and answers in the second in which they came, and forgets old ones', async () => {
+  it('shows decisions and answers in the second in which they came, and forgets old ones', () => {
     const time = heldTime();
     const record = new NodeRecord(time);
     record.saw({ type: 'decision', node: 'a', decision, applied: true });
-    await record.proposal(Promise.resolve().then(() => void (time.seconds += 0.3)));
+    const began = record.clock();
+    time.seconds += 0.3;
+    record.committed(began);
     time.seconds += 1;
     expect(record.seconds().at(-1)).toEqual({ at: 1_000_000, decisions: 1, proposals: 1, median: 0.5, p99: 0.5 });
     time.seconds += 300;
@@ -38,12 +40,9 @@ describe('what a node records of itself', () => {
     expect(record.decisions).toBe(1);
   });
 
-  it('tells apart how proposals end', async () => {
+  it('tells apart how proposals end', () => {
     const record = new NodeRecord(heldTime());
-    for (const code of ['HS-2017', 'HS-2018', 'HS-2020'] as const) {
-      const proposing = record.proposal(Promise.reject(new HyperSyncError(code, '')));
-      await expect(proposing).rejects.toMatchObject({ code });
-    }
+    for (const code of ['HS-2017', 'HS-2018', 'HS-2020'] as const) record.notCommitted(new HyperSyncError(code, ''));
     expect(record.proposals).toEqual({ committed: 0, rejected: 1, unanswered: 1, failed: 1 });
   });
 

@@ -25,7 +25,7 @@ describe('a node that sees no quorum', () => {
 
   it('sends its clients on, but not for an election', async () => {
     const { node, solitude, look } = stage();
-    const asked = solitude.unlessAlone(new Promise(() => {}));
+    const asked = solitude.call(String).answer;
     let refused = false;
     const refusal = asked.catch((error: unknown) => {
       refused = true;
@@ -44,9 +44,22 @@ describe('a node that sees no quorum', () => {
   it('answers what it can answer alone', async () => {
     const { node, solitude, look } = stage();
     node.isReady = false;
-    solitude.unlessAlone(new Promise(() => {})).catch(() => {});
+    solitude.call(String).answer.catch(() => {});
     for (let i = 0; i < 10; i++) look();
-    expect(await solitude.unlessAlone(Promise.resolve('known'))).toBe('known');
+    const call = solitude.call(String);
+    call.resolve('known');
+    expect(await call.answer).toBe('known');
+  });
+
+  it('sends all on that still wait, and no others', async () => {
+    const { node, solitude, look } = stage();
+    node.isReady = false;
+    const calls = [1, 2, 3, 4].map(() => solitude.call(String));
+    calls[1]!.resolve(2);
+    for (let i = 0; i < 6; i++) look();
+    calls[2]!.resolve(3);
+    const ends = await Promise.all(calls.map(({ answer }) => answer.catch((error: { code: string }) => error.code)));
+    expect(ends).toEqual(['HS-2059', '2', 'HS-2059', 'HS-2059']);
   });
 
   it('is one whose peers have gone, as its clients are told', async () => {

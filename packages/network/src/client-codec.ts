@@ -46,13 +46,6 @@ export function encodeAnswer(id: number, outcome: Outcome): Uint8Array {
   return toBinary(AnswersSchema, create(AnswersSchema, { answers: [{ id, outcome }] }));
 }
 
-export function readAsk({ key, level = '', after }: ReadRequest): Ask {
-  return { case: 'read', value: { key, level, ...written(after) } };
-}
-
-const written = (after: SessionToken | undefined): { readonly after?: string } =>
-  after === undefined ? {} : { after: JSON.stringify(after) };
-
 const KINDS: readonly string[] = [
   'publish',
   'put',
@@ -136,10 +129,6 @@ export function watchedFrom({ fromEpoch, fromIndex }: Watch): Place | null {
   const [epoch, index] = [Number(fromEpoch), Number(fromIndex)];
   if (Number.isSafeInteger(epoch) && Number.isSafeInteger(index)) return { epoch, index };
   throw new HyperSyncError('HS-2207', 'The watch begins where there can be no decision.');
-}
-
-export function valuesOutcome({ position, values, node }: ValuesAnswer): Outcome {
-  return { case: 'values', value: { position: JSON.stringify(position), values: [...values], node } };
 }
 
 export function newsOutcome(news: ClientNews): Outcome {

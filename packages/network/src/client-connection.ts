@@ -15,7 +15,7 @@ import { ClientWatch } from './client-watch.ts';
 import { AnswersSchema, type Answer } from './client_pb.ts';
 import { tlsOptions, type ClientCredentials } from './credentials.ts';
 import { OpenCalls } from './open-calls.ts';
-import { encodeProposal } from './proposal-bytes.ts';
+import { encodeProposal, encodeRead } from './frequent-messages.ts';
 import type { TransportTime } from './time.ts';
 
 export interface ClientOptions {
@@ -129,7 +129,7 @@ class Connection implements NodeConnection {
   }
 
   read(request: ReadRequest): Promise<ValuesAnswer> {
-    return this.#ask(asking(codec.readAsk(request)), codec.valuesAnswer);
+    return this.#ask((id) => encodeRead(id, request), codec.valuesAnswer);
   }
 
   status(): Promise<JsonValue> {

@@ -8,7 +8,6 @@ import {
   proposeRequest,
   readRequest,
   rejectedOutcome,
-  valuesOutcome,
   watchedFrom,
 } from './client-codec.ts';
 import {
@@ -26,7 +25,7 @@ import type { Reader, Share, ShareLimits } from './client-share.ts';
 import type { Request, Watch } from './client_pb.ts';
 import { plainView } from './frame-writer.ts';
 import type { Call } from './grpc-listener.ts';
-import { encodeCommitted } from './proposal-bytes.ts';
+import { encodeCommitted, encodeValues } from './frequent-messages.ts';
 import type { TokenBucket } from './token-bucket.ts';
 
 /**
@@ -163,7 +162,7 @@ export class ClientSession implements Reader {
         if (!proposals.take()) throw tooMuch(`${client.name} proposes too often`);
         return this.#tell(id, bytes, handler.propose(proposeRequest(ask.value), client), encodeCommitted);
       case 'read':
-        return this.#tell(id, bytes, handler.read(readRequest(ask.value), client), values);
+        return this.#tell(id, bytes, handler.read(readRequest(ask.value), client), encodeValues);
       case 'watch':
         return this.#tell(id, bytes, this.#watch(id, ask.value), () => null);
       case 'status':
@@ -253,6 +252,5 @@ const tooMuch = (what: string): HyperSyncError => new HyperSyncError('HS-2212', 
 const tooLarge = ({ length }: Uint8Array): HyperSyncError =>
   new HyperSyncError('HS-1008', `The answer has ${length} bytes, more than ${ANSWER_BYTES}.`);
 const rejection = (id: number, thrown: unknown): Uint8Array => encodeAnswer(id, rejectedOutcome(thrown));
-const values = (id: number, answer: ValuesAnswer): Uint8Array => encodeAnswer(id, valuesOutcome(answer));
 const json = (id: number, value: JsonValue): Uint8Array =>
   encodeAnswer(id, { case: 'json', value: JSON.stringify(value) });

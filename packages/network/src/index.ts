@@ -28,6 +28,6 @@ export type {
 } from './client-messages.ts';
 export { SessionPool } from './session-pool.ts';
 export { decodeWrite, demandKey, encodeWrite, type KeyWrite } from './key-write.ts';
-export { within } from './within.ts';
+export { Deadline, within, type Waiter } from './within.ts';
 export { OpenCalls } from './open-calls.ts';
 export { Places } from './places.ts';

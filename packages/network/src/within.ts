@@ -1,32 +1,42 @@
 /** By so much of its time a call may be ended late. */
 const SLACK = 1 / 100;
 
+/** Told when its time is over. Must not throw. */
+export interface Waiter {
+  late(): void;
+}
+
 /** Calls whose time ends at about the same moment, and their one timer: a timer for each would be a twentieth of the work of a busy leader. */
-class Deadline {
+export class Deadline {
+  static #latest: Deadline | null = null;
   /** On the clock of `performance`. */
-  readonly at: number;
+  readonly #at: number;
   readonly #timer: NodeJS.Timeout;
-  readonly #calls: ((() => void) | null)[] = [];
+  readonly #calls: (Waiter | null)[] = [];
   #open = 0;
   #isOver = false;
 
-  constructor(now: number, ms: number) {
-    this.at = now + ms;
+  private constructor(now: number, ms: number) {
+    this.#at = now + ms;
     this.#timer = setTimeout(() => {
       this.#isOver = true;
-      for (const late of this.#calls) late?.();
+      for (const waiter of this.#calls) waiter?.late();
     }, ms);
   }
 
-  suits(now: number, ms: number): boolean {
-    const later = this.at - (now + ms);
-    return !this.#isOver && later >= 0 && later <= ms * SLACK;
+  /** After so many milliseconds, and up to a hundredth more. To be entered at once. */
+  static after(ms: number): Deadline {
+    const now = performance.now();
+    const latest = Deadline.#latest;
+    if (latest !== null && latest.#suits(now, ms)) return latest;
+    // Whole milliseconds: Node keeps one list for all timers of a length.
+    return (Deadline.#latest = new Deadline(now, Math.max(1, Math.ceil(ms), Math.floor(ms * (1 + SLACK)))));
   }
 
-  /** Returns its place. */
-  enter(late: () => void): number {
+  /** Returns its place, to be left once at most. */
+  enter(waiter: Waiter): number {
     this.#open++;
-    return this.#calls.push(late) - 1;
+    return this.#calls.push(waiter) - 1;
   }
 
   /** Without calls it is over: it must keep no process alive. */
@@ -36,19 +46,18 @@ class Deadline {
     this.#isOver = true;
     clearTimeout(this.#timer);
   }
-}
 
-let latest: Deadline | null = null;
+  #suits(now: number, ms: number): boolean {
+    const later = this.#at - (now + ms);
+    return !this.#isOver && later >= 0 && later <= ms * SLACK;
+  }
+}
 
 /** What `answer` comes to, or what `late` does when so many milliseconds, and up to a hundredth more, are over first. `late` must not throw. */
 export function within<T>(answer: Promise<T>, ms: number, late: () => T | Promise<never>): Promise<T> {
-  const now = performance.now();
-  // Whole milliseconds: Node keeps one list for all timers of a length.
-  if (latest?.suits(now, ms) !== true)
-    latest = new Deadline(now, Math.max(1, Math.ceil(ms), Math.floor(ms * (1 + SLACK))));
-  const deadline = latest;
+  const deadline = Deadline.after(ms);
   return new Promise((resolve, reject) => {
-    const place = deadline.enter(() => resolve(late()));
+    const place = deadline.enter({ late: () => resolve(late()) });
     answer.then(
       (value) => {
         deadline.leave(place);

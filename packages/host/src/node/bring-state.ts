@@ -1,5 +1,6 @@
 import type { KeyedValues } from '@hypersync/interface';
 import type { News } from '../news.ts';
+import { outcomeOf } from '../node-driver.ts';
 import { offerOf } from '../state/awaited-state.ts';
 import { firstReading } from './carry.ts';
 import type { EpochMember } from './epoch-member.ts';
@@ -18,7 +19,8 @@ export async function bringState(
   const { carried } = member.beginning;
   if (member.descriptor.guarantee === 'approximate') {
     const reading = firstReading(carried.kind === 'keyed' ? carried.entries : (offer ?? []));
-    if (reading !== null) await member.driver.propose({ kind: 'input', value: reading }, 0, 0);
+    if (reading !== null)
+      await outcomeOf((holder) => member.driver.propose(holder, { kind: 'input', value: reading }, 0, 0));
     return;
   }
   // It was not there when the epoch ended. An empty offer would be the quickest of all.
@@ -29,7 +31,7 @@ export async function bringState(
   for (let sequence = 1; sequence <= parts.length;) {
     if (member.state.complete || options.over()) return;
     const op = { kind: 'append', value: parts[sequence - 1]! } as const;
-    const outcome = await member.driver.propose(op, session, sequence);
+    const outcome = await outcomeOf((holder) => member.driver.propose(holder, op, session, sequence));
     if (outcome.kind === 'committed') sequence++;
     else if (outcome.kind === 'rejected' && outcome.reason === 'too-large' && partBytes > LEAST_BYTES) {
       // Once more from the beginning, as another offer.

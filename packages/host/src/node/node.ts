@@ -1,84 +1,42 @@
 import { HyperSyncError } from '@hypersync/base';
 import type { AdaptiveQuorumManager } from '@hypersync/governance';
-import {
-  afterIn,
-  type Descriptor,
-  type NodeId,
-  type Outcome,
-  type Position,
-  type ReadLevel,
-  type SessionToken,
-  type Status,
-  type VersionVector,
-} from '@hypersync/interface';
+import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
-import { ask, DEFAULT_PATIENCE, type Answer, type Patience } from '../ask.ts';
+import { ask, DEFAULT_PATIENCE } from '../ask.ts';
 import { plainConfig } from '../check-config.ts';
 import type { EventStream, Lagged } from '../event-stream.ts';
 import type { News } from '../news.ts';
 import { NodeRecord } from '../observe/node-record.ts';
 import { observedParts } from '../observe/observed-parts.ts';
 import type { Traces } from '../observe/traces.ts';
-import { readable, toLevel, toOp, type Proposal } from '../operations.ts';
+import type { Proposal } from '../operations.ts';
 import type { SavedState } from '../state/saved-state.ts';
 import { SessionPool } from '@hypersync/network';
+import {
+  Proposing,
+  Reading,
+  type Callee,
+  type Caller,
+  type CallOptions,
+  type Committed,
+  type ProposeOptions,
+  type ReadAnswer,
+  type ReadOptions,
+} from './calls.ts';
 import type { EpochMember } from './epoch-member.ts';
 import type { Epoch } from './epoch.ts';
 import { Epochs } from './epochs.ts';
 import type { NodeParts } from './node-parts.ts';
-import { demandRoom } from './quota.ts';
 import { Migration, type Presence } from './migration.ts';
 import type { NodeEvent } from './node-event.ts';
 import { endsWithAll } from './moves.ts';
 import type { EpochCertificate } from './notary.ts';
 
-export interface CallOptions {
-  /** For all attempts together, milliseconds; default 10,000, or what the node was created with. */
-  readonly timeoutMs?: number;
-  /** What the client has seen and written, at whatever node: where effects never show before their causes, this node has that first. */
-  readonly after?: SessionToken;
-  /** W3C Trace Context of the client, where it has one. */
-  readonly traceparent?: string;
-}
-
-export interface ProposeOptions extends CallOptions {
-  /**
-   * A client's own name for the operation: repeated with the same two numbers, it takes effect once. A session has at most 16 on their way
-   * at once, and its sequences grow.
-   */
-  readonly session?: { readonly id: number; readonly sequence: number };
-  /**
-   * It was first sent so many milliseconds ago, maybe to another node, and may have taken effect: where nobody could tell, it is refused
-   * (HS-2058).
-   */
-  readonly repeats?: number;
-}
-
-/** A proposal that the class's promise now covers. */
-export interface Committed {
-  readonly position: Position;
-  /** Which node answered. */
-  readonly node: NodeId;
-  /** How often it was proposed; the retries carried the same session and sequence, so it was decided once. */
-  readonly attempts: number;
-  /** What the state machine answered; null where there is none, or it had nothing to say. */
-  readonly answer: Uint8Array | null;
-  /** The transferable proof; empty where the mechanism has none, or another node has it. */
-  readonly certificate: Uint8Array;
-}
-
-export interface ReadAnswer {
-  /** Several where the class has siblings, none where the key is unknown. */
-  readonly values: readonly Uint8Array[];
-  readonly position: Position;
-  readonly node: NodeId;
-}
-
 /** One node of a cluster, through its epochs. Made by `createNode`, and by `startCluster` for clusters in one process. */
 export class Node {
   readonly id: NodeId;
   readonly #heals: boolean;
-  readonly #patience: Patience;
+  readonly #callee: Callee;
   readonly #epochs: Epochs;
   readonly #events: EventStream<NodeEvent>;
   readonly #news: News;
@@ -94,11 +52,13 @@ export class Node {
   constructor(parts: NodeParts, events: EventStream<NodeEvent>, news: News) {
     this.id = parts.self;
     this.#heals = parts.heals;
-    this.#patience = parts.patience ?? DEFAULT_PATIENCE;
     this.#sessions = new SessionPool(parts.random);
     this.#events = events;
     this.#news = news;
     this.record = new NodeRecord(parts.time);
+    const { attemptMs, retries } = parts.patience ?? DEFAULT_PATIENCE;
+    const timeoutMs = attemptMs * (1 + retries);
+    this.#callee = { attemptMs, timeoutMs, news, record: this.record, member: () => this.#runningMember() };
     this.#witness = parts.witness ?? (() => undefined);
     this.#traces = parts.traces;
     this.#epochs = new Epochs(observedParts(parts, this.record), {
@@ -201,22 +161,37 @@ export class Node {
    * effect, and must not be repeated), HS-2020, HS-2021.
    */
   propose(proposal: Proposal, options: ProposeOptions = {}): Promise<Committed> {
+    const proposeIn = (session: Proposing['session']): Promise<Committed> =>
+      new Promise((resolve, reject) =>
+        ask(new Proposing(this.#callee, { resolve, reject }, proposal, session, options), this.#callee),
+      );
     const { session } = options;
     return this.#traced('propose', options, () =>
-      this.record.proposal(
-        session === undefined
-          ? this.#sessions.use((id, sequence) => this.#propose(proposal, id, sequence, options))
-          : this.#propose(proposal, session.id, session.sequence, options),
-      ),
+      session === undefined ? this.#sessions.use((id, sequence) => proposeIn({ id, sequence })) : proposeIn(session),
     );
+  }
+
+  /** @internal As `propose`, for the client service, where thousands wait at once. */
+  proposeFor(caller: Caller<Committed>, proposal: Proposal, options: ProposeOptions): void {
+    const { session } = options;
+    if (session === undefined || this.#traces !== undefined) tell(caller, this.propose(proposal, options));
+    else ask(new Proposing(this.#callee, caller, proposal, session, options), this.#callee);
   }
 
   /**
    * Reads a key at the given level (default: the mechanism's strongest). Total order: from the state machine, once it has
    * applied what the read must see. Throws as `propose`.
    */
-  read(key: string, options: CallOptions & { readonly level?: ReadLevel } = {}): Promise<ReadAnswer> {
-    return this.#traced('read', options, () => this.record.reading(this.#read(key, options)));
+  read(key: string, options: ReadOptions = {}): Promise<ReadAnswer> {
+    const read = (): Promise<ReadAnswer> =>
+      new Promise((resolve, reject) => ask(new Reading(this.#callee, { resolve, reject }, key, options), this.#callee));
+    return this.#traced('read', options, read);
+  }
+
+  /** @internal As `read`, likewise. */
+  readFor(caller: Caller<ReadAnswer>, key: string, options: ReadOptions): void {
+    if (this.#traces !== undefined) tell(caller, this.read(key, options));
+    else ask(new Reading(this.#callee, caller, key, options), this.#callee);
   }
 
   /**
@@ -283,76 +258,11 @@ export class Node {
     return this.#traces === undefined ? request() : this.#traces.span(name, traceparent, request);
   }
 
-  async #read(key: string, options: CallOptions & { readonly level?: ReadLevel }): Promise<ReadAnswer> {
-    const until = performance.now() + this.#timeoutOf(options);
-    const { member, outcome } = await this.#ask('read', options, (asked, after) =>
-      asked.driver.read(toLevel(asked.descriptor, options.level), key, after),
-    );
-    if (outcome.kind !== 'values') throw odd(this.id, 'read', outcome.kind);
-    const { position } = outcome;
-    if (position.class !== 'total-order')
-      return { node: this.id, position, values: readable(member.descriptor, outcome.values) };
-    if (member.state.applied < position.index) await this.#applied(member, position.index, until);
-    return { node: this.id, position, values: member.state.machine.read(key) };
-  }
-
-  async #propose(proposal: Proposal, session: number, sequence: number, options: ProposeOptions): Promise<Committed> {
-    const until = performance.now() + this.#timeoutOf(options);
-    let tries = 0;
-    const { member, outcome, attempts } = await this.#ask('propose', options, (asked, after) => {
-      const op = toOp(asked.descriptor, proposal);
-      // Later on it may have taken effect.
-      if (tries++ === 0) demandRoom(asked, op);
-      return asked.driver.propose(op, session, sequence, after);
-    });
-    if (outcome.kind !== 'committed') throw odd(this.id, 'propose', outcome.kind);
-    const { position } = outcome;
-    if (position.class !== 'total-order')
-      return { position, node: this.id, attempts, answer: null, certificate: new Uint8Array() };
-    if (member.state.applied < position.index) await this.#applied(member, position.index, until);
-    const answer = member.state.answer(session, sequence);
-    return { position, node: this.id, attempts, answer, certificate: member.certificateOf(position.index) };
-  }
-
-  #ask(
-    what: 'propose' | 'read',
-    options: ProposeOptions,
-    request: (member: EpochMember, after: VersionVector | undefined) => Promise<Outcome>,
-  ): Promise<Answer> {
-    const member = (): EpochMember => {
-      if (this.ended !== null) throw this.ended;
-      const { member: present, fault } = this;
-      if (fault === null || this.#heals) return present;
-      throw new HyperSyncError('HS-2020', `${this.id} does not run: ${fault.message}`);
-    };
-    const call = (asked: EpochMember): Promise<Outcome> => {
-      const needs = asked.descriptor.guarantee === 'causal' && options.after !== undefined;
-      const after = needs ? afterIn(options.after, asked.beginning.epoch.number) : undefined;
-      return after === null ? Promise.resolve(BEHIND) : request(asked, after);
-    };
-    const { attemptMs } = this.#patience;
-    const { repeats, session } = options;
-    return ask({
-      what,
-      repeats,
-      session,
-      timeoutMs: this.#timeoutOf(options),
-      attemptMs,
-      member,
-      news: this.#news,
-      call,
-    });
-  }
-
-  #timeoutOf({ timeoutMs }: CallOptions): number {
-    const { attemptMs, retries } = this.#patience;
-    return timeoutMs ?? attemptMs * (1 + retries);
-  }
-
-  /** An answer may come before the decision itself does: the leader knew first. */
-  async #applied({ state }: EpochMember, index: number, until: number): Promise<void> {
-    if (await this.#news.until(() => state.applied >= index, until - performance.now())) return;
-    throw new HyperSyncError('HS-2017', `${this.id} did not apply decision ${index} in time.`);
+  #runningMember(): EpochMember {
+    if (this.ended !== null) throw this.ended;
+    const { member, fault } = this;
+    if (fault === null || this.#heals) return member;
+    throw new HyperSyncError('HS-2020', `${this.id} does not run: ${fault.message}`);
   }
 
   async #leaveInOrder(drainMs: number): Promise<void> {
@@ -369,11 +279,11 @@ export class Node {
   }
 }
 
-/** The client knows of a later epoch, which this node will hear of. */
-const BEHIND: Outcome = { kind: 'rejected', reason: 'superseded', retryable: true, hint: null };
-
-function odd(node: NodeId, what: string, kind: string): HyperSyncError {
-  return new HyperSyncError('HS-2009', `${node} answered a ${what} with "${kind}".`, { details: { node } });
+function tell<T>(caller: Caller<T>, answer: Promise<T>): void {
+  answer.then(
+    (value) => caller.resolve(value),
+    (error: unknown) => caller.reject(error),
+  );
 }
 
 /** Gone: heard before, and suspected since. */

@@ -89,11 +89,11 @@ export class NodeRecord {
       this.#decisions++;
       this.#decidedBytes += event.decision.value.length;
       this.#lastDecision = at;
-      if (event.decision.certificate.length > 0) this.signatures.certified(this.#seconds());
-      if (this.contradictions.open > 0) this.contradictions.decided(this.#seconds());
+      if (event.decision.certificate.length > 0) this.signatures.certified(this.clock());
+      if (this.contradictions.open > 0) this.contradictions.decided(this.clock());
       return this.#activity.decided(at);
     }
-    if (event.type === 'evidence' && event.report.provable) this.contradictions.saw(this.#seconds());
+    if (event.type === 'evidence' && event.report.provable) this.contradictions.saw(this.clock());
     this.#counts.set(event.type, this.count(event.type) + 1);
     const noted = { number: (this.#noted.at(-1)?.number ?? 0) + 1, at, event };
     this.#noted.push(noted);
@@ -101,28 +101,21 @@ export class NodeRecord {
     this.#stream.push(noted);
   }
 
-  /** Counts how a proposal ends that has just begun, and returns it: no promise more on the way of the answer. */
-  proposal<T>(answer: Promise<T>): Promise<T> {
-    const began = this.#seconds();
-    answer.then(() => {
-      const seconds = this.#seconds() - began;
-      this.proposals.committed++;
-      this.commitLatencies.add(seconds);
-      this.#activity.answered(this.#now(), seconds);
-    }, this.#failed);
-    return answer;
+  /** A proposal that began then, by `clock`, was committed. */
+  committed(began: number): void {
+    const seconds = this.clock() - began;
+    this.proposals.committed++;
+    this.commitLatencies.add(seconds);
+    this.#activity.answered(this.#now(), seconds);
   }
 
-  readonly #failed = (error: unknown): void => void this.proposals[endOf(error)]++;
+  notCommitted(error: unknown): void {
+    this.proposals[endOf(error)]++;
+  }
 
   /** The same of a read; only those that were answered count. */
-  reading<T>(answer: Promise<T>): Promise<T> {
-    const began = this.#seconds();
-    answer.then(
-      () => this.readLatencies.add(this.#seconds() - began),
-      () => {},
-    );
-    return answer;
+  wasRead(began: number): void {
+    this.readLatencies.add(this.clock() - began);
   }
 
   trafficWith(peer: NodeId): Traffic {
@@ -146,8 +139,8 @@ export class NodeRecord {
     this.#stream.close();
   }
 
-  /** On the monotonic clock. */
-  #seconds(): number {
+  /** Seconds, monotonic. */
+  clock(): number {
     return this.#time.monotonic() / 1_000_000;
   }
 

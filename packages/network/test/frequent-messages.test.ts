@@ -1,9 +1,9 @@
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { committedAnswer, proposeRequest } from '../src/client-codec.ts';
-import { AnswersSchema, RequestsSchema, type Propose } from '../src/client_pb.ts';
-import { encodeCommitted, encodeProposal } from '../src/proposal-bytes.ts';
+import { committedAnswer, proposeRequest, readRequest, valuesAnswer } from '../src/client-codec.ts';
+import { AnswersSchema, RequestsSchema, type Propose, type Read } from '../src/client_pb.ts';
+import { encodeCommitted, encodeProposal, encodeRead, encodeValues } from '../src/frequent-messages.ts';
 
 const id = fc.integer({ min: 0, max: 0xffff_ffff });
 const count = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });
@@ -43,5 +43,35 @@ it('and its answer', () => {
     expect(read.answers.map((one) => [one.id, committedAnswer(one)])).toEqual([[number, answer]]);
     expect(toBinary(AnswersSchema, read)).toEqual(written);
   });
+  fc.assert(property);
+});
+
+it('writes a read as generated code does', () => {
+  const fields = {
+    key: fc.string({ unit: 'grapheme' }),
+    level: fc.constantFrom('linearizable', 'eventual'),
+    after: fc.record({ epoch: count, seen: fc.constant({ a: 1 }) }),
+  };
+  const property = fc.property(id, fc.record(fields, { requiredKeys: ['key'] }), (number, request) => {
+    const written = encodeRead(number, request);
+    const read = fromBinary(RequestsSchema, written);
+    expect(read.requests.map((one) => [one.id, readRequest(one.ask.value as Read)])).toEqual([[number, request]]);
+    expect(toBinary(RequestsSchema, read)).toEqual(written);
+  });
+  fc.assert(property);
+});
+
+it('and its values, empty ones too', () => {
+  const values = fc.array(fc.oneof(bytes, fc.constant(new Uint8Array())));
+  const property = fc.property(
+    id,
+    fc.record({ position, values, node: fc.string({ minLength: 1 }) }),
+    (number, answer) => {
+      const written = encodeValues(number, answer);
+      const read = fromBinary(AnswersSchema, written);
+      expect(read.answers.map((one) => [one.id, valuesAnswer(one)])).toEqual([[number, answer]]);
+      expect(toBinary(AnswersSchema, read)).toEqual(written);
+    },
+  );
   fc.assert(property);
 });
