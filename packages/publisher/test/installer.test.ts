@@ -1,3 +1,4 @@
+import { isAscii } from 'node:buffer';
 import { spawnSync } from 'node:child_process';
 import {
   chmodSync,
@@ -53,6 +54,13 @@ describe('the installer bundle', () => {
     expect([...files.keys()]).toEqual(
       expect.arrayContaining(['LICENSE', 'package.json', 'sbom.cdx.json', expect.stringMatching(/^chunk-/)]),
     );
+  });
+
+  it('is ASCII whatever its vendor is called', async () => {
+    const files = await bundleInstaller(box, { ...ANCHOR, vendor: 'Łódź’s 🤖' });
+    const entry = Buffer.from(files.get('hyper-install.mjs') ?? new Uint8Array());
+    expect(isAscii(entry)).toBe(true);
+    expect(entry.toString()).toMatch(/\\u0141/);
   });
 
   it('replaces an earlier one whole', async () => {

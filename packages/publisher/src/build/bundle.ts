@@ -106,8 +106,12 @@ export async function bundle(request: BundleRequest): Promise<Bundle> {
       chunkFileNames: 'chunk-[hash].mjs',
       codeSplitting: codeSplitting(request),
       // A program's start is mostly the reading of its text: short local names, but functions keep theirs for stack traces.
+      // V8 keeps that text, and at two bytes a character if a single one is beyond Latin-1.
       ...(request.kind === 'program' && {
-        minify: request.readable === true ? false : { compress: true, mangle: { keepNames: true }, codegen: true },
+        minify:
+          request.readable === true
+            ? false
+            : { compress: true, mangle: { keepNames: true }, codegen: { asciiOnly: true } },
       }),
       // The licenses of what is bundled ask to go with it.
       comments: { legal: true },
