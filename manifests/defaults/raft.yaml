@@ -14,4 +14,4 @@ config:
   maxPending: 4096
   snapshotChunkBytes: 262144 # 256 KiB
   maxSnapshotBytes: 268435456 # 256 MiB
-  retainedBytes: 4194304 # 4 MiB; log kept behind a snapshot for followers that lag a little
+  retainedBytes: 2097152 # 2 MiB; log kept behind a snapshot for followers that lag a little

@@ -66,7 +66,7 @@ export const LIMITS = {
   /** An epoch's beginning with the state that it takes over, when a peer sends it. */
   beginningBytes: 1024 * MIB,
   /** The latest decisions and events of a node, for watches that come back or fall behind. */
-  journalBytes: 8 * MIB,
+  journalBytes: 4 * MIB,
   /** A file of the audit log before the next one begins, and an entry. */
   auditFileBytes: 16 * MIB,
   auditLineBytes: 64 * KIB,

@@ -14,14 +14,15 @@ function taken(members: readonly SnapshotSchedule[], decisions: number, value: U
   });
 }
 
-const three = (): SnapshotSchedule[] => [0, 1, 2].map((place) => new SnapshotSchedule({ place, members: 3 }));
+const three = (stateBytes = 0): SnapshotSchedule[] =>
+  [0, 1, 2].map((place) => new SnapshotSchedule({ place, members: 3, stateBytes }));
 const distances = (all: readonly number[][]): number[] => {
   const sorted = all.flat().toSorted((a, b) => a - b);
   return sorted.slice(1).map((index, i) => index - sorted[i]!);
 };
 
 it('members that are free to take snapshots of small writes when they like are never busy at the same time', () => {
-  const all = taken(three(), 500_000, new Uint8Array(10), new Uint8Array(80_000_000));
+  const all = taken(three(80_000_000), 500_000, new Uint8Array(10), new Uint8Array(80_000_000));
   expect(Math.min(...distances(all))).toBeGreaterThan(10_000);
   for (const one of all) {
     expect(one.length).toBeGreaterThan(5);
@@ -32,6 +33,11 @@ it('members that are free to take snapshots of small writes when they like are n
 it('a log of large writes grows to a few times the state', () => {
   const [one = []] = taken(three().slice(2), 1000, new Uint8Array(1_000_000), new Uint8Array(20_000_000));
   expect(Math.max(...distances([one]))).toBeLessThan(60);
+});
+
+it('a log of a small state stays below three mebibytes: the mechanism and the disk each hold it in memory', () => {
+  const [one = []] = taken(three().slice(2), 100_000, new Uint8Array(256), new Uint8Array(500_000));
+  expect(256 * Math.max(...distances([[0, ...one]]))).toBeLessThan(3 * 2 ** 20);
 });
 
 it('is late when it has waited for long', () => {

@@ -94,7 +94,8 @@ export class EpochMember {
     this.remembersSince = remembersAll ? (parts.remembersSince ?? Number.NEGATIVE_INFINITY) : performance.now();
     const isFree = parts.plugin.descriptor.faults.model === 'crash';
     const place = isFree ? members.findIndex(({ id }) => id === self) : 0;
-    this.#schedule = new SnapshotSchedule({ place, members: members.length });
+    const stateBytes = beginning.carried.kind === 'application' ? beginning.carried.snapshot.length : 0;
+    this.#schedule = new SnapshotSchedule({ place, members: members.length, stateBytes });
   }
 
   get driver(): NodeDriver {

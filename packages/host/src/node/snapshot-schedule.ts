@@ -1,5 +1,5 @@
 /** Bytes of decisions after which a snapshot is due, and at least twice the last one's. */
-const BYTES = 4 * 1024 * 1024;
+const BYTES = 2 * 1024 * 1024;
 /** However small they are: a mechanism that starts again reads its whole log, in the heap that it has. At most half as many more. */
 const DECISIONS = 64 * 1024;
 /** What a decision costs beside its value. */
@@ -16,12 +16,15 @@ export class SnapshotSchedule {
   readonly #delay: number;
   #bytes = 0;
   #decisions = 0;
-  #last = 0;
+  /** Bytes of the last snapshot. */
+  #last: number;
   /** Decisions since one is due; null while none is. */
   #overdue: number | null = null;
 
-  constructor({ place, members }: { readonly place: number; readonly members: number }) {
-    this.#delay = place / members;
+  /** `stateBytes`: of the state that the epoch began with, as a snapshot. */
+  constructor(options: { readonly place: number; readonly members: number; readonly stateBytes: number }) {
+    this.#delay = options.place / options.members;
+    this.#last = options.stateBytes;
   }
 
   /** Whether the last snapshot was a large one: the next will be, too. */
