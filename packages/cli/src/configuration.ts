@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { LIMITS } from '@hypersync/base';
 import type { Credentials } from '@hypersync/network';
-import type { Host } from '@hypersync/host';
+import type { Founders, Host } from '@hypersync/host';
 import { readNodeConfiguration, type MechanismOffer, type NodeConfiguration } from '@hypersync/manifest';
 import { absolute, type Context } from './context.ts';
 import { readBytes } from './files.ts';
@@ -59,4 +59,17 @@ export function readCredentials({ tls }: NodeConfiguration): Credentials | null 
 
 export function readSigningKey({ signingKey }: NodeConfiguration): string | null {
   return signingKey === null ? null : Buffer.from(readBytes(signingKey, LIMITS.keyFileBytes)).toString();
+}
+
+/** This node and its peers, as the host wants them. Throws HS-1004. */
+export function foundersOf(configuration: NodeConfiguration): Founders {
+  const signingKey = readSigningKey(configuration);
+  const peers = configuration.peers.map(({ id, weight, address, publicKey }) => ({
+    id,
+    weight,
+    ...(address === null ? {} : { address }),
+    ...(publicKey === null ? {} : { publicKey }),
+  }));
+  const { nodeId, weight } = configuration;
+  return { nodeId, weight, peers, ...(signingKey === null ? {} : { signingKey }) };
 }

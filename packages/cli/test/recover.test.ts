@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createNode, lockDataFolder } from '@hypersync/host';
@@ -29,6 +29,10 @@ it('recover finds the data of a service where its unit has put it, leaves it to 
   expect((await recover(service)).err).toContain('HS-2026');
   expect((await programWith({ interrupted: stop.signal }, host, 'serve', ...service)).err).toContain('HS-2026');
   release();
+  const two = join(folder, 'n1/two.yaml');
+  writeFileSync(two, readFileSync(config[1]!, 'utf8').replace(/.*id: n3,.*\n/, ''));
+  const few = await recover([...service, '--config', two]);
+  expect([few.err, readdirSync(join(data, 'epochs'))]).toEqual([expect.stringContaining('HS-2014'), ['1']]);
   const { ino } = statSync(data);
   expect(await recover(service)).toMatchObject({ code: 0, out: expect.stringMatching(/Epoch 1\d{5} of raft/) });
   // It may be a volume of its own, in a container where nothing else can be written.

@@ -2,14 +2,15 @@
 export type { TrustAnchor } from '@hypersync/trust';
 export { openHost, type Host, type InstalledMechanism } from './host.ts';
 export { startCluster, type ClusterOptions } from './start-cluster.ts';
-export { createNode, type CreateNodeOptions, type NewNode, type PeerOptions } from './node/create-node.ts';
+export { createNode, type CreateNodeOptions, type NewNode } from './node/create-node.ts';
+export type { Founders, PeerOptions } from './node/founding.ts';
 export type { ClusterMember, Epoch } from './node/epoch.ts';
 export type { Migration, MigrationPhase, MigrationPlan, MigrationTarget } from './node/migration.ts';
 export { judgeMove, type Move } from './node/moves.ts';
 export type { Cluster, ClusterCallOptions, ClusterReport } from './cluster.ts';
 export { clientHandler } from './client-handler.ts';
-export { keepEpochsBefore, lockDataFolder } from './node/durable-storage.ts';
-export { refound, salvage } from './node/remains.ts';
+export { lockDataFolder } from './node/durable-storage.ts';
+export { recoverNode } from './node/recover-node.ts';
 export { reportOf, type MemberReport, type NodeReport } from './node/report.ts';
 export type { CallOptions, Committed, ProposeOptions, ReadAnswer, ReadOptions } from './node/calls.ts';
 export type { Node } from './node/node.ts';

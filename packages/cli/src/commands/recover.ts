@@ -1,8 +1,7 @@
 import { statSync } from 'node:fs';
 import { HyperSyncError } from '@hypersync/base';
-import { keepEpochsBefore, lockDataFolder, openAuditLog, refound, salvage } from '@hypersync/host';
-import { offerOf, readConfiguration, readSigningKey, type ConfigurationFlags } from '../configuration.ts';
-import { publicKeyOf } from '../cluster-files.ts';
+import { recoverNode } from '@hypersync/host';
+import { foundersOf, offerOf, readConfiguration, type ConfigurationFlags } from '../configuration.ts';
 import { wrongUsage, type Context } from '../context.ts';
 import { dataDirOf, hasEpochs } from '../data-folder.ts';
 import { withInstallation } from '../installation.ts';
@@ -20,35 +19,19 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
     );
   return withInstallation(context, undefined, async (host) => {
     const configuration = readConfiguration(context, flags, offerOf(host, context));
-    const { nodeId: self, weight, peers } = configuration;
+    const self = configuration.nodeId;
     const dataDir = dataDirOf(context, configuration);
     if (!hasEpochs(dataDir))
       throw new HyperSyncError('HS-2050', `${dataDir} holds no epoch to recover.`, {
         hint: 'A service, as any node that was started with --data-dir, has its data there: name the folder here, too.',
       });
-    const signingKey = readSigningKey(configuration);
-    await using opened = new AsyncDisposableStack();
-    opened.defer(actAsOwnerOf(dataDir));
-    opened.defer(await lockDataFolder(dataDir));
-    const audit = await openAuditLog({ directory: `${dataDir}/audit`, node: self });
-    opened.defer(() => audit.close());
+    // While this is still root: the key may be nobody else's to read.
+    const founders = foundersOf(configuration);
+    using acting = new DisposableStack();
+    acting.defer(actAsOwnerOf(dataDir));
     context.report.note('Reading what this member has; its data folder stays as it is until that is done');
-    const remains = await salvage(host, dataDir, self);
-    const members = [
-      { id: self, address: '', weight, publicKey: signingKey === null ? '' : publicKeyOf(signingKey) },
-      ...peers.map(({ id, address, weight: votes, publicKey }) => ({
-        id,
-        address: address ?? '',
-        weight: votes,
-        publicKey: publicKey ?? '',
-      })),
-    ].sort((a, b) => (a.id < b.id ? -1 : 1));
-    const ids = members.map(({ id }) => id);
-    const facts = { from: remains.epoch.number, mechanism: remains.epoch.mechanism, members: ids };
-    await audit.record({ by: 'local', event: 'cluster.recovering', facts });
-    const epoch = await refound(remains, { dataDir, founding: { ...remains.epoch, members }, self });
-    const kept = await keepEpochsBefore(dataDir, epoch.number);
-    await audit.record({ by: 'local', event: 'cluster.recovered', facts: { ...facts, epoch: epoch.number, kept } });
+    const { epoch, kept } = await recoverNode({ ...founders, host, dataDir });
+    const ids = epoch.members.map(({ id }) => id);
     const body = {
       schemaVersion: 1,
       kind: 'recovered',

@@ -15,13 +15,7 @@ import type { NodeConfiguration } from '@hypersync/manifest';
 import { podApi, type ClientService, type DiscoverySource } from '@hypersync/network';
 import { checkMechanism } from '../check-mechanism.ts';
 import { checkStart } from '../check-start.ts';
-import {
-  offerOf,
-  readConfiguration,
-  readCredentials,
-  readSigningKey,
-  type ConfigurationFlags,
-} from '../configuration.ts';
+import { foundersOf, offerOf, readConfiguration, readCredentials, type ConfigurationFlags } from '../configuration.ts';
 import { aborted, type Context } from '../context.ts';
 import { dataDirOf } from '../data-folder.ts';
 import type { Environment } from '../environment.ts';
@@ -137,27 +131,19 @@ function nodeOptions(
   dataDir: string,
   environment: Environment['env'],
 ): Omit<CreateNodeOptions, 'mechanism' | 'config'> {
-  const { nodeId, protocol, peers } = configuration;
-  const signingKey = readSigningKey(configuration);
+  const { protocol } = configuration;
   const discovery = sourceOf(configuration, environment);
   return {
     host,
-    nodeId,
+    ...foundersOf(configuration),
     dataDir,
+    holdsLock: true,
     bindAddress: configuration.bindAddress,
     clusterName: configuration.clusterName,
-    peers: peers.map(({ id, weight, address, publicKey }) => ({
-      id,
-      weight,
-      ...(address === null ? {} : { address }),
-      ...(publicKey === null ? {} : { publicKey }),
-    })),
     ...(discovery === null ? {} : { discovery }),
     record: configuration.records,
     joins: configuration.joins,
-    weight: configuration.weight,
     credentials: readCredentials(configuration),
-    ...(signingKey === null ? {} : { signingKey }),
     clockErrorMs: configuration.maxClockErrorMs,
     heartbeatIntervalMs: configuration.heartbeatIntervalMs,
     suspectThreshold: configuration.suspectThreshold,

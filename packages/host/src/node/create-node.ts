@@ -1,62 +1,44 @@
-import { createPrivateKey, type KeyObject } from 'node:crypto';
-import { errorFrom, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
-import type { NodeId } from '@hypersync/interface';
+import { errorFrom, systemRandom, type HyperSyncError, type Random } from '@hypersync/base';
 import { openTransport, type Credentials, type DiscoverySource, type GrpcTransport } from '@hypersync/network';
 import type { Patience } from '../ask.ts';
 import { plainConfig } from '../check-config.ts';
 import { EventStream } from '../event-stream.ts';
 import type { Host } from '../host.ts';
-import { demandKeys, keyRingFrom, publicKeyOf } from '../key-ring.ts';
+import { keyRingFrom } from '../key-ring.ts';
 import { News } from '../news.ts';
-import { checkGrowth, checkNodes } from '../node-limits.ts';
 import { DEFAULT_LIMITS, type PluginLimits } from '../plugin-worker.ts';
 import { realmSource } from '../realms.ts';
 import { recorderIn } from '../replay/replay-node.ts';
 import { KeyValue } from '../state/key-value.ts';
 import type { StateMachine } from '../state/state-machine.ts';
 import { systemTime, type Time } from '../time.ts';
-import { claimForMachine, durableStorage, keepEpochsBefore } from './durable-storage.ts';
+import { claimForMachine, durableStorage, lockDataFolder } from './durable-storage.ts';
 import type { Epoch } from './epoch.ts';
+import { admission, membersOf, signingKeyOf, type Founders } from './founding.ts';
 import type { Traces } from '../observe/traces.ts';
 import type { NodeParts } from './node-parts.ts';
 import type { NodeEvent } from './node-event.ts';
 import { Node } from './node.ts';
-import { refound, salvage } from './remains.ts';
+import { recoverNode } from './recover-node.ts';
 
-/** A member as this node's configuration has it. */
-export interface PeerOptions {
-  readonly id: NodeId;
-  /** `host:port`; needed unless `discovery` finds it. */
-  readonly address?: string;
-  /** Positive integer; default 1. */
-  readonly weight?: number;
-  /** Ed25519, 64 hex digits: needed by mechanisms that sign. */
-  readonly publicKey?: string;
-}
-
-export interface CreateNodeOptions {
+export interface CreateNodeOptions extends Founders {
   readonly host: Host;
-  readonly nodeId: NodeId;
   /** `host:port` to listen on for peers. */
   readonly bindAddress: string;
-  /** The other members. With the mechanism and its configuration they found the cluster, so they must agree on every member. */
-  readonly peers: readonly PeerOptions[];
-  /** Where their addresses are looked up, before those in `peers`. It never says who is a member. */
+  /** Where the addresses of members are looked up, before those in `peers`. It never says who is a member. */
   readonly discovery?: DiscoverySource;
   /** A newcomer to a running cluster: founds nothing, but waits until its peers take it in (`Migration` with other members). */
   readonly joins?: boolean;
-  /** Own weight; default 1. */
-  readonly weight?: number;
   /** What the cluster is founded with; a running one changes it by migration. */
   readonly mechanism: string;
   /** Over the defaults of the mechanism and tier. */
   readonly config?: Readonly<Record<string, unknown>>;
-  /** A folder of this node alone. */
+  /** A folder of this node alone: locked from `start` to `stop`. */
   readonly dataDir: string;
+  /** @internal The caller holds `lockDataFolder`, for files of its own that it opens before the node starts. */
+  readonly holdsLock?: boolean;
   /** Mutual TLS; `null` is plain text, for loopback only. */
   readonly credentials: Credentials | null;
-  /** PEM, Ed25519: what this node signs with, where the mechanism signs. */
-  readonly signingKey?: string;
   /** What members have in common and other clusters have not; default `hypersync`. */
   readonly clusterName?: string;
   /** How far this machine's clock may be off, milliseconds; default 100. */
@@ -84,8 +66,8 @@ export interface NewNode {
   start(): Promise<Node>;
   /**
    * Before `start`, once, when the majority is gone for good: what this node has, as its state machine makes it, begins a later epoch with
-   * `peers` as the other members. Nothing may start on the data folder meanwhile. Throws as `start`, HS-2026 while the node runs, HS-2050 for an empty folder,
-   * HS-2053 for a mechanism where one member cannot speak for all; then the folder is as it was.
+   * `peers` as the other members. Nothing can start on the data folder meanwhile, and the audit log in it is told. Throws as `start`, HS-2050 for an empty folder,
+   * HS-2053 for a mechanism where one member cannot speak for all; then the epochs are as they were.
    */
   recover(): Promise<Epoch>;
   /** Once started: for connections from now on; those that are open stay. Throws HS-2202, and then nothing has changed. */
@@ -96,15 +78,25 @@ export interface NewNode {
 
 /**
  * One member of a cluster of machines. Throws HS-2012 to HS-2016 for what this installation or the mechanism does not allow,
- * HS-2051 for a data folder of another node or state machine, HS-22xx when it cannot listen.
+ * HS-2026 for a data folder that is in use, HS-2051 for one of another node or state machine, HS-22xx when it cannot listen.
  */
 export function createNode(options: CreateNodeOptions): NewNode {
   let machine: StateMachine = new KeyValue();
   let transport: GrpcTransport | null = null;
   return {
     registerStateMachine: (own) => void (machine = own),
-    start: () => start(options, machine, (opened) => void (transport = opened)),
-    recover: () => recover(options, machine),
+    async start() {
+      const lock = new DisposableStack();
+      if (options.holdsLock !== true) lock.defer(await lockDataFolder(options.dataDir));
+      const release = (): void => lock.dispose();
+      try {
+        return await start(options, machine, { release, onTransport: (opened) => void (transport = opened) });
+      } catch (thrown) {
+        release();
+        throw thrown;
+      }
+    },
+    recover: async () => (await recoverNode(options, machine)).epoch,
     reload: (credentials) => transport?.reload(credentials),
     refusals: () => transport?.refusals() ?? new Map(),
   };
@@ -113,7 +105,7 @@ export function createNode(options: CreateNodeOptions): NewNode {
 async function start(
   options: CreateNodeOptions,
   machine: StateMachine,
-  onTransport: (transport: GrpcTransport) => void,
+  { release, onTransport }: { readonly release: () => void; readonly onTransport: (transport: GrpcTransport) => void },
 ): Promise<Node> {
   const { host, nodeId: self, random = systemRandom } = options;
   const signingKey = signingKeyOf(options);
@@ -139,6 +131,7 @@ async function start(
       openRealm: realms.open,
       ...(options.record === true ? { record: recorderIn(options.dataDir) } : {}),
       storage,
+      release,
       addressOf: (id) => addresses.get(id) ?? null,
       network: networkOf(options, (event) => node.emit(event), onTransport),
       keys: (members) => keyRingFrom(self, signingKey, members),
@@ -162,33 +155,6 @@ async function start(
     await realms.end(errorFrom(thrown));
     throw thrown;
   }
-}
-
-async function recover(options: CreateNodeOptions, machine: StateMachine): Promise<Epoch> {
-  const { host, dataDir, nodeId: self, random } = options;
-  const remains = await salvage(host, dataDir, self, machine);
-  const founding = { ...remains.epoch, members: membersOf(options) };
-  admission(host)(founding, founding.members.length);
-  const epoch = await refound(remains, { dataDir, founding, self }, random);
-  await keepEpochsBefore(dataDir, epoch.number);
-  return epoch;
-}
-
-function admission(host: Host): NodeParts['admit'] {
-  return ({ mechanism, members }, from) => {
-    const plugin = host.plugin(mechanism);
-    if (from !== null && members.length > from) checkGrowth(host.limits, systemTime.wall().at / 1000);
-    checkNodes(members.length, plugin.entry, host.limits, from === null ? 'present' : 'work');
-    const keyless = members.filter(({ publicKey }) => publicKey === '').map(({ id }) => id);
-    demandKeys(plugin.descriptor, keyless);
-  };
-}
-
-function signingKeyOf({ signingKey: pem }: CreateNodeOptions): KeyObject | null {
-  const signingKey = pem === undefined ? null : createPrivateKey(pem);
-  if (signingKey !== null && signingKey.asymmetricKeyType !== 'ed25519')
-    throw new HyperSyncError('HS-1007', 'The signing key is of another kind than Ed25519.');
-  return signingKey;
 }
 
 function networkOf(
@@ -218,16 +184,6 @@ function foundingEpoch(options: CreateNodeOptions): Epoch {
   const { host, mechanism } = options;
   const config = plainConfig({ ...host.plugin(mechanism).entry.config, ...options.config });
   return { number: 1, mechanism, config, members: membersOf(options) };
-}
-
-function membersOf(options: CreateNodeOptions): Epoch['members'] {
-  const { nodeId, peers, weight = 1 } = options;
-  const signingKey = signingKeyOf(options);
-  const self = { id: nodeId, address: '', weight, publicKey: signingKey === null ? '' : publicKeyOf(signingKey) };
-  const others = peers
-    .filter(({ id }) => id !== nodeId)
-    .map((peer) => ({ id: peer.id, address: '', weight: peer.weight ?? 1, publicKey: peer.publicKey ?? '' }));
-  return [self, ...others].sort((a, b) => (a.id < b.id ? -1 : 1));
 }
 
 /** Machines' clocks differ: mechanisms that ask for the time are told by how much. */

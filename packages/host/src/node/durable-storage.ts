@@ -31,7 +31,8 @@ type OnCut = (cut: NonNullable<Recovery['cut']>) => void;
  *     epochs/<k>/log/    what its mechanism keeps
  *     epochs/<k>/record/ what it was asked, for a replay; stays until the next epoch is over, too
  *     before-recovery/   epochs that a recovery has replaced; nothing reads or removes them
- *     lock               held by a program that works with all of it
+ *     audit/             the audit log
+ *     lock               held by the node while it runs, and by a recovery
  *
  * Throws HS-2051 for a folder of another node.
  */

@@ -28,6 +28,8 @@ export interface NodeParts {
   readonly openRealm: (plugin: AdmittedPlugin) => Promise<Realm>;
   readonly record?: RealmRecorder;
   readonly storage: NodeStorage;
+  /** Lets others have that storage; called after every stop. */
+  readonly release?: () => void;
   /** How this node reaches another one; null where only the epoch's own record says. */
   readonly addressOf: (id: NodeId) => string | null;
   readonly network: (handlers: TransportHandlers) => Promise<Transport>;

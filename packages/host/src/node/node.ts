@@ -47,6 +47,7 @@ export class Node {
   readonly record: NodeRecord;
   readonly #witness: (event: NodeEvent) => void;
   readonly #traces: Traces | undefined;
+  readonly #release: NodeParts['release'];
 
   /** @internal Nodes of one embedded cluster share the last two. */
   constructor(parts: NodeParts, events: EventStream<NodeEvent>, news: News) {
@@ -61,6 +62,7 @@ export class Node {
     this.#callee = { attemptMs, timeoutMs, news, record: this.record, member: () => this.#runningMember() };
     this.#witness = parts.witness ?? (() => undefined);
     this.#traces = parts.traces;
+    this.#release = parts.release;
     this.#epochs = new Epochs(observedParts(parts, this.record), {
       emit: (event) => this.emit(event),
       news: this.#news,
@@ -241,6 +243,7 @@ export class Node {
     this.#news.tell();
     this.record.close();
     this.#events.close();
+    this.#release?.();
   }
 
   /** @internal Tells everybody who follows this node. */
