@@ -1,9 +1,8 @@
-# Source of the tier manifest of CORE. Mechanisms are not repeated here: tier-mapping.json says where each one starts.
+# Source of the tier manifest of CORE. Its node limit, and where each mechanism starts: tier-mapping.json.
 schemaVersion: 1
 kind: tier-source
 id: core
 audience: Home labs, open source, robotics
-maxNodes: 8
 support: "Community: public issue tracker, best effort."
 # Only what installer and host really check today may stand here.
 evidence:

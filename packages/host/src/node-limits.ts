@@ -1,9 +1,14 @@
 import { HyperSyncError } from '@hypersync/base';
 import { decide, parseLicenseKeys, verifyLicense, type License } from '@hypersync/entitlement';
-import { tierCovers, tierName, TIERS, type PluginEntry, type TierId, type TierManifest } from '@hypersync/manifest';
-
-/** An installation has the manifest of its own tier alone. Those not named have no limit; a test holds this against `manifests/`. */
-const MOST_NODES: Partial<Record<TierId, number>> = { core: 8, basic: 12, pro: 24 };
+import {
+  nextTierFor,
+  tierCovers,
+  tierName,
+  TIERS,
+  type PluginEntry,
+  type TierId,
+  type TierManifest,
+} from '@hypersync/manifest';
 
 /** What bounds the number of nodes of a cluster on this installation. 0 means no bound. */
 export interface NodeLimits {
@@ -72,13 +77,13 @@ export function checkNodes(
   if (limits.refusal !== null && purpose !== 'diagnosis') throw limits.refusal;
   const { byTier, byLicense, tier } = limits;
   if (byTier > 0 && nodes > byTier) {
-    const next = TIERS.slice(TIERS.indexOf(tier) + 1).find((id) => nodes <= (MOST_NODES[id] ?? Infinity));
+    const next = nextTierFor(tier, nodes);
     throw new HyperSyncError('HS-2013', `A cluster of ${nodes} nodes: the tier ${tierName(tier)} allows ${byTier}.`, {
       hint:
-        next === undefined
+        next === null
           ? 'Form a smaller cluster.'
           : `${tierName(next)} is the first tier that allows so many: hyper-install --tier ${tierName(next)}.`,
-      details: { nodes, limit: byTier, by: 'tier', tier, liftedBy: next ?? null },
+      details: { nodes, limit: byTier, by: 'tier', tier, liftedBy: next },
     });
   }
   if (byLicense !== null && byLicense > 0 && nodes > byLicense) {

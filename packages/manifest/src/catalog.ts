@@ -79,7 +79,7 @@ export function loadCatalog(directory: string = manifestsRoom()): Catalog {
   checkKeys(join(directory, 'measured-costs.yaml'), Object.keys(costs), ids, { all: false });
 
   const catalog: Catalog = {
-    tiers: TIERS.map((id) => readTier(directory, id, mapping)),
+    tiers: mapping.tiers.map((row) => readTier(directory, row, mapping)),
     mechanisms: mapping.mechanisms.map((facts) => readMechanism(directory, facts, capabilities, costs)),
     overrides,
     rules: { catalog: rules.catalog, configuration: rules.configuration },
@@ -111,9 +111,9 @@ function readSource<S extends SchemaId>(directory: string, file: string, schema:
   return value as unknown as Documents[S];
 }
 
-function readTier(directory: string, id: TierId, mapping: TierMapping): TierSource {
+function readTier(directory: string, { id, maxNodes }: TierMapping['tiers'][number], mapping: TierMapping): TierSource {
   const file = join('tiers', `${id}.yaml`);
-  const { audience, maxNodes, support, evidence, ...head } = readSource(directory, file, 'tier-source');
+  const { audience, support, evidence, ...head } = readSource(directory, file, 'tier-source');
   checkNamed(join(directory, file), '$.id', head.id, id);
   const mechanisms = mapping.mechanisms
     .filter((mechanism) => tierCovers(id, mechanism.firstTier))

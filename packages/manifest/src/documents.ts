@@ -39,10 +39,10 @@ export interface NodeDocuments {
 export interface Documents extends InstallationDocuments, NodeDocuments {
   readonly 'license-keys': LicenseKeys;
   readonly 'tier-mapping': Head<'tier-mapping'> & {
-    readonly tiers: readonly { readonly id: TierId; readonly name: string }[];
+    readonly tiers: readonly { readonly id: TierId; readonly name: string; readonly maxNodes: number }[];
     readonly mechanisms: readonly (MechanismFacts & { readonly number: number })[];
   };
-  readonly 'tier-source': Head<'tier-source'> & Omit<TierSource, 'title' | 'mechanisms'>;
+  readonly 'tier-source': Head<'tier-source'> & Omit<TierSource, 'title' | 'maxNodes' | 'mechanisms'>;
   readonly 'resource-profile': Head<'resource-profile'> & ResourceProfile & { readonly mechanism: string };
   readonly 'capability-matrix': Head<'capability-matrix'> & {
     readonly mechanisms: Readonly<Record<string, MechanismCapabilities>>;

@@ -1,5 +1,5 @@
 /** @file Untrusted YAML and JSON in, typed and validated manifests out; tier names; the plan from what is installed to what is wanted. */
-export { TIERS, parseTier, tierCovers, tierName, tiersCoveredBy, type TierId } from './tier.ts';
+export { TIERS, nextTierFor, parseTier, tierCovers, tierName, tiersCoveredBy, type TierId } from './tier.ts';
 export type {
   ArtifactEntry,
   ArtifactFile,

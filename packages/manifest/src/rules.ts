@@ -1,7 +1,7 @@
 import { HyperSyncError } from '@hypersync/base';
 import { join } from 'node:path';
 import type { Catalog, MechanismSource, TierSource } from './catalog.ts';
-import type { TierId } from './tier.ts';
+import { TIERS, type TierId } from './tier.ts';
 
 /** A check between files; which fields it uses depends on `check`. */
 export interface CatalogRule {
@@ -106,13 +106,14 @@ function tierHas(rule: CatalogRule, catalog: Catalog): Broken | null {
     return { file: 'tier-mapping.json', path: '$.mechanisms[*].firstTier', message };
   }
   if (rule.maxNodes !== undefined && tier.maxNodes !== rule.maxNodes) {
-    return {
-      file: `tiers/${tier.id}.yaml`,
-      path: '$.maxNodes',
-      message: `$.maxNodes is ${tier.maxNodes} instead of ${rule.maxNodes}`,
-    };
+    return wrongLimit(tier, ` instead of ${rule.maxNodes}`);
   }
   return null;
+}
+
+function wrongLimit({ id, title, maxNodes }: Catalog['tiers'][number], why: string): Broken {
+  const path = `$.tiers[${TIERS.indexOf(id)}].maxNodes`;
+  return { file: 'tier-mapping.json', path, message: `${title} allows ${maxNodes} nodes${why}` };
 }
 
 const unlimited = (nodes: number): number => (nodes === 0 ? Number.POSITIVE_INFINITY : nodes);
@@ -123,11 +124,7 @@ function tiersGrow(rule: CatalogRule, catalog: Catalog): Broken | null {
     if (below === undefined) continue;
     const file = `tiers/${tier.id}.yaml`;
     if (rule.field === 'maxNodes' && unlimited(tier.maxNodes) < unlimited(below.maxNodes)) {
-      return {
-        file,
-        path: '$.maxNodes',
-        message: `$.maxNodes is ${tier.maxNodes}, less than the ${below.maxNodes} of ${below.title}`,
-      };
+      return wrongLimit(tier, `, less than the ${below.maxNodes} of ${below.title}`);
     }
     const lost = rule.field === 'evidence' ? lostEvidence(below, tier) : undefined;
     if (lost !== undefined) {

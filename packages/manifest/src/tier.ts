@@ -35,3 +35,9 @@ export function tierCovers(held: TierId, wanted: TierId): boolean {
 export function tiersCoveredBy(held: TierId): readonly TierId[] {
   return TIERS.filter((tier) => tierCovers(held, tier));
 }
+
+/** Where to send who has outgrown `held`; null where no tier allows so many nodes. Advice only: what is allowed, a signed manifest says. */
+export function nextTierFor(held: TierId, nodes: number): TierId | null {
+  const above = mapping.tiers.slice(TIERS.indexOf(held) + 1);
+  return (above.find(({ maxNodes }) => maxNodes === 0 || nodes <= maxNodes)?.id ?? null) as TierId | null;
+}

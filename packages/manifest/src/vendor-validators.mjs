@@ -1482,7 +1482,7 @@ return errors === 0;
 validate89.evaluated = {"props":true,"dynamicProps":false,"dynamicItems":false};
 
 
-const schema38 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/tier-mapping.schema.json","title":"tier-mapping","description":"The seven tiers in order, and the mechanisms with the tier where each one starts.","type":"object","required":["schemaVersion","kind","tiers","mechanisms"],"properties":{"schemaVersion":{"const":1},"kind":{"const":"tier-mapping"},"tiers":{"type":"array","minItems":7,"maxItems":7,"items":{"type":"object","required":["id","name"],"properties":{"id":{"enum":["core","basic","pro","advanced","qm-venture","qm-campaign","qm-imperium"],"description":"Slug of a tier."},"name":{"type":"string","minLength":1,"maxLength":40}},"additionalProperties":false}},"mechanisms":{"type":"array","minItems":1,"maxItems":64,"items":{"type":"object","required":["number","id","title","guarantee","weight","firstTier"],"properties":{"number":{"type":"integer","minimum":1,"maximum":64},"id":{"type":"string","pattern":"^[a-z][a-z0-9-]{0,63}$","description":"Id of a mechanism."},"title":{"type":"string","minLength":1,"maxLength":100},"guarantee":{"enum":["total-order","register","causal","convergent","approximate"]},"weight":{"enum":["lightweight","light","moderate","heavy","very-heavy"]},"firstTier":{"enum":["core","basic","pro","advanced","qm-venture","qm-campaign","qm-imperium"],"description":"Slug of a tier."}},"additionalProperties":false}}},"additionalProperties":false};
+const schema38 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/tier-mapping.schema.json","title":"tier-mapping","description":"The seven tiers in order with their node limits, and the mechanisms with the tier where each one starts.","type":"object","required":["schemaVersion","kind","tiers","mechanisms"],"properties":{"schemaVersion":{"const":1},"kind":{"const":"tier-mapping"},"tiers":{"type":"array","minItems":7,"maxItems":7,"items":{"type":"object","required":["id","name","maxNodes"],"properties":{"id":{"enum":["core","basic","pro","advanced","qm-venture","qm-campaign","qm-imperium"],"description":"Slug of a tier."},"name":{"type":"string","minLength":1,"maxLength":40},"maxNodes":{"type":"integer","minimum":0,"description":"0: unlimited."}},"additionalProperties":false}},"mechanisms":{"type":"array","minItems":1,"maxItems":64,"items":{"type":"object","required":["number","id","title","guarantee","weight","firstTier"],"properties":{"number":{"type":"integer","minimum":1,"maximum":64},"id":{"type":"string","pattern":"^[a-z][a-z0-9-]{0,63}$","description":"Id of a mechanism."},"title":{"type":"string","minLength":1,"maxLength":100},"guarantee":{"enum":["total-order","register","causal","convergent","approximate"]},"weight":{"enum":["lightweight","light","moderate","heavy","very-heavy"]},"firstTier":{"enum":["core","basic","pro","advanced","qm-venture","qm-campaign","qm-imperium"],"description":"Slug of a tier."}},"additionalProperties":false}}},"additionalProperties":false};
 
 function validate90(data, {instancePath="", parentData, parentDataProperty, rootData=data, dynamicAnchors={}}={}){
 /*# sourceURL="https://hypersync.io/schemas/tier-mapping.schema.json" */;
@@ -1561,14 +1561,14 @@ const _errs6 = errors;
 if(errors === _errs6){
 if(data3 && typeof data3 == "object" && !Array.isArray(data3)){
 let missing1;
-if(((data3.id === undefined) && (missing1 = "id")) || ((data3.name === undefined) && (missing1 = "name"))){
+if((((data3.id === undefined) && (missing1 = "id")) || ((data3.name === undefined) && (missing1 = "name"))) || ((data3.maxNodes === undefined) && (missing1 = "maxNodes"))){
 validate90.errors = [{instancePath:instancePath+"/tiers/" + i0,schemaPath:"#/properties/tiers/items/required",keyword:"required",params:{missingProperty: missing1},message:"must have required property '"+missing1+"'",schema:schema38.properties.tiers.items.required,parentSchema:schema38.properties.tiers.items,data:data3}];
 return false;
 }
 else {
 const _errs8 = errors;
 for(const key1 in data3){
-if(!((key1 === "id") || (key1 === "name"))){
+if(!(((key1 === "id") || (key1 === "name")) || (key1 === "maxNodes"))){
 validate90.errors = [{instancePath:instancePath+"/tiers/" + i0,schemaPath:"#/properties/tiers/items/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key1},message:"must NOT have additional properties",schema:false,parentSchema:schema38.properties.tiers.items,data:data3}];
 return false;
 break;
@@ -1614,6 +1614,28 @@ var valid2 = _errs10 === errors;
 else {
 var valid2 = true;
 }
+if(valid2){
+if(data3.maxNodes !== undefined){
+let data6 = data3.maxNodes;
+const _errs12 = errors;
+if(!(((typeof data6 == "number") && (!(data6 % 1) && !isNaN(data6))) && (isFinite(data6)))){
+validate90.errors = [{instancePath:instancePath+"/tiers/" + i0+"/maxNodes",schemaPath:"#/properties/tiers/items/properties/maxNodes/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema38.properties.tiers.items.properties.maxNodes.type,parentSchema:schema38.properties.tiers.items.properties.maxNodes,data:data6}];
+return false;
+}
+if(errors === _errs12){
+if((typeof data6 == "number") && (isFinite(data6))){
+if(data6 < 0 || isNaN(data6)){
+validate90.errors = [{instancePath:instancePath+"/tiers/" + i0+"/maxNodes",schemaPath:"#/properties/tiers/items/properties/maxNodes/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0},message:"must be >= 0",schema:0,parentSchema:schema38.properties.tiers.items.properties.maxNodes,data:data6}];
+return false;
+}
+}
+}
+var valid2 = _errs12 === errors;
+}
+else {
+var valid2 = true;
+}
+}
 }
 }
 }
@@ -1643,82 +1665,61 @@ var valid0 = true;
 }
 if(valid0){
 if(data.mechanisms !== undefined){
-let data6 = data.mechanisms;
-const _errs12 = errors;
-if(errors === _errs12){
-if(Array.isArray(data6)){
-if(data6.length > 64){
-validate90.errors = [{instancePath:instancePath+"/mechanisms",schemaPath:"#/properties/mechanisms/maxItems",keyword:"maxItems",params:{limit: 64},message:"must NOT have more than 64 items",schema:64,parentSchema:schema38.properties.mechanisms,data:data6}];
+let data7 = data.mechanisms;
+const _errs14 = errors;
+if(errors === _errs14){
+if(Array.isArray(data7)){
+if(data7.length > 64){
+validate90.errors = [{instancePath:instancePath+"/mechanisms",schemaPath:"#/properties/mechanisms/maxItems",keyword:"maxItems",params:{limit: 64},message:"must NOT have more than 64 items",schema:64,parentSchema:schema38.properties.mechanisms,data:data7}];
 return false;
 }
 else {
-if(data6.length < 1){
-validate90.errors = [{instancePath:instancePath+"/mechanisms",schemaPath:"#/properties/mechanisms/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema38.properties.mechanisms,data:data6}];
+if(data7.length < 1){
+validate90.errors = [{instancePath:instancePath+"/mechanisms",schemaPath:"#/properties/mechanisms/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema38.properties.mechanisms,data:data7}];
 return false;
 }
 else {
 var valid3 = true;
-const len1 = data6.length;
+const len1 = data7.length;
 for(let i1=0; i1<len1; i1++){
-let data7 = data6[i1];
-const _errs14 = errors;
-if(errors === _errs14){
-if(data7 && typeof data7 == "object" && !Array.isArray(data7)){
+let data8 = data7[i1];
+const _errs16 = errors;
+if(errors === _errs16){
+if(data8 && typeof data8 == "object" && !Array.isArray(data8)){
 let missing2;
-if(((((((data7.number === undefined) && (missing2 = "number")) || ((data7.id === undefined) && (missing2 = "id"))) || ((data7.title === undefined) && (missing2 = "title"))) || ((data7.guarantee === undefined) && (missing2 = "guarantee"))) || ((data7.weight === undefined) && (missing2 = "weight"))) || ((data7.firstTier === undefined) && (missing2 = "firstTier"))){
-validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1,schemaPath:"#/properties/mechanisms/items/required",keyword:"required",params:{missingProperty: missing2},message:"must have required property '"+missing2+"'",schema:schema38.properties.mechanisms.items.required,parentSchema:schema38.properties.mechanisms.items,data:data7}];
+if(((((((data8.number === undefined) && (missing2 = "number")) || ((data8.id === undefined) && (missing2 = "id"))) || ((data8.title === undefined) && (missing2 = "title"))) || ((data8.guarantee === undefined) && (missing2 = "guarantee"))) || ((data8.weight === undefined) && (missing2 = "weight"))) || ((data8.firstTier === undefined) && (missing2 = "firstTier"))){
+validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1,schemaPath:"#/properties/mechanisms/items/required",keyword:"required",params:{missingProperty: missing2},message:"must have required property '"+missing2+"'",schema:schema38.properties.mechanisms.items.required,parentSchema:schema38.properties.mechanisms.items,data:data8}];
 return false;
 }
 else {
-const _errs16 = errors;
-for(const key2 in data7){
+const _errs18 = errors;
+for(const key2 in data8){
 if(!((((((key2 === "number") || (key2 === "id")) || (key2 === "title")) || (key2 === "guarantee")) || (key2 === "weight")) || (key2 === "firstTier"))){
-validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1,schemaPath:"#/properties/mechanisms/items/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key2},message:"must NOT have additional properties",schema:false,parentSchema:schema38.properties.mechanisms.items,data:data7}];
+validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1,schemaPath:"#/properties/mechanisms/items/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key2},message:"must NOT have additional properties",schema:false,parentSchema:schema38.properties.mechanisms.items,data:data8}];
 return false;
 break;
 }
 }
-if(_errs16 === errors){
-if(data7.number !== undefined){
-let data8 = data7.number;
-const _errs17 = errors;
-if(!(((typeof data8 == "number") && (!(data8 % 1) && !isNaN(data8))) && (isFinite(data8)))){
-validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/number",schemaPath:"#/properties/mechanisms/items/properties/number/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema38.properties.mechanisms.items.properties.number.type,parentSchema:schema38.properties.mechanisms.items.properties.number,data:data8}];
-return false;
-}
-if(errors === _errs17){
-if((typeof data8 == "number") && (isFinite(data8))){
-if(data8 > 64 || isNaN(data8)){
-validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/number",schemaPath:"#/properties/mechanisms/items/properties/number/maximum",keyword:"maximum",params:{comparison: "<=", limit: 64},message:"must be <= 64",schema:64,parentSchema:schema38.properties.mechanisms.items.properties.number,data:data8}];
-return false;
-}
-else {
-if(data8 < 1 || isNaN(data8)){
-validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/number",schemaPath:"#/properties/mechanisms/items/properties/number/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema38.properties.mechanisms.items.properties.number,data:data8}];
-return false;
-}
-}
-}
-}
-var valid4 = _errs17 === errors;
-}
-else {
-var valid4 = true;
-}
-if(valid4){
-if(data7.id !== undefined){
-let data9 = data7.id;
+if(_errs18 === errors){
+if(data8.number !== undefined){
+let data9 = data8.number;
 const _errs19 = errors;
-if(errors === _errs19){
-if(typeof data9 === "string"){
-if(!pattern7.test(data9)){
-validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/id",schemaPath:"#/properties/mechanisms/items/properties/id/pattern",keyword:"pattern",params:{pattern: "^[a-z][a-z0-9-]{0,63}$"},message:"must match pattern \""+"^[a-z][a-z0-9-]{0,63}$"+"\"",schema:"^[a-z][a-z0-9-]{0,63}$",parentSchema:schema38.properties.mechanisms.items.properties.id,data:data9}];
+if(!(((typeof data9 == "number") && (!(data9 % 1) && !isNaN(data9))) && (isFinite(data9)))){
+validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/number",schemaPath:"#/properties/mechanisms/items/properties/number/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema38.properties.mechanisms.items.properties.number.type,parentSchema:schema38.properties.mechanisms.items.properties.number,data:data9}];
 return false;
 }
+if(errors === _errs19){
+if((typeof data9 == "number") && (isFinite(data9))){
+if(data9 > 64 || isNaN(data9)){
+validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/number",schemaPath:"#/properties/mechanisms/items/properties/number/maximum",keyword:"maximum",params:{comparison: "<=", limit: 64},message:"must be <= 64",schema:64,parentSchema:schema38.properties.mechanisms.items.properties.number,data:data9}];
+return false;
 }
 else {
-validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/id",schemaPath:"#/properties/mechanisms/items/properties/id/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema38.properties.mechanisms.items.properties.id.type,parentSchema:schema38.properties.mechanisms.items.properties.id,data:data9}];
+if(data9 < 1 || isNaN(data9)){
+validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/number",schemaPath:"#/properties/mechanisms/items/properties/number/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema38.properties.mechanisms.items.properties.number,data:data9}];
 return false;
+}
+}
 }
 }
 var valid4 = _errs19 === errors;
@@ -1727,24 +1728,18 @@ else {
 var valid4 = true;
 }
 if(valid4){
-if(data7.title !== undefined){
-let data10 = data7.title;
+if(data8.id !== undefined){
+let data10 = data8.id;
 const _errs21 = errors;
 if(errors === _errs21){
 if(typeof data10 === "string"){
-if(data10.length > 100){
-validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/title",schemaPath:"#/properties/mechanisms/items/properties/title/maxLength",keyword:"maxLength",params:{limit: 100},message:"must NOT have more than 100 characters",schema:100,parentSchema:schema38.properties.mechanisms.items.properties.title,data:data10}];
-return false;
-}
-else {
-if(data10.length < 1){
-validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/title",schemaPath:"#/properties/mechanisms/items/properties/title/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema38.properties.mechanisms.items.properties.title,data:data10}];
+if(!pattern7.test(data10)){
+validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/id",schemaPath:"#/properties/mechanisms/items/properties/id/pattern",keyword:"pattern",params:{pattern: "^[a-z][a-z0-9-]{0,63}$"},message:"must match pattern \""+"^[a-z][a-z0-9-]{0,63}$"+"\"",schema:"^[a-z][a-z0-9-]{0,63}$",parentSchema:schema38.properties.mechanisms.items.properties.id,data:data10}];
 return false;
 }
 }
-}
 else {
-validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/title",schemaPath:"#/properties/mechanisms/items/properties/title/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema38.properties.mechanisms.items.properties.title.type,parentSchema:schema38.properties.mechanisms.items.properties.title,data:data10}];
+validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/id",schemaPath:"#/properties/mechanisms/items/properties/id/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema38.properties.mechanisms.items.properties.id.type,parentSchema:schema38.properties.mechanisms.items.properties.id,data:data10}];
 return false;
 }
 }
@@ -1754,12 +1749,26 @@ else {
 var valid4 = true;
 }
 if(valid4){
-if(data7.guarantee !== undefined){
-let data11 = data7.guarantee;
+if(data8.title !== undefined){
+let data11 = data8.title;
 const _errs23 = errors;
-if(!(((((data11 === "total-order") || (data11 === "register")) || (data11 === "causal")) || (data11 === "convergent")) || (data11 === "approximate"))){
-validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/guarantee",schemaPath:"#/properties/mechanisms/items/properties/guarantee/enum",keyword:"enum",params:{allowedValues: schema38.properties.mechanisms.items.properties.guarantee.enum},message:"must be equal to one of the allowed values",schema:schema38.properties.mechanisms.items.properties.guarantee.enum,parentSchema:schema38.properties.mechanisms.items.properties.guarantee,data:data11}];
+if(errors === _errs23){
+if(typeof data11 === "string"){
+if(data11.length > 100){
+validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/title",schemaPath:"#/properties/mechanisms/items/properties/title/maxLength",keyword:"maxLength",params:{limit: 100},message:"must NOT have more than 100 characters",schema:100,parentSchema:schema38.properties.mechanisms.items.properties.title,data:data11}];
 return false;
+}
+else {
+if(data11.length < 1){
+validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/title",schemaPath:"#/properties/mechanisms/items/properties/title/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema38.properties.mechanisms.items.properties.title,data:data11}];
+return false;
+}
+}
+}
+else {
+validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/title",schemaPath:"#/properties/mechanisms/items/properties/title/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema38.properties.mechanisms.items.properties.title.type,parentSchema:schema38.properties.mechanisms.items.properties.title,data:data11}];
+return false;
+}
 }
 var valid4 = _errs23 === errors;
 }
@@ -1767,24 +1776,11 @@ else {
 var valid4 = true;
 }
 if(valid4){
-if(data7.weight !== undefined){
-let data12 = data7.weight;
-const _errs24 = errors;
-if(!(((((data12 === "lightweight") || (data12 === "light")) || (data12 === "moderate")) || (data12 === "heavy")) || (data12 === "very-heavy"))){
-validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/weight",schemaPath:"#/properties/mechanisms/items/properties/weight/enum",keyword:"enum",params:{allowedValues: schema38.properties.mechanisms.items.properties.weight.enum},message:"must be equal to one of the allowed values",schema:schema38.properties.mechanisms.items.properties.weight.enum,parentSchema:schema38.properties.mechanisms.items.properties.weight,data:data12}];
-return false;
-}
-var valid4 = _errs24 === errors;
-}
-else {
-var valid4 = true;
-}
-if(valid4){
-if(data7.firstTier !== undefined){
-let data13 = data7.firstTier;
+if(data8.guarantee !== undefined){
+let data12 = data8.guarantee;
 const _errs25 = errors;
-if(!(((((((data13 === "core") || (data13 === "basic")) || (data13 === "pro")) || (data13 === "advanced")) || (data13 === "qm-venture")) || (data13 === "qm-campaign")) || (data13 === "qm-imperium"))){
-validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/firstTier",schemaPath:"#/properties/mechanisms/items/properties/firstTier/enum",keyword:"enum",params:{allowedValues: schema38.properties.mechanisms.items.properties.firstTier.enum},message:"must be equal to one of the allowed values",schema:schema38.properties.mechanisms.items.properties.firstTier.enum,parentSchema:schema38.properties.mechanisms.items.properties.firstTier,data:data13}];
+if(!(((((data12 === "total-order") || (data12 === "register")) || (data12 === "causal")) || (data12 === "convergent")) || (data12 === "approximate"))){
+validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/guarantee",schemaPath:"#/properties/mechanisms/items/properties/guarantee/enum",keyword:"enum",params:{allowedValues: schema38.properties.mechanisms.items.properties.guarantee.enum},message:"must be equal to one of the allowed values",schema:schema38.properties.mechanisms.items.properties.guarantee.enum,parentSchema:schema38.properties.mechanisms.items.properties.guarantee,data:data12}];
 return false;
 }
 var valid4 = _errs25 === errors;
@@ -1792,6 +1788,32 @@ var valid4 = _errs25 === errors;
 else {
 var valid4 = true;
 }
+if(valid4){
+if(data8.weight !== undefined){
+let data13 = data8.weight;
+const _errs26 = errors;
+if(!(((((data13 === "lightweight") || (data13 === "light")) || (data13 === "moderate")) || (data13 === "heavy")) || (data13 === "very-heavy"))){
+validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/weight",schemaPath:"#/properties/mechanisms/items/properties/weight/enum",keyword:"enum",params:{allowedValues: schema38.properties.mechanisms.items.properties.weight.enum},message:"must be equal to one of the allowed values",schema:schema38.properties.mechanisms.items.properties.weight.enum,parentSchema:schema38.properties.mechanisms.items.properties.weight,data:data13}];
+return false;
+}
+var valid4 = _errs26 === errors;
+}
+else {
+var valid4 = true;
+}
+if(valid4){
+if(data8.firstTier !== undefined){
+let data14 = data8.firstTier;
+const _errs27 = errors;
+if(!(((((((data14 === "core") || (data14 === "basic")) || (data14 === "pro")) || (data14 === "advanced")) || (data14 === "qm-venture")) || (data14 === "qm-campaign")) || (data14 === "qm-imperium"))){
+validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/firstTier",schemaPath:"#/properties/mechanisms/items/properties/firstTier/enum",keyword:"enum",params:{allowedValues: schema38.properties.mechanisms.items.properties.firstTier.enum},message:"must be equal to one of the allowed values",schema:schema38.properties.mechanisms.items.properties.firstTier.enum,parentSchema:schema38.properties.mechanisms.items.properties.firstTier,data:data14}];
+return false;
+}
+var valid4 = _errs27 === errors;
+}
+else {
+var valid4 = true;
+}
 }
 }
 }
@@ -1801,11 +1823,11 @@ var valid4 = true;
 }
 }
 else {
-validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1,schemaPath:"#/properties/mechanisms/items/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema38.properties.mechanisms.items.type,parentSchema:schema38.properties.mechanisms.items,data:data7}];
+validate90.errors = [{instancePath:instancePath+"/mechanisms/" + i1,schemaPath:"#/properties/mechanisms/items/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema38.properties.mechanisms.items.type,parentSchema:schema38.properties.mechanisms.items,data:data8}];
 return false;
 }
 }
-var valid3 = _errs14 === errors;
+var valid3 = _errs16 === errors;
 if(!valid3){
 break;
 }
@@ -1814,11 +1836,11 @@ break;
 }
 }
 else {
-validate90.errors = [{instancePath:instancePath+"/mechanisms",schemaPath:"#/properties/mechanisms/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema38.properties.mechanisms.type,parentSchema:schema38.properties.mechanisms,data:data6}];
+validate90.errors = [{instancePath:instancePath+"/mechanisms",schemaPath:"#/properties/mechanisms/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema38.properties.mechanisms.type,parentSchema:schema38.properties.mechanisms,data:data7}];
 return false;
 }
 }
-var valid0 = _errs12 === errors;
+var valid0 = _errs14 === errors;
 }
 else {
 var valid0 = true;
@@ -2155,7 +2177,7 @@ return errors === 0;
 validate91.evaluated = {"props":true,"dynamicProps":false,"dynamicItems":false};
 
 
-const schema41 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/tier-source.schema.json","title":"tier-source","description":"One tier as the vendor writes it.","type":"object","required":["schemaVersion","kind","id","audience","maxNodes","support","evidence"],"properties":{"schemaVersion":{"const":1},"kind":{"const":"tier-source"},"id":{"enum":["core","basic","pro","advanced","qm-venture","qm-campaign","qm-imperium"],"description":"Slug of a tier."},"audience":{"type":"string","minLength":1,"maxLength":200},"maxNodes":{"type":"integer","minimum":0,"description":"0: unlimited."},"support":{"type":"string","minLength":1,"maxLength":500},"evidence":{"type":"object","required":["bundle","provenance","license"],"properties":{"bundle":{"const":true,"description":"A signature bundle is always demanded."},"provenance":{"type":"boolean"},"license":{"type":"boolean"}},"additionalProperties":false}},"additionalProperties":false};
+const schema41 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/tier-source.schema.json","title":"tier-source","description":"One tier as the vendor writes it.","type":"object","required":["schemaVersion","kind","id","audience","support","evidence"],"properties":{"schemaVersion":{"const":1},"kind":{"const":"tier-source"},"id":{"enum":["core","basic","pro","advanced","qm-venture","qm-campaign","qm-imperium"],"description":"Slug of a tier."},"audience":{"type":"string","minLength":1,"maxLength":200},"support":{"type":"string","minLength":1,"maxLength":500},"evidence":{"type":"object","required":["bundle","provenance","license"],"properties":{"bundle":{"const":true,"description":"A signature bundle is always demanded."},"provenance":{"type":"boolean"},"license":{"type":"boolean"}},"additionalProperties":false}},"additionalProperties":false};
 
 function validate100(data, {instancePath="", parentData, parentDataProperty, rootData=data, dynamicAnchors={}}={}){
 /*# sourceURL="https://hypersync.io/schemas/tier-source.schema.json" */;
@@ -2171,14 +2193,14 @@ evaluated0.items = undefined;
 if(errors === 0){
 if(data && typeof data == "object" && !Array.isArray(data)){
 let missing0;
-if((((((((data.schemaVersion === undefined) && (missing0 = "schemaVersion")) || ((data.kind === undefined) && (missing0 = "kind"))) || ((data.id === undefined) && (missing0 = "id"))) || ((data.audience === undefined) && (missing0 = "audience"))) || ((data.maxNodes === undefined) && (missing0 = "maxNodes"))) || ((data.support === undefined) && (missing0 = "support"))) || ((data.evidence === undefined) && (missing0 = "evidence"))){
+if(((((((data.schemaVersion === undefined) && (missing0 = "schemaVersion")) || ((data.kind === undefined) && (missing0 = "kind"))) || ((data.id === undefined) && (missing0 = "id"))) || ((data.audience === undefined) && (missing0 = "audience"))) || ((data.support === undefined) && (missing0 = "support"))) || ((data.evidence === undefined) && (missing0 = "evidence"))){
 validate100.errors = [{instancePath,schemaPath:"#/required",keyword:"required",params:{missingProperty: missing0},message:"must have required property '"+missing0+"'",schema:schema41.required,parentSchema:schema41,data}];
 return false;
 }
 else {
 const _errs1 = errors;
 for(const key0 in data){
-if(!(((((((key0 === "schemaVersion") || (key0 === "kind")) || (key0 === "id")) || (key0 === "audience")) || (key0 === "maxNodes")) || (key0 === "support")) || (key0 === "evidence"))){
+if(!((((((key0 === "schemaVersion") || (key0 === "kind")) || (key0 === "id")) || (key0 === "audience")) || (key0 === "support")) || (key0 === "evidence"))){
 validate100.errors = [{instancePath,schemaPath:"#/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key0},message:"must NOT have additional properties",schema:false,parentSchema:schema41,data}];
 return false;
 break;
@@ -2251,19 +2273,25 @@ else {
 var valid0 = true;
 }
 if(valid0){
-if(data.maxNodes !== undefined){
-let data4 = data.maxNodes;
+if(data.support !== undefined){
+let data4 = data.support;
 const _errs7 = errors;
-if(!(((typeof data4 == "number") && (!(data4 % 1) && !isNaN(data4))) && (isFinite(data4)))){
-validate100.errors = [{instancePath:instancePath+"/maxNodes",schemaPath:"#/properties/maxNodes/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema41.properties.maxNodes.type,parentSchema:schema41.properties.maxNodes,data:data4}];
-return false;
-}
 if(errors === _errs7){
-if((typeof data4 == "number") && (isFinite(data4))){
-if(data4 < 0 || isNaN(data4)){
-validate100.errors = [{instancePath:instancePath+"/maxNodes",schemaPath:"#/properties/maxNodes/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0},message:"must be >= 0",schema:0,parentSchema:schema41.properties.maxNodes,data:data4}];
+if(typeof data4 === "string"){
+if(data4.length > 500){
+validate100.errors = [{instancePath:instancePath+"/support",schemaPath:"#/properties/support/maxLength",keyword:"maxLength",params:{limit: 500},message:"must NOT have more than 500 characters",schema:500,parentSchema:schema41.properties.support,data:data4}];
 return false;
 }
+else {
+if(data4.length < 1){
+validate100.errors = [{instancePath:instancePath+"/support",schemaPath:"#/properties/support/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema41.properties.support,data:data4}];
+return false;
+}
+}
+}
+else {
+validate100.errors = [{instancePath:instancePath+"/support",schemaPath:"#/properties/support/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema41.properties.support.type,parentSchema:schema41.properties.support,data:data4}];
+return false;
 }
 }
 var valid0 = _errs7 === errors;
@@ -2272,71 +2300,57 @@ else {
 var valid0 = true;
 }
 if(valid0){
-if(data.support !== undefined){
-let data5 = data.support;
+if(data.evidence !== undefined){
+let data5 = data.evidence;
 const _errs9 = errors;
 if(errors === _errs9){
-if(typeof data5 === "string"){
-if(data5.length > 500){
-validate100.errors = [{instancePath:instancePath+"/support",schemaPath:"#/properties/support/maxLength",keyword:"maxLength",params:{limit: 500},message:"must NOT have more than 500 characters",schema:500,parentSchema:schema41.properties.support,data:data5}];
-return false;
-}
-else {
-if(data5.length < 1){
-validate100.errors = [{instancePath:instancePath+"/support",schemaPath:"#/properties/support/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema41.properties.support,data:data5}];
-return false;
-}
-}
-}
-else {
-validate100.errors = [{instancePath:instancePath+"/support",schemaPath:"#/properties/support/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema41.properties.support.type,parentSchema:schema41.properties.support,data:data5}];
-return false;
-}
-}
-var valid0 = _errs9 === errors;
-}
-else {
-var valid0 = true;
-}
-if(valid0){
-if(data.evidence !== undefined){
-let data6 = data.evidence;
-const _errs11 = errors;
-if(errors === _errs11){
-if(data6 && typeof data6 == "object" && !Array.isArray(data6)){
+if(data5 && typeof data5 == "object" && !Array.isArray(data5)){
 let missing1;
-if((((data6.bundle === undefined) && (missing1 = "bundle")) || ((data6.provenance === undefined) && (missing1 = "provenance"))) || ((data6.license === undefined) && (missing1 = "license"))){
-validate100.errors = [{instancePath:instancePath+"/evidence",schemaPath:"#/properties/evidence/required",keyword:"required",params:{missingProperty: missing1},message:"must have required property '"+missing1+"'",schema:schema41.properties.evidence.required,parentSchema:schema41.properties.evidence,data:data6}];
+if((((data5.bundle === undefined) && (missing1 = "bundle")) || ((data5.provenance === undefined) && (missing1 = "provenance"))) || ((data5.license === undefined) && (missing1 = "license"))){
+validate100.errors = [{instancePath:instancePath+"/evidence",schemaPath:"#/properties/evidence/required",keyword:"required",params:{missingProperty: missing1},message:"must have required property '"+missing1+"'",schema:schema41.properties.evidence.required,parentSchema:schema41.properties.evidence,data:data5}];
 return false;
 }
 else {
-const _errs13 = errors;
-for(const key1 in data6){
+const _errs11 = errors;
+for(const key1 in data5){
 if(!(((key1 === "bundle") || (key1 === "provenance")) || (key1 === "license"))){
-validate100.errors = [{instancePath:instancePath+"/evidence",schemaPath:"#/properties/evidence/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key1},message:"must NOT have additional properties",schema:false,parentSchema:schema41.properties.evidence,data:data6}];
+validate100.errors = [{instancePath:instancePath+"/evidence",schemaPath:"#/properties/evidence/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key1},message:"must NOT have additional properties",schema:false,parentSchema:schema41.properties.evidence,data:data5}];
 return false;
 break;
 }
 }
-if(_errs13 === errors){
-if(data6.bundle !== undefined){
-let data7 = data6.bundle;
-const _errs14 = errors;
-if(true !== data7){
-validate100.errors = [{instancePath:instancePath+"/evidence/bundle",schemaPath:"#/properties/evidence/properties/bundle/const",keyword:"const",params:{allowedValue: true},message:"must be equal to constant",schema:true,parentSchema:schema41.properties.evidence.properties.bundle,data:data7}];
+if(_errs11 === errors){
+if(data5.bundle !== undefined){
+let data6 = data5.bundle;
+const _errs12 = errors;
+if(true !== data6){
+validate100.errors = [{instancePath:instancePath+"/evidence/bundle",schemaPath:"#/properties/evidence/properties/bundle/const",keyword:"const",params:{allowedValue: true},message:"must be equal to constant",schema:true,parentSchema:schema41.properties.evidence.properties.bundle,data:data6}];
 return false;
 }
-var valid1 = _errs14 === errors;
+var valid1 = _errs12 === errors;
 }
 else {
 var valid1 = true;
 }
 if(valid1){
-if(data6.provenance !== undefined){
-let data8 = data6.provenance;
+if(data5.provenance !== undefined){
+let data7 = data5.provenance;
+const _errs13 = errors;
+if(typeof data7 !== "boolean"){
+validate100.errors = [{instancePath:instancePath+"/evidence/provenance",schemaPath:"#/properties/evidence/properties/provenance/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema41.properties.evidence.properties.provenance.type,parentSchema:schema41.properties.evidence.properties.provenance,data:data7}];
+return false;
+}
+var valid1 = _errs13 === errors;
+}
+else {
+var valid1 = true;
+}
+if(valid1){
+if(data5.license !== undefined){
+let data8 = data5.license;
 const _errs15 = errors;
 if(typeof data8 !== "boolean"){
-validate100.errors = [{instancePath:instancePath+"/evidence/provenance",schemaPath:"#/properties/evidence/properties/provenance/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema41.properties.evidence.properties.provenance.type,parentSchema:schema41.properties.evidence.properties.provenance,data:data8}];
+validate100.errors = [{instancePath:instancePath+"/evidence/license",schemaPath:"#/properties/evidence/properties/license/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema41.properties.evidence.properties.license.type,parentSchema:schema41.properties.evidence.properties.license,data:data8}];
 return false;
 }
 var valid1 = _errs15 === errors;
@@ -2344,34 +2358,20 @@ var valid1 = _errs15 === errors;
 else {
 var valid1 = true;
 }
-if(valid1){
-if(data6.license !== undefined){
-let data9 = data6.license;
-const _errs17 = errors;
-if(typeof data9 !== "boolean"){
-validate100.errors = [{instancePath:instancePath+"/evidence/license",schemaPath:"#/properties/evidence/properties/license/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema41.properties.evidence.properties.license.type,parentSchema:schema41.properties.evidence.properties.license,data:data9}];
-return false;
-}
-var valid1 = _errs17 === errors;
-}
-else {
-var valid1 = true;
-}
 }
 }
 }
 }
 }
 else {
-validate100.errors = [{instancePath:instancePath+"/evidence",schemaPath:"#/properties/evidence/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema41.properties.evidence.type,parentSchema:schema41.properties.evidence,data:data6}];
+validate100.errors = [{instancePath:instancePath+"/evidence",schemaPath:"#/properties/evidence/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema41.properties.evidence.type,parentSchema:schema41.properties.evidence,data:data5}];
 return false;
 }
 }
-var valid0 = _errs11 === errors;
+var valid0 = _errs9 === errors;
 }
 else {
 var valid0 = true;
-}
 }
 }
 }

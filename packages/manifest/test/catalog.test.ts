@@ -149,8 +149,8 @@ describe('an edited copy', () => {
     [
       'tiers out of order',
       'tier-mapping.json',
-      /\{ "id": "core", "name": "CORE" \},\s*\{ "id": "basic", "name": "Basic" \}/,
-      '{ "id": "basic", "name": "Basic" }, { "id": "core", "name": "CORE" }',
+      /(\{ "id": "core".*\}),\s*(\{ "id": "basic".*\})/,
+      '$2, $1',
       'tier-mapping.json: $.tiers must be core, basic, pro, advanced, qm-venture, qm-campaign, qm-imperium, in this order; it is basic, core, pro, advanced, qm-venture, qm-campaign, qm-imperium.',
       'Restore the order.',
     ],
@@ -167,8 +167,8 @@ describe('an edited copy', () => {
       'validation-rules.yaml',
       '{ check: tier-has, tier: pro, mechanisms: 9, maxNodes: 24 }',
       '{ check: tier-has, tier: pro, mechanisms: 9, maxNodes: 25 }',
-      'tiers/pro.yaml: $.maxNodes is 24 instead of 25.',
-      'Correct $.maxNodes in tiers/pro.yaml, or the rule "tier-has" in validation-rules.yaml.',
+      'tier-mapping.json: PRO allows 24 nodes instead of 25.',
+      'Correct $.tiers[2].maxNodes in tier-mapping.json, or the rule "tier-has" in validation-rules.yaml.',
     ],
     [
       'less evidence in a higher tier',
@@ -282,14 +282,14 @@ describe('an edited copy', () => {
   });
 
   test('an unlimited tier below a limited one is refused', () => {
-    edit('tiers/basic.yaml', 'maxNodes: 12', 'maxNodes: 0');
+    edit('tier-mapping.json', '"maxNodes": 12', '"maxNodes": 0');
     edit(
       'validation-rules.yaml',
       'tier: basic, mechanisms: 7, maxNodes: 12',
       'tier: basic, mechanisms: 7, maxNodes: 0',
     );
     expect(refusal().message).toBe(
-      'tiers/pro.yaml: $.maxNodes is 24, less than the 0 of Basic (who pays for more may not run fewer nodes).',
+      'tier-mapping.json: PRO allows 24 nodes, less than the 0 of Basic (who pays for more may not run fewer nodes).',
     );
   });
 

@@ -69,8 +69,8 @@ const MALFORMED: Readonly<Record<string, readonly [code: string, message: string
   'two-documents.tier-overrides.yaml': ['HS-1104', 'more than one document.'],
   'unknown-key.tier-source.yaml': [
     'HS-1103',
-    '$ has an unknown key "maxNode"; did you mean "maxNodes"? Allowed: schemaVersion, kind, id, audience, maxNodes, support, evidence.',
-    'Rename "maxNode" to "maxNodes", or remove it.',
+    '$ has an unknown key "suport"; did you mean "support"? Allowed: schemaVersion, kind, id, audience, support, evidence.',
+    'Rename "suport" to "support", or remove it.',
   ],
   'unknown-level.revocations.json': [
     'HS-1103',
