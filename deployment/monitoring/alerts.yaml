@@ -1,5 +1,6 @@
 # Alerts on what a node exports under /metrics. Each says what it means for people and what to do first.
-# promtool check rules alerts.yaml; promtool test rules alerts.test.yaml
+# increase() extrapolates a little, so "more than 5" is written > 5.5.
+# promtool check rules alerts.yaml; promtool test rules alerts*.test.yaml
 groups:
   - name: hypersync-cluster
     rules:
@@ -35,8 +36,11 @@ groups:
           summary: "{{ $labels.instance }} cannot make progress"
           description: "It sees no leader or no quorum. GET /readyz on the node says which; balancers send it nothing meanwhile."
 
+      # Not where members take turns by design, nor just after a migration from there.
       - alert: HyperSyncLeaderChangesOften
-        expr: increase(hypersync_leader_changes_total[15m]) > 5
+        expr: >-
+          increase(hypersync_leader_changes_total[15m]) > 5.5
+          unless on (job, instance) last_over_time(hypersync_node_info{mechanism=~"simple-bft|proof-of-stake|tendermint|hotstuff"}[15m])
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -53,8 +57,11 @@ groups:
 
   - name: hypersync-speed
     rules:
+      # Proof of stake needs several slots of a second for every commit.
       - alert: HyperSyncCommitsSlow
-        expr: histogram_quantile(0.99, sum by (instance, le) (rate(hypersync_commit_duration_seconds_bucket[5m]))) > 1
+        expr: >-
+          histogram_quantile(0.99, rate(hypersync_commit_duration_seconds_bucket[5m])) > 1
+          unless on (job, instance) hypersync_node_info{mechanism="proof-of-stake"}
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -70,7 +77,7 @@ groups:
           description: "Their proposals may still take effect; repeated with the same session or Idempotency-Key they do so once."
 
       - alert: HyperSyncDiskSlow
-        expr: histogram_quantile(0.99, sum by (instance, le) (rate(hypersync_storage_sync_duration_seconds_bucket[5m]))) > 0.1
+        expr: histogram_quantile(0.99, rate(hypersync_storage_sync_duration_seconds_bucket[5m])) > 0.1
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -80,15 +87,18 @@ groups:
   - name: hypersync-faults
     rules:
       - alert: HyperSyncMechanismFailed
-        expr: hypersync_mechanism_failed == 1 or increase(hypersync_mechanism_failures_total[10m]) > 2
+        expr: hypersync_mechanism_failed == 1 or increase(hypersync_mechanism_failures_total[10m]) > 2.5
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: "The plugin of {{ $labels.instance }} fails"
           description: "The log has the code (event node.failed); hypersync explain says what it means. The node starts it again by itself, later each time."
 
+      # The counter is there only where members may lie: after a migration to there, its first sample may be 1 already.
       - alert: HyperSyncMemberLies
-        expr: increase(fork_detector_forks_detected_total[1h]) > 0
+        expr: >-
+          increase(fork_detector_forks_detected_total[1h]) > 0
+          or (fork_detector_forks_detected_total > 0 unless last_over_time(fork_detector_forks_detected_total[1d] offset 1h))
         labels: { severity: critical }
         annotations:
           summary: "A member contradicted itself, provably ({{ $labels.instance }})"
@@ -120,8 +130,9 @@ groups:
           summary: "The license of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: "The cluster goes on; new installations and larger clusters need the next license."
 
+      # Where one job scrapes several clusters, give their targets a label cluster.
       - alert: HyperSyncReleasesDiffer
-        expr: count(count by (release) (hypersync_generation_info)) > 1
+        expr: count by (job, cluster) (count by (job, cluster, release) (hypersync_generation_info)) > 1
         for: 1d
         labels: { severity: info }
         annotations:

@@ -28,6 +28,18 @@ const queries = [
   ...dashboard.annotations.list.map(({ expr }) => expr),
 ];
 
+const { groups } = parse(read('alerts.yaml')) as {
+  readonly groups: readonly { readonly rules: readonly { readonly alert: string; readonly expr: string }[] }[];
+};
+const alerts = groups.flatMap(({ rules }) => rules);
+
+const CASES = ['alerts.test.yaml', 'alerts-slow.test.yaml'];
+
+interface AlertCases {
+  readonly input_series: readonly { readonly series: string }[];
+  readonly alert_rule_test: readonly { readonly alertname: string; readonly exp_alerts: readonly object[] }[];
+}
+
 /** What a running node exports: a test of the host holds this page against one. */
 const exported = new Set(
   [...read('../../packages/docs/reference/metrics.md').matchAll(/^\| `(\w+)` \| (\w+)/gm)].flatMap(
@@ -40,9 +52,8 @@ const namesIn = (text: string): readonly string[] =>
 
 describe('monitoring', () => {
   it('asks only for metrics that nodes export', () => {
-    const alerts = [...read('alerts.yaml').matchAll(/^ +expr: (.*)$/gm)].map(([, expr = '']) => expr);
     const variables = dashboard.templating.list.map(({ definition = '' }) => definition);
-    const asked = [...alerts, ...queries, ...variables].flatMap(namesIn);
+    const asked = [...alerts.map(({ expr }) => expr), ...queries, ...variables].flatMap(namesIn);
     expect(asked.length).toBeGreaterThan(40);
     expect(asked.filter((name) => !exported.has(name))).toEqual([]);
   });
@@ -75,11 +86,28 @@ describe('monitoring', () => {
     ]);
   });
 
+  it('has for every alert a case in which it fires, one just before, and series near its threshold', () => {
+    const tests = CASES.flatMap((file) => (parse(read(file)) as { readonly tests: readonly AlertCases[] }).tests);
+    const isTried = ({ alert, expr }: (typeof alerts)[number]): boolean =>
+      tests.some(({ input_series: inputs, alert_rule_test: cases }) => {
+        const expected = cases.filter(({ alertname }) => alertname === alert).map(({ exp_alerts }) => exp_alerts);
+        const near = inputs.flatMap(({ series }) => /^(\w+)\{.*="near"/.exec(series)?.[1] ?? []);
+        return (
+          expected.some(({ length }) => length > 0) &&
+          expected.some(({ length }) => length === 0) &&
+          near.some((name) => expr.includes(name)) &&
+          !JSON.stringify(expected).includes('"near"')
+        );
+      });
+    expect(alerts.filter((rule) => !isTried(rule)).map(({ alert }) => alert)).toEqual([]);
+    expect(read('../README.md')).toContain(`${alerts.length} alerts`);
+  });
+
   const promtool = spawnSync('promtool', ['--version']).status === 0;
   const run = (...args: string[]) => spawnSync('promtool', args, { cwd: room, encoding: 'utf8' });
 
   it.skipIf(!promtool)('has alerts that fire when they should (needs the Debian package prometheus)', () => {
-    const [checked, tested] = [run('check', 'rules', 'alerts.yaml'), run('test', 'rules', 'alerts.test.yaml')];
+    const [checked, tested] = [run('check', 'rules', 'alerts.yaml'), run('test', 'rules', ...CASES)];
     expect([checked.status, tested.status], `${checked.stderr}${tested.stdout}${tested.stderr}`).toEqual([0, 0]);
   });
 
