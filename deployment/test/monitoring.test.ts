@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { dashboard as source } from '../monitoring/dashboard.ts';
 
 const room = fileURLToPath(new URL('../monitoring', import.meta.url));
 const read = (path: string): string => readFileSync(join(room, path), 'utf8');
@@ -21,7 +22,7 @@ interface Panel {
 const dashboard = JSON.parse(read('grafana-dashboard.json')) as {
   readonly panels: readonly Panel[];
   readonly annotations: { readonly list: readonly { readonly expr: string }[] };
-  readonly templating: { readonly list: readonly { readonly name: string; readonly definition?: string }[] };
+  readonly templating: { readonly list: readonly { readonly name: string; readonly query: unknown }[] };
 };
 const queries = [
   ...dashboard.panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr)),
@@ -52,13 +53,17 @@ const namesIn = (text: string): readonly string[] =>
 
 describe('monitoring', () => {
   it('asks only for metrics that nodes export', () => {
-    const variables = dashboard.templating.list.map(({ definition = '' }) => definition);
+    const variables = dashboard.templating.list.map(({ query }) => JSON.stringify(query));
     const asked = [...alerts.map(({ expr }) => expr), ...queries, ...variables].flatMap(namesIn);
     expect(asked.length).toBeGreaterThan(40);
     expect(asked.filter((name) => !exported.has(name))).toEqual([]);
   });
 
-  it('has a dashboard that any Grafana can load: one data source to choose, no two panels in one place', () => {
+  it('ships the dashboard that the compiler has held against the schema of Grafana (npm run docs writes it)', () => {
+    expect(dashboard).toEqual(source);
+  });
+
+  it('has a dashboard with one data source to choose, and no two panels in one place', () => {
     const { panels } = dashboard;
     expect(new Set(panels.map(({ id }) => id)).size).toBe(panels.length);
     const fixed = panels.flatMap(({ datasource, targets = [] }) => [
