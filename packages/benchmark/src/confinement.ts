@@ -7,6 +7,7 @@ const CLUSTERS = [
 ] as const;
 const IN_FLIGHT = 64;
 const ROUNDS = 12;
+const COSTS = new URL('../../host/test/confinement-cost.ts', import.meta.url);
 
 /** Of `packages/host/test/confinement-cost.ts`: what it needs is the host's own, and nobody else's. */
 type ConfinementCost = (
@@ -16,8 +17,7 @@ type ConfinementCost = (
 
 /** What it costs a whole host that plugins have no way out. */
 export async function confinementRows(): Promise<readonly BenchmarkRow[]> {
-  const path = new URL('../../host/test/confinement-cost.ts', import.meta.url);
-  const { confinementCost } = (await import(path.href)) as { confinementCost: ConfinementCost };
+  const { confinementCost } = (await import(COSTS.href)) as { confinementCost: ConfinementCost };
   const rows: BenchmarkRow[] = [];
   for (const [mechanism, nodes] of CLUSTERS) {
     const { confined, free } = await confinementCost(mechanism, { nodes, inFlight: IN_FLIGHT, rounds: ROUNDS });
@@ -29,6 +29,26 @@ export async function confinementRows(): Promise<readonly BenchmarkRow[]> {
       ours: median(confined),
       peer: { name: 'plugins in the same workers, not confined', value: median(free), ratio },
       budget: { words: 'at most 10 % more', met: ratio <= 1.1 },
+    });
+  }
+  return rows;
+}
+
+type RecordingCost = (...load: Parameters<ConfinementCost>) => Promise<readonly [readonly number[], readonly number[]]>;
+
+/** What it costs a whole host to keep a record for `hypersync replay`. */
+export async function recordRows(): Promise<readonly BenchmarkRow[]> {
+  const { recordingCost } = (await import(COSTS.href)) as { recordingCost: RecordingCost };
+  const rows: BenchmarkRow[] = [];
+  for (const [mechanism, nodes] of CLUSTERS) {
+    const [recorded, plain] = await recordingCost(mechanism, { nodes, inFlight: IN_FLIGHT, rounds: ROUNDS });
+    rows.push({
+      group: 'record',
+      what: `processor time of a write, ${mechanism}, ${nodes} nodes that record`,
+      unit: 'µs',
+      ours: median(recorded),
+      peer: { name: 'without a record', value: median(plain), ratio: pairedRatio(recorded, plain) },
+      budget: null,
     });
   }
   return rows;

@@ -15,6 +15,7 @@ const GROUPS: Readonly<Record<string, () => Promise<readonly BenchmarkRow[]>>> =
   curves: async () => (await import('./curves.ts')).curveRows(),
   storage: async () => (await import('./storage.ts')).storageRows(),
   confinement: async () => (await import('./confinement.ts')).confinementRows(),
+  record: async () => (await import('./confinement.ts')).recordRows(),
   cluster: async () => (await import('./cluster.ts')).clusterRows(),
   migration: async () => (await import('./migration.ts')).migrationRows(),
   raft: async () => (await import('./raft-core.ts')).raftCoreRows(),

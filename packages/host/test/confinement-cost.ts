@@ -1,4 +1,5 @@
 import { issueCertificates } from '@hypersync/network';
+import type { CreateNodeOptions } from '../src/node/create-node.ts';
 import type { Node } from '../src/node/node.ts';
 import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';
@@ -10,23 +11,47 @@ export interface ConfinementCost {
   readonly free: readonly number[];
 }
 
+interface Load {
+  readonly nodes: number;
+  readonly inFlight: number;
+  readonly rounds: number;
+}
+type Variant = Pick<CreateNodeOptions, 'host' | 'record'>;
+type Costs = readonly [first: readonly number[], second: readonly number[]];
+
 const VALUE = new Uint8Array(256);
 const WARM_UP_MS = 12_000;
 const ROUND_MS = 2500;
 
 /** The same cluster twice in this process: mutual TLS, real disks; once with plugins that are confined, once with ones that are not. */
-export async function confinementCost(
-  mechanism: string,
-  { nodes, inFlight, rounds }: { readonly nodes: number; readonly inFlight: number; readonly rounds: number },
-): Promise<ConfinementCost> {
+export async function confinementCost(mechanism: string, load: Load): Promise<ConfinementCost> {
   const host = await handMadeHost([await realMechanism(mechanism)]);
   const worker = new URL('free-worker.ts', import.meta.url);
   const free = { ...host, plugin: (id: string) => host.plugin(id), parts: { ...host.parts, worker } };
+  const [confined, unconfined] = await costsInTurn({ host }, { host: free }, mechanism, load);
+  return { confined, free: unconfined };
+}
+
+/** The same, once with nodes that record what their mechanism is asked, once with ones that do not. */
+export async function recordingCost(mechanism: string, load: Load): Promise<Costs> {
+  const host = await handMadeHost([await realMechanism(mechanism)]);
+  return costsInTurn({ host, record: true }, { host }, mechanism, load);
+}
+
+async function costsInTurn(
+  first: Variant,
+  second: Variant,
+  mechanism: string,
+  { nodes, inFlight, rounds }: Load,
+): Promise<Costs> {
   const ids = Array.from({ length: nodes }, (_, i) => ({ id: `n${i + 1}`, hosts: ['127.0.0.1'] }));
   const { authority, nodes: keys } = issueCertificates({ nodes: ids });
-  const each = (id: string) => ({ credentials: { ca: authority.certificate, ...keys.get(id)! } });
-  await using one = await startNodes({ host, mechanism, nodes, each });
-  await using other = await startNodes({ host: free, mechanism, nodes, each });
+  const start = (variant: Variant): Promise<RunningNodes> => {
+    const each = (id: string) => ({ ...variant, credentials: { ca: authority.certificate, ...keys.get(id)! } });
+    return startNodes({ host: variant.host, mechanism, nodes, each });
+  };
+  await using one = await start(first);
+  await using other = await start(second);
   for (const cluster of [one, other]) await costOfWrites(cluster, inFlight, WARM_UP_MS);
   const costs = new Map<RunningNodes, number[]>([
     [one, []],
@@ -37,7 +62,7 @@ export async function confinementCost(
     const order = round % 2 === 0 ? [one, other] : [other, one];
     for (const cluster of order) costs.get(cluster)!.push(await costOfWrites(cluster, inFlight, ROUND_MS));
   }
-  return { confined: costs.get(one)!, free: costs.get(other)! };
+  return [costs.get(one)!, costs.get(other)!];
 }
 
 async function costOfWrites({ nodes }: RunningNodes, inFlight: number, ms: number): Promise<number> {
