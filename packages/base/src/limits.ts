@@ -70,6 +70,9 @@ export const LIMITS = {
   /** A file of the audit log before the next one begins, and an entry. */
   auditFileBytes: 16 * MIB,
   auditLineBytes: 64 * KIB,
+  /** The record of an epoch as one file, and its parts: at least one for each start of the mechanism. */
+  savedRecordBytes: 256 * MIB,
+  recordParts: 1_000_000,
   /** A history of operations to be checked, and one line of it. */
   historyBytes: 256 * MIB,
   historyLineBytes: 1 * MIB,

@@ -41,5 +41,7 @@ export { multiSignatureDriver, type MultiSignatureDriver } from './multi-signatu
 export { selfTest, type MechanismResult, type SelfTestOptions, type SelfTestResult } from './self-test.ts';
 export { DEFAULT_LIMITS, type PluginLimits, type RuntimeParts } from './plugin-worker.ts';
 export { replayRecord, type ReplayedCall, type ReplayOptions } from './replay/replay.ts';
-export { replayNode } from './replay/replay-node.ts';
+export { recordInFolder, replayNode, summarizeRecord } from './replay/replay-node.ts';
+export { packRecord, unpackRecord } from './replay/saved-record.ts';
+export type { EpochRecord } from './replay/record-files.ts';
 export type { Decided } from './replay/promises.ts';

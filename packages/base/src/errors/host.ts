@@ -215,8 +215,8 @@ export const HOST_ERRORS = {
   'HS-2028': {
     title: 'Nothing to replay',
     cause:
-      'The folder holds no record of a mechanism, or one of another plugin or version than the one that is to run again.',
-    hint: 'Recording is off unless the node was started with it; the message names what was recorded. Give the same version of the same plugin.',
+      'The folder or file holds no whole record of a mechanism, or one of another plugin or version than the one that is to run again.',
+    hint: 'Recording is off unless the node was started with it; the message names what was recorded. Install that version of that plugin, or name a generation that has it (--generation).',
     exit: 65,
     http: 404,
   },

@@ -1,6 +1,7 @@
 import type { RunFlags, SelfTestFlags } from '../commands/installed.ts';
-import type { AuditFlags, ReplayFlags } from '../commands/records.ts';
+import type { AuditFlags } from '../commands/records.ts';
 import type { RecoverFlags } from '../commands/recover.ts';
+import type { ReplayFlags } from '../commands/replay.ts';
 import type { BundleFlags } from '../commands/support-bundle.ts';
 import { collect, type Add } from './add.ts';
 import { viaApi } from './cluster.ts';
@@ -45,12 +46,16 @@ export function addTrials(add: Add): void {
     .option('--force-new-cluster', 'that the others will never come back')
     .addHelpText('after', RECOVER);
   add<ReplayFlags>(
-    'replay [data-dir...]',
+    'replay [file-or-data-dir...]',
     'ask the mechanism again what nodes asked it, tell the story, and check what it promises',
-    async (context, flags, folders) => (await online()).replay(context, flags, folders),
+    async (context, flags, named) => (await online()).replay(context, flags, named),
   )
     .option('--config <file>', 'configuration of the node, in place of its data folder')
-    .option('--epoch <number>', 'default: the newest that was recorded');
+    .option('--epoch <number>', 'of a data folder (default: the newest that was recorded)')
+    .option('--incarnation <number>', 'which start of the mechanism in that epoch (default: the last)')
+    .option('--generation <number>', 'take the plugin of another generation than the current one')
+    .option('--save <file>', 'replay nothing: write the record as one file, to be replayed elsewhere')
+    .addHelpText('after', REPLAY);
   viaApi(
     add<BundleFlags>('support-bundle', 'one readable file for whoever is to help', async (context, flags) =>
       (await online()).supportBundle(context, flags),
@@ -65,4 +70,12 @@ what only the lost ones knew is gone. The other members then start with empty da
 Example:
   hypersync recover --config node.yaml --force-new-cluster
   hypersync recover --config /etc/hypersync/a/node.yaml --data-dir /var/lib/hypersync-nodes/a --force-new-cluster    a service
+`;
+
+const REPLAY = `
+A node records only with record: true. A record holds keys and values of the cluster, and cannot be redacted.
+
+Examples:
+  hypersync replay --save a.record /var/lib/hypersync-nodes/a    on the host of the node
+  hypersync replay a.record b.record                             wherever the same version of the plugin is installed
 `;

@@ -1,5 +1,5 @@
 import { HyperSyncError } from '@hypersync/base';
-import { partsIn, type RecordFiles, type RecordPart } from './record-files.ts';
+import { partsIn, type RecordReader, type RecordPart } from './record-files.ts';
 import { decodeChunks, decodeRecordHead, readEntries, type RecordEntry, type RecordHead } from './record-format.ts';
 
 /** A call as it was recorded. Numbers that are missing in a row of them are calls that the ring has forgotten. */
@@ -12,7 +12,7 @@ export interface RecordedCall {
 
 /** Which plugin was recorded in an incarnation (the newest where null), and its calls. Throws HS-2028. */
 export async function readRecord(
-  files: RecordFiles,
+  files: RecordReader,
   directory: string,
   incarnation: number | null,
 ): Promise<{ readonly head: RecordHead; readonly calls: AsyncGenerator<RecordedCall> }> {
@@ -29,11 +29,11 @@ export async function readRecord(
   return { head, calls: callsIn(files, parts) };
 }
 
-async function* callsIn(files: RecordFiles, parts: readonly RecordPart[]): AsyncGenerator<RecordedCall> {
+async function* callsIn(files: RecordReader, parts: readonly RecordPart[]): AsyncGenerator<RecordedCall> {
   let asked: Extract<RecordEntry, { t: 'asked' }> | null = null;
   for (const part of parts) {
-    const { chunks } = await readPart(files, part);
-    for (const entry of chunks.flatMap((chunk) => [...readEntries(chunk)])) {
+    const { entries } = await readPart(files, part);
+    for (const entry of entries) {
       if (entry.t === 'asked') {
         if (asked !== null) yield { ...asked, end: null };
         asked = entry;
@@ -47,12 +47,12 @@ async function* callsIn(files: RecordFiles, parts: readonly RecordPart[]): Async
 }
 
 async function readPart(
-  files: RecordFiles,
+  files: RecordReader,
   { path }: RecordPart,
-): Promise<{ readonly head: RecordHead; readonly chunks: readonly Uint8Array[] }> {
+): Promise<{ readonly head: RecordHead; readonly entries: Iterable<RecordEntry> }> {
   const bytes = await files.read(path);
-  const [first, ...chunks] = decodeChunks(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
-  const head = decodeRecordHead(first);
-  if (head !== null) return { head, chunks };
+  const chunks = decodeChunks(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
+  const head = decodeRecordHead(chunks.next().value);
+  if (head !== null) return { head, entries: chunks.flatMap(readEntries) };
   throw new HyperSyncError('HS-2028', `${path} does not begin as a record of this version.`, { details: { path } });
 }

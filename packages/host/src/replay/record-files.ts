@@ -15,6 +15,15 @@ export interface RecordFiles {
   remove(path: string): Promise<void>;
 }
 
+/** What a replay needs of it. */
+export type RecordReader = Pick<RecordFiles, 'list' | 'read'>;
+
+/** What one node was asked in one epoch. */
+export interface EpochRecord {
+  readonly files: RecordReader;
+  readonly directory: string;
+}
+
 export const nodeRecordFiles: RecordFiles = {
   makeFolder: async (path) => void (await mkdir(path, { recursive: true, mode: 0o700 })),
   list: (folder) => readdir(folder),
@@ -37,7 +46,7 @@ export function partOf(folder: string, incarnation: number, part: number): Recor
 }
 
 /** In the order in which they were written. */
-export async function partsIn(files: RecordFiles, folder: string): Promise<RecordPart[]> {
+export async function partsIn(files: RecordReader, folder: string): Promise<RecordPart[]> {
   const parts = (await files.list(folder)).flatMap((name) => {
     const [, incarnation, part] = /^(\d{6,15})-(\d{6,15})\.record$/.exec(name) ?? [];
     return incarnation === undefined ? [] : [partOf(folder, Number(incarnation), Number(part))];

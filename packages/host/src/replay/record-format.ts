@@ -46,7 +46,7 @@ export function encodeChunk(content: Uint8Array): Buffer {
   return chunk;
 }
 
-export function* decodeChunks(file: Buffer): Generator<Uint8Array> {
+export function* decodeChunks(file: Buffer): Generator<Uint8Array, undefined> {
   for (let at = 0; at + CHUNK_HEADER <= file.length;) {
     const end = at + CHUNK_HEADER + file.readUInt32LE(at);
     const content = file.subarray(at + CHUNK_HEADER, end);

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { HyperSyncError } from '@hypersync/base';
 import type { Host } from '../host.ts';
 import type { RealmRecorder } from '../node/epoch-member.ts';
-import type { Decided } from './promises.ts';
 import { readRecord } from './read-record.ts';
-import { nodeRecordFiles } from './record-files.ts';
+import { nodeRecordFiles, partsIn, type EpochRecord } from './record-files.ts';
+import type { RecordHead } from './record-format.ts';
 import { recordRealm } from './recorder.ts';
-import { replayRecord, type ReplayedCall } from './replay.ts';
+import { replayRecord, type ReplayedCall, type ReplayOptions } from './replay.ts';
 
 /** Beside the epoch's other files, and kept one epoch longer than they are. */
 const recordOf = (dataDir: string, epoch: number): string => join(dataDir, 'epochs', String(epoch), 'record');
@@ -17,25 +17,47 @@ export function recorderIn(dataDir: string): RealmRecorder {
   return (realm, plugin, epoch) => recordRealm(realm, plugin, { directory: recordOf(dataDir, epoch) });
 }
 
+/** In a data folder; `epoch`: default the newest that has one. Throws HS-2028 where there is none. */
+export async function recordInFolder(dataDir: string, epoch?: number): Promise<EpochRecord> {
+  const epochs = epoch === undefined ? await epochsIn(dataDir) : [epoch];
+  return { files: nodeRecordFiles, directory: await firstRecord(dataDir, epochs) };
+}
+
+/** Which starts of the mechanism a record has, and the plugin of the last one. Throws HS-2028. */
+export async function summarizeRecord({
+  files,
+  directory,
+}: EpochRecord): Promise<RecordHead & { readonly incarnations: readonly number[] }> {
+  const { head } = await readRecord(files, directory, null).catch((thrown: unknown) => {
+    throw asMalformed(thrown, directory);
+  });
+  const incarnations = new Set((await partsIn(files, directory)).map(({ incarnation }) => incarnation));
+  return { ...head, incarnations: [...incarnations] };
+}
+
 /**
- * What a node recorded, asked again of the installed plugin, which must be the very one. `epoch`: default the newest that has a
- * record. Throws HS-2028 where there is none, HS-2012 for a plugin that is not installed.
+ * What a node recorded, asked again of the installed plugin, which must be the very one. Throws HS-2028, HS-2012 for a plugin that is
+ * not installed.
  */
-export async function* replayNode(options: {
-  readonly host: Host;
-  readonly dataDir: string;
-  readonly epoch?: number;
-  readonly incarnation?: number;
-  /** See `ReplayOptions`. */
-  readonly decided?: Decided;
-}): AsyncGenerator<ReplayedCall> {
-  const { host, dataDir, incarnation, decided } = options;
-  const epochs = options.epoch === undefined ? await epochsIn(dataDir) : [options.epoch];
-  const directory = await firstRecord(dataDir, epochs);
-  const { head } = await readRecord(nodeRecordFiles, directory, incarnation ?? null);
-  const { module } = host.plugin(head.plugin);
-  const which = { ...(incarnation !== undefined && { incarnation }), ...(decided && { decided }) };
-  yield* replayRecord({ directory, module, parts: host.parts, ...which });
+export async function* replayNode(
+  host: Host,
+  record: EpochRecord,
+  options: Pick<ReplayOptions, 'incarnation' | 'decided'> = {},
+): AsyncGenerator<ReplayedCall> {
+  try {
+    const { head } = await readRecord(record.files, record.directory, options.incarnation ?? null);
+    const { module } = host.plugin(head.plugin);
+    yield* replayRecord({ ...record, ...options, module, parts: host.parts });
+  } catch (thrown) {
+    throw asMalformed(thrown, record.directory);
+  }
+}
+
+/** A record may come from anybody, with checksums that fit. The border's decoders refuse with RangeError. */
+function asMalformed(thrown: unknown, source: string): unknown {
+  if (!(thrown instanceof RangeError)) return thrown;
+  const options = { cause: thrown, hint: 'No node has written this: ask for the file again.' };
+  return new HyperSyncError('HS-2028', `${source} is malformed: ${thrown.message}.`, options);
 }
 
 /** The newest first. */

@@ -13,7 +13,7 @@ import {
 import { DEFAULT_LIMITS, PluginWorker, type PluginLimits, type Realm, type RuntimeParts } from '../plugin-worker.ts';
 import { Promises, type Decided } from './promises.ts';
 import { readRecord, type RecordedCall } from './read-record.ts';
-import { nodeRecordFiles, type RecordFiles } from './record-files.ts';
+import { nodeRecordFiles, type RecordReader } from './record-files.ts';
 import { tellInput, tellReply, type DescribeMessage } from './tell.ts';
 
 export interface ReplayOptions {
@@ -27,7 +27,7 @@ export interface ReplayOptions {
   readonly limits?: PluginLimits;
   /** What other members decided, by their records; this one's is added. */
   readonly decided?: Decided;
-  readonly files?: RecordFiles;
+  readonly files?: RecordReader;
 }
 
 export interface ReplayedCall {
@@ -54,7 +54,7 @@ export async function* replayRecord(options: ReplayOptions): AsyncGenerator<Repl
   const { directory, module, parts, limits = DEFAULT_LIMITS, files = nodeRecordFiles } = options;
   const { head, calls } = await readRecord(files, directory, options.incarnation ?? null);
   if (head.module !== sha512Hex(module)) {
-    const message = `${directory} is the record of ${head.plugin} ${head.version}, and the plugin given is another.`;
+    const message = `${directory} is the record of ${head.plugin} ${head.version} (SHA-512 ${head.module.slice(0, 16)}...), and the plugin here has other bytes.`;
     throw new HyperSyncError('HS-2028', message, { details: { ...head } });
   }
   const worker = new PluginWorker(parts, limits);

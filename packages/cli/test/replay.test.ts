@@ -1,0 +1,85 @@
+import { generateKeyPairSync } from 'node:crypto';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createNode } from '@hypersync/host';
+import { freePort } from '@hypersync/network';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { encodeChunk } from '../../host/src/replay/record-format.ts';
+import { handMadeHost, SEQUENCER } from '../../host/test/hand-made.ts';
+import { checkOutput } from '../../manifest/src/output-schemas.ts';
+import { program } from './program.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'hypersync replay '));
+const [dataDir, file] = [join(folder, 'data'), join(folder, 'a.record')];
+const host = handMadeHost();
+const replay = (...args: string[]) => program(host, 'replay', ...args);
+let saved: Awaited<ReturnType<typeof program>>;
+
+beforeAll(async () => {
+  const bindAddress = `127.0.0.1:${await freePort()}`;
+  const options = { nodeId: 'a', bindAddress, peers: [], mechanism: 'sequencer', dataDir, credentials: null };
+  const signingKey = generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' }) as string;
+  const node = await createNode({ ...options, signingKey, host: await host, record: true }).start();
+  await node.propose({ key: 'before', value: 'the fault' });
+  await node.restart();
+  await node.propose({ key: 'after', value: 'it' });
+  await node.stop({ drainMs: 0 });
+  saved = await program(null, 'replay', '--save', file, dataDir, '--output', 'json');
+});
+afterAll(() => rmSync(folder, { recursive: true }));
+
+it('saves a record without an installation, for its owner alone, and over no other file', async () => {
+  const told: unknown = JSON.parse(saved.out);
+  checkOutput(told);
+  const { size, mode } = statSync(file);
+  expect(told).toMatchObject({ file, bytes: size, plugin: 'sequencer', incarnations: [1, 2] });
+  expect(mode & 0o777).toBe(0o600);
+  expect([(await replay('--save', file, dataDir)).code, statSync(file).size]).toEqual([73, size]);
+  expect((await replay('--save', join(folder, 'again'), dataDir)).out).toContain('NOT redacted');
+  expect((await replay('--save', join(folder, 'two'), dataDir, dataDir)).code).toBe(64);
+});
+
+it('tells of the file what it tells of the folder, also of the time before a restart', async () => {
+  const [ofFolder, last, first] = [await replay(dataDir), await replay(file), await replay(file, '--incarnation', '1')];
+  expect([last.code, last.out]).toEqual([0, ofFolder.out]);
+  expect(last.out).toContain('decides {"index":2}');
+  expect(first.out).toContain('decides {"index":1}');
+  expect(first.out).not.toContain('decides {"index":2}');
+  expect(first.err).toMatch(/incarnations 1 to 2. This is incarnation 1:\n[1-9]\d* answers are the same, 0 differ/);
+});
+
+it('runs it on no other bytes than were recorded', async () => {
+  const other = handMadeHost([{ ...SEQUENCER, source: `${SEQUENCER.source}\n` }]);
+  expect(await program(other, 'replay', file)).toMatchObject({
+    code: 65,
+    out: '',
+    err: expect.stringContaining('other bytes'),
+  });
+});
+
+it.each([
+  ['is cut or damaged: 1 of 2', (bytes: Buffer) => bytes.subarray(0, -1)],
+  [
+    'is cut or damaged: 0 of 2',
+    (bytes: Buffer) => Buffer.from(bytes.toString('latin1').replace('before', 'BEFORE'), 'latin1'),
+  ],
+  ['is no saved record', () => Buffer.from('{ "a": "support bundle" }')],
+  ['is no saved record', () => Buffer.alloc(64)],
+])('refuses a file that %s', async (words, change) => {
+  const changed = join(folder, 'changed');
+  writeFileSync(changed, change(readFileSync(file)));
+  expect(await replay(changed)).toMatchObject({ code: 65, out: '', err: expect.stringContaining(words) });
+});
+
+it('refuses nonsense whose checksums fit, and saves nothing where nothing was recorded', async () => {
+  const forged = join(folder, 'forged');
+  cpSync(dataDir, forged, { recursive: true });
+  writeFileSync(join(forged, 'epochs/1/record/000002-000001.record'), encodeChunk(Buffer.of(0, 99, 200)), {
+    flag: 'a',
+  });
+  expect(await replay(forged)).toMatchObject({ code: 65, err: expect.stringMatching(/HS-2028[^]*malformed/) });
+  const [empty, nothing] = [join(folder, 'empty'), join(folder, 'nothing')];
+  mkdirSync(empty);
+  expect([(await replay('--save', nothing, empty)).code, existsSync(nothing)]).toEqual([65, false]);
+});
