@@ -1,7 +1,7 @@
 // `npx node deployment/test/kubernetes/main.ts`: the chart, the scripts and discovery against a real control plane. Too slow for
 // `npm test`; .ci/run runs it. No container runs: this program says in place of a kubelet that pods are ready.
 import assert from 'node:assert/strict';
-import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -106,6 +106,23 @@ for (const options of [[], ['--values', values]]) {
   await kubectl('create --dry-run=server --validate=strict --warnings-as-errors --filename=-', objects);
 }
 passed('strict validation, without a warning');
+
+const overlay = join(folder, 'overlay');
+cpSync(join(ROOM, 'kustomize'), overlay, { recursive: true });
+writeFileSync(
+  join(overlay, 'chart.yaml'),
+  await plane.run(['helm', 'template', 'hs', CHART, '--namespace=ours', '--values', values]),
+);
+const kustomized = await plane.run(['kubectl', 'kustomize', overlay]);
+const spread = '{.spec.template.spec.topologySpreadConstraints[*].labelSelector.matchLabels}';
+assert.equal(
+  await kubectl(
+    `create --dry-run=server --validate=strict --warnings-as-errors --filename=- --output=jsonpath=${spread}`,
+    kustomized,
+  ),
+  '{"app.kubernetes.io/instance":"hs","app.kubernetes.io/name":"hypersync"}',
+);
+passed('kubectl kustomize spreads the pods of the chart over zones, and the API server takes that');
 
 await script('deploy.sh', '--tier', 'QM Venture', '--values', values, '--dry-run');
 assert.equal(await kubectl('get statefulsets,secrets --output=name'), '');
