@@ -10,6 +10,7 @@ import { realmSource } from '../src/realms.ts';
 import { nodeRecordFiles, type RecordFiles } from '../src/replay/record-files.ts';
 import { recordRealm } from '../src/replay/recorder.ts';
 import { replayRecord, type ReplayedCall, type ReplayOptions } from '../src/replay/replay.ts';
+import { packRecord, unpackRecord } from '../src/replay/saved-record.ts';
 import { runtimeParts } from './bundle.ts';
 import { handMadeHost } from './hand-made.ts';
 
@@ -166,6 +167,20 @@ describe('a recorded mechanism', () => {
     expect(verdicts.length).toBeLessThan(21);
     // Of the last call there may be the question alone.
     expect(new Set(verdicts.slice(0, -1))).toEqual(new Set(['same']));
+  });
+
+  it('can be saved as one file while its ring forgets a part', async () => {
+    const directory = join(root, 'saved');
+    await live(directory, batches(20), { maxBytes: 64 * 1024 });
+    const list = async (folder: string): Promise<readonly string[]> => {
+      const names = readdirSync(folder).sort();
+      rmSync(join(folder, names[1]!));
+      return names;
+    };
+    const saved = unpackRecord('a.record', await packRecord({ directory, files: { ...nodeRecordFiles, list } }));
+    const calls = await replayed(saved.directory, saved);
+    expect(calls).toEqual(await replayed(directory));
+    expect([calls[0]?.verdict, calls.at(-1)?.verdict, calls.at(-1)?.call]).toEqual(['same', 'unchecked', 20]);
   });
 
   it('goes on when its record cannot', async () => {
