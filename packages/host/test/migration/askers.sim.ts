@@ -2,89 +2,76 @@ import { fromUtf8 } from '@hypersync/base';
 import { expect, it } from 'vitest';
 import { askersOf } from '../../src/node/moves.ts';
 import type { Node } from '../../src/node/node.ts';
-import { KeyValue } from '../../src/state/key-value.ts';
-import { mechanismsAt, World } from './world.ts';
+import { inWorld } from './world.ts';
 
 const BACK = { mechanism: 'raft' };
 const CONSENT = { allowWeaker: true };
 
 it('where members may lie, one that says that it was asked moves nobody; a second one does', async () => {
   const nodes = ['a', 'b', 'c', 'd'];
-  const made = await mechanismsAt(['pbft', 'raft']);
-  const world = new World({ ...made, mechanism: 'pbft', nodes, machine: () => new KeyValue() });
-  await world.start();
-  const node = (id: string) => world.nodes.get(id)!;
-  expect(await node('a').migration.plan(BACK)).toMatchObject({ askers: 2, problem: null });
-  const alone = node('a').migration.start(BACK, { ...CONSENT, timeoutMs: 2_000 });
-  await expect(alone).rejects.toThrow('at least 2 members have to be asked');
-  await node('b').propose({ key: 'color', value: 'blue' });
-  expect(nodes.map((id) => node(id).epoch.number)).toEqual([1, 1, 1, 1]);
+  await inWorld({ mechanisms: ['pbft', 'raft'], nodes }, async (world) => {
+    const node = (id: string) => world.node(id);
+    expect(await node('a').migration.plan(BACK)).toMatchObject({ askers: 2, problem: null });
+    const alone = node('a').migration.start(BACK, { ...CONSENT, timeoutMs: 2_000 });
+    await expect(alone).rejects.toThrow('at least 2 members have to be asked');
+    await node('b').propose({ key: 'color', value: 'blue' });
+    expect(nodes.map((id) => node(id).epoch.number)).toEqual([1, 1, 1, 1]);
 
-  await node('b').migration.start(BACK, CONSENT); // the first one’s word still counts
-  expect(await world.news.until(() => nodes.every((id) => node(id).epoch.mechanism === 'raft'), 10_000)).toBe(true);
-  await node('c').propose({ key: 'color', value: 'red' });
-  await world.stop();
+    await node('b').migration.start(BACK, CONSENT); // the first one’s word still counts
+    expect(await world.news.until(() => nodes.every((id) => node(id).epoch.mechanism === 'raft'), 10_000)).toBe(true);
+    await node('c').propose({ key: 'color', value: 'red' });
+  });
 });
 
 it('a member that says no to everything holds up a migration, but not its own removal', async () => {
   const nodes = ['a', 'b', 'c', 'd', 'e'];
-  const made = await mechanismsAt(['pbft', 'raft']);
-  const world = new World({ ...made, mechanism: 'pbft', nodes, machine: () => new KeyValue() });
-  await world.start();
-  const [a, b, liar] = ['a', 'b', 'e'].map((id) => world.nodes.get(id)!) as [Node, Node, Node];
-  const receive = liar.migration.receive.bind(liar.migration);
-  liar.migration.receive = (from, message) =>
-    receive(from, message.t === 'prepare' ? { ...message, epoch: Uint8Array.of(0) } : message);
-  expect((await a.migration.plan(BACK)).problem).toMatch(/^e /);
+  await inWorld({ mechanisms: ['pbft', 'raft'], nodes }, async (world) => {
+    const [a, b, liar] = ['a', 'b', 'e'].map((id) => world.node(id)) as [Node, Node, Node];
+    const receive = liar.migration.receive.bind(liar.migration);
+    liar.migration.receive = (from, message) =>
+      receive(from, message.t === 'prepare' ? { ...message, epoch: Uint8Array.of(0) } : message);
+    expect((await a.migration.plan(BACK)).problem).toMatch(/^e /);
 
-  const members = a.epoch.members.filter(({ id }) => id !== 'e');
-  await Promise.all([a, b].map((node) => node.migration.start({ ...BACK, members }, CONSENT)));
-  expect(a.epoch).toMatchObject({ mechanism: 'raft', members });
-  await world.stop();
+    const members = a.epoch.members.filter(({ id }) => id !== 'e');
+    await Promise.all([a, b].map((node) => node.migration.start({ ...BACK, members }, CONSENT)));
+    expect(a.epoch).toMatchObject({ mechanism: 'raft', members });
+  });
 });
 
 it('quorum with stores that may lie: who alone was asked goes on serving; a second one moves all, with all that was written', async () => {
   const nodes = ['a', 'b', 'c', 'd'];
-  const world = new World({
-    ...(await mechanismsAt(['quorum'])),
-    mechanism: 'quorum',
-    nodes,
-    machine: () => new KeyValue(),
-  });
-  await world.start();
-  const node = (id: string) => world.nodes.get(id)!;
-  await node('a').migration.start({ mechanism: 'quorum', config: { faultyStores: 1 } });
-  expect(await world.news.until(() => nodes.every((id) => node(id).epoch.number === 2), 10_000)).toBe(true);
-  const { number, config, members } = node('a').epoch;
-  expect(askersOf(node('a').descriptor, members, config)).toBe(2);
+  await inWorld({ mechanisms: ['quorum'], nodes }, async (world) => {
+    const node = (id: string) => world.node(id);
+    await node('a').migration.start({ mechanism: 'quorum', config: { faultyStores: 1 } });
+    expect(await world.news.until(() => nodes.every((id) => node(id).epoch.number === 2), 10_000)).toBe(true);
+    const { number, config, members } = node('a').epoch;
+    expect(askersOf(node('a').descriptor, members, config)).toBe(2);
 
-  const next = { mechanism: 'quorum' };
-  await expect(node('a').migration.start(next, { timeoutMs: 2_000 })).rejects.toMatchObject({ code: 'HS-2017' });
-  await node('a').propose({ key: 'color', value: 'blue' });
-  expect(nodes.map((id) => node(id).epoch.number)).toEqual([number, number, number, number]);
-  await node('b').migration.start(next); // the first one’s word still counts
-  expect(await world.news.until(() => nodes.every((id) => node(id).epoch.number === 3), 10_000)).toBe(true);
-  expect((await node('c').read('color')).values.map(fromUtf8)).toEqual(['blue']);
-  await world.stop();
+    const next = { mechanism: 'quorum' };
+    await expect(node('a').migration.start(next, { timeoutMs: 2_000 })).rejects.toMatchObject({ code: 'HS-2017' });
+    await node('a').propose({ key: 'color', value: 'blue' });
+    expect(nodes.map((id) => node(id).epoch.number)).toEqual([number, number, number, number]);
+    await node('b').migration.start(next); // the first one’s word still counts
+    expect(await world.news.until(() => nodes.every((id) => node(id).epoch.number === 3), 10_000)).toBe(true);
+    expect((await node('c').read('color')).values.map(fromUtf8)).toEqual(['blue']);
+  });
 });
 
 it('is given up while members are asked, and every member knows that they are, and when it is over', async () => {
   const nodes = ['a', 'b', 'c'];
-  const made = await mechanismsAt(['raft', 'paxos']);
-  const world = new World({ ...made, mechanism: 'raft', nodes, machine: () => new KeyValue() });
-  await world.start();
-  const [a, b] = ['a', 'b'].map((id) => world.nodes.get(id)!) as [Node, Node];
-  expect(a.migration.cancel()).toBe(false);
-  const prepares = (is: boolean) => world.news.until(() => (b.migration.phase === 'preparing') === is, 5_000);
-  await a.migration.plan({ mechanism: 'paxos' });
-  expect(await prepares(false)).toBe(true);
-  const heard = prepares(true);
-  const start = a.migration.start({ mechanism: 'paxos' });
-  expect([a.migration.phase, a.migration.cancel()]).toEqual(['preparing', true]);
-  await expect(start).rejects.toMatchObject({ code: 'HS-2057' });
-  expect([a.epoch.number, await heard, await prepares(false)]).toEqual([1, true, true]);
-  await a.migration.start({ mechanism: 'paxos' });
-  expect(await world.news.until(() => Object.values(b.migration.agreement).every((same) => same), 10_000)).toBe(true);
-  expect([a.migration.cancel(), Object.keys(b.migration.agreement)]).toEqual([false, ['a', 'c']]);
-  await world.stop();
+  await inWorld({ mechanisms: ['raft', 'paxos'], nodes }, async (world) => {
+    const [a, b] = ['a', 'b'].map((id) => world.node(id)) as [Node, Node];
+    expect(a.migration.cancel()).toBe(false);
+    const prepares = (is: boolean) => world.news.until(() => (b.migration.phase === 'preparing') === is, 5_000);
+    await a.migration.plan({ mechanism: 'paxos' });
+    expect(await prepares(false)).toBe(true);
+    const heard = prepares(true);
+    const start = a.migration.start({ mechanism: 'paxos' });
+    expect([a.migration.phase, a.migration.cancel()]).toEqual(['preparing', true]);
+    await expect(start).rejects.toMatchObject({ code: 'HS-2057' });
+    expect([a.epoch.number, await heard, await prepares(false)]).toEqual([1, true, true]);
+    await a.migration.start({ mechanism: 'paxos' });
+    expect(await world.news.until(() => Object.values(b.migration.agreement).every((same) => same), 10_000)).toBe(true);
+    expect([a.migration.cancel(), Object.keys(b.migration.agreement)]).toEqual([false, ['a', 'c']]);
+  });
 });

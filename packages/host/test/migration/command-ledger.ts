@@ -25,6 +25,10 @@ export class Ledger implements StateMachine {
     this.commands = JSON.parse(text(snapshot)) as string[];
   }
 
+  entries(): readonly KeyedValues[] {
+    return [...new Set(this.commands)].sort().map((key) => ({ key, values: [Uint8Array.of(1)] }));
+  }
+
   load(entries: readonly KeyedValues[]): void {
     this.commands = entries.map(({ key }) => key);
   }

@@ -1,14 +1,11 @@
-import { beforeAll, describe, expect, it } from 'vitest';
-import { countPoints, dieAt } from './crash-points.ts';
-import { mechanismsAt } from './world.ts';
+import { describe, expect, it } from 'vitest';
+import { dieAt } from './crash-points.ts';
+import { SEED } from './simulation.ts';
 
-/** Steps that every run has. `npm run migrations -- --crashes` goes through all. */
-describe.concurrent('a member that dies while the cluster goes on to another mechanism', () => {
-  let made: Awaited<ReturnType<typeof mechanismsAt>>;
-  beforeAll(async () => {
-    made = await mechanismsAt(['raft', 'paxos', 'pbft', 'crdt', 'quorum']);
-  });
+const conditions = { seed: SEED };
 
+/** `npm run migrations -- --crashes` goes through all steps. */
+describe('a member that dies while the cluster goes on to another mechanism', () => {
   it.each([
     ['raft', 'paxos', 'follower', 'before it tells (ready, in epoch 1) #1'],
     ['raft', 'paxos', 'asked', 'before it tells (prepare, in epoch 1) #2'],
@@ -21,18 +18,21 @@ describe.concurrent('a member that dies while the cluster goes on to another mec
   ] as const)(
     '%s to %s, %s, %s: all agree, nothing is lost, nothing happens twice',
     async (from, to, victim, point) => {
-      expect(await dieAt(made, { from, to, victim }, point)).toBe(true);
+      expect((await dieAt({ from, to, victim }, point, conditions)).points.at(-1)).toBe(point);
     },
   );
 
-  it('has its steps counted from the first question until the last epoch is dropped', async () => {
-    const points = await countPoints(made, { from: 'raft', to: 'paxos', victim: 'asked' });
+  it('has its steps counted from the first question until the last epoch is dropped, and they come again in that order', async () => {
+    const way = { from: 'raft', to: 'paxos', victim: 'asked' } as const;
+    const { points } = await dieAt(way, null, conditions);
     const some = [
       'before it tells (prepare, in epoch 1) #3',
+      'before it sends (epoch 1) #1',
       'after a flush (epoch 1) #1',
       'before it tells (vouch, in epoch 2) #1',
       'after it dropped the last epoch #1',
     ];
     expect(points).toEqual(expect.arrayContaining(some));
+    expect((await dieAt(way, points.at(-1)!, conditions)).points).toEqual(points);
   });
 });

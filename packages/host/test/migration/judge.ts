@@ -8,6 +8,9 @@ export class Judge {
   readonly #sealed = new Map<NodeId, number>();
 
   saw(event: NodeEvent): void {
+    // No disk is full here and no plugin slow; only being removed is a reason to fail.
+    if (event.type === 'node-failed' && !['HS-2021', 'HS-2052'].includes(event.error.code))
+      throw new Error(`${event.node} fails: ${event.error.message}`, { cause: event.error });
     if (event.type === 'sealed') {
       const { position, sign } = event.end;
       this.#agree(this.#signs, position.epoch, Buffer.from(sign.metadata).toString('hex'), 'ended by two signs'); // M1
@@ -16,6 +19,10 @@ export class Judge {
     if (event.type === 'epoch') this.#agree(this.#mechanisms, event.epoch, event.mechanism, 'of two mechanisms'); // M6
     if (event.type === 'decision' && event.decision.position.epoch <= (this.#sealed.get(event.node) ?? 0))
       throw new Error(`${event.node} decides in epoch ${event.decision.position.epoch} after its end`); // M2
+  }
+
+  mechanismOf(epoch: number): string | undefined {
+    return this.#mechanisms.get(epoch);
   }
 
   #agree(known: Map<number, string>, epoch: number, what: string, broken: string): void {

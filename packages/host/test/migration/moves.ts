@@ -1,11 +1,12 @@
-import { readdirSync } from 'node:fs';
 import { judgeMove } from '../../src/node/moves.ts';
 import type { Node } from '../../src/node/node.ts';
-import { KeyValue } from '../../src/state/key-value.ts';
-import { mechanismsAt, World } from './world.ts';
+import { MECHANISMS } from './mechanisms.ts';
+import { IN_TIME_MS } from './promises.ts';
+import type { Conditions } from './simulation.ts';
+import { inWorld, type World } from './world.ts';
 
 const NODES = ['a', 'b', 'c', 'd'];
-const PATIENCE = { timeoutMs: 20_000 };
+const PATIENCE = { timeoutMs: IN_TIME_MS };
 const text = (value: Uint8Array | undefined): string => new TextDecoder().decode(value);
 
 /** A point: approximate agreement takes nothing else; gossip has no keys. */
@@ -19,44 +20,43 @@ export interface Move {
 }
 
 /** Every ordered pair of mechanisms, each in a cluster of its own. */
-export async function* allMoves(): AsyncGenerator<Move> {
-  const ids = readdirSync(new URL('../../../mechanisms', import.meta.url)).sort();
-  const made = await mechanismsAt(ids);
-  for (const from of ids)
-    for (const to of ids.filter((id) => id !== from)) yield { from, to, problem: await problemOf(made, from, to) };
+export async function* allMoves(conditions: Conditions): AsyncGenerator<Move> {
+  for (const from of MECHANISMS)
+    for (const to of MECHANISMS.filter((id) => id !== from)) yield await tryMove(from, to, conditions);
 }
 
-type Made = Awaited<ReturnType<typeof mechanismsAt>>;
+export async function tryMove(from: string, to: string, conditions: Conditions): Promise<Move> {
+  const run = inWorld({ ...conditions, mechanisms: [from, to], nodes: NODES }, (world) => move(world, from, to));
+  const problem = await run.then(
+    ({ value }) => value,
+    (thrown: Error) => thrown.message,
+  );
+  return { from, to, problem };
+}
 
-async function problemOf(made: Made, from: string, to: string): Promise<string | null> {
-  const world = new World({ ...made, mechanism: from, nodes: NODES, machine: () => new KeyValue() });
-  const descriptorOf = (id: string) => made.host.plugin(id).descriptor;
+async function move(world: World, from: string, to: string): Promise<string | null> {
+  const descriptorOf = (id: string) => world.installed.host.plugin(id).descriptor;
   const isApproximate = (id: string): boolean => descriptorOf(id).guarantee === 'approximate';
   const sample = (id: string) => (id === 'gossip' || isApproximate(id) ? POINT : { key: 'value', value: POINT });
-  await world.start();
-  try {
-    const everybody = NODES.map((id) => world.nodes.get(id)!);
-    const writers = isApproximate(from) ? everybody : everybody.slice(0, 1);
-    await Promise.all(writers.map((one) => one.propose(sample(from), PATIENCE)));
-    if (judgeMove(descriptorOf(from), descriptorOf(to)).kind === 'refused') return await refusalOf(world, to);
-    await world.migrate({ mechanism: to }, { allowWeaker: true, ...PATIENCE });
-    const there = (): boolean => everybody.every(({ epoch }) => epoch.number === 2);
-    if (!(await world.news.until(there, 20_000))) return 'not everybody is in the next epoch';
-    const exactly = ![from, to].some(isApproximate);
-    const mayLackIt = isApproximate(from) && isApproximate(to);
-    if (descriptorOf(to).reads.length > 0 && !mayLackIt) for (const one of everybody) await demandPoint(one, exactly);
-    await Promise.all(everybody.map((one) => one.propose(sample(to), PATIENCE)));
-    return null;
-  } catch (thrown) {
-    return (thrown as Error).message;
-  } finally {
-    await world.stop();
-  }
+  const everybody = NODES.map((id) => world.node(id));
+  const writers = isApproximate(from) ? everybody : everybody.slice(0, 1);
+  await Promise.all(writers.map((one) => one.propose(sample(from), PATIENCE)));
+  if (judgeMove(descriptorOf(from), descriptorOf(to)).kind === 'refused') return refusalOf(world, to);
+  const there = (): boolean => everybody.every(({ epoch }) => epoch.number === 2);
+  await Promise.all([
+    world.migrate({ mechanism: to }, { allowWeaker: true, ...PATIENCE }),
+    world.demand(there, IN_TIME_MS, 'not everybody is in the next epoch'),
+  ]);
+  const exactly = ![from, to].some(isApproximate);
+  const mayLackIt = isApproximate(from) && isApproximate(to);
+  if (descriptorOf(to).reads.length > 0 && !mayLackIt) for (const one of everybody) await demandPoint(one, exactly);
+  await Promise.all(everybody.map((one) => one.propose(sample(to), PATIENCE)));
+  return null;
 }
 
 /** Nothing may have changed. */
 async function refusalOf(world: World, to: string): Promise<string> {
-  const [first] = [...world.nodes.values()] as [Node];
+  const first = world.node('a');
   const start = first.migration.start({ mechanism: to }, { allowWeaker: true, ...PATIENCE });
   const code = await start.then(
     () => 'it was done',

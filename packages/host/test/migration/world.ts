@@ -1,54 +1,22 @@
-import { seededRandom } from '@hypersync/base';
-import { BorderWriter, type MechanismPlugin, type NodeId } from '@hypersync/interface';
-import { effectiveConfig, loadCatalog } from '@hypersync/manifest';
-import { MemoryNetwork, type Transport } from '@hypersync/network';
-import type { AdmittedPlugin } from '../../src/admit-plugin.ts';
+import type { MechanismPlugin, NodeId } from '@hypersync/interface';
+import type { Transport } from '@hypersync/network';
 import { EventStream } from '../../src/event-stream.ts';
-import type { Host } from '../../src/host.ts';
-import { createKeyRing } from '../../src/key-ring.ts';
-import { MemoryDisk } from '../../src/memory-disk.ts';
 import { News } from '../../src/news.ts';
 import type { ClusterMember, Epoch } from '../../src/node/epoch.ts';
 import type { Migration, MigrationTarget } from '../../src/node/migration.ts';
 import { askersOf } from '../../src/node/moves.ts';
 import type { NodeEvent } from '../../src/node/node-event.ts';
-import { memoryStorage, type NodeStorage } from '../../src/node/node-storage.ts';
 import { Node } from '../../src/node/node.ts';
-import { decodePeerMessage } from '../../src/node/peer-messages.ts';
-import type { Realm } from '../../src/plugin-worker.ts';
-import { Desk } from '../../src/prelude/desk.ts';
-import { OPERATIONS } from '../../src/border.ts';
+import { decodePeerMessage, PEER_CHANNEL } from '../../src/node/peer-messages.ts';
+import { tellEvent } from '../../src/observe/event-texts.ts';
+import { KeyValue } from '../../src/state/key-value.ts';
 import type { StateMachine } from '../../src/state/state-machine.ts';
-import type { Disk } from '../../src/storage/disk.ts';
 import { systemTime } from '../../src/time.ts';
-import { handMadeHost, type HandMade } from '../hand-made.ts';
-import { realMechanism } from '../real.ts';
-
-const catalog = loadCatalog();
-
-/** Mechanisms of this repository with a tier's configuration, every time in it a fifth: within a process messages take no time. */
-export async function mechanismsAt(
-  ids: readonly string[],
-): Promise<{ host: Host; plugins: Map<string, MechanismPlugin> }> {
-  const made = await Promise.all(
-    ids.map(async (id): Promise<HandMade> => {
-      const { profile } = catalog.mechanisms.find((mechanism) => mechanism.id === id)!;
-      const config = quick(effectiveConfig(catalog, 'qm-venture', id));
-      return { ...(await realMechanism(id)), edit: (entry) => ({ ...entry, config, profile }) };
-    }),
-  );
-  const modules = made.map(async ({ source }) => {
-    const module: unknown = await import(`data:text/javascript;base64,${Buffer.from(source).toString('base64')}`);
-    return (module as { default: MechanismPlugin }).default;
-  });
-  const plugins = await Promise.all(modules);
-  return { host: await handMadeHost(made), plugins: new Map(plugins.map((plugin) => [plugin.descriptor.id, plugin])) };
-}
-
-function quick<T extends Readonly<Record<string, unknown>>>(config: T): T {
-  const times = Object.entries(config).filter(([key, value]) => key.endsWith('Ms') && Number(value) >= 100);
-  return { ...config, ...Object.fromEntries(times.map(([key, value]) => [key, Math.ceil(Number(value) / 5)])) };
-}
+import { Judge } from './judge.ts';
+import { DataFolder, openRealm, simulatedKeys, type Life } from './machine.ts';
+import { mechanismsAt, type Installed } from './mechanisms.ts';
+import { SimulatedNetwork } from './network.ts';
+import { SEED, Simulation, type Conditions, type Simulated } from './simulation.ts';
 
 /** What a node is about to do that others, or its next incarnation, can notice; `about`: the kind of message, or the epoch of a disk. */
 export type Boundary = (node: NodeId, what: string, about?: string) => void;
@@ -61,77 +29,103 @@ export interface Letter {
   readonly bytes: Uint8Array;
 }
 
-export interface WorldOptions {
-  readonly host: Host;
-  readonly plugins: ReadonlyMap<string, MechanismPlugin>;
-  readonly mechanism: string;
+export interface WorldOptions extends Partial<Conditions> {
+  /** Those that are installed; the cluster is founded with the first. */
+  readonly mechanisms: readonly string[];
   readonly nodes: readonly NodeId[];
-  readonly machine: () => StateMachine;
+  /** Default: keys and values. */
+  readonly machine?: () => StateMachine;
   /** Default: one vote, and no public key, so that it signs no beginning of an epoch. */
   readonly member?: (id: NodeId) => Partial<ClusterMember>;
   /** What some nodes run in place of the mechanism. */
   readonly faulty?: Readonly<Record<NodeId, (honest: MechanismPlugin) => MechanismPlugin>>;
 }
 
+/** Starts a cluster in a simulation of its own, plays `scenario` with it and stops it. The same options give the same run. */
+export async function inWorld<T>(options: WorldOptions, scenario: (world: World) => Promise<T>): Promise<Simulated<T>> {
+  const installed = await mechanismsAt(options.mechanisms);
+  return Simulation.run({ ...options, seed: options.seed ?? SEED }, async (simulation) => {
+    const world = new World(simulation, installed, options);
+    await world.start();
+    const value = await scenario(world);
+    await world.stop();
+    return value;
+  });
+}
+
 /** A cluster whose nodes can crash between any two of their effects: what was not flushed is lost, and they start again. */
 export class World {
-  readonly nodes = new Map<NodeId, Node>();
-  readonly machines = new Map<NodeId, StateMachine>();
+  readonly simulation: Simulation;
+  readonly installed: Installed;
   readonly news = new News();
-  readonly events = new EventStream<NodeEvent>(100_000);
+  /** Sees every event of the honest nodes. */
+  readonly judge = new Judge();
   onBoundary: Boundary = () => {};
   onEvent: (event: NodeEvent) => void = () => {};
   /** Some of what mechanisms said lately, to be said again when it is out of date. */
   readonly letters: Letter[] = [];
   readonly #options: WorldOptions;
-  readonly #network = new MemoryNetwork();
-  readonly #storage = new Map<NodeId, { readonly kept: NodeStorage; alive: { value: boolean }; disks: Set<Disk> }>();
+  readonly #network: SimulatedNetwork;
+  readonly #nodes = new Map<NodeId, Node>();
+  readonly #folders: ReadonlyMap<NodeId, DataFolder>;
+  readonly #lives = new Map<NodeId, Life>();
   readonly #transports = new Map<NodeId, Transport>();
-  readonly #keys;
-  #seed = 1;
   #sent = 0;
 
-  constructor(options: WorldOptions) {
+  constructor(simulation: Simulation, installed: Installed, options: WorldOptions) {
+    this.simulation = simulation;
+    this.installed = installed;
     this.#options = options;
-    this.#keys = createKeyRing(options.nodes);
+    this.#network = new SimulatedNetwork(simulation);
+    this.#folders = new Map(options.nodes.map((id) => [id, new DataFolder(simulation)]));
+  }
+
+  /** Its latest incarnation. */
+  node(id: NodeId): Node {
+    return this.#nodes.get(id)!;
+  }
+
+  /** Those of which its data folder holds something. */
+  epochsOf(id: NodeId): readonly number[] {
+    return [...this.#folders.get(id)!.epochs];
+  }
+
+  isDead(id: NodeId): boolean {
+    return this.#lives.get(id)!.isOver;
   }
 
   async start(): Promise<void> {
-    const nodes = this.#options.nodes.map((id) => this.#make(id));
-    for (const node of nodes) await node.load();
+    const nodes = await Promise.all(this.#options.nodes.map((id) => this.#load(id)));
     await Promise.all(nodes.map((node) => node.run()));
   }
 
   /** From now on nothing of this incarnation reaches disk or network. */
   kill(id: NodeId): void {
-    this.#storage.get(id)!.alive.value = false;
+    this.simulation.note(`${id} dies`);
+    this.#lives.get(id)!.isOver = true;
     void this.#transports.get(id)?.close();
+    queueMicrotask(() => this.news.tell());
   }
 
+  /** Throws where the node cannot start, also because it dies meanwhile. */
   async restart(id: NodeId): Promise<void> {
     this.kill(id);
-    await this.nodes.get(id)!.stop({ drainMs: 0 });
-    for (const disk of this.#storage.get(id)!.disks) await disk.close();
-    await this.#make(id).start();
+    await this.node(id).stop({ drainMs: 0 });
+    await this.simulation.take('start');
+    this.judge.startsAgain(id);
+    await (await this.#load(id)).run();
   }
 
   /** Nothing passes between these and the others, and nobody is told. */
   separate(ids: readonly NodeId[]): void {
+    this.simulation.note(`${ids.join(', ')} cut off`);
     for (const other of this.#options.nodes.filter((id) => !ids.includes(id)))
-      for (const id of ids) {
-        this.#network.cut(id, other);
-        this.#network.cut(other, id);
-      }
+      for (const id of ids) this.#network.cut(id, other);
   }
 
   heal(): void {
+    this.simulation.note('the network heals');
     this.#network.heal();
-  }
-
-  #keep(letter: Letter): void {
-    if (this.#sent++ % 17 !== 0) return;
-    this.letters.push({ ...letter, bytes: letter.bytes.slice() });
-    if (this.letters.length > 400) this.letters.splice(0, 100);
   }
 
   /** As if it had been under way all the time, and belonged to this epoch. */
@@ -141,31 +135,38 @@ export class World {
 
   /** Asks as many nodes as it takes. */
   async migrate(target: MigrationTarget, options: Parameters<Migration['start']>[1]): Promise<void> {
-    const [first] = [...this.nodes.values()] as [Node];
-    const asked = [...this.nodes.values()].slice(
-      0,
-      askersOf(first.descriptor, first.epoch.members, first.epoch.config),
-    );
+    const nodes = this.#options.nodes.map((id) => this.node(id));
+    const [{ descriptor, epoch }] = nodes as [Node];
+    const asked = nodes.slice(0, askersOf(descriptor, epoch.members, epoch.config));
     await Promise.all(asked.map((node) => node.migration.start(target, options)));
   }
 
-  async stop(): Promise<void> {
-    await Promise.all([...this.nodes.values()].map((node) => node.stop({ drainMs: 0 })));
+  /** Throws `broken`, and where everybody is, unless `condition` holds within so many simulated milliseconds. */
+  async demand(condition: () => boolean, withinMs: number, broken: string): Promise<void> {
+    if (await this.news.until(condition, withinMs)) return;
+    const lines = [...this.#nodes].map(async ([id, node]) => {
+      const status = await node.status().catch((error: Error) => error.message);
+      const where = this.isDead(id) ? 'dead' : `epoch ${node.epoch.number}, ${node.migration.phase}`;
+      return `\n${id}: ${where}, ${JSON.stringify(status)}`;
+    });
+    throw new Error(`${broken} within ${withinMs} ms${(await Promise.all(lines)).join('')}`);
   }
 
-  #make(id: NodeId): Node {
-    const { host, mechanism, nodes, machine, member } = this.#options;
-    const alive = { value: true };
-    const kept = this.#storage.get(id)?.kept ?? memoryStorage();
-    this.#storage.set(id, { kept, alive, disks: new Set() });
+  async stop(): Promise<void> {
+    this.onBoundary = () => {};
+    await Promise.all([...this.#nodes.values()].map((node) => node.stop({ drainMs: 0 })));
+  }
+
+  async #load(id: NodeId): Promise<Node> {
+    const { mechanisms, nodes, machine = () => new KeyValue(), member, faulty } = this.#options;
+    const { simulation } = this;
+    const { host, plugins } = this.installed;
+    const life: Life = { isOver: false, step: (what, about) => this.#step(id, life, what, about) };
+    this.#lives.set(id, life);
     const members = nodes.map((one) => ({ id: one, address: '', weight: 1, publicKey: '', ...member?.(one) }));
-    const epoch: Epoch = {
-      number: 1,
-      mechanism,
-      config: host.plugin(mechanism).entry.config as Epoch['config'],
-      members,
-    };
-    this.machines.set(id, machine());
+    const mechanism = mechanisms[0]!;
+    const epoch = { number: 1, mechanism, config: host.plugin(mechanism).entry.config as Epoch['config'], members };
+    const wrap = faulty?.[id] ?? ((honest) => honest);
     const node = new Node(
       {
         self: id,
@@ -173,103 +174,70 @@ export class World {
         joins: false,
         plugin: (wanted) => host.plugin(wanted),
         admit: () => {},
-        openRealm: async (plugin) => this.#realm(id, plugin),
-        storage: this.#mortal(id, kept, alive),
+        openRealm: (plugin) => openRealm(simulation, wrap(plugins.get(plugin.id)!)),
+        storage: await this.#folders.get(id)!.open(life),
         addressOf: () => '',
-        network: async (handlers) => this.#noticed(id, alive, this.#network.open(id, handlers)),
-        keys: () => this.#keys,
-        machine: this.machines.get(id)!,
+        network: async (handlers) => this.#noticed(life, this.#network.open(id, handlers)),
+        keys: () => simulatedKeys(simulation),
+        machine: machine(),
         time: systemTime,
-        random: seededRandom(this.#seed++),
+        random: { bytes: (length) => Uint8Array.from({ length }, () => simulation.random.nextInt(256)) },
         heals: false,
-        witness: (event) => this.onEvent(event),
+        witness: (event) => void (life.isOver || this.#saw(event)),
       },
-      this.events,
+      new EventStream(1),
       this.news,
     );
-    this.nodes.set(id, node);
+    await node.load();
+    this.#nodes.set(id, node);
     return node;
   }
 
-  /** The border without its walls: the same bytes, on this thread. */
-  #realm(id: NodeId, plugin: AdmittedPlugin): Realm {
-    const honest = this.#options.plugins.get(plugin.id)!;
-    const desk = new Desk(this.#options.faulty?.[id]?.(honest) ?? honest);
-    const writer = new BorderWriter(64 * 1024 * 1024);
-    return {
-      call: async (operation, request) => {
-        writer.reset();
-        desk.ask(OPERATIONS[operation], request)(writer);
-        return writer.written().slice();
-      },
-      release: async () => {},
-    };
+  #step(id: NodeId, life: Life, what: string, about?: string, letter?: Letter): void {
+    if (life.isOver) return;
+    const more = letter && (() => this.#describe(letter));
+    this.simulation.note(`${id} ${what}${about === undefined ? '' : ` (${about})`}`, letter?.bytes, more);
+    this.onBoundary(id, what, about);
   }
 
-  #noticed(id: NodeId, alive: { value: boolean }, transport: Transport): Transport {
-    this.#transports.set(id, transport);
+  #describe({ channel, bytes }: Letter): string {
+    const mechanism = this.judge.mechanismOf(channel);
+    return mechanism === undefined ? '' : this.installed.plugins.get(mechanism)!.describeMessage(bytes);
+  }
+
+  #saw(event: NodeEvent): void {
+    const { simulation } = this;
+    if (event.type !== 'decision') simulation.note(`${event.node}: ${tellEvent(event).text}`);
+    else simulation.note(`${event.node} decides ${JSON.stringify(event.decision.position)}`, event.decision.value);
+    try {
+      if (this.#options.faulty?.[event.node] === undefined) this.judge.saw(event);
+      this.onEvent(event);
+    } catch (thrown) {
+      simulation.fail(thrown);
+    }
+  }
+
+  #noticed(life: Life, transport: Transport): Transport {
+    const from = transport.self;
+    this.#transports.set(from, transport);
+    if (life.isOver) void transport.close();
     return {
-      self: id,
-      connect: (peers) => transport.connect(peers),
-      peers: () => transport.peers(),
-      close: (options) => transport.close(options),
+      ...transport,
       send: (to, channel, bytes, lane) => {
-        if (channel === 0) this.onBoundary(id, `tells ${to}`, decodePeerMessage(bytes)?.t);
-        else this.#keep({ from: id, to, channel, bytes });
-        return alive.value && transport.send(to, channel, bytes, lane);
+        const letter = { from, to, channel, bytes };
+        if (channel === PEER_CHANNEL) this.#step(from, life, `tells ${to}`, decodePeerMessage(bytes)?.t, letter);
+        else {
+          this.#step(from, life, `sends to ${to}`, `epoch ${channel}`, letter);
+          this.#keep(letter);
+        }
+        return !life.isOver && transport.send(to, channel, bytes, lane);
       },
     };
   }
 
-  #mortal(id: NodeId, kept: NodeStorage, alive: { value: boolean }): NodeStorage {
-    const off = (): never => {
-      throw new Error('the machine is off');
-    };
-    return {
-      lives: kept.lives,
-      latest: () => kept.latest(),
-      begin: async (entrance) => {
-        const what = `epoch ${entrance.beginning.epoch.number}`;
-        this.onBoundary(id, `before it keeps ${what}`);
-        if (!alive.value) off();
-        await kept.begin(entrance);
-        this.onBoundary(id, `after it kept ${what}`);
-        if (!alive.value) off();
-      },
-      openDisk: async (epoch) => {
-        const disk = (await kept.openDisk(epoch)) as MemoryDisk;
-        this.#storage.get(id)!.disks.add(disk);
-        return this.#mortalDisk(id, epoch, disk, alive, off);
-      },
-      retire: async (before) => {
-        this.onBoundary(id, 'before it drops the last epoch');
-        if (!alive.value) return;
-        await kept.retire(before);
-        this.onBoundary(id, 'after it dropped the last epoch');
-      },
-    };
-  }
-
-  #mortalDisk(id: NodeId, epoch: number, disk: MemoryDisk, alive: { value: boolean }, off: () => never): Disk {
-    return {
-      get newest() {
-        return disk.newest;
-      },
-      get durable() {
-        return disk.durable;
-      },
-      write: (batch) => {
-        if (alive.value) disk.write(batch);
-      },
-      flush: async () => {
-        this.onBoundary(id, 'before a flush', `epoch ${epoch}`);
-        if (!alive.value) off();
-        const tokens = await disk.flush();
-        this.onBoundary(id, 'after a flush', `epoch ${epoch}`);
-        return alive.value ? tokens : off();
-      },
-      image: () => disk.image(),
-      close: async () => (alive.value ? disk.close() : undefined),
-    };
+  #keep(letter: Letter): void {
+    if (this.#sent++ % 17 !== 0) return;
+    this.letters.push({ ...letter, bytes: letter.bytes.slice() });
+    if (this.letters.length > 400) this.letters.splice(0, 100);
   }
 }

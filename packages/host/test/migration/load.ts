@@ -1,0 +1,75 @@
+import { fromUtf8 } from '@hypersync/base';
+import type { NodeId } from '@hypersync/interface';
+import type { World } from './world.ts';
+
+const PATIENCE = { timeoutMs: 2_000 };
+
+export interface LoadOptions {
+  /** The longest that a client waits between two calls. */
+  readonly pauseMs: number;
+  /** Only where every epoch has one order, and the nodes have a `Ledger`. */
+  readonly reads: boolean;
+}
+
+/** A client at every node, and one that reads: what it is shown may never go back (M4, M14). */
+export class Load {
+  readonly acknowledged: string[] = [];
+  reads = 0;
+  readonly #world: World;
+  readonly #pauseMs: number;
+  readonly #times: number[] = [];
+  readonly #work: Promise<unknown>;
+  #over = false;
+
+  constructor(world: World, nodes: readonly NodeId[], { pauseMs, reads }: LoadOptions) {
+    this.#world = world;
+    this.#pauseMs = pauseMs;
+    const clients = [...nodes.map((id) => this.#write(id)), ...(reads ? [this.#read(nodes)] : [])];
+    this.#work = Promise.all(clients).catch((thrown: unknown) => world.simulation.fail(thrown));
+  }
+
+  async end(): Promise<void> {
+    this.#over = true;
+    await this.#work;
+  }
+
+  /** The longest time without an acknowledged command, simulated milliseconds. */
+  gapSince(start: number): number {
+    const times = [start, ...this.#times.filter((time) => time > start)];
+    return Math.max(...times.slice(1).map((time, i) => time - times[i]!));
+  }
+
+  async #write(id: NodeId): Promise<void> {
+    const world = this.#world;
+    for (let n = 0; !this.#over; n++) {
+      const [key, node] = [`${id}${n}`, world.node(id)];
+      const done = await node.propose({ key, value: 'v' }, PATIENCE).catch(() => null);
+      // The dead answer nobody.
+      if (done !== null && node.ended === null && !world.isDead(id)) {
+        this.acknowledged.push(key);
+        this.#times.push(world.simulation.ms);
+        world.news.tell();
+      }
+      await this.#pause();
+    }
+  }
+
+  async #read(nodes: readonly NodeId[]): Promise<void> {
+    for (let seen = 0, turn = 0; !this.#over; turn++) {
+      const before = Math.max(seen, this.acknowledged.length);
+      const node = this.#world.node(nodes[turn % nodes.length]!);
+      const answer = await node.read('', { level: 'linearizable', ...PATIENCE }).catch(() => null);
+      if (answer !== null) {
+        seen = Number(fromUtf8(answer.values[0]!));
+        if (seen < before) throw new Error(`${node.id} shows ${seen} commands after ${before} were there`);
+        this.reads++;
+      }
+      await this.#pause();
+    }
+  }
+
+  #pause(): Promise<void> {
+    const { simulation } = this.#world;
+    return simulation.pass(simulation.random.between(1, this.#pauseMs));
+  }
+}

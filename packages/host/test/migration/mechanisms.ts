@@ -1,0 +1,39 @@
+import type { MechanismPlugin } from '@hypersync/interface';
+import { effectiveConfig, loadCatalog } from '@hypersync/manifest';
+import type { Host } from '../../src/host.ts';
+import { handMadeHost, type HandMade } from '../hand-made.ts';
+import { realMechanism } from '../real.ts';
+
+const catalog = loadCatalog();
+
+export const MECHANISMS: readonly string[] = catalog.mechanisms.map(({ id }) => id).sort();
+
+/** What is installed on every node of a world. */
+export interface Installed {
+  readonly host: Host;
+  readonly plugins: ReadonlyMap<string, MechanismPlugin>;
+}
+
+/** Bundling takes longer than most runs. */
+const bundled = new Map<string, Promise<{ made: HandMade; plugin: MechanismPlugin }>>();
+
+/** Mechanisms of this repository with a tier's configuration, every time in it a fifth. Not within a simulation: it reads files. */
+export async function mechanismsAt(ids: readonly string[]): Promise<Installed> {
+  for (const id of ids) if (!bundled.has(id)) bundled.set(id, load(id));
+  const all = await Promise.all([...new Set(ids)].map((id) => bundled.get(id)!));
+  const plugins = new Map(all.map(({ plugin }) => [plugin.descriptor.id, plugin]));
+  return { host: await handMadeHost(all.map(({ made }) => made)), plugins };
+}
+
+async function load(id: string): Promise<{ made: HandMade; plugin: MechanismPlugin }> {
+  const { profile } = catalog.mechanisms.find((mechanism) => mechanism.id === id)!;
+  const config = quick(effectiveConfig(catalog, 'qm-venture', id));
+  const made: HandMade = { ...(await realMechanism(id)), edit: (entry) => ({ ...entry, config, profile }) };
+  const module: unknown = await import(`data:text/javascript;base64,${Buffer.from(made.source).toString('base64')}`);
+  return { made, plugin: (module as { default: MechanismPlugin }).default };
+}
+
+function quick<T extends Readonly<Record<string, unknown>>>(config: T): T {
+  const times = Object.entries(config).filter(([key, value]) => key.endsWith('Ms') && Number(value) >= 100);
+  return { ...config, ...Object.fromEntries(times.map(([key, value]) => [key, Math.ceil(Number(value) / 5)])) };
+}

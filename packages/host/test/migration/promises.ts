@@ -1,0 +1,25 @@
+import { sha512Hex } from '@hypersync/base';
+import type { NodeId } from '@hypersync/interface';
+import { encodeBeginning } from '../../src/node/epoch.ts';
+import type { Ledger } from './command-ledger.ts';
+import type { World } from './world.ts';
+
+/** M12: what a connected quorum may take for a migration, and a member that is back for following it; simulated milliseconds. */
+export const IN_TIME_MS = 5_000;
+
+/** M3, for members that are in the same epoch. */
+export function demandSameBeginnings(world: World, nodes: readonly NodeId[]): void {
+  world.judge.sameBeginnings(nodes.map((id) => sha512Hex(encodeBeginning(world.node(id).member.beginning))));
+}
+
+/** M5, once nobody writes any more; for members with a `Ledger`. */
+export async function demandOneHistory(
+  world: World,
+  nodes: readonly NodeId[],
+  acknowledged: readonly string[],
+): Promise<void> {
+  const commands = (id: NodeId): readonly string[] => (world.node(id).member.state.machine as Ledger).commands;
+  const agree = (): boolean => new Set(nodes.map((id) => commands(id).join())).size === 1;
+  await world.demand(agree, IN_TIME_MS, 'members do not hold the same commands');
+  world.judge.history(commands(nodes[0]!), acknowledged);
+}
