@@ -12,6 +12,7 @@ import { type Beginning, type ClusterMember, type Entrance, type Epoch } from '.
 import { EpochReports } from './epoch-reports.ts';
 import { Healer } from './healer.ts';
 import { DISOWNED_MS, forgotten, isDisowned, isRefusal, noMemberSince } from './exclusions.ts';
+import { LastEpoch } from './last-epoch.ts';
 import type { EpochsEvents, NodeParts } from './node-parts.ts';
 import { Notary } from './notary.ts';
 import { offeredBeginning } from './offered-beginning.ts';
@@ -27,6 +28,7 @@ export class Epochs {
   readonly #events: EpochsEvents;
   readonly #reports: EpochReports;
   readonly #rehearsal: Rehearsal;
+  readonly #last: LastEpoch;
   readonly #early = new EarlyMessages();
   readonly #healer = new Healer();
   /** Tries again to enter an epoch. */
@@ -35,7 +37,6 @@ export class Epochs {
   readonly notary: Notary;
   #transport: Transport | null = null;
   #member: EpochMember | null = null;
-  #previous: EpochMember | null = null;
   #catchUp: CatchUp | null = null;
   #offer: Entrance['offer'] = null;
   #invited: readonly ClusterMember[] = [];
@@ -56,6 +57,7 @@ export class Epochs {
     this.#reports = new EpochReports(parts.self, events.emit);
     const { openRealm, storage } = parts;
     this.#rehearsal = new Rehearsal({ openRealm, openDisk: (epoch) => storage.openDisk(epoch) });
+    this.#last = new LastEpoch(storage);
     this.notary = new Notary({
       self: parts.self,
       now: () => parts.time.monotonic(),
@@ -162,7 +164,7 @@ export class Epochs {
     this.#ended = reason;
     for (const trying of [this.#healer, this.#doorman]) trying.stop();
     await this.#change;
-    await Promise.all([this.#member?.end(reason), this.#previous?.end(reason), this.#rehearsal.drop()]);
+    await Promise.all([this.#member?.end(reason), this.#last.member?.end(reason), this.#rehearsal.drop()]);
     await this.#transport?.close({ drainMs });
   }
 
@@ -208,12 +210,12 @@ export class Epochs {
   #receive(from: NodeId, channel: number, bytes: Uint8Array, lane: Lane): void {
     if (channel === PEER_CHANNEL) return this.#onPeerMessage(from, bytes);
     if (this.#catchUp !== null && this.#catchUp.doubtOf(from) !== null) return;
-    const member = [this.#member, this.#previous].find((one) => one?.beginning.epoch.number === channel);
+    const member = [this.#member, this.#last.member].find((one) => one?.beginning.epoch.number === channel);
     member?.receive(from, bytes, lane);
     if (channel - 1 === this.#member?.beginning.epoch.number) this.#early.keep(from, channel, bytes, lane);
     // Whoever is in another epoch is told where this one is, unless it may still come by itself.
     const late = performance.now() - this.#becameAt > GRACE_MS;
-    if (member == null || (member === this.#previous && late)) this.#catchUp?.meet(from);
+    if (member == null || (member === this.#last.member && late)) this.#catchUp?.meet(from);
   }
 
   #onPeerMessage(from: NodeId, bytes: Uint8Array): void {
@@ -230,8 +232,9 @@ export class Epochs {
 
   /** When all members are here. Not at once: who is no member any more learns it in the last epoch. */
   #letPreviousGoSoon(): void {
-    const over = (last: EpochMember | null): void => this.#letPreviousGo(last);
-    if (this.#catchUp?.behind.length === 0) setTimeout(over, GRACE_MS, this.#previous).unref();
+    const present = this.#member;
+    const isDue = (): boolean => present === this.#member && this.#ended === null;
+    if (this.#catchUp?.behind.length === 0) setTimeout(() => isDue() && this.#letPreviousGo(), GRACE_MS).unref();
   }
 
   #onPeer(peer: PeerState): void {
@@ -307,7 +310,7 @@ export class Epochs {
 
   /** To the members of this epoch, and of the last while it is kept. */
   #connect(): void {
-    const known = [this.#previous, this.#member].flatMap((one) => one?.beginning.epoch.members ?? []);
+    const known = [this.#last.member, this.#member].flatMap((one) => one?.beginning.epoch.members ?? []);
     this.#transport?.connect(contactsOf([...known, ...this.#invited], this.#parts));
   }
 
@@ -336,7 +339,7 @@ export class Epochs {
         await last.retire(new HyperSyncError('HS-2021', `The cluster is in epoch ${number}.`));
       const entered = await this.#load(beginning);
       this.#letPreviousGo();
-      this.#previous = last?.sealed === true ? last : null;
+      this.#last.member = last?.sealed === true ? last : null;
       this.#become(entered);
       await this.run().catch((thrown: unknown) => this.#onFailure(entered, errorFrom(thrown)));
     };
@@ -366,15 +369,11 @@ export class Epochs {
     this.#fail(error);
   }
 
-  #letPreviousGo(previous = this.#previous): void {
-    if (previous === null || previous !== this.#previous) return;
-    this.#previous = null;
-    this.#connect();
-    const { number } = previous.beginning.epoch;
-    const gone = previous.end(new HyperSyncError('HS-2021', `Epoch ${number} is over.`));
-    void gone
-      .then(() => this.#parts.storage.retire(number + 1))
-      .catch((thrown: unknown) => this.#fail(errorFrom(thrown)));
+  #letPreviousGo(): void {
+    const isConnected = this.#last.member !== null;
+    const present = this.#member?.beginning.epoch.number ?? 0;
+    this.#last.drop(present).catch((thrown: unknown) => this.#fail(errorFrom(thrown)));
+    if (isConnected) this.#connect();
   }
 
   #onFailure(member: EpochMember, error: HyperSyncError): void {

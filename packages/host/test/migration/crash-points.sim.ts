@@ -12,6 +12,7 @@ describe('a member that dies while the cluster goes on to another mechanism', ()
     ['raft', 'paxos', 'leader', 'before it keeps epoch 2 #1'],
     ['paxos', 'raft', 'asked', 'after it kept epoch 2 #1'],
     ['paxos', 'raft', 'leader', 'before a flush (epoch 2) #1'],
+    ['paxos', 'raft', 'follower', 'before it drops the last epoch #1'],
     ['raft', 'pbft', 'leader', 'before it tells (at, in epoch 2) #2'],
     ['crdt', 'raft', 'follower', 'before it keeps epoch 2 #1'],
     ['quorum', 'raft', 'asked', 'after a flush (epoch 2) #1'],

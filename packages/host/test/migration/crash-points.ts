@@ -1,7 +1,7 @@
 import type { NodeId } from '@hypersync/interface';
 import { endsWithAll } from '../../src/node/moves.ts';
 import { Ledger } from './command-ledger.ts';
-import { demandOneHistory, demandSameBeginnings, IN_TIME_MS } from './promises.ts';
+import { demandLastEpochOnly, demandOneHistory, demandSameBeginnings, IN_TIME_MS } from './promises.ts';
 import type { Conditions } from './simulation.ts';
 import { inWorld, type World } from './world.ts';
 
@@ -68,6 +68,7 @@ class Run {
     await Promise.all(NODES.map((id) => this.#write(id, 'last')));
     demandSameBeginnings(world, NODES);
     await demandOneHistory(world, NODES, this.#acknowledged);
+    await demandLastEpochOnly(world, NODES);
     return { points: this.#points, tookMs };
   }
 
@@ -127,7 +128,6 @@ class Run {
       const kind = detail === undefined ? deed : `${deed} (${detail})`;
       counts.set(kind, (counts.get(kind) ?? 0) + 1);
       this.#points.push(`${kind} #${counts.get(kind)}`);
-      if (this.#points.at(-1) === LAST_STEP) queueMicrotask(() => world.news.tell());
       if (this.#points.at(-1) !== this.#point) return;
       world.onBoundary = () => {};
       this.#dead = victim;

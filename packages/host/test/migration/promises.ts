@@ -23,3 +23,9 @@ export async function demandOneHistory(
   await world.demand(agree, IN_TIME_MS, 'members do not hold the same commands');
   world.judge.history(commands(nodes[0]!), acknowledged);
 }
+
+/** Once all are in the same epoch: whatever a member went through on its way, it keeps none of those before. */
+export function demandLastEpochOnly(world: World, nodes: readonly NodeId[]): Promise<void> {
+  const isTidy = (id: NodeId): boolean => Math.min(...world.epochsOf(id)) === world.node(id).epoch.number;
+  return world.demand(() => nodes.every(isTidy), IN_TIME_MS, 'an earlier epoch is not dropped');
+}

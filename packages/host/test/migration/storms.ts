@@ -4,7 +4,7 @@ import { askersOf, judgeMove } from '../../src/node/moves.ts';
 import type { Node } from '../../src/node/node.ts';
 import { Ledger } from './command-ledger.ts';
 import { Load } from './load.ts';
-import { demandOneHistory, demandSameBeginnings, IN_TIME_MS } from './promises.ts';
+import { demandLastEpochOnly, demandOneHistory, demandSameBeginnings, IN_TIME_MS } from './promises.ts';
 import type { Conditions, Simulated } from './simulation.ts';
 import { inWorld, type World } from './world.ts';
 
@@ -48,6 +48,7 @@ export function storm(conditions: Conditions): Promise<Simulated<Storm>> {
     await Promise.all(last);
     demandSameBeginnings(world, nodes);
     await demandOneHistory(world, nodes, [...load.acknowledged, ...nodes]);
+    await demandLastEpochOnly(world, nodes);
     const epochs = Array.from({ length: operator.latest.number }, (_, i) => world.judge.mechanismOf(i + 1)!);
     return { epochs, calmMs };
   });

@@ -198,6 +198,8 @@ export class World {
     const more = letter && (() => this.#describe(letter));
     this.simulation.note(`${id} ${what}${about === undefined ? '' : ` (${about})`}`, letter?.bytes, more);
     this.onBoundary(id, what, about);
+    // No node has a reason to tell anybody.
+    if (what.startsWith('after it dropped')) this.news.tell();
   }
 
   #describe({ channel, bytes }: Letter): string {
