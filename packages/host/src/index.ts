@@ -4,6 +4,7 @@ export { openHost, type Host, type InstalledMechanism } from './host.ts';
 export { startCluster, type ClusterOptions } from './start-cluster.ts';
 export { createNode, type CreateNodeOptions, type NewNode } from './node/create-node.ts';
 export type { Founders, PeerOptions } from './node/founding.ts';
+export type { Convicted } from './node/convictions.ts';
 export type { ClusterMember, Epoch } from './node/epoch.ts';
 export type { Migration, MigrationPhase, MigrationPlan, MigrationTarget } from './node/migration.ts';
 export { judgeMove, type Move } from './node/moves.ts';

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import type { Host } from '../src/host.ts';
 import { createNode } from '../src/node/create-node.ts';
 import { isRefusal } from '../src/node/exclusions.ts';
+import { durableStorage } from '../src/node/durable-storage.ts';
 import type { Node } from '../src/node/node.ts';
 import { refound, salvage } from '../src/node/remains.ts';
 import { KeyValue } from '../src/state/key-value.ts';
@@ -58,6 +59,16 @@ describe.each(['raft', 'paxos'])('what a cluster of %s leaves', (mechanism) => {
     await later.stop({ drainMs: 0 });
     const again = refound(remains, { dataDir, founding: remains.epoch, self: first.id });
     await expect(again).rejects.toMatchObject({ code: 'HS-2051' });
+  });
+
+  it('convictions are not forgotten in a recovery', async () => {
+    const [dataDir, members] = [join(folder, 'strict'), [{ id: 'a', address: '', weight: 1, publicKey: '' }]];
+    const convictions = [{ member: 'x', offence: 'double-vote', publicKey: 'ab', epoch: 1, index: 7 }];
+    const epoch = { number: 2, mechanism, config: {}, members };
+    const storage = await durableStorage(dataDir, 'a');
+    await storage.begin({ beginning: { epoch, carried: { kind: 'nothing' }, convictions }, offer: null });
+    const { number } = await refound(await salvage(host, dataDir, 'a'), { dataDir, founding: epoch, self: 'a' });
+    expect((await storage.latest())?.beginning).toMatchObject({ epoch: { number }, convictions });
   });
 
   const salvaged = async (id: string): Promise<string> => {

@@ -42,7 +42,8 @@ export const NODE_ERRORS = {
   },
   'HS-2055': {
     title: 'Migration needs consent',
-    cause: 'The wanted mechanism promises less than the present one, or cannot hold all of its state.',
+    cause:
+      'The wanted mechanism promises less than the present one, or cannot hold all of its state; or a member that was convicted would be taken in again.',
     hint: 'Read what would be lost in the message; to go on, repeat the command with --allow-weaker.',
     exit: 78,
     http: 409,

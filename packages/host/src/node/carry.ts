@@ -1,9 +1,9 @@
 import { HyperSyncError } from '@hypersync/base';
-import { decodeConvictions } from '@hypersync/governance';
 import { decodeEntriesReply, type Descriptor, type KeyedValues, type Sealed } from '@hypersync/interface';
 import { DEFAULT_KEY } from '../operations.ts';
 import { ReplicatedState } from '../state/replicated-state.ts';
 import type { StateMachine } from '../state/state-machine.ts';
+import { convictedIn } from './convictions.ts';
 import type { EpochMember } from './epoch-member.ts';
 import { decodeEpoch, type Beginning, type Carried, type Entrance, type Epoch } from './epoch.ts';
 import { holdsState } from './inheritance.ts';
@@ -31,14 +31,17 @@ export async function entranceTo(
 
 async function entranceOf(member: EpochMember, end: Sealed, epoch: Epoch, to: Descriptor): Promise<Entrance> {
   const from = member.descriptor;
-  const members = from.guarantee === 'total-order' ? withoutConvicted(epoch, end.state) : epoch.members;
-  const next = { ...epoch, members };
-  if (endsAlike(from)) return { beginning: { epoch: next, carried: await carry(member, end.state, to) }, offer: null };
+  const before = member.beginning;
+  const convicted = from.guarantee === 'total-order' ? convictedIn(end.state, before.epoch.members) : [];
+  // Whom evidence in the log convicts has no vote from here on.
+  const members = epoch.members.filter(({ id }) => !convicted.some((one) => one.member === id));
+  const next = { epoch: { ...epoch, members }, convictions: [...(before.convictions ?? []), ...convicted] };
+  if (endsAlike(from)) return { beginning: { ...next, carried: await carry(member, end.state, to) }, offer: null };
   if (from.id === to.id && from.guarantee === 'register')
-    return { beginning: { epoch: next, carried: { kind: 'own', state: end.state } }, offer: null };
+    return { beginning: { ...next, carried: { kind: 'own', state: end.state } }, offer: null };
   const offer = from.guarantee === 'approximate' ? member.lastOutput : await entriesOf(member, end.state);
   const kind = to.guarantee === 'total-order' ? 'awaited' : 'nothing';
-  return { beginning: { epoch: next, carried: { kind } }, offer };
+  return { beginning: { ...next, carried: { kind } }, offer };
 }
 
 /** The application's state as an epoch begins. */
@@ -66,12 +69,6 @@ export function checkForm(machine: StateMachine, from: Descriptor, to: Descripto
   if (able) return;
   const what = 'The state machine of this application has no form by keys, which the move needs (entries, load).';
   throw new HyperSyncError('HS-2053', what);
-}
-
-/** Whom evidence in the log convicts has no vote from here on. */
-function withoutConvicted({ members }: Epoch, state: Uint8Array): Epoch['members'] {
-  const convicted = new Set((decodeConvictions(state) ?? []).map((conviction) => conviction.member));
-  return members.filter(({ id }) => !convicted.has(id));
 }
 
 async function carry(member: EpochMember, sealed: Uint8Array, to: Descriptor): Promise<Carried> {

@@ -8,6 +8,7 @@ import {
   type KeyedValues,
   type NodeId,
 } from '@hypersync/interface';
+import { readConvictions, writeConvictions, type Convicted } from './convictions.ts';
 
 /** Who takes part, and how the others reach and recognise them. */
 export interface ClusterMember {
@@ -46,6 +47,8 @@ export type Carried =
 export interface Beginning {
   readonly epoch: Epoch;
   readonly carried: Carried;
+  /** Of all epochs before, oldest first: their logs, where the evidence was, are dropped. Default: none. */
+  readonly convictions?: readonly Convicted[] | undefined;
 }
 
 /** A beginning, and what only this member brings to it. */
@@ -90,13 +93,14 @@ const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) > 0;
 const isPlain = (value: unknown): boolean => ['string', 'number', 'boolean'].includes(typeof value);
 
-export function encodeBeginning({ epoch, carried }: Beginning): Uint8Array {
+export function encodeBeginning({ epoch, carried, convictions = [] }: Beginning): Uint8Array {
   const writer = new BorderWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
   writer.bytes(encodeEpoch(epoch));
   writer.byte(KINDS.indexOf(carried.kind));
   if (carried.kind === 'application') writer.bytes(carried.snapshot);
   if (carried.kind === 'own') writer.bytes(carried.state);
   if (carried.kind === 'keyed') encodeEntries(writer, carried.entries);
+  if (convictions.length > 0) writeConvictions(writer, convictions);
   return writer.written().slice();
 }
 
@@ -105,8 +109,9 @@ export function decodeBeginning(bytes: Uint8Array, source: string): Beginning {
     const reader = new BorderReader(bytes, true);
     const epoch = decodeEpoch(reader.bytes(), source);
     const carried = readCarried(reader, KINDS[reader.byte()]);
+    const convictions = reader.atEnd ? undefined : readConvictions(reader);
     reader.end();
-    return { epoch, carried };
+    return { epoch, carried, convictions };
   } catch (cause) {
     throw new HyperSyncError('HS-2050', `${source} is no beginning of an epoch.`, { cause });
   }

@@ -297,7 +297,7 @@ export class Epochs {
     this.#letPreviousGoSoon();
     this.#tellAll();
     for (const message of this.#early.take()) this.#receive(...message);
-    this.#events.emit({ type: 'epoch', node: self, epoch, mechanism });
+    this.#events.emit({ type: 'epoch', node: self, epoch, mechanism, convictions: member.beginning.convictions });
     const { module } = plugin(mechanism);
     const { record, digest: beginning } = own;
     this.notary.enter({ epoch, mechanism, record, beginning, members, plugin: module, keys: keys(members) });

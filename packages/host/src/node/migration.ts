@@ -3,6 +3,7 @@ import type { Descriptor, Member, NodeId } from '@hypersync/interface';
 import type { News } from '../news.ts';
 import type { EpochMember } from './epoch-member.ts';
 import { endsAlike } from './carry.ts';
+import { readmitted, tellConviction } from './convictions.ts';
 import { decodeEpoch, encodeEpoch, type Epoch } from './epoch.ts';
 import { faultyStores, isHonest } from './is-honest.ts';
 import { askersOf, canGoOn, endsWithAll, judgeMove, type Move } from './moves.ts';
@@ -152,9 +153,11 @@ export class Migration {
     const goesOn = new Set(to.members.map(({ id }) => id));
     const lost = Object.keys(members).filter((id) => members[id] === AWAY && !goesOn.has(id));
     const next = this.#parts.descriptorOf(to.mechanism);
+    const back = readmitted(beginning.convictions ?? [], present.members, to.members);
     const move = withLosses(judgeMove(descriptor, next), [
       ...lostWith(lost, descriptor),
       ...lostToOneWord(descriptor, present.config, next),
+      ...back.map((convicted) => `the exclusion of ${tellConviction(convicted)}`),
     ]);
     const problem = move.kind === 'refused' ? move.reason : this.#inTheWay(members, lost, present, to);
     const askers = askersOf(descriptor, present.members, present.config);

@@ -1,6 +1,7 @@
 import type { HyperSyncError } from '@hypersync/base';
 import type { Decision, Membership, Misbehaviour, NodeId, Sealed } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
+import type { Convicted } from './convictions.ts';
 import type { EpochCertificate } from './notary.ts';
 
 /** What happens on a node. Every node tells for itself: a decision appears once on each that delivers it. */
@@ -11,7 +12,14 @@ export type NodeEvent =
   | { readonly type: 'evidence'; readonly node: NodeId; readonly report: Misbehaviour }
   | { readonly type: 'membership'; readonly node: NodeId; readonly membership: Membership }
   | { readonly type: 'sealed'; readonly node: NodeId; readonly end: Pick<Sealed, 'position' | 'sign'> }
-  | { readonly type: 'epoch'; readonly node: NodeId; readonly epoch: number; readonly mechanism: string }
+  /** `convictions`: of all epochs before. */
+  | {
+      readonly type: 'epoch';
+      readonly node: NodeId;
+      readonly epoch: number;
+      readonly mechanism: string;
+      readonly convictions?: readonly Convicted[] | undefined;
+    }
   /** Enough members have signed how the epoch began. */
   | { readonly type: 'certificate'; readonly node: NodeId; readonly certificate: EpochCertificate }
   | { readonly type: 'peer'; readonly node: NodeId; readonly peer: PeerState }

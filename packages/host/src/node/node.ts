@@ -23,6 +23,7 @@ import {
   type ReadAnswer,
   type ReadOptions,
 } from './calls.ts';
+import type { Convicted } from './convictions.ts';
 import type { EpochMember } from './epoch-member.ts';
 import type { Epoch } from './epoch.ts';
 import { Epochs } from './epochs.ts';
@@ -116,6 +117,11 @@ export class Node {
 
   get epoch(): Epoch {
     return this.member.beginning.epoch;
+  }
+
+  /** Whom the epochs before this one have convicted, oldest first; `certificate` covers it. */
+  get convictions(): readonly Convicted[] {
+    return this.member.beginning.convictions ?? [];
   }
 
   /** Who signed how the present epoch began; null until enough have, and where members have no keys. */

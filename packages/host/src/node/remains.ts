@@ -29,7 +29,7 @@ const FENCE = 100_000;
  * Throws HS-2051 for a folder that is in another epoch.
  */
 export async function refound(
-  { epoch, carried }: Beginning,
+  { epoch, ...left }: Beginning,
   { dataDir, founding, self }: { readonly dataDir: string; readonly founding: Epoch; readonly self: NodeId },
   random: Random = systemRandom,
 ): Promise<Epoch> {
@@ -40,7 +40,7 @@ export async function refound(
       hint: 'Begin in an empty folder, or move the old one away.',
     });
   const next = { ...founding, number: epoch.number + FENCE + Buffer.from(random.bytes(2)).readUInt16BE() };
-  await storage.begin({ beginning: { epoch: next, carried }, offer: null });
+  await storage.begin({ beginning: { ...left, epoch: next }, offer: null });
   return next;
 }
 
@@ -70,7 +70,7 @@ export async function salvage(
   const image = disk.image();
   await disk.close();
   const snapshot = await decideAll(host, { self, entrance, image, machine });
-  return { epoch: last.epoch, carried: { kind: 'application', snapshot } };
+  return { ...last, carried: { kind: 'application', snapshot } };
 }
 
 interface Survivor {

@@ -1,4 +1,5 @@
 import type { JsonValue } from '@hypersync/base';
+import { tellConviction } from '../node/convictions.ts';
 import type { NodeEvent } from '../node/node-event.ts';
 
 /** An event as people and programs read it: in the log, the audit log, the API and the dashboard it has the same id. */
@@ -19,10 +20,8 @@ export function tellEvent(event: Telling): ToldEvent {
       const { leader, term } = event;
       return { id: 'leader.changed', level: 'info', text: `${leader} leads term ${term}`, facts: { leader, term } };
     }
-    case 'epoch': {
-      const { epoch, mechanism } = event;
-      return { id: 'epoch.began', level: 'info', text: `Epoch ${epoch}: ${mechanism}`, facts: { epoch, mechanism } };
-    }
+    case 'epoch':
+      return tellEpoch(event);
     case 'sealed': {
       const { epoch } = event.end.position;
       return { id: 'epoch.ended', level: 'info', text: `Epoch ${epoch} has ended`, facts: { epoch } };
@@ -66,6 +65,18 @@ export function tellEvent(event: Telling): ToldEvent {
     case 'node-restarted':
       return { id: 'node.restarted', level: 'info', text: 'The mechanism was started again', facts: {} };
   }
+}
+
+function tellEpoch({ epoch, mechanism, convictions = [] }: Extract<NodeEvent, { type: 'epoch' }>): ToldEvent {
+  const told = {
+    id: 'epoch.began',
+    level: 'info',
+    text: `Epoch ${epoch}: ${mechanism}`,
+    facts: { epoch, mechanism },
+  } as const;
+  if (convictions.length === 0) return told;
+  const text = `${told.text}; on record: ${convictions.map(tellConviction).join('; ')}`;
+  return { ...told, text, facts: { ...told.facts, convictions: convictions.map((one) => ({ ...one })) } };
 }
 
 function tellCut({ file, offset }: Extract<NodeEvent, { type: 'log-cut' }>): ToldEvent {

@@ -1,6 +1,7 @@
 import type { NodeId } from '@hypersync/interface';
 import { ATTACKERS, type AttackerName } from '@hypersync/testkit/consensus';
 import { describe, expect, it } from 'vitest';
+import { tellEvent } from '../../src/observe/event-texts.ts';
 import { inWorld, type World } from './world.ts';
 
 const MECHANISMS = ['simple-bft', 'pbft', 'tendermint', 'hotstuff', 'proof-of-stake'];
@@ -16,7 +17,8 @@ async function underAttack(
   scenario: (world: World, guilty: ReadonlySet<NodeId>) => Promise<void>,
 ): Promise<void> {
   const faulty = { [FAULTY]: ATTACKERS[attack].wrap };
-  await inWorld({ mechanisms, nodes: [FAULTY, ...HONEST], faulty }, (world) => {
+  const member = (id: NodeId) => ({ publicKey: id });
+  await inWorld({ mechanisms, nodes: [FAULTY, ...HONEST], faulty, member }, (world) => {
     const guilty = new Set<NodeId>();
     world.onEvent = (event) => {
       if (event.type === 'evidence' && event.report.provable) guilty.add(event.report.culprit);
@@ -57,5 +59,37 @@ it('pbft loses nobody to a member that accuses the others falsely', async () => 
     const members = await nextMembers(world, 'pbft');
     for (const next of members) expect(next).toEqual(expect.arrayContaining(HONEST));
     expect(HONEST.filter((id) => guilty.has(id))).toEqual([]);
+  });
+});
+
+it('a conviction outlives its epoch, restarts and mechanisms; the convicted is let in again only with consent', async () => {
+  await underAttack(['pbft', 'raft'], 'double-voting', async (world, guilty) => {
+    const { members } = world.node('b').epoch;
+    while (!guilty.has(FAULTY)) await write(world);
+    await write(world);
+    await nextMembers(world, 'pbft');
+    const { convictions } = world.node('b');
+    expect(convictions).toMatchObject([{ member: FAULTY, offence: expect.any(String), epoch: 1, publicKey: FAULTY }]);
+    const verdict = `${FAULTY}, convicted of ${convictions[0]!.offence} in epoch 1`;
+
+    const start = (id: NodeId) => world.node(id).migration.start({ mechanism: 'raft' }, { allowWeaker: true });
+    await Promise.all(['b', 'c'].map(start));
+    await world.demand(() => world.node('d').epoch.number === 3, PATIENCE, 'd does not follow');
+    const told: string[] = [];
+    world.onEvent = (event) => void (event.type === 'epoch' && told.push(tellEvent(event).text));
+    await world.restart('d');
+    expect([world.node('d').convictions, told]).toEqual([convictions, [`Epoch 3: raft; on record: ${verdict}`]]);
+
+    const { migration } = world.node('d');
+    const consent = { kind: 'consent', losses: [`the exclusion of ${verdict}`] };
+    const renamed = [...members.slice(1), { ...members[0]!, id: 'z' }];
+    const rekeyed = members.map((member) => ({ ...member, publicKey: `new ${member.id}` }));
+    for (const back of [renamed, rekeyed])
+      expect((await migration.plan({ mechanism: 'raft', members: back })).move).toEqual(consent);
+    await expect(migration.start({ mechanism: 'raft', members })).rejects.toMatchObject({ code: 'HS-2055' });
+    await migration.start({ mechanism: 'raft', members }, { allowWeaker: true });
+    await world.demand(() => world.node(FAULTY).epoch.number === 4, PATIENCE, 'the convicted is not let in');
+    expect(world.node(FAULTY).convictions).toEqual(convictions);
+    expect((await migration.plan({ mechanism: 'raft' })).move).toEqual({ kind: 'direct' });
   });
 });
