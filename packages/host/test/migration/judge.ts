@@ -8,14 +8,15 @@ export class Judge {
   readonly #sealed = new Map<NodeId, number>();
 
   saw(event: NodeEvent): void {
-    // No disk is full here and no plugin slow; only being removed is a reason to fail.
-    if (event.type === 'node-failed' && !['HS-2021', 'HS-2052'].includes(event.error.code))
+    // No plugin is slow here: to be stopped or removed, and a full disk, are the only reasons to fail.
+    if (event.type === 'node-failed' && !['HS-2021', 'HS-2027', 'HS-2052'].includes(event.error.code))
       throw new Error(`${event.node} fails: ${event.error.message}`, { cause: event.error });
     if (event.type === 'sealed') {
       const { position, sign } = event.end;
       this.#agree(this.#signs, position.epoch, Buffer.from(sign.metadata).toString('hex'), 'ended by two signs'); // M1
       this.#sealed.set(event.node, position.epoch);
     }
+    if (event.type === 'node-failed') this.startsAgain(event.node);
     if (event.type === 'epoch') this.#agree(this.#mechanisms, event.epoch, event.mechanism, 'of two mechanisms'); // M6
     if (event.type === 'decision' && event.decision.position.epoch <= (this.#sealed.get(event.node) ?? 0))
       throw new Error(`${event.node} decides in epoch ${event.decision.position.epoch} after its end`); // M2

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { concatBytes, toUtf8, type HyperSyncError } from '@hypersync/base';
+import { concatBytes, HyperSyncError, toUtf8 } from '@hypersync/base';
 import { BorderWriter, type MechanismPlugin, type NodeId } from '@hypersync/interface';
 import { OPERATIONS } from '../../src/border.ts';
 import type { KeyRing } from '../../src/key-ring.ts';
@@ -12,6 +12,8 @@ import type { Simulation } from './simulation.ts';
 /** One incarnation of a node. */
 export interface Life {
   isOver: boolean;
+  /** Whatever it wants to write fails. */
+  isFull: boolean;
   /** It is about to do, or has just done, something that others or its next incarnation can notice: it may end here. */
   readonly step: (what: string, about?: string) => void;
 }
@@ -56,6 +58,7 @@ export class DataFolder {
     await this.#simulation.take('disk');
     life.step(what, about);
     if (life.isOver) throw new Error('the machine is off');
+    if (life.isFull && what.startsWith('before')) throw new HyperSyncError('HS-2027', 'No space is left.');
   }
 
   async #openDisk(life: Life, epoch: number): Promise<Disk> {

@@ -13,11 +13,11 @@ const USAGE = `usage: npm run migrations -- [--pairs | --crashes | --storms N | 
   --crashes      a member dies at every step of a migration, each in a cluster of its own (some minutes)
   --storms N     so many seeds, from --seed on: migrations while any members die, are cut off and come back
   --rounds N     there and back, so many migrations in all (200)
-  --between A,B  only these two (repeatable; rounds by default: raft,paxos and raft,pbft)
+  --between A,B  only these (repeatable; storms take more than two; rounds by default: raft,paxos and raft,pbft)
   --at WHO,STEP  only this crash, as a failure names it
   --seed N       the same seed gives the same run (1)
   --story        print all that happens
-  --ledger       write what was done to moves.md, crash-points.md, storms.md or rounds.md
+  --ledger       write what was done to moves.md, crash-points.md or rounds.md
 
 Ends with 0 when nothing was lost, nothing happened twice, and nobody disagreed. A failure says how to run it again.
 `;
@@ -92,22 +92,24 @@ async function crashes(conditions: Conditions, between: readonly string[] | unde
   ]);
 }
 
-async function storms(conditions: Conditions, count: number): Promise<void> {
-  const moves = new Set<string>();
-  let [passed, migrations, longest] = [0, 0, 0];
-  for (let seed = conditions.seed; seed < conditions.seed + count; seed++)
-    try {
-      const { epochs, calmMs } = (await storm({ ...conditions, seed })).value;
-      for (let i = 1; i < epochs.length; i++) moves.add(`${epochs[i - 1]} ${epochs[i]}`);
-      [passed, migrations, longest] = [passed + 1, migrations + epochs.length - 1, Math.max(longest, calmMs)];
-    } catch (thrown) {
-      failed((thrown as Error).message, '--storms 1', seed);
-    }
-  const sum =
-    `Seeds ${conditions.seed} to ${conditions.seed + count - 1}: ${passed} kept every promise, in ${migrations} migrations of ${moves.size} ordered pairs. ` +
-    `From the last fault until all were in one more epoch: at most ${Math.ceil(longest)} simulated ms.`;
-  say(sum);
-  page('storms.md', `--storms ${count}`, ['# Storms, as last run', '', sum]);
+async function storms(conditions: Conditions, between: readonly string[] | undefined, count: number): Promise<void> {
+  for (const among of between ?? ['any']) {
+    const moves = new Set<string>();
+    let [migrations, longest] = [0, 0];
+    for (let seed = conditions.seed; seed < conditions.seed + count; seed++)
+      try {
+        const { epochs, calmMs } = (
+          await storm({ ...conditions, seed }, among === 'any' ? undefined : among.split(','))
+        ).value;
+        for (let i = 1; i < epochs.length; i++) moves.add(`${epochs[i - 1]} ${epochs[i]}`);
+        [migrations, longest] = [migrations + epochs.length - 1, Math.max(longest, Math.ceil(calmMs))];
+      } catch (thrown) {
+        failed((thrown as Error).message, `--storms 1 --between ${among}`, seed);
+      }
+    say(
+      `${among}: ${migrations} migrations of ${moves.size} ordered pairs, over at most ${longest} simulated ms after the last fault`,
+    );
+  }
 }
 
 async function rounds(conditions: Conditions, between: readonly string[], count: number): Promise<void> {
@@ -166,5 +168,5 @@ const conditions = { seed: Number(values.seed), story: values.story ? say : unde
 if (values.help) process.stdout.write(USAGE);
 else if (values.pairs) await pairs(conditions, values.between);
 else if (values.crashes) await crashes(conditions, values.between);
-else if (values.storms !== undefined) await storms(conditions, Number(values.storms));
+else if (values.storms !== undefined) await storms(conditions, values.between, Number(values.storms));
 else await rounds(conditions, values.between ?? ['raft,paxos', 'raft,pbft'], Number(values.rounds));

@@ -1,7 +1,8 @@
 import { Prng } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
+import type { Epoch } from '../../src/node/epoch.ts';
+import type { MigrationTarget } from '../../src/node/migration.ts';
 import { askersOf, judgeMove } from '../../src/node/moves.ts';
-import type { Node } from '../../src/node/node.ts';
 import { Ledger } from './command-ledger.ts';
 import { Load } from './load.ts';
 import { demandLastEpochOnly, demandOneHistory, demandSameBeginnings, IN_TIME_MS } from './promises.ts';
@@ -11,7 +12,7 @@ import { inWorld, type World } from './world.ts';
 const ORDERED = ['raft', 'paxos', 'pbft', 'simple-bft', 'tendermint', 'hotstuff', 'proof-of-stake'];
 /** The others that hold values by keys. */
 const KEYED = ['quorum', 'crdt', 'merkle-tree', 'vector-clock'];
-const FAULTS = 4;
+const FAULTS = 8;
 /** After the last fault: mechanisms have backed off, and a member may wait ten seconds for an answer that was lost. */
 const CALM_MS = 30_000;
 
@@ -23,19 +24,22 @@ export interface Storm {
 }
 
 /**
- * Operators, at times two at once, move a cluster from mechanism to mechanism while any number of its members die or are cut off, and come
- * back at any time. The seed chooses all of it. Throws when a promise is broken.
+ * Operators, at times two at once, move a cluster from mechanism to mechanism while any number of its members die, are cut off or have a full disk, and come
+ * back at any time; one of five is removed and taken in again. The seed chooses all of it, unless it is to be `between` certain
+ * mechanisms, one of them ordered. Throws when a promise is broken.
  */
-export function storm(conditions: Conditions): Promise<Simulated<Storm>> {
+export function storm(conditions: Conditions, between?: readonly string[]): Promise<Simulated<Storm>> {
   const random = new Prng(conditions.seed, 2);
   const nodes = ['a', 'b', 'c', 'd', 'e'].slice(0, random.between(4, 5));
-  const isOrdered = random.chance(1, 2);
-  const mechanisms = random.shuffle([...random.sample(ORDERED, 2), ...(isOrdered ? [] : random.sample(KEYED, 2))]);
+  const mechanisms = random.shuffle(
+    between ?? [...random.sample(ORDERED, 2), ...random.sample(KEYED, random.pick([0, 2]))],
+  );
+  const isOrdered = mechanisms.every((id) => ORDERED.includes(id));
   const weather = random.chance(1, 2) ? { stalls: random.pick([50, 500]) } : {};
   const cluster = { mechanisms, nodes, machine: () => new Ledger(), member: (id: NodeId) => ({ publicKey: id }) };
   return inWorld({ ...conditions, ...weather, ...cluster }, async (world) => {
     const load = new Load(world, nodes, { pauseMs: 100, reads: isOrdered });
-    const operator = new Operator(world, nodes, mechanisms);
+    const operator = new Operator(world, nodes, mechanisms, isOrdered && nodes.length > 4);
     const asking = operator.work();
     for (let i = 0; i < FAULTS; i += 2) await Promise.all([strike(world, nodes), strike(world, nodes)]);
     const calm = world.simulation.ms;
@@ -58,17 +62,25 @@ export function storm(conditions: Conditions): Promise<Simulated<Storm>> {
 async function strike(world: World, nodes: readonly NodeId[]): Promise<void> {
   const { simulation } = world;
   const { random } = simulation;
-  const isCut = random.chance(1, 3);
-  const hit: NodeId[] = [];
+  const fault = random.pick(['death', 'death', 'cut', 'full disk']);
+  const mends: (() => unknown)[] = [];
   await atSomeStep(world, (first) => {
     const more = random.sample(nodes, random.pick([0, 0, 1, 2, nodes.length]));
-    hit.push(...[...new Set([first, ...more])].filter((id) => !world.isDead(id) && world.node(id).ended === null));
-    if (isCut) world.separate(hit);
-    else for (const id of hit) world.kill(id);
+    const hit = [...new Set([first, ...more])].filter(
+      (id) => !world.isDead(id) && world.node(id).ended?.code !== 'HS-2021',
+    );
+    if (fault === 'cut') {
+      world.separate(hit);
+      mends.push(() => world.heal());
+    } else if (fault === 'full disk') mends.push(...hit.map((id) => world.fillDisk(id)));
+    else
+      for (const id of hit) {
+        world.kill(id);
+        mends.push(() => world.restart(id));
+      }
   });
   const away = (): Promise<void> => simulation.pass(random.nextInt(random.pick([10, 300, 3000])));
-  if (isCut) await away().then(() => world.heal());
-  else await Promise.all(hit.map((id) => away().then(() => world.restart(id))));
+  await Promise.all(mends.map((mend) => away().then(mend)));
 }
 
 /** Counts neither a mechanism's messages nor its flushes, which would be nearly all. Where no such step comes, it is at some time. */
@@ -89,22 +101,28 @@ class Operator {
   readonly #world: World;
   readonly #nodes: readonly NodeId[];
   readonly #mechanisms: readonly string[];
+  readonly #everybody: Epoch['members'];
+  /** Only under one order: elsewhere what a member alone has heard of goes with it. */
+  readonly #removes: boolean;
   /** What is to come after each epoch. */
-  readonly #wanted = new Map<number, string>();
+  readonly #wanted = new Map<number, MigrationTarget>();
   #leastEpoch = Number.POSITIVE_INFINITY;
 
-  constructor(world: World, nodes: readonly NodeId[], mechanisms: readonly string[]) {
+  constructor(world: World, nodes: readonly NodeId[], mechanisms: readonly string[], removes: boolean) {
+    this.#everybody = world.node('a').epoch.members;
+    this.#removes = removes;
     this.#world = world;
     this.#nodes = nodes;
     this.#mechanisms = mechanisms;
   }
 
-  get latest(): Node['epoch'] {
+  get latest(): Epoch {
     return this.#nodes.map((id) => this.#world.node(id).epoch).reduce((a, b) => (b.number > a.number ? b : a));
   }
 
   get isDone(): boolean {
-    return this.latest.number >= this.#leastEpoch && ORDERED.includes(this.latest.mechanism);
+    const { number, mechanism, members } = this.latest;
+    return number >= this.#leastEpoch && ORDERED.includes(mechanism) && members.length === this.#nodes.length;
   }
 
   /** One more migration, to one order of all operations: there everything can be compared. */
@@ -125,22 +143,30 @@ class Operator {
     }
   }
 
-  #after(mechanism: string): string {
+  #after(mechanism: string): MigrationTarget {
     const { installed, simulation } = this.#world;
     const descriptorOf = (id: string) => installed.host.plugin(id).descriptor;
     const isLast = this.#leastEpoch < Number.POSITIVE_INFINITY;
     const suits = (id: string): boolean =>
       isLast ? ORDERED.includes(id) : judgeMove(descriptorOf(mechanism), descriptorOf(id)).kind !== 'refused';
-    return simulation.random.pick(this.#mechanisms.filter(suits));
+    const { random } = simulation;
+    const out = this.#removes && !isLast && random.chance(1, 2) ? random.pick(this.#nodes) : null;
+    const members = this.#everybody.filter(({ id }) => id !== out);
+    return { mechanism: random.pick(this.#mechanisms.filter(suits)), members };
   }
 
-  async #ask(mechanism: string): Promise<void> {
+  async #ask(target: MigrationTarget): Promise<void> {
     const world = this.#world;
     const { number, members, config } = this.latest;
     const living = this.#nodes.filter((id) => !world.isDead(id)).map((id) => world.node(id));
     const there = world.simulation.random.shuffle(living.filter(({ epoch }) => epoch.number === number));
     const asked = there.slice(0, there[0] ? askersOf(there[0].descriptor, members, config) : 0);
     const options = { allowWeaker: true, timeoutMs: IN_TIME_MS };
-    await Promise.allSettled(asked.map(({ migration }) => migration.start({ mechanism }, options)));
+    const plans = await Promise.all(asked.map(({ migration }) => migration.start(target, options).catch(() => null)));
+    const since = Array.from({ length: this.latest.number - number }, (_, i) =>
+      world.judge.mechanismOf(number + 1 + i),
+    );
+    if (plans.some((plan) => plan !== null) && since.length > 0 && !since.includes(target.mechanism))
+      world.simulation.fail(new Error(`done, and no epoch after ${number} is of ${target.mechanism}`));
   }
 }

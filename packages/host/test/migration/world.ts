@@ -107,13 +107,24 @@ export class World {
     queueMicrotask(() => this.news.tell());
   }
 
-  /** Throws where the node cannot start, also because it dies meanwhile. */
+  /** For this incarnation, until what it returns is called. */
+  fillDisk(id: NodeId): () => void {
+    const life = this.#lives.get(id)!;
+    this.simulation.note(`the disk of ${id} is full`);
+    life.isFull = true;
+    return () => void (life.isFull = false);
+  }
+
   async restart(id: NodeId): Promise<void> {
     this.kill(id);
     await this.node(id).stop({ drainMs: 0 });
     await this.simulation.take('start');
     this.judge.startsAgain(id);
-    await (await this.#load(id)).run();
+    const node = await this.#load(id);
+    const life = this.#lives.get(id)!;
+    await node.run().catch((thrown: unknown) => {
+      if (!life.isOver) throw thrown;
+    });
   }
 
   /** Nothing passes between these and the others, and nobody is told. */
@@ -161,7 +172,7 @@ export class World {
     const { mechanisms, nodes, machine = () => new KeyValue(), member, faulty } = this.#options;
     const { simulation } = this;
     const { host, plugins } = this.installed;
-    const life: Life = { isOver: false, step: (what, about) => this.#step(id, life, what, about) };
+    const life: Life = { isOver: false, isFull: false, step: (what, about) => this.#step(id, life, what, about) };
     this.#lives.set(id, life);
     const members = nodes.map((one) => ({ id: one, address: '', weight: 1, publicKey: '', ...member?.(one) }));
     const mechanism = mechanisms[0]!;
@@ -182,7 +193,7 @@ export class World {
         machine: machine(),
         time: systemTime,
         random: { bytes: (length) => Uint8Array.from({ length }, () => simulation.random.nextInt(256)) },
-        heals: false,
+        heals: true,
         witness: (event) => void (life.isOver || this.#saw(event)),
       },
       new EventStream(1),
