@@ -78,7 +78,7 @@ const HEARD_MS = CONNECT_MS + PREPARE_MS;
 export class Migration {
   readonly #parts: MigrationParts;
   /** Open questions by their ids, and who has answered what. */
-  readonly #asked = new Map<number, Map<NodeId, string>>();
+  readonly #asked = new Map<number, { readonly epoch: Uint8Array; readonly answers: Map<NodeId, string> }>();
   /** Questions of others that are not answered yet, and the end of answering them, one after the other. */
   readonly #questions = new Map<NodeId, number>();
   #answering = Promise.resolve();
@@ -221,8 +221,14 @@ export class Migration {
   receive(from: NodeId, message: MigrationMessage): void {
     if (message.t === 'prepare') return this.#queue(from, message);
     if (message.t === 'over') this.#heard.delete(from);
-    else this.#asked.get(message.id)?.set(from, message.problem);
+    else this.#asked.get(message.id)?.answers.set(from, message.problem);
     this.#parts.news.tell();
+  }
+
+  /** @internal A peer is connected again: a question to it, or its answer, may have gone with the last connection. */
+  askAgain(peer: NodeId): void {
+    for (const [id, { epoch, answers }] of this.#asked)
+      if (this.#told.has(peer) && !answers.has(peer)) this.#parts.send(peer, { t: 'prepare', id, epoch });
   }
 
   async #rehearseAll(to: Epoch, present: Epoch): Promise<Record<NodeId, string>> {
@@ -237,10 +243,11 @@ export class Migration {
     const isAwaited = (id: NodeId): boolean => (known.has(id) ? presence(id) === 'awaited' : presence(id) !== 'here');
     await this.#until(() => !others.some(isAwaited), CONNECT_MS);
     const id = ++this.#lastId;
-    this.#asked.set(id, answers);
+    const epoch = encodeEpoch(to);
+    this.#asked.set(id, { epoch, answers });
     for (const other of others) {
       this.#told.add(other);
-      send(other, { t: 'prepare', id, epoch: encodeEpoch(to) });
+      send(other, { t: 'prepare', id, epoch });
     }
     if (everybody.includes(self)) answers.set(self, await this.#problemWith(to));
     // whoever is lost on the way was not asked, or cannot answer

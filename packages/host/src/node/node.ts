@@ -65,7 +65,10 @@ export class Node {
     this.#traces = parts.traces;
     this.#release = parts.release;
     this.#epochs = new Epochs(observedParts(parts, this.record), {
-      emit: (event) => this.emit(event),
+      emit: (event) => {
+        this.emit(event);
+        if (event.type === 'peer' && event.peer.connected) this.migration.askAgain(event.peer.id);
+      },
       news: this.#news,
       peerMessage: (from, message) => this.migration.receive(from, message),
     });
