@@ -344,11 +344,12 @@ export class Migration {
     }
     const now = member().beginning.epoch;
     const members = to.members.filter(({ id }) => !mayConvict || now.members.some((one) => one.id === id));
-    const wanted = canonicalJson({ ...to, members } as unknown as JsonValue);
-    if (now.number === to.number && canonicalJson(now as unknown as JsonValue) !== wanted)
+    const wanted = canonicalJson({ ...to, number: now.number, members } as unknown as JsonValue);
+    // Also a later one: this node may have been away while the others went through several.
+    if (now.number >= to.number && canonicalJson(now as unknown as JsonValue) !== wanted)
       throw new HyperSyncError(
         'HS-2054',
-        `Epoch ${now.number}, of ${now.mechanism}, is not the one asked for: another was first, or the state had outgrown it.`,
+        `Epoch ${now.number}, of ${now.mechanism}, is not the one asked for: another was first or came after, or the state had outgrown it.`,
       );
   }
 }
