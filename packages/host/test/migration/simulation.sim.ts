@@ -56,5 +56,5 @@ it('a promise that is broken within a node ends the run, though the node would c
     world.judge.saw({ type: 'epoch', node: 'x', epoch: 2, mechanism: 'paxos' });
     await world.migrate({ mechanism: 'raft' }, {}).catch(() => {});
   });
-  await expect(run).rejects.toThrow('epoch 2 is of two mechanisms');
+  await expect(run).rejects.toThrow(/simulated ms: epoch 2 is of two mechanisms$/);
 });

@@ -194,7 +194,8 @@ export class World {
         time: systemTime,
         random: { bytes: (length) => Uint8Array.from({ length }, () => simulation.random.nextInt(256)) },
         heals: true,
-        witness: (event) => void (life.isOver || this.#saw(event)),
+        // An epoch that it begins as it dies is durable, and counts.
+        witness: (event) => void ((life.isOver && event.type !== 'epoch') || this.#saw(event)),
       },
       new EventStream(1),
       this.news,
