@@ -179,7 +179,7 @@ function membersOf(settings: NodeSettings): readonly PeerConfiguration[] {
     if (address === null && discovery === undefined && id !== self)
       throw refusal(
         'lacks the key "address", and there is no "discovery" that could find it.',
-        'Add "address": host:port where that member listens for its peers.',
+        'Add "address": host:port where this node reaches that member.',
       );
     const before = seen.get(id);
     if (before !== undefined)

@@ -140,12 +140,17 @@ function widen(call: Call): void {
   session?.setLocalWindowSize(WINDOW);
 }
 
+/** What `hypersync certs` is told is where a node is reached, and it takes that for where it listens, too. */
+function notOfThisMachine(port: number): string {
+  return `This machine has no such address. Behind NAT or a proxy, listen on one that it has, such as 0.0.0.0:${port} (bind_address, client_address); the address at which it is reached belongs in the peers of the others.`;
+}
+
 async function bind(server: NetServer, address: { readonly host: string; readonly port: number }): Promise<void> {
   await new Promise<void>((resolve, reject) => {
-    server.once('error', (cause) => {
-      reject(
-        new HyperSyncError('HS-2201', `${formatAddress(address)} cannot be listened on: ${cause.message}.`, { cause }),
-      );
+    server.once('error', (cause: NodeJS.ErrnoException) => {
+      const message = `${formatAddress(address)} cannot be listened on: ${cause.message}.`;
+      const advice = cause.code === 'EADDRNOTAVAIL' ? { hint: notOfThisMachine(address.port) } : {};
+      reject(new HyperSyncError('HS-2201', message, { cause, ...advice }));
     });
     server.listen(address, resolve);
   });

@@ -302,6 +302,9 @@ it('says why it cannot listen', async () => {
   const refused = expect.objectContaining({ code: 'HS-2201' });
   await expect(openMember('n2', { listen: n1.transport.address })).rejects.toEqual(refused);
   await expect(openMember('n2', { listen: 'nowhere' })).rejects.toEqual(refused);
+  // An address for documentation (RFC 5737), in place of the one that a router has for this machine.
+  const behindNat = { code: 'HS-2201', hint: expect.stringMatching(/NAT.*0\.0\.0\.0:7000/) };
+  await expect(openMember('n2', { listen: '203.0.113.5:7000' })).rejects.toMatchObject(behindNat);
 });
 
 it('takes in as much unseen as a long way needs, whoever dialled', async () => {
