@@ -37,6 +37,7 @@ export default defineConfig({
     root,
     // Vitest leaves one core free for watching; on two cores that is half the machine.
     maxWorkers: Math.max(2, availableParallelism() - 1),
+    globalSetup: 'test/e2e/shared.ts',
     projects: [
       project('tidy', ['test/tidy/*.test.ts', GENERATED], 60),
       project('unit', ['{packages,registry,installer,deployment}/**/test/*.test.ts'], 120, [

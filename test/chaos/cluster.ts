@@ -1,15 +1,14 @@
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { JsonValue } from '@hypersync/base';
 import { connect, type Client } from '@hypersync/client';
+import { copyInstallation } from '../e2e/installation.ts';
 import { run, type Run, type Vendor } from '../e2e/vendor.ts';
-import { EVERYBODY, Lan } from './lan.ts';
+import type { Lan } from './lan.ts';
 
-const PEERS = 7000;
-const CLIENTS = 7100;
 /** Of the host with the smallest disk, MiB: several times what its log takes. */
 const SMALL_DISK = 192;
 const OWN_CLOCK = fileURLToPath(new URL('own-clock.mjs', import.meta.url));
@@ -28,39 +27,53 @@ interface Report {
 
 /** Hosts with a network and an installation each, on which `hypersync serve` runs. */
 export class HostCluster {
-  readonly hosts: readonly string[];
   readonly lan: Lan;
   readonly #vendor: Vendor;
+  readonly #hosts: string[] = [];
   readonly #processes = new Map<string, ChildProcess>();
+  /** Flags of the installer. */
+  #registry: Promise<readonly string[]> | null = null;
   #mounted: string | null = null;
 
-  constructor(vendor: Vendor, hosts: readonly string[]) {
+  constructor(vendor: Vendor, lan: Lan) {
     this.#vendor = vendor;
-    this.hosts = hosts;
-    this.lan = new Lan(hosts);
+    this.lan = lan;
   }
 
-  /** Everything installed, and raft running everywhere. */
-  async found(): Promise<void> {
-    const license = await this.#vendor.license('Advanced');
-    for (const host of this.hosts) {
-      const installed = await this.install(host, '--tier', 'Advanced', '--license', license);
-      if (installed.code !== 0) throw new Error(installed.stderr);
+  get hosts(): readonly string[] {
+    return this.#hosts;
+  }
+
+  /** Hosts with nothing on them. */
+  async add(...hosts: readonly string[]): Promise<void> {
+    for (const host of hosts) {
+      await this.lan.add(host);
+      this.#hosts.push(host);
     }
-    await this.configure('raft');
-    await Promise.all(this.hosts.map((host) => this.serve(host)));
   }
 
-  install(host: string, ...args: string[]): Promise<Run> {
-    return this.#vendor.install(`host-${host}`, ...args);
+  /** `hyper-install` on that host, which has the registry on its network, with TLS. Throws what it said where it fails. */
+  async install(host: string, command: string, ...args: string[]): Promise<Run> {
+    const registry = command === 'rollback' ? [] : await (this.#registry ??= this.#vendor.serveAt(this.lan.gateway));
+    return this.#runOn(host, [...this.#vendor.installer, command, ...args, ...registry, '--root', this.#rootOf(host)]);
+  }
+
+  /** In place of `install`, where that is not the point. */
+  async installImage(host: string): Promise<void> {
+    await copyInstallation(this.#rootOf(host));
   }
 
   /** Certificates, keys and configurations, as an operator makes them; for hosts that have them, new certificates. */
   async configure(mechanism: string, hosts = this.hosts): Promise<void> {
     const nodes = hosts.map((host) => `${host}=${this.peerAddressOf(host)}`).join();
     const args = ['certs', '--nodes', nodes, '--mechanism', mechanism, '--out', this.#vendor.path('cluster')];
-    const made = await this.#vendor.runtime(`host-${this.hosts[0]}`, ...args);
-    if (made.code !== 0) throw new Error(made.stderr);
+    await this.#runOn(this.hosts[0]!, [process.execPath, this.#programOf(this.hosts[0]!), ...args]);
+    for (const host of hosts) {
+      const file = this.fileOf(host, 'node.yaml');
+      const asReached = (line: string, peer: string): string =>
+        peer === host ? line : `id: ${peer}, address: "${this.lan.addressBetween(host, peer)}"`;
+      writeFileSync(file, readFileSync(file, 'utf8').replaceAll(/id: (\w+), address: "[^"]+"/g, asReached));
+    }
   }
 
   /** Gives the last host a disk that can be filled; before it serves. */
@@ -72,7 +85,7 @@ export class HostCluster {
   }
 
   peerAddressOf(host: string): string {
-    return `${this.lan.addressOf(host)}:${PEERS}`;
+    return this.lan.addressOf(host, 'peers');
   }
 
   /** What the node of that host was given, and what it keeps. */
@@ -84,26 +97,23 @@ export class HostCluster {
     return this.#vendor.path(`data-${host}`);
   }
 
-  /** `hypersync` there. */
-  async command(host: string, ...args: string[]): Promise<Run> {
-    const [command = '', ...space] = this.lan.on(host);
-    return run(command, [...space, process.execPath, this.#programOf(host), ...args, '--output', 'json']);
+  /** `hypersync` there, for the node of that host. Throws what it said where it fails. */
+  command(host: string, ...args: string[]): Promise<Run> {
+    return this.#runOn(host, [process.execPath, this.#programOf(host), ...args]);
+  }
+
+  /** The node of `member` takes in that of `host`, which runs. */
+  async letIn(host: string, member: string): Promise<void> {
+    const peers = readFileSync(this.fileOf(host, 'node.yaml'), 'utf8');
+    const key = new RegExp(`id: ${host}, .*public_key: (\\w+)`).exec(peers)![1]!;
+    await this.command(member, 'members', 'add', `${host}=${this.peerAddressOf(host)}`, '--public-key', key);
   }
 
   /** Until the node says that it runs. `within`: what starts it, instead of the host itself. Throws what it said when it ends. */
   async serve(host: string, flags: readonly string[] = [], within: readonly string[] = []): Promise<void> {
-    const address = this.lan.addressOf(host);
     const [command, ...space] = [...this.lan.on(host), ...within, process.execPath, '--import', OWN_CLOCK];
-    const settings = {
-      config: this.fileOf(host, 'node.yaml'),
-      'data-dir': this.dataOf(host),
-      'bind-address': this.peerAddressOf(host),
-      'client-address': `${address}:${CLIENTS}`,
-      discovery: `dns:${EVERYBODY}:${PEERS}`,
-      output: 'json',
-    };
-    const args = Object.entries(settings).flatMap(([name, value]) => [`--${name}`, value]);
-    const child = spawn(command, [...space, this.#programOf(host), 'serve', ...args, ...flags], {
+    const child = spawn(command, [...space, this.#programOf(host), 'serve', '--output', 'json', ...flags], {
+      env: { ...process.env, ...this.#settingsOf(host) },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     this.#processes.set(host, child);
@@ -127,6 +137,12 @@ export class HostCluster {
     const ended = once(child, 'exit');
     child.kill(signal);
     await ended;
+  }
+
+  /** In order, and with what is installed now. */
+  async restart(host: string): Promise<void> {
+    await this.end(host, 'SIGTERM');
+    await this.serve(host);
   }
 
   signal(host: string, signal: 'SIGSTOP' | 'SIGCONT' | 'SIGHUP' | 'SIGUSR2'): void {
@@ -169,15 +185,44 @@ export class HostCluster {
     return performance.now() - start;
   }
 
+  /** A write that goes to that host and to no other; until it is acknowledged. */
+  async writeAt(host: string): Promise<void> {
+    await this.#ask(host, (client) => client.propose('asked', host, { timeoutMs: 60_000 }));
+  }
+
   async remove(): Promise<void> {
     for (const host of this.#processes.keys()) this.signal(host, 'SIGCONT');
     await Promise.all(this.hosts.map((host) => this.end(host, 'SIGKILL')));
     if (this.#mounted !== null) execFileSync('umount', [this.#mounted]);
-    this.lan.remove();
+    await this.lan.remove();
+  }
+
+  #rootOf(host: string): string {
+    return this.#vendor.path(`host-${host}`);
   }
 
   #programOf(host: string): string {
-    return this.#vendor.path(`host-${host}`, 'current/runtime/runtime.mjs');
+    return `${this.#rootOf(host)}/current/runtime/runtime.mjs`;
+  }
+
+  /** Where it listens is not where it is reached, behind a proxy; and it changes when the host moves. */
+  #settingsOf(host: string): Record<string, string> {
+    const { lan } = this;
+    return {
+      CONSENSUS_CONFIG: this.fileOf(host, 'node.yaml'),
+      CONSENSUS_DATA_DIR: this.dataOf(host),
+      CONSENSUS_BIND_ADDRESS: lan.listenAddressOf(host, 'peers'),
+      CONSENSUS_CLIENT_ADDRESS: lan.listenAddressOf(host, 'clients'),
+      CONSENSUS_API_ADDRESS: lan.listenAddressOf(host, 'api'),
+      ...(lan.discovery === null ? {} : { CONSENSUS_DISCOVERY: lan.discovery }),
+    };
+  }
+
+  async #runOn(host: string, program: readonly string[]): Promise<Run> {
+    const [command = '', ...args] = [...this.lan.on(host), ...program];
+    const done = await run(command, [...args, '--output', 'json'], this.#settingsOf(host));
+    if (done.code === 0) return done;
+    throw new Error(`on ${host}, ${program.slice(1).join(' ')} ended with ${done.code}: ${done.stdout}${done.stderr}`);
   }
 
   async #ask<T>(host: string, question: (client: Client) => Promise<T>): Promise<T> {
@@ -192,7 +237,7 @@ export class HostCluster {
   #connect(as: string, hosts: readonly string[]): Client {
     const file = (name: string): string => readFileSync(this.fileOf(as, name), 'utf8');
     return connect({
-      addresses: hosts.map((host) => `${this.lan.addressOf(host)}:${CLIENTS}`),
+      addresses: hosts.map((host) => this.lan.addressOf(host, 'clients')),
       followsLeader: this.hosts.indexOf(as) % 2 === 1,
       credentials: { ca: file('ca.crt'), certificate: file('node.crt'), key: file('node.key') },
     });

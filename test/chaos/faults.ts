@@ -1,12 +1,14 @@
-import { execFileSync } from 'node:child_process';
 import { closeSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Prng } from '@hypersync/consensus-kit';
 import { issueCertificates } from '@hypersync/network';
+import type { Vendor } from '../e2e/vendor.ts';
 import { hasSmallDisk, type HostCluster } from './cluster.ts';
 import { Attacker, type Target } from './hostile.ts';
+import type { Lan } from './lan.ts';
 import { damageLog, tearLog } from './log-end.ts';
+import { missingPrograms } from './programs.ts';
 
 /** One host, and what may happen to it. */
 export interface Blow {
@@ -18,8 +20,10 @@ export interface Blow {
 export interface Fault {
   /** As people call it: in the ledger, and for `--only`. */
   readonly name: string;
-  /** Programs that it needs. */
-  readonly programs?: readonly string[];
+  /** Why it cannot happen here; null, and by default: it can. */
+  readonly lacks?: (lan: Lan) => string | null;
+  /** Once, before any node runs. */
+  readonly prepare?: (cluster: HostCluster, vendor: Vendor) => Promise<void>;
   /** Whom it can hit; default: anybody. */
   readonly hosts?: (all: readonly string[]) => readonly string[];
   /** Strikes. What it returns heals, and throws where the host did not take it as it should. */
@@ -38,6 +42,7 @@ const killed: Fault = {
 
 const moved: Fault = {
   name: 'killed, and back at another address',
+  lacks: (lan) => lan.lacks('move'),
   async strike({ cluster, host }) {
     await cluster.end(host, 'SIGKILL');
     cluster.lan.move(host);
@@ -47,7 +52,7 @@ const moved: Fault = {
 
 const rebooted: Fault = {
   name: 'killed, and back with another monotonic clock',
-  programs: ['unshare'],
+  lacks: (lan) => lan.lacks('privileges') ?? missingPrograms('unshare'),
   async strike({ cluster, host, random }) {
     await cluster.end(host, 'SIGKILL');
     const offset = random.between(1, 1_000_000);
@@ -97,7 +102,7 @@ const apart: Fault = {
 
 const badLine: Fault = {
   name: 'a line with 20 to 60 ms and 2 % loss each way',
-  programs: ['vde_switch', 'wirefilter'],
+  lacks: (lan) => lan.lacks('disturb'),
   async strike({ cluster, host }) {
     const line = await cluster.lan.disturb(host);
     return () => line.close();
@@ -118,6 +123,8 @@ const MOST_BULK = 60;
 
 const full: Fault = {
   name: 'disk full',
+  lacks: (lan) => lan.lacks('privileges'),
+  prepare: async (cluster) => cluster.mountSmallDisk(),
   hosts: (all) => all.filter(hasSmallDisk),
   async strike(blow) {
     const { cluster, host } = blow;
@@ -177,17 +184,11 @@ const damaged: Fault = {
     );
     if (!refused.includes('HS-2024')) throw new Error(`${host} starts with a damaged log: it said ${refused}`);
     return async () => {
-      const administer = async (...args: string[]): Promise<void> => {
-        const done = await cluster.command(first, 'members', ...args, '--config', cluster.fileOf(first, 'node.yaml'));
-        if (done.code !== 0) throw new Error(`members ${args.join(' ')}: ${done.stderr}`);
-      };
-      await administer('remove', host);
+      await cluster.command(first, 'members', 'remove', host);
       for (const name of readdirSync(cluster.dataOf(host)))
         rmSync(join(cluster.dataOf(host), name), { recursive: true });
       await cluster.serve(host, ['--join', 'true']);
-      const peers = readFileSync(cluster.fileOf(host, 'node.yaml'), 'utf8');
-      const key = new RegExp(`id: ${host}, .*public_key: (\\w+)`).exec(peers)![1]!;
-      await administer('add', `${host}=${cluster.peerAddressOf(host)}`, '--public-key', key);
+      await cluster.letIn(host, first);
     };
   },
 };
@@ -206,12 +207,12 @@ function problemsWith(blow: Blow): Promise<readonly (string | null)[]> {
 
 const expired: Fault = {
   name: 'certificate expired, then renewed',
-  programs: ['ss'],
+  lacks: (lan) => lan.lacks('hangUp'),
   async strike(blow) {
     const { cluster, host } = blow;
     const read = (path: string): string => readFileSync(cluster.fileOf(host, path), 'utf8');
     const authority = { certificate: read('ca.crt'), key: read('../ca.key') };
-    const address = cluster.lan.addressOf(host);
+    const [address = ''] = cluster.peerAddressOf(host).split(':');
     // An hour of its life is over when it is issued.
     const days = (3_600_000 + LIVES_MS) / 86_400_000;
     const issued = issueCertificates({ nodes: [{ id: host, hosts: [address] }], authority, days }).nodes.get(host)!;
@@ -250,8 +251,7 @@ function attacked(name: string, code: string, attack: (blow: Blow, target: Targe
         await attacker.stop();
         if (growth > MOST_GROWTH) throw new Error(`${host} took ${growth} MiB under attack`);
         // Told once a minute at most, and at the end.
-        await cluster.end(host, 'SIGTERM');
-        await cluster.serve(host);
+        await cluster.restart(host);
         if (refusals(cluster, host, code) <= written)
           throw new Error(`${host} did not write down that it was attacked`);
       };
@@ -285,12 +285,14 @@ const migrated: Fault = {
 
 const upgraded: Fault = {
   name: 'plugin upgraded, then rolled back',
+  async prepare(_, vendor) {
+    await vendor.publish('build', 'raft', '--version', '1.0.1');
+    await vendor.publish('publish');
+  },
   async strike({ cluster, host }) {
     const change = async (command: string): Promise<void> => {
-      const done = await cluster.install(host, command);
-      if (done.code !== 0) throw new Error(`${command}: ${done.stderr}`);
-      await cluster.end(host, 'SIGTERM');
-      await cluster.serve(host);
+      await cluster.install(host, command);
+      await cluster.restart(host);
     };
     await change('upgrade');
     return () => change('rollback');
@@ -325,14 +327,17 @@ export const FAULTS: readonly Fault[] = [
   upgraded,
 ];
 
-/** Those that this machine lacks the programs for, and which. */
-export function missingPrograms({ programs = [] }: Fault): readonly string[] {
-  return programs.filter((program) => {
-    try {
-      execFileSync('sh', ['-c', `command -v ${program}`], { stdio: 'ignore' });
-      return false;
-    } catch {
-      return true;
-    }
-  });
+/** For the one minute: what happens to a process and its network, and is over in a few seconds. */
+export const QUICK_FAULTS: readonly Fault[] = [moved, torn, frozen, unplugged, mute, apart, badLine, clock];
+
+/** Those that can happen on this network and machine, and a line for each of the others. */
+export function sortOut(
+  faults: readonly Fault[],
+  lan: Lan,
+): { possible: readonly Fault[]; missing: readonly string[] } {
+  const all = faults.map((fault) => ({ fault, reason: fault.lacks?.(lan) ?? null }));
+  return {
+    possible: all.filter(({ reason }) => reason === null).map(({ fault }) => fault),
+    missing: all.filter(({ reason }) => reason !== null).map(({ fault, reason }) => `${fault.name}: ${reason}`),
+  };
 }

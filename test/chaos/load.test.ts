@@ -1,7 +1,9 @@
+import { readFileSync, rmSync } from 'node:fs';
 import { HyperSyncError } from '@hypersync/base';
 import type { Client } from '@hypersync/client';
 import { expect, it } from 'vitest';
-import { Load } from './load.ts';
+import { HISTORY, judge } from './judge.ts';
+import { BUSY, Load } from './load.ts';
 
 it('the last reading finds a single lost write, and does not pass without an answer', async () => {
   const values = new Map<string, number>();
@@ -9,7 +11,7 @@ it('the last reading finds a single lost write, and does not pass without an ans
     propose: async (key: string, value: number) => void values.set(key, value),
     read: async (key: string) => ({ value: values.has(key) ? { json: () => values.get(key) } : undefined }),
   } as unknown as Client;
-  const load = new Load([client]);
+  const load = new Load([client], BUSY);
   await load.progress(8, 30_000);
   await load.stop();
   await load.readAll(client);
@@ -18,4 +20,13 @@ it('the last reading finds a single lost write, and does not pass without an ans
   await expect(load.readAll(silent)).rejects.toMatchObject({ code: 'HS-2017' });
   values.delete('once-0-3');
   await expect(load.readAll(client)).rejects.toThrow('lost: once-0-3');
+});
+
+it('the judge refuses a read that misses an acknowledged write, and keeps that history', () => {
+  const write = { client: 0, op: 'write', key: 'x', value: 1, call: 1, return: 2 } as const;
+  const read = { client: 1, op: 'read', key: 'x', call: 3, return: 4 } as const;
+  expect(judge({ lines: [write, { ...read, output: 1 }] })).toMatch(/^linearizable/);
+  expect(() => judge({ lines: [write, { ...read, output: null }] })).toThrow('no order explains');
+  expect(readFileSync(HISTORY, 'utf8')).toContain('"output":null');
+  rmSync(HISTORY);
 });

@@ -1,3 +1,4 @@
+import { setTimeout as pause } from 'node:timers/promises';
 import { HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { Client } from '@hypersync/client';
 
@@ -15,9 +16,19 @@ interface Line {
 const KEYS = ['x', 'y', 'z'];
 /** For each operation, its repetitions included. */
 const TIMEOUT_MS = 20_000;
-const PAUSE_MS = 20;
 /** Reads at once, in the end. */
 const READERS = 16;
+
+/** All callers begin their operations on the same beat, so that they meet however few they are. */
+export interface Pace {
+  readonly beatMs: number;
+  /** Of each client. */
+  readonly callers: number;
+}
+
+export const BUSY: Pace = { beatMs: 20, callers: 1 };
+/** For `npm test`: what costs a cluster is each time that it wakes up, syncs and signs, much less how many operations come then. */
+export const SPARING: Pace = { beatMs: 100, callers: 2 };
 
 /**
  * Clients that write and read the same keys at once, and note what they were told and when: a history to be judged. A lost write to such a key is
@@ -28,16 +39,19 @@ export class Load {
   /** When writes were acknowledged. */
   readonly acknowledged: number[] = [];
   readonly #name: string;
+  readonly #beatMs: number;
   readonly #keys: readonly string[];
   readonly #running: Promise<void>;
   #over = false;
   #next = 0;
 
   /** `name`: begins its keys, which are nobody else's. */
-  constructor(clients: readonly Client[], name = '') {
+  constructor(clients: readonly Client[], { beatMs, callers }: Pace, name = '') {
+    this.#beatMs = beatMs;
     this.#name = name;
     this.#keys = KEYS.map((key) => `${name}${key}`);
-    this.#running = Promise.all(clients.map((client, i) => this.#run(client, i))).then(() => {});
+    const all = clients.flatMap((client) => Array.from({ length: callers }, () => client));
+    this.#running = Promise.all(all.map((client, i) => this.#run(client, i))).then(() => {});
   }
 
   /** The longest time without an acknowledged write since then, milliseconds. */
@@ -52,7 +66,7 @@ export class Load {
     while (this.acknowledged.length < wanted) {
       if (performance.now() > deadline)
         throw new Error(`${this.acknowledged.length} of ${wanted} writes within ${withinMs} ms`);
-      await pause();
+      await this.#beat();
     }
   }
 
@@ -80,8 +94,13 @@ export class Load {
       if (i % 4 === 3) await this.#write(client, number, `${this.#name}once-${number}-${i}`);
       else if ((i + number) % 3 === 0) await this.#read(client, number, key).catch(demandOurs);
       else await this.#write(client, number, key);
-      await pause();
+      await this.#beat();
     }
+  }
+
+  #beat(): Promise<void> {
+    // Not the one that is just due: a timer may be a millisecond early.
+    return pause(this.#beatMs + 1 - ((performance.now() + 1) % this.#beatMs));
   }
 
   async #write(client: Client, number: number, key: string): Promise<void> {
@@ -112,8 +131,4 @@ async function valueOf(client: Client, key: string): Promise<number | null> {
 /** Whoever has no answer is told so in our words; anything else is a fault of the program. */
 function demandOurs(thrown: unknown): asserts thrown is HyperSyncError {
   if (!isHyperSyncError(thrown)) throw thrown;
-}
-
-function pause(): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
 }

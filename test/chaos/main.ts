@@ -1,11 +1,13 @@
-// `npm run chaos -- --minutes 30 --ledger`: hosts in network namespaces, whom one thing after the other happens while clients write
+// `npm run chaos -- --minutes 30 --ledger`: hosts with networks of their own, whom one thing after the other happens while clients write
 // and read. Each round has keys of its own, and its history is judged; in the end everything is read once more.
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { setup } from '../e2e/shared.ts';
 import { Vendor } from '../e2e/vendor.ts';
-import { FAULTS, missingPrograms, type Fault } from './faults.ts';
-import { withoutLan } from './lan.ts';
+import { FAULTS, sortOut, type Fault } from './faults.ts';
 import { LEDGER, ledgerText } from './ledger.ts';
+import { BUSY } from './load.ts';
+import { openLan } from './open-lan.ts';
 import { Trial } from './trial.ts';
 
 const USAGE = `usage: npm run chaos -- [options]
@@ -15,7 +17,8 @@ const USAGE = `usage: npm run chaos -- [options]
   --only NAME  a kind of fault (repeatable); default: all
   --ledger     write what was seen to test/chaos/ledger.md
 
-Needs root, and the Debian packages iproute2, vde-switch and vde-wirefilter; what lacks its programs is left out, and told.
+All kinds need root, and the Debian packages iproute2, vde-switch and vde-wirefilter. Without network namespaces, or with
+HYPERSYNC_LAN=loopback, proxies on loopback stand in. What cannot happen here is left out, and told.
 Kinds: ${FAULTS.map(({ name }) => name).join('; ')}.
 `;
 
@@ -53,20 +56,23 @@ function parse(args: readonly string[]): Options | 'help' {
 }
 
 async function main({ minutes, seed, faults, ledger }: Options): Promise<void> {
-  const missing = faults.flatMap((fault) => missingPrograms(fault).map((program) => `${fault.name}: no ${program}`));
-  for (const line of missing) process.stdout.write(`left out: ${line}\n`);
-  const possible = faults.filter((fault) => missingPrograms(fault).length === 0);
+  const removeShared = setup();
   const vendor = await Vendor.create();
-  const trial = new Trial(vendor, seed);
+  const lan = openLan();
+  const { possible, missing } = sortOut(faults, lan);
+  for (const line of missing) process.stdout.write(`left out: ${line}\n`);
+  const trial = new Trial(vendor, lan, { faults: possible, seed, pace: BUSY, mostWrites: 300 });
   const end = async (): Promise<void> => {
     await trial.end();
     await vendor.close();
+    removeShared();
   };
   process.once('SIGINT', () => void end().finally(() => process.exit(130)));
   try {
+    if (possible.length === 0) throw new Error('none of these faults can happen here');
     await trial.begin();
-    const rounds = await trial.run(possible, minutes * 60_000, (line) => process.stdout.write(`${line}\n`));
-    const text = ledgerText({ minutes, seed, rounds, missing });
+    const rounds = await trial.run(minutes * 60_000, (line) => process.stdout.write(`${line}\n`));
+    const text = ledgerText({ network: lan.kind, minutes, seed, rounds, missing });
     process.stdout.write(`\n${text}`);
     if (ledger) writeFileSync(LEDGER, text);
   } finally {
@@ -76,9 +82,7 @@ async function main({ minutes, seed, faults, ledger }: Options): Promise<void> {
 
 try {
   const options = parse(process.argv.slice(2));
-  const reason = withoutLan();
   if (options === 'help') process.stdout.write(USAGE);
-  else if (reason !== null) throw new Error(reason);
   else await main(options);
 } catch (error) {
   process.stderr.write(`chaos: ${(error as Error).message}\n`);

@@ -1,17 +1,15 @@
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { Client } from '@hypersync/client';
 import { Prng } from '@hypersync/consensus-kit';
 import type { Vendor } from '../e2e/vendor.ts';
 import { HostCluster } from './cluster.ts';
 import type { Fault } from './faults.ts';
 import { judge } from './judge.ts';
-import { Load } from './load.ts';
+import type { Lan } from './lan.ts';
+import { Load, type Pace } from './load.ts';
 
 const HOSTS = ['a', 'b', 'c', 'd'];
 /** Writes before a fault, and at least so many while it lasts. */
 const FEW = 20;
-const MOST = 300;
 /** For these; long enough for every client to find another node. */
 const PATIENCE_MS = 60_000;
 
@@ -27,32 +25,43 @@ export interface Round {
   readonly unknown: number;
 }
 
+interface Plan {
+  readonly faults: readonly Fault[];
+  readonly seed: number;
+  readonly pace: Pace;
+  /** A fault lasts for at most so many writes. */
+  readonly mostWrites: number;
+}
+
 /** A cluster to which one fault after the other happens, under load. */
 export class Trial {
   readonly #vendor: Vendor;
-  readonly #seed: number;
+  readonly #plan: Plan;
   readonly #random: Prng;
   readonly #cluster: HostCluster;
   readonly #loads: Load[] = [];
   #clients: readonly Client[] = [];
 
-  constructor(vendor: Vendor, seed: number) {
+  constructor(vendor: Vendor, lan: Lan, plan: Plan) {
     this.#vendor = vendor;
-    this.#seed = seed;
-    this.#random = new Prng(seed);
-    this.#cluster = new HostCluster(vendor, HOSTS);
+    this.#plan = plan;
+    this.#random = new Prng(plan.seed);
+    this.#cluster = new HostCluster(vendor, lan);
   }
 
+  /** Everything installed, and raft running everywhere. */
   async begin(): Promise<void> {
-    this.#cluster.mountSmallDisk();
-    await this.#cluster.found();
-    // For who upgrades.
-    await this.#vendor.publish('build', 'raft', '--version', '1.0.1');
-    await this.#vendor.publish('publish');
+    const cluster = this.#cluster;
+    await cluster.add(...HOSTS);
+    for (const host of HOSTS) await cluster.installImage(host);
+    for (const { prepare } of this.#plan.faults) await prepare?.(cluster, this.#vendor);
+    await cluster.configure('raft');
+    await Promise.all(HOSTS.map((host) => cluster.serve(host)));
   }
 
   /** All kinds in another order each time, until the time is over and each had its turn. Throws where a promise was broken. */
-  async run(faults: readonly Fault[], ms: number, tell: (line: string) => void): Promise<readonly Round[]> {
+  async run(ms: number, tell: (line: string) => void): Promise<readonly Round[]> {
+    const { faults } = this.#plan;
     const rounds: Round[] = [];
     for (const until = performance.now() + ms; rounds.length < faults.length || performance.now() < until;) {
       for (const fault of this.#random.shuffle(faults)) {
@@ -79,14 +88,14 @@ export class Trial {
     const [cluster, random] = [this.#cluster, this.#random];
     for (const client of this.#clients) client.close();
     this.#clients = HOSTS.map((host) => cluster.client(host));
-    const load = new Load(this.#clients, `${number}`);
+    const load = new Load(this.#clients, this.#plan.pace, `${number}`);
     this.#loads.push(load);
     await load.progress(FEW, PATIENCE_MS);
-    const host = await this.#victim(fault);
+    const host = await this.#victim(fault, number <= this.#plan.faults.length);
     try {
       const start = performance.now();
       const heal = await fault.strike({ cluster, host, random });
-      await load.progress(random.between(FEW, MOST), PATIENCE_MS);
+      await load.progress(random.between(FEW, this.#plan.mostWrites), PATIENCE_MS);
       const healed = performance.now();
       await heal();
       await cluster.back(host);
@@ -94,7 +103,7 @@ export class Trial {
       await load.progress(FEW, PATIENCE_MS);
       const gap = load.gapSince(start);
       await load.stop();
-      await this.#judge(load, number);
+      await this.#judge(load);
       const unknown = load.lines.filter(({ info }) => info === true).length;
       return { fault: fault.name, host, gap, back, operations: load.lines.length, unknown };
     } catch (cause) {
@@ -102,23 +111,21 @@ export class Trial {
     }
   }
 
-  /** Half of the time the one that leads. */
-  async #victim({ hosts = (all) => all }: Fault): Promise<string> {
+  /** The one that leads: always the first time, so that a short trial has the hard case of each fault, and then half of the time. */
+  async #victim({ hosts = (all) => all }: Fault, isFirstTime: boolean): Promise<string> {
     const possible = hosts(HOSTS);
-    const { leader } = await this.#cluster.report(HOSTS[0]!);
-    const leads = possible.filter((host) => host === leader);
-    return this.#random.pick(leads.length > 0 && this.#random.chance(1, 2) ? leads : possible);
+    const leader = await this.#cluster.leading(HOSTS[0]!);
+    const hitsLeader = possible.includes(leader) && (isFirstTime || this.#random.chance(1, 2));
+    return hitsLeader ? leader : this.#random.pick(possible);
   }
 
   /** Whatever happened since: what was acknowledged once is there. */
   async #judgeAgain(): Promise<void> {
-    for (const [i, load] of this.#loads.entries()) await this.#judge(load, i + 1);
+    for (const load of this.#loads) await this.#judge(load);
   }
 
-  async #judge(load: Load, number: number): Promise<void> {
+  async #judge(load: Load): Promise<void> {
     await load.readAll(this.#random.pick(this.#clients));
-    const file = join(tmpdir(), `hypersync-chaos-${this.#seed}-${number}.jsonl`);
-    const { code, stdout, stderr } = await judge(load, file);
-    if (code !== 0) throw new Error(`round ${number} told clients what no order explains; ${file}\n${stdout}${stderr}`);
+    judge(load);
   }
 }

@@ -27,7 +27,7 @@ let vendor: Vendor;
 let pro = '';
 beforeAll(async () => {
   vendor = await Vendor.create();
-  pro = await vendor.license('PRO');
+  [pro] = await Promise.all([vendor.license('PRO'), vendor.serve()]);
 });
 afterAll(async () => vendor.close());
 

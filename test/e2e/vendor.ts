@@ -1,13 +1,21 @@
-import { spawn, type ChildProcess } from 'node:child_process';
+import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, lstatSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { systemClock } from '@hypersync/base';
+import { loadCatalog } from '@hypersync/manifest';
+import { issueCertificates } from '@hypersync/network';
+import { secretOf } from '@hypersync/registry-client';
 import { freePort } from '../../packages/network/src/free-port.ts';
+import { publish } from '../../packages/publisher/src/publish.ts';
+import { openWorkspace } from '../../packages/publisher/src/workspace.ts';
+import { madeOnce, removeTree } from './shared.ts';
 
 const CHECKOUT = fileURLToPath(new URL('../..', import.meta.url));
+const PASSPHRASE = 'a passphrase for one test run';
 
 export interface Run {
   readonly code: number | null;
@@ -42,22 +50,36 @@ export async function run(command: string, args: readonly string[], env: Record<
   return { code, stdout, stderr, json };
 }
 
-/** A vendor with everything published, its registry running, and its installer bundle; all by the real programs. */
-export class Vendor {
-  readonly folder = mkdtempSync(join(tmpdir(), 'hypersync e2e '));
-  #server: ChildProcess | null = null;
-  address = '';
+/** With its links and modes as they are. */
+export function copyTree(from: string, to: string): void {
+  execFileSync('cp', ['-a', `${from}/.`, to]);
+}
 
+/** A vendor with everything published and its installer bundle; all by the real programs. */
+export class Vendor {
+  readonly folder: string;
+  #server: ChildProcess | null = null;
+
+  private constructor(folder: string) {
+    this.folder = folder;
+  }
+
+  /** To do with it what one likes: a copy of the one that is built once for a run. Its registry does not run yet. */
   static async create(): Promise<Vendor> {
-    const vendor = new Vendor();
-    writeFileSync(vendor.path('pass'), 'a passphrase for one test run\n', { mode: 0o600 });
-    vendor.address = `http://127.0.0.1:${await freePort()}`;
-    await vendor.publish('init', '--vendor', 'End to End', '--registry', vendor.address);
-    await vendor.publish('build');
-    await vendor.publish('publish');
-    await vendor.publish('installer', '--out', vendor.folder);
-    await vendor.#serve();
+    const built = await madeOnce('vendor', (folder) => new Vendor(folder).#build());
+    const vendor = new Vendor(mkdtempSync(join(tmpdir(), 'hypersync e2e ')));
+    copyTree(built, vendor.folder);
     return vendor;
+  }
+
+  /** Of its registry, as it is compiled into its installer. */
+  get address(): string {
+    return (JSON.parse(readFileSync(this.path('vendor/vendor.json'), 'utf8')) as { registry: string }).registry;
+  }
+
+  /** What starts its installer. */
+  get installer(): readonly [string, string] {
+    return [process.execPath, this.path('hyper-install', 'hyper-install.mjs')];
   }
 
   path(...parts: string[]): string {
@@ -78,6 +100,17 @@ export class Vendor {
     return done;
   }
 
+  /**
+   * Publishes what is built, as a vendor whose tier Advanced has only these mechanisms. Each change of an installation ends with a
+   * self-test of all its plugins, and that of twelve takes seconds.
+   */
+  async publishAdvancedWith(mechanisms: readonly string[]): Promise<void> {
+    const all = loadCatalog();
+    const tiers = all.tiers.map((tier) => (tier.id === 'advanced' ? { ...tier, mechanisms } : tier));
+    const workspace = openWorkspace({ directory: this.path('vendor'), clock: systemClock });
+    await publish(workspace, secretOf(PASSPHRASE), { catalog: { ...all, tiers } });
+  }
+
   async license(tier: string): Promise<string> {
     const file = this.path(`${tier}.jwt`);
     await this.publish('license', 'issue', '--customer', 'Customer', '--tier', tier, '--out', file);
@@ -86,29 +119,32 @@ export class Vendor {
 
   /** The vendor's bundle, with JSON output, on one host. */
   install(root: string, ...args: string[]): Promise<Run> {
-    const bundle = this.path('hyper-install', 'hyper-install.mjs');
-    return run(process.execPath, [bundle, ...args, '--root', this.path(root), '--output', 'json']);
+    const [node, bundle] = this.installer;
+    return run(node, [bundle, ...args, '--root', this.path(root), '--output', 'json']);
   }
 
   runtime(root: string, ...args: string[]): Promise<Run> {
     return run(process.execPath, [this.path(root, 'current/runtime/runtime.mjs'), ...args, '--output', 'json']);
   }
 
-  async #serve(): Promise<void> {
-    const args = [
-      'serve',
-      '--tree',
-      this.path('vendor', 'tree'),
-      '--port',
-      new URL(this.address).port,
-      '--log-level',
-      'silent',
-    ];
-    const server = spawn(process.execPath, [join(CHECKOUT, 'registry/src/main.ts'), ...args], {
-      stdio: ['ignore', 'pipe', 'inherit'],
-    });
-    this.#server = server;
-    await once(server.stdout, 'data');
+  /** Its registry at its own address. All copies have the same, so this is for one file of a run; others use `serveAt`. */
+  serve(): Promise<void> {
+    return this.#serve('--port', new URL(this.address).port);
+  }
+
+  /** Its registry at another address of this machine, with TLS. Returns the flags that send an installer there. */
+  async serveAt(host: string): Promise<readonly string[]> {
+    const { authority, nodes } = issueCertificates({ nodes: [{ id: 'registry', hosts: [host] }] });
+    const { certificate, key } = nodes.get('registry')!;
+    const file = (name: string, text: string): string => {
+      writeFileSync(this.path(name), text, { mode: 0o600 });
+      return this.path(name);
+    };
+    const port = String(await freePort());
+    const origin = `https://${host}:${port}`;
+    const tls = ['--tls-cert', file('registry.crt', certificate), '--tls-key', file('registry.key', key)];
+    await this.#serve('--host', host, '--port', port, '--origin', origin, ...tls);
+    return ['--registry', origin, '--ca', file('registry-ca.crt', authority.certificate)];
   }
 
   /** No registry any more; who still knocks at its door is counted. */
@@ -127,8 +163,31 @@ export class Vendor {
     } finally {
       door.close();
       await once(door, 'close');
-      await this.#serve();
+      await this.serve();
     }
+  }
+
+  async close(): Promise<void> {
+    await this.#stop();
+    removeTree(this.folder);
+  }
+
+  async #build(): Promise<void> {
+    writeFileSync(this.path('pass'), `${PASSPHRASE}\n`, { mode: 0o600 });
+    await this.publish('init', '--vendor', 'End to End', '--registry', `http://127.0.0.1:${await freePort()}`);
+    await this.publish('build');
+    await this.publish('publish');
+    await this.publish('installer', '--out', this.folder);
+  }
+
+  async #serve(...where: readonly string[]): Promise<void> {
+    const args = ['serve', '--tree', this.path('vendor', 'tree'), ...where, '--log-level', 'silent'];
+    const server = spawn(process.execPath, [join(CHECKOUT, 'registry/src/main.ts'), ...args], {
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
+    const [first] = await Promise.race([once(server.stdout, 'data'), once(server, 'exit')]);
+    if (!Buffer.isBuffer(first)) throw new Error(`hyper-registry ended with ${first}`);
+    this.#server = server;
   }
 
   async #stop(): Promise<void> {
@@ -138,17 +197,4 @@ export class Vendor {
     server.kill();
     await once(server, 'close');
   }
-
-  async close(): Promise<void> {
-    await this.#stop();
-    openFolders(this.folder);
-    rmSync(this.folder, { recursive: true, force: true });
-  }
-}
-
-/** Installed trees are read-only folders, which only root may delete as they are. */
-function openFolders(path: string): void {
-  if (!lstatSync(path).isDirectory()) return;
-  chmodSync(path, 0o700);
-  for (const name of readdirSync(path)) openFolders(join(path, name));
 }

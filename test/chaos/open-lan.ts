@@ -1,0 +1,13 @@
+import type { Lan } from './lan.ts';
+import { LoopbackLan } from './loopback-lan.ts';
+import { NamespaceLan, withoutNamespaces } from './namespace-lan.ts';
+
+/** Namespaces where the machine allows them; else, or with HYPERSYNC_LAN=loopback, proxies. */
+export function openLan(): Lan {
+  if (process.env['HYPERSYNC_LAN'] === 'loopback') return new LoopbackLan();
+  const reason = withoutNamespaces();
+  if (reason === null) return new NamespaceLan();
+  // What judges a change must not get weaker unnoticed.
+  if (process.env['HYPERSYNC_STRICT'] === '1') throw new Error(`HYPERSYNC_STRICT=1 takes no proxies, and ${reason}.`);
+  return new LoopbackLan();
+}

@@ -1,0 +1,28 @@
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { madeOnce } from './shared.ts';
+import { copyTree, Vendor, type Run } from './vendor.ts';
+
+/**
+ * Gives `root` what `hyper-install --tier "QM Imperium"` left on a host: all fourteen mechanisms, self-tested. That is done once for a
+ * run, and copied like the image of a disk. Returns what the installer said.
+ */
+export async function copyInstallation(root: string): Promise<Run> {
+  const folder = await madeOnce('installation', install);
+  mkdirSync(root);
+  copyTree(join(folder, 'root'), root);
+  return JSON.parse(readFileSync(join(folder, 'said.json'), 'utf8')) as Run;
+}
+
+async function install(folder: string): Promise<void> {
+  const vendor = await Vendor.create();
+  try {
+    const [license, registry] = await Promise.all([vendor.license('QM Imperium'), vendor.serveAt('127.0.0.1')]);
+    const said = await vendor.install('root', '--tier', 'QM Imperium', '--license', license, ...registry);
+    if (said.code !== 0) throw new Error(`hyper-install ended with ${said.code}:\n${said.stdout}${said.stderr}`);
+    copyTree(vendor.path('root'), join(folder, 'root'));
+    writeFileSync(join(folder, 'said.json'), JSON.stringify(said));
+  } finally {
+    await vendor.close();
+  }
+}

@@ -1,0 +1,157 @@
+import { readFileSync } from 'node:fs';
+import { connect, type Client } from '@hypersync/client';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { HostCluster } from '../chaos/cluster.ts';
+import { judge } from '../chaos/judge.ts';
+import { Load, SPARING } from '../chaos/load.ts';
+import { openLan } from '../chaos/open-lan.ts';
+import { Vendor } from './vendor.ts';
+
+const THREE = ['a', 'b', 'c'];
+const FOUR = [...THREE, 'd'];
+const MECHANISMS = ['pbft', 'raft'];
+
+const told: string[] = [];
+const clients: Client[] = [];
+let vendor: Vendor;
+let cluster: HostCluster;
+let license: string;
+let load: Load;
+
+beforeAll(async () => {
+  vendor = await Vendor.create();
+  await vendor.publishAdvancedWith(MECHANISMS);
+  // Built now, published later: then no client has to go on writing meanwhile.
+  [license] = await Promise.all([vendor.license('Advanced'), vendor.publish('build', 'pbft', '--version', '1.0.1')]);
+  cluster = new HostCluster(vendor, openLan());
+  await cluster.add(...THREE);
+  told.push(`three hosts ${cluster.lan.kind}`);
+});
+afterAll(async () => {
+  const stopped = load?.stop();
+  for (const client of clients) client.close();
+  await stopped;
+  await cluster?.remove();
+  await vendor?.close();
+  console.log(told.join('\n'));
+});
+
+/** Does something, demands that writes go on after it, and tells how long none was acknowledged. */
+async function survive(what: string, act: () => unknown): Promise<void> {
+  const start = performance.now();
+  await act();
+  await load.progress(30, 30_000);
+  told.push(`${what}: longest time without an acknowledged write ${Math.round(load.gapSince(start))} ms`);
+}
+
+async function install(host: string): Promise<void> {
+  const { json } = await cluster.install(host, '--tier', 'Advanced', '--license', license);
+  expect(json).toMatchObject({ tier: 'advanced', generation: 1, selfTest: { ok: true } });
+}
+
+/** Each of the three once; who leads comes last, so it is hit while it still does. */
+async function inTurn(): Promise<readonly string[]> {
+  const leader = await cluster.leading('a');
+  return [...THREE.filter((host) => host !== leader), leader];
+}
+
+/** As each of them says of itself. */
+async function allRun(hosts: readonly string[], what: object): Promise<void> {
+  for (const host of hosts) await expect.poll(() => cluster.report(host), { timeout: 30_000 }).toMatchObject(what);
+}
+
+/** One story: each part goes on where the last one ended, and from the third on clients write and read all the time. */
+describe('three hosts', () => {
+  it('install with hyper-install, each over its own network', async () => {
+    await Promise.all(THREE.map(install));
+  });
+
+  it('run hypersync serve with mutual TLS: who shows no certificate stays outside', async () => {
+    await cluster.configure('raft');
+    await Promise.all(THREE.map((host) => cluster.serve(host)));
+    await allRun(THREE, { epoch: 1, mechanism: { id: 'raft' }, members: THREE.map((id) => ({ id })) });
+    const ca = readFileSync(cluster.fileOf('a', 'ca.crt'), 'utf8');
+    const stranger = connect({ addresses: [cluster.lan.addressOf('a', 'clients')], credentials: { ca } });
+    clients.push(stranger);
+    await expect(stranger.status()).rejects.toMatchObject({ code: 'HS-2210' });
+  });
+
+  it('take writes through the client', async () => {
+    const writers = THREE.map((host) => cluster.client(host));
+    clients.push(...writers);
+    load = new Load(writers, SPARING);
+    await load.progress(20, 30_000);
+  });
+
+  it('go on when any one is killed, which then comes back', async () => {
+    for (const host of await inTurn()) {
+      await survive(`${host} killed`, () => cluster.end(host, 'SIGKILL'));
+      await cluster.serve(host);
+      await cluster.back(host);
+    }
+  });
+
+  it('go on when any one is partitioned, which acknowledges nothing meanwhile to the clients that still reach it', async () => {
+    const { lan } = cluster;
+    for (const host of await inTurn()) {
+      const ways = THREE.filter((other) => other !== host).flatMap((other) => [
+        [host, other] as const,
+        [other, host] as const,
+      ]);
+      for (const way of ways) lan.silence(...way);
+      let isAcknowledged = false;
+      const written = cluster.writeAt(host).then(() => (isAcknowledged = true));
+      await survive(`${host} partitioned`, () => cluster.report(host));
+      expect(isAcknowledged).toBe(false);
+      for (const way of ways) lan.unsilence(...way);
+      await written;
+    }
+  });
+
+  it('take in a fourth, since pbft needs four', async () => {
+    await cluster.add('d');
+    await install('d');
+    await cluster.configure('raft', ['d']);
+    await cluster.serve('d');
+    await survive('d joins', () => cluster.letIn('d', 'a'));
+    await allRun(FOUR, { epoch: 2, members: FOUR.map((id) => ({ id })) });
+  });
+
+  it('migrate from raft to pbft under load', async () => {
+    await survive('raft to pbft', () => cluster.command('a', 'migrate', 'start', '--to', 'pbft'));
+    await allRun(FOUR, { epoch: 3, mechanism: { id: 'pbft', version: '1.0.0' } });
+  });
+
+  /** The installer changes the disk; the node runs that from its next start on. */
+  async function change(hosts: readonly string[], command: string, version: string): Promise<void> {
+    await Promise.all(hosts.map((host) => cluster.install(host, command)));
+    for (const host of hosts) {
+      await survive(`${host}: ${command}`, () => cluster.restart(host));
+      await allRun([host], { mechanism: { id: 'pbft', version } });
+      await cluster.back(host);
+    }
+  }
+
+  it('upgrade the plugin that runs, host by host', async () => {
+    await vendor.publishAdvancedWith(MECHANISMS);
+    // A backup and the primary; the other two go on with the old version beside them.
+    await change(['d', 'a'], 'upgrade', '1.0.1');
+    await allRun(['b', 'c'], { mechanism: { version: '1.0.0' } });
+  });
+
+  it('roll back: the plugin on a host, and the cluster to raft', async () => {
+    await change(['d'], 'rollback', '1.0.0');
+    const back = { mechanism: 'raft', allowWeaker: true };
+    // Members of pbft may lie, so the word of one is not enough.
+    await survive('pbft to raft', () => Promise.all(['b', 'c'].map((host) => cluster.migrate(host, back))));
+    await allRun(FOUR, { epoch: 4, mechanism: { id: 'raft' } });
+  });
+
+  it('told all clients one story, and lost no write', async () => {
+    await load.stop();
+    clients.push(cluster.client('d'));
+    await load.readAll(clients.at(-1)!);
+    const unknown = load.lines.filter((line) => line.info === true).length;
+    told.push(`${load.lines.length} operations, ${unknown} of unknown outcome: ${judge(load)}`);
+  });
+});
