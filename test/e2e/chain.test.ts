@@ -16,6 +16,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { copyInstallation } from './installation.ts';
 import { run, Vendor } from './vendor.ts';
 
 const CHECKOUT = fileURLToPath(new URL('../..', import.meta.url));
@@ -34,12 +35,12 @@ afterAll(async () => vendor.close());
 const plugins = (root: string): string[] => readdirSync(vendor.path(root, 'current/plugins')).sort();
 
 describe('with the vendor’s installer bundle', () => {
-  it('--tier CORE without a license installs five plugins', async () => {
+  it.concurrent('--tier CORE without a license installs five plugins', async () => {
     expect(await vendor.install('core', '--tier', 'CORE')).toMatchObject({ code: 0, json: { tier: 'core' } });
     expect(plugins('core')).toEqual(CORE);
   });
 
-  it('--tier PRO with a PRO license installs nine', async () => {
+  it.concurrent('--tier PRO with a PRO license installs nine', async () => {
     expect(await vendor.install('pro', '--tier', 'PRO', '--license', pro)).toMatchObject({
       code: 0,
       json: { tier: 'pro' },
@@ -47,12 +48,17 @@ describe('with the vendor’s installer bundle', () => {
     expect(plugins('pro')).toEqual(PRO);
   });
 
-  it('--tier "QM Imperium" with its license installs fourteen, and all of them decide', async () => {
-    const imperium = await vendor.license('QM Imperium');
-    const args = ['--tier', 'QM Imperium', '--license', imperium];
-    expect(await vendor.install('imperium', ...args)).toMatchObject({ code: 0, json: { tier: 'qm-imperium' } });
+  // What changes an installation again and again is done to this one: each change has a self-test, and that of Basic is short.
+  it.concurrent('--tier Basic with a PRO license installs seven', async () => {
+    expect(await vendor.install('basic', '--tier', 'Basic', '--license', pro)).toMatchObject({ code: 0 });
+    expect(plugins('basic')).toEqual([...CORE, 'quorum', 'raft'].sort());
+  });
+
+  it.concurrent('--tier "QM Imperium" with its license installs fourteen, and all of them decide', async () => {
+    const { json } = await copyInstallation(vendor.path('imperium'));
+    const decided = ALL.map((mechanism) => ({ mechanism, ok: true }));
+    expect(json).toMatchObject({ tier: 'qm-imperium', selfTest: { runtime: { mechanisms: decided } } });
     expect(plugins('imperium')).toEqual(ALL);
-    expect((await vendor.install('imperium', 'validate')).code).toBe(0);
   });
 
   it('verify names for each plugin the keys, manifest version and evidence that admitted it', async () => {
@@ -91,7 +97,7 @@ describe('with the vendor’s installer bundle', () => {
   });
 });
 
-describe('a developer with an installation and an empty folder', () => {
+describe.concurrent('a developer with an installation and an empty folder', () => {
   const project = (name: string, ...files: readonly (readonly [name: string, text: string])[]): string => {
     const folder = vendor.path(name);
     mkdirSync(folder);
@@ -152,7 +158,7 @@ host.close();
   });
 });
 
-it('a package is the same, built by itself or with all others', async () => {
+it.concurrent('a package is the same, built by itself or with all others', async () => {
   const tarball = (): string => {
     const name = readdirSync(vendor.path('vendor/builds')).find((file) => /tendermint.*\.tgz$/.test(file))!;
     return readFileSync(vendor.path('vendor/builds', name), 'base64');
@@ -160,6 +166,24 @@ it('a package is the same, built by itself or with all others', async () => {
   const together = tarball();
   await vendor.publish('build', 'tendermint');
   expect(tarball() === together).toBe(true);
+});
+
+describe.concurrent('the one-file form', () => {
+  it('installs and validates on a host whose PATH has no Node, and leaves one with what it installed', async () => {
+    await vendor.publish('installer', '--platform', 'linux-x64', '--out', vendor.folder);
+    const file = vendor.path('hyper-install-linux-x64');
+    const env = { PATH: '/usr/bin:/bin', XDG_CACHE_HOME: vendor.path('cache') };
+    const root = vendor.path('one file');
+    expect(await run(file, ['--tier', 'CORE', '--root', root, '--output', 'json'], env)).toMatchObject({
+      code: 0,
+      json: { tier: 'core' },
+    });
+    expect(await run(file, ['validate', '--root', root, '--output', 'json'], env)).toMatchObject({ code: 0 });
+    // A cache may be emptied, and a service must not look into that of root.
+    rmSync(env.XDG_CACHE_HOME, { recursive: true });
+    const hypersync = join(root, 'bin/hypersync');
+    expect(await run(hypersync, ['list', '--output', 'json'], env)).toMatchObject({ code: 0 });
+  });
 });
 
 describe('one changed byte', () => {
@@ -189,40 +213,40 @@ describe('one changed byte', () => {
     ['the metadata', 'current/metadata/timestamp.json'],
     ['a bundle', 'current/metadata/mechanism-raft-1.0.0.sigstore.json'],
   ])('in %s: verify and the host refuse with exit 80', async (_name, file) => {
-    const undo = flip(vendor.path('pro', file));
+    const undo = flip(vendor.path('basic', file));
     try {
-      expect((await vendor.install('pro', 'verify')).code).toBe(80);
-      const host = await vendor.runtime('pro', 'run', '--mechanism', 'raft', '--propose', 'x');
+      expect((await vendor.install('basic', 'verify')).code).toBe(80);
+      const host = await vendor.runtime('basic', 'run', '--mechanism', 'raft', '--propose', 'x');
       expect(host.code).toBe(80);
       expect(host.json.error.code).toMatch(/^HS-1[25]\d\d$|^HS-20\d\d$/);
     } finally {
       undo();
     }
-    expect((await vendor.install('pro', 'verify')).code).toBe(0);
+    expect((await vendor.install('basic', 'verify')).code).toBe(0);
   });
 
   it('and the next installation repairs it', async () => {
-    flip(vendor.path('pro', 'current/plugins/raft/plugin.mjs'));
-    expect((await vendor.install('pro', 'verify')).code).toBe(80);
-    expect((await vendor.install('pro', '--tier', 'PRO')).code).toBe(0);
-    expect((await vendor.install('pro', 'verify')).code).toBe(0);
+    flip(vendor.path('basic', 'current/plugins/raft/plugin.mjs'));
+    expect((await vendor.install('basic', 'verify')).code).toBe(80);
+    expect((await vendor.install('basic', '--tier', 'Basic')).code).toBe(0);
+    expect((await vendor.install('basic', 'verify')).code).toBe(0);
   });
 });
 
 describe('upgrade and rollback', () => {
   it('validate is green after each step', async () => {
-    const before = readlinkSync(vendor.path('pro', 'current'));
+    const before = readlinkSync(vendor.path('basic', 'current'));
     await vendor.publish('build', 'raft', '--version', '1.0.1');
     await vendor.publish('publish');
-    const upgraded = await vendor.install('pro', 'upgrade');
+    const upgraded = await vendor.install('basic', 'upgrade');
     expect(upgraded.code).toBe(0);
     expect(upgraded.json.changes.filter((change: { action: string }) => change.action !== 'keep')).toMatchObject([
       { id: 'raft', from: '1.0.0', to: '1.0.1' },
     ]);
-    expect((await vendor.install('pro', 'validate')).code).toBe(0);
-    expect((await vendor.install('pro', 'rollback')).code).toBe(0);
-    expect(readlinkSync(vendor.path('pro', 'current'))).toBe(before);
-    expect((await vendor.install('pro', 'validate')).code).toBe(0);
+    expect((await vendor.install('basic', 'validate')).code).toBe(0);
+    expect((await vendor.install('basic', 'rollback')).code).toBe(0);
+    expect(readlinkSync(vendor.path('basic', 'current'))).toBe(before);
+    expect((await vendor.install('basic', 'validate')).code).toBe(0);
   });
 
   it('a second run has nothing to do', async () => {
@@ -237,9 +261,9 @@ describe('upgrade and rollback', () => {
     // The server takes up a publication within seconds, by itself.
     await expect.poll(async () => (await fetch(url, { headers })).status).toBe(410);
     expect(await (await fetch(url, { headers })).text()).toContain('loses writes');
-    expect((await vendor.install('pro', 'upgrade')).code).toBe(0);
+    expect((await vendor.install('basic', 'upgrade')).code).toBe(0);
     expect(
-      (await vendor.install('pro', 'verify')).json.plugins.find((plugin: { id: string }) => plugin.id === 'raft')
+      (await vendor.install('basic', 'verify')).json.plugins.find((plugin: { id: string }) => plugin.id === 'raft')
         .version,
     ).toBe('1.0.0');
   });
@@ -260,23 +284,5 @@ describe('without a network', () => {
     const asking = await vendor.withoutNetwork(() => vendor.install('other', '--tier', 'CORE'));
     expect(asking.result.code).toBe(69);
     expect(asking.knocks).toBeGreaterThan(0);
-  });
-});
-
-describe('the one-file form', () => {
-  it('installs and validates on a host whose PATH has no Node, and leaves one with what it installed', async () => {
-    await vendor.publish('installer', '--platform', 'linux-x64', '--out', vendor.folder);
-    const file = vendor.path('hyper-install-linux-x64');
-    const env = { PATH: '/usr/bin:/bin', XDG_CACHE_HOME: vendor.path('cache') };
-    const root = vendor.path('one file');
-    expect(await run(file, ['--tier', 'CORE', '--root', root, '--output', 'json'], env)).toMatchObject({
-      code: 0,
-      json: { tier: 'core' },
-    });
-    expect(await run(file, ['validate', '--root', root, '--output', 'json'], env)).toMatchObject({ code: 0 });
-    // A cache may be emptied, and a service must not look into that of root.
-    rmSync(env.XDG_CACHE_HOME, { recursive: true });
-    const hypersync = join(root, 'bin/hypersync');
-    expect(await run(hypersync, ['list', '--output', 'json'], env)).toMatchObject({ code: 0 });
   });
 });

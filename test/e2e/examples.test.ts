@@ -1,9 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, expect, it } from 'vitest';
-import { NodeHost } from './nodes.ts';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { AT_ONCE, NodeHost } from './nodes.ts';
 import { run } from './vendor.ts';
+
+vi.setConfig(AT_ONCE);
 
 const ROOM = fileURLToPath(new URL('../../packages/examples', import.meta.url));
 
@@ -16,13 +18,10 @@ const EXAMPLES = [
 ];
 
 let host: NodeHost;
-beforeAll(async () => {
-  const mechanisms = [...EXAMPLES.map(({ mechanism }) => mechanism), 'pbft'];
-  host = await NodeHost.create(mechanisms, 'qm-venture');
-});
+beforeAll(async () => void (host = await NodeHost.create()));
 afterAll(() => host?.remove());
 
-it.each(EXAMPLES)('the example $name prints what its README shows', async ({ name, ...cluster }) => {
+it.concurrent.each(EXAMPLES)('the example $name prints what its README shows', async ({ name, ...cluster }) => {
   const configurations = await host.configure(name, cluster);
   const nodes = await Promise.all(configurations.map((path) => host.serve(path)));
   const program = join(ROOM, 'src', name, 'main.ts');

@@ -3,14 +3,18 @@ import { createHash } from 'node:crypto';
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ANY_PORT, NodeHost, type Served } from './nodes.ts';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { ANY_PORT, AT_ONCE, NodeHost, type Served } from './nodes.ts';
+
+vi.setConfig(AT_ONCE);
+/** Beside other clusters, but after the test before it: it goes on from there, which saves starting another. */
+const IN_TURN = { concurrent: false };
 
 let host: NodeHost;
-beforeAll(async () => void (host = await NodeHost.create(['raft'])));
+beforeAll(async () => void (host = await NodeHost.create()));
 afterAll(() => host?.remove());
 
 async function ask(node: Served, path: string, body?: unknown): Promise<Record<string, unknown>> {
@@ -91,7 +95,7 @@ describe('three processes of hypersync serve, with the files that hypersync cert
   });
 });
 
-it('lets clients in by token and by certificate, as long as they may, and writes down who was refused', async () => {
+it.concurrent('lets clients in by token and by certificate, as long as they may, and writes down who was refused', async () => {
   const configurations = await host.configure('guarded');
   const folder = join(configurations[0]!, '../..');
   const [tokens, token, client] = [join(folder, 'tokens'), join(folder, 'ops.token'), join(folder, 'clients/app')];
@@ -131,7 +135,7 @@ it('lets clients in by token and by certificate, as long as they may, and writes
   expect(json.events).toMatchObject({ 'access.read': 1, 'clients.refused': some, 'peers.refused': some });
 });
 
-it('tells systemd when it is ready, and when it stops', async () => {
+it.concurrent('tells systemd when it is ready, and when it stops', async () => {
   const bin = join(host.folder, 'bin');
   const told = join(host.folder, 'told');
   mkdirSync(bin);
@@ -147,7 +151,7 @@ it('tells systemd when it is ready, and when it stops', async () => {
   expect(readFileSync(told, 'utf8')).toMatch(/^READY=1 STATUS=n1 serves raft .*\nSTOPPING=1 /);
 });
 
-it('ends, and says why, where what it had promised is gone', async () => {
+it.concurrent('ends, and says why, where what it had promised is gone', async () => {
   const [configuration = ''] = await host.configure('forgetful');
   await (await host.serve(configuration)).end('SIGKILL');
   rmSync(join(configuration, '../data/epochs/1/log'), { recursive: true });
@@ -155,27 +159,62 @@ it('ends, and says why, where what it had promised is gone', async () => {
   expect({ code, error: json.error.code }).toEqual({ code: 65, error: 'HS-2024' });
 });
 
-it('a member that comes back without its data is turned away: it would forget what all have decided', async () => {
-  const configurations = await host.configure('amnesiac');
-  const [first = '', second = '', third = ''] = configurations;
-  const nodes = await Promise.all(configurations.map((path) => host.serve(path)));
-  await write(nodes[0]!, 'color', 'blue');
-  expect(await ask(nodes[2]!, '/v1/values/color?timeoutMs=30000')).toMatchObject({ values: ['blue'] });
-  await Promise.all(nodes.map((node) => node.end('SIGKILL')));
-  rmSync(join(third, '../data'), { recursive: true });
-  // The others remember also what they saw before they were started anew.
-  const others = await Promise.all([first, second].map((path) => host.serve(path)));
-  const forgetful = host.start(['serve', '--config', third, ...ANY_PORT]);
-  // It is told so at once, when it may not have started as a whole yet.
-  let said = '';
-  for (const stream of [forgetful.stdout!, forgetful.stderr!]) stream.on('data', (text) => (said += String(text)));
-  await expect.poll(() => said, { timeout: 60_000 }).toContain('HS-2024');
-  forgetful.kill('SIGKILL');
-  expect(await write(others[0]!, 'color', 'red')).toMatchObject({ success: true });
-  await Promise.all(others.map((node) => node.end('SIGKILL')));
+describe.concurrent('members that lost their data', () => {
+  let configurations: readonly string[];
+
+  it('are turned away: they would forget what all have decided', IN_TURN, async () => {
+    configurations = await host.configure('amnesiac');
+    const [first = '', second = '', third = ''] = configurations;
+    const nodes = await Promise.all(configurations.map((path) => host.serve(path)));
+    await write(nodes[0]!, 'color', 'blue');
+    expect(await ask(nodes[2]!, '/v1/values/color?timeoutMs=30000')).toMatchObject({ values: ['blue'] });
+    await Promise.all(nodes.map((node) => node.end('SIGKILL')));
+    rmSync(join(third, '../data'), { recursive: true });
+    // The others remember also what they saw before they were started anew.
+    const others = await Promise.all([first, second].map((path) => host.serve(path)));
+    const forgetful = host.start(['serve', '--config', third, ...ANY_PORT]);
+    const gone = once(forgetful, 'exit');
+    // It is told so at once, when it may not have started as a whole yet.
+    let said = '';
+    for (const stream of [forgetful.stdout!, forgetful.stderr!]) stream.on('data', (text) => (said += String(text)));
+    await vi.waitFor(() => expect(said).toContain('HS-2024'), { timeout: 60_000 });
+    forgetful.kill('SIGKILL');
+    await gone;
+    expect(await write(others[0]!, 'color', 'red')).toMatchObject({ success: true });
+    await Promise.all(others.map((node) => node.end('SIGKILL')));
+  });
+
+  it('are taken in by the one that is left, once it was made a cluster again', IN_TURN, async () => {
+    const [left = '', ...lost] = configurations;
+    for (const path of lost) rmSync(join(path, '../data'), { recursive: true });
+    // As if somebody had selected the mechanism: nobody is to be asked again.
+    const data = join(left, '../data');
+    writeFileSync(join(data, 'selection.json'), '{"mechanism":"raft","config":{}}');
+    writeFileSync(left, readFileSync(left, 'utf8').replace(/ {2}protocol:\n {4}type: raft\n/, ''));
+    const { head } = (await host.hypersync('audit', 'verify', data)).json;
+    expect((await host.hypersync('recover', '--config', left)).code).toBe(64);
+    // Root recovers a service, whose folder is another user's.
+    const owner = process.getuid!() === 0 ? '65534' : String(process.getuid!());
+    for (const folder of [host.folder, dirname(left), dirname(dirname(left))]) chmodSync(folder, 0o755);
+    execFileSync('chown', ['-R', owner, data]);
+    const recovered = await host.hypersync('recover', '--config', left, '--force-new-cluster');
+    expect(recovered.json).toMatchObject({ kind: 'recovered', members: ['n1', 'n2', 'n3'] });
+    expect(execFileSync('find', [data, '!', '-uid', owner], { encoding: 'utf8' })).toBe('');
+    expect(recovered.json.epoch).toBeGreaterThan(100_000);
+    const audited = await host.hypersync('audit', 'verify', data, '--head', `${head.number}:${head.hash}`);
+    expect(audited.json).toMatchObject({ entries: head.number + 2, events: { 'cluster.recovered': 1 } });
+    const again = await Promise.all([
+      host.serve(left),
+      ...lost.map((path) => host.serve(path, { CONSENSUS_JOIN: 'true' })),
+    ]);
+    expect(await ask(again[0], '/v1/values/color?timeoutMs=30000')).toMatchObject({ values: ['red'] });
+    await again[1]!.until('epoch.began'); // a majority may be there without it
+    expect(await write(again[1]!, 'color', 'green')).toMatchObject({ success: true });
+    await Promise.all(again.map((node) => node.end('SIGKILL')));
+  });
 });
 
-it('a cluster takes in a fourth member, and lets one go', async () => {
+it.concurrent('a cluster takes in a fourth member, and lets one go', async () => {
   const configurations = await host.configure('growing');
   const nodes = await Promise.all(configurations.map((path) => host.serve(path)));
   const [first] = nodes as [Served];
@@ -203,92 +242,60 @@ it('a cluster takes in a fourth member, and lets one go', async () => {
   await Promise.all([...nodes, newcomer].map((node) => node.end('SIGKILL')));
 });
 
-it('a cluster without a mechanism waits until one is selected', async () => {
-  const configurations = await host.configure('undecided');
-  for (const path of configurations)
-    writeFileSync(path, readFileSync(path, 'utf8').replace(/ {2}protocol:\n {4}type: raft\n/, ''));
-  const processes = configurations.map((path) => host.start(['serve', '--config', path, ...ANY_PORT]));
-  const lines = processes.map((child) => once(createInterface({ input: child.stdout! }), 'line'));
-  const apis = await Promise.all(
-    processes.map(async (child) => {
-      const [said] = (await once(createInterface({ input: child.stderr! }), 'line')) as [string];
-      return /--api (\S+)$/.exec(said)?.[1] ?? said;
-    }),
-  );
-  const selected = await host.hypersync('select', 'raft', '--api', apis.join());
-  expect(selected.json.nodes).toEqual(apis.map((api) => ({ api, effect: 'at-forming' })));
-  for (const [line] of (await Promise.all(lines)) as [string][])
-    expect(JSON.parse(line)).toMatchObject({ kind: 'node', mechanism: { id: 'raft' }, epoch: 1 });
-  const written = await fetch(`${apis[0]}/v1/proposals`, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ key: 'color', value: 'blue', timeoutMs: 30_000 }),
+describe.concurrent('a cluster without a mechanism', () => {
+  let configurations: readonly string[];
+
+  it('waits until one is selected', IN_TURN, async () => {
+    configurations = await host.configure('undecided');
+    for (const path of configurations)
+      writeFileSync(path, readFileSync(path, 'utf8').replace(/ {2}protocol:\n {4}type: raft\n/, ''));
+    const processes = configurations.map((path) =>
+      host.start(['serve', '--config', path, ...ANY_PORT], { CONSENSUS_RECORD: 'true' }),
+    );
+    const lines = processes.map((child) => once(createInterface({ input: child.stdout! }), 'line'));
+    const apis = await Promise.all(
+      processes.map(async (child) => {
+        const [said] = (await once(createInterface({ input: child.stderr! }), 'line')) as [string];
+        return /--api (\S+)$/.exec(said)?.[1] ?? said;
+      }),
+    );
+    const selected = await host.hypersync('select', 'raft', '--api', apis.join());
+    expect(selected.json.nodes).toEqual(apis.map((api) => ({ api, effect: 'at-forming' })));
+    for (const [line] of (await Promise.all(lines)) as [string][])
+      expect(JSON.parse(line)).toMatchObject({ kind: 'node', mechanism: { id: 'raft' }, epoch: 1 });
+    const written = await fetch(`${apis[0]}/v1/proposals`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ key: 'color', value: 'blue', timeoutMs: 30_000 }),
+    });
+    expect(written.status).toBe(200);
+    await Promise.all(processes.map((child) => (child.kill('SIGTERM'), once(child, 'exit'))));
   });
-  expect(written.status).toBe(200);
-  await Promise.all(processes.map((child) => (child.kill('SIGKILL'), once(child, 'exit'))));
+
+  it('can be verified and replayed afterwards', IN_TURN, async () => {
+    const [config = ''] = configurations;
+    const audited = await host.hypersync('audit', 'verify', '--config', config);
+    expect(audited.json).toMatchObject({ kind: 'audit', decisions: 1 });
+    const folders = configurations.map((path) => join(path, '../data'));
+    const { code, stdout } = await host.hypersync('replay', ...folders);
+    expect(code).toBe(0);
+    const calls = stdout
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line) as { verdict: string; story: readonly string[]; broken: readonly string[] });
+    for (const call of calls) checkOutput(call);
+    // of each node the last question may have no answer any more
+    expect(calls.filter(({ verdict }) => verdict !== 'same').length).toBeLessThanOrEqual(3);
+    expect(calls.flatMap(({ broken }) => broken)).toEqual([]);
+    const beginnings = calls.map(({ story }) => /^(n\d) begins in epoch 1 with n1, n2, n3/.exec(story[0] ?? '')?.[1]);
+    expect(beginnings.filter((node) => node !== undefined)).toEqual(['n1', 'n2', 'n3']);
+    const log = join(config, '../data/audit/000000000001.ndjson');
+    writeFileSync(log, readFileSync(log, 'utf8').replace('"raft"', '"pbft"'));
+    expect((await host.hypersync('audit', 'verify', '--config', config)).json.error).toMatchObject({ code: 'HS-2081' });
+  });
 });
 
-it('one member that is left becomes a cluster again', async () => {
-  const configurations = await host.configure('remains');
-  const nodes = await Promise.all(configurations.map((path) => host.serve(path)));
-  await write(nodes[0]!, 'color', 'blue');
-  await Promise.all(nodes.map((node) => node.end('SIGKILL')));
-  const [left = '', ...lost] = configurations;
-  for (const path of lost) rmSync(join(path, '../data'), { recursive: true });
-  // As if somebody had selected the mechanism: nobody is to be asked again.
-  const data = join(left, '../data');
-  writeFileSync(join(data, 'selection.json'), '{"mechanism":"raft","config":{}}');
-  writeFileSync(left, readFileSync(left, 'utf8').replace(/ {2}protocol:\n {4}type: raft\n/, ''));
-  const { head } = (await host.hypersync('audit', 'verify', data)).json;
-  expect((await host.hypersync('recover', '--config', left)).code).toBe(64);
-  // Root recovers a service, whose folder is another user's.
-  const owner = process.getuid!() === 0 ? '65534' : String(process.getuid!());
-  execFileSync('chmod', ['-R', 'go+X', host.folder]);
-  execFileSync('chown', ['-R', owner, data]);
-  const recovered = await host.hypersync('recover', '--config', left, '--force-new-cluster');
-  expect(recovered.json).toMatchObject({ kind: 'recovered', members: ['n1', 'n2', 'n3'] });
-  expect(execFileSync('find', [data, '!', '-uid', owner], { encoding: 'utf8' })).toBe('');
-  expect(recovered.json.epoch).toBeGreaterThan(100_000);
-  const audited = await host.hypersync('audit', 'verify', data, '--head', `${head.number}:${head.hash}`);
-  expect(audited.json).toMatchObject({ entries: head.number + 2, events: { 'cluster.recovered': 1 } });
-  const again = await Promise.all([
-    host.serve(left),
-    ...lost.map((path) => host.serve(path, { CONSENSUS_JOIN: 'true' })),
-  ]);
-  expect(await ask(again[0], '/v1/values/color?timeoutMs=30000')).toMatchObject({ values: ['blue'] });
-  await again[1]!.until('epoch.began'); // a majority may be there without it
-  expect(await write(again[1]!, 'color', 'red')).toMatchObject({ success: true });
-  await Promise.all(again.map((node) => node.end('SIGKILL')));
-});
-
-it('what a node did can be verified and replayed afterwards', async () => {
-  const configurations = await host.configure('recorded');
-  const env = { CONSENSUS_RECORD: 'true' };
-  const nodes = await Promise.all(configurations.map((path) => host.serve(path, env)));
-  await write(nodes[0]!, 'color', 'blue');
-  await Promise.all(nodes.map((node) => node.end('SIGTERM')));
-  const [config = ''] = configurations;
-  const audited = await host.hypersync('audit', 'verify', '--config', config);
-  expect(audited.json).toMatchObject({ kind: 'audit', decisions: 1 });
-  const folders = configurations.map((path) => join(path, '../data'));
-  const { code, stdout } = await host.hypersync('replay', ...folders);
-  expect(code).toBe(0);
-  const calls = stdout
-    .trim()
-    .split('\n')
-    .map((line) => JSON.parse(line) as { verdict: string; story: readonly string[]; broken: readonly string[] });
-  for (const call of calls) checkOutput(call);
-  // of each node the last question may have no answer any more
-  expect(calls.filter(({ verdict }) => verdict !== 'same').length).toBeLessThanOrEqual(3);
-  expect(calls.flatMap(({ broken }) => broken)).toEqual([]);
-  const beginnings = calls.map(({ story }) => /^(n\d) begins in epoch 1 with n1, n2, n3/.exec(story[0] ?? '')?.[1]);
-  expect(beginnings.filter((node) => node !== undefined)).toEqual(['n1', 'n2', 'n3']);
-  const log = join(config, '../data/audit/000000000001.ndjson');
-  writeFileSync(log, readFileSync(log, 'utf8').replace('"raft"', '"pbft"'));
-  expect((await host.hypersync('audit', 'verify', '--config', config)).json.error).toMatchObject({ code: 'HS-2081' });
-});
-
-it('says what is wrong with a configuration, and where', async () => {
+it.concurrent('says what is wrong with a configuration, and where', async () => {
   const file = join(host.folder, 'wrong.yaml');
   writeFileSync(file, 'consensus:\n  node_id: n1\n  protocol:\n    type: rafft\n');
   const { code, json } = await host.hypersync('serve', '--config', file);
@@ -296,7 +303,7 @@ it('says what is wrong with a configuration, and where', async () => {
   expect(json.error).toMatchObject({ code: 'HS-1007', message: expect.stringContaining(`${file}:4:5: `) });
 });
 
-it('hypersync demo is a working cluster in one command, and leaves nothing behind', async () => {
+it.concurrent('hypersync demo is a working cluster in one command, and leaves nothing behind', async () => {
   const child = host.start(['demo', '--nodes', '3']);
   const [line] = (await once(createInterface({ input: child.stdout! }), 'line')) as [string];
   const shown = JSON.parse(line) as { folder: string; value: string; nodes: readonly { pid: number }[] };

@@ -1,12 +1,12 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import type { TierId } from '@hypersync/manifest';
-import { installReal } from '../../packages/cli/test/real-installation.ts';
 import { freePort } from '../../packages/network/src/free-port.ts';
+import { copyInstallation } from './installation.ts';
+import { removeTree } from './shared.ts';
 import { run, type Run } from './vendor.ts';
 
 interface LogLine {
@@ -28,15 +28,18 @@ export interface Served {
 /** Clients are where the configuration says; the API goes where there is room. */
 export const ANY_PORT = ['--api-address', '127.0.0.1:0'];
 
+/** So many clusters at once: each mostly waits, but all must elect in time on two cores. */
+export const AT_ONCE = { maxConcurrency: 3 };
+
 /** A host with an installation of this checkout, on which nodes are started as processes. */
 export class NodeHost {
   readonly folder = mkdtempSync(join(tmpdir(), 'hypersync nodes '));
   readonly #served = new Set<Served>();
-  #program = '';
+  readonly #program = join(this.folder, 'root/current/runtime/runtime.mjs');
 
-  static async create(mechanisms: readonly string[], tier: TierId = 'advanced'): Promise<NodeHost> {
+  static async create(): Promise<NodeHost> {
     const host = new NodeHost();
-    host.#program = await installReal(join(host.folder, 'root'), tier, mechanisms);
+    await copyInstallation(join(host.folder, 'root'));
     return host;
   }
 
@@ -65,7 +68,13 @@ export class NodeHost {
     const out = join(this.folder, cluster);
     const clients = ['--clients', `app=${role}`];
     const made = await this.hypersync('certs', '--nodes', nodes, ...clients, '--mechanism', mechanism, '--out', out);
-    return (made.json as { readonly configurations: readonly string[] }).configurations;
+    const { configurations } = made.json as { readonly configurations: readonly string[] };
+    // It puts clients a hundred ports above peers, where another cluster of this machine may be.
+    for (const path of configurations) {
+      const port = await freePort();
+      writeFileSync(path, readFileSync(path, 'utf8').replace(/(?<=client_address: "127\.0\.0\.1:)\d+/, `${port}`));
+    }
+    return configurations;
   }
 
   async serve(configuration: string, env: Readonly<Record<string, string>> = {}): Promise<Served> {
@@ -98,6 +107,6 @@ export class NodeHost {
 
   async remove(): Promise<void> {
     await Promise.all([...this.#served].map((served) => served.end('SIGKILL')));
-    rmSync(this.folder, { recursive: true, force: true });
+    removeTree(this.folder);
   }
 }
