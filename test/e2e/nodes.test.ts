@@ -8,6 +8,7 @@ import { createInterface } from 'node:readline';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { ANY_PORT, AT_ONCE, NodeHost, type Served } from './nodes.ts';
+import { COMMANDS, REQUESTS } from './readme.ts';
 
 vi.setConfig(AT_ONCE);
 /** Beside other clusters, but after the test before it: it goes on from there, which saves starting another. */
@@ -53,6 +54,47 @@ describe('three processes of hypersync serve, with the files that hypersync cert
     }
     expect(await write(nodes[0]!, 'color', 'blue')).toMatchObject({ success: true });
     expect(await ask(nodes[2]!, '/v1/values/color')).toMatchObject({ values: ['blue'] });
+  });
+
+  describe('are the cluster of the README, which', () => {
+    it('shows the eight commands and the six endpoints', () => {
+      const eight = ['list', 'info', 'select', 'status', 'validate', 'tier-info', 'compare', 'recommend'];
+      expect(new Set(COMMANDS.map(({ typed }) => typed.split(' ')[0]))).toEqual(new Set(eight));
+      expect(REQUESTS.map(({ method, path }) => `${method} ${path}`)).toEqual(
+        expect.arrayContaining([
+          'GET /v1/tiers/pro/mechanisms',
+          'GET /v1/mechanisms/raft',
+          'PUT /v1/cluster/mechanism',
+          'GET /v1/cluster/mechanism',
+          'POST /v1/mechanisms/raft/validate',
+          'GET /v1/tiers/pro',
+        ]),
+      );
+    });
+
+    it.each(COMMANDS)('shows what hypersync $typed prints', async ({ typed, answer }) => {
+      const [config = ''] = configurations;
+      const [folder, api] = [dirname(config), new URL(nodes[0]!.first.api).host];
+      const typo = readFileSync(config, 'utf8').replace('type: raft\n', '$&    tiemout: 5s\n');
+      writeFileSync(join(folder, 'typo.yaml'), typo);
+      const args = typed.split(' ').map((arg) => arg.replace('/etc/hypersync', folder));
+      const printed = async (): Promise<string> => {
+        const { stdout, stderr } = await host.typed(args, { CONSENSUS_CONFIG: config, CONSENSUS_API_ADDRESS: api });
+        // All that differs from run to run: the folder, the port, and who won the election.
+        return `${stdout}${stderr}`
+          .replaceAll(folder, '/etc/hypersync')
+          .replaceAll(api, '127.0.0.1:8001')
+          .replace(/n\d leads/, 'n2 leads');
+      };
+      // In its first moments the status of a cluster says that a member is yet to be heard.
+      await expect.poll(printed).toMatch(answer);
+    });
+
+    it.each(REQUESTS)('shows what $method $path answers', async ({ method, path, body, answer }) => {
+      const sent = body === undefined ? {} : { body, headers: { 'content-type': 'application/json' } };
+      const response = await fetch(`${nodes[0]!.first.api}${path}`, { method, ...sent });
+      expect(`${(await response.text()).trimEnd()}\n`).toMatch(answer);
+    });
   });
 
   it('go on without the one that is killed, which then has everything it missed', async () => {

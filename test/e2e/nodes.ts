@@ -47,6 +47,11 @@ export class NodeHost {
     return run(process.execPath, [this.#program, ...args, '--output', 'json']);
   }
 
+  /** The same as a person runs it, with these variables. */
+  typed(args: readonly string[], env: Record<string, string>): Promise<Run> {
+    return run(process.execPath, [this.#program, ...args], env);
+  }
+
   /** A running process of the program, and what it writes. */
   start(args: readonly string[], env: Readonly<Record<string, string>> = {}): ChildProcess {
     return spawn(process.execPath, [this.#program, ...args, '--output', 'json'], {
