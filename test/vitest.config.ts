@@ -35,8 +35,8 @@ const BROWSER = 'packages/api/test/dashboard.test.ts';
 export default defineConfig({
   test: {
     root,
-    // Vitest leaves one core free for watching; on two cores that is half the machine.
-    maxWorkers: Math.max(2, availableParallelism() - 1),
+    // Vitest leaves one core free for watching. Two cores take three: tests of clusters mostly wait.
+    maxWorkers: Math.max(3, availableParallelism() - 1),
     globalSetup: 'test/e2e/shared.ts',
     projects: [
       project('tidy', ['test/tidy/*.test.ts', GENERATED], 60),
