@@ -39,14 +39,17 @@ const UNIT: Part = { name: 'unit', share: 100, what: 'every room by itself' };
 const STAGES: readonly (readonly Part[])[] = [
   [{ name: 'check', share: 15, what: 'types, lint, format, dead code' }],
   [{ name: 'tidy', share: 5, what: 'the rules of the house' }],
+  // Not beside e2e and chaos: when they give this machine another address, Chromium drops the requests that it has queued.
+  [
+    { name: 'attacks', share: 30, what: 'the attack list, one row one test' },
+    { name: 'browser', share: 20, what: 'the dashboard in Chromium' },
+  ],
   IS_STRICT ? [UNIT] : [],
   [
     ...(IS_STRICT ? [] : [UNIT]),
-    { name: 'attacks', share: 30, what: 'the attack list, one row one test' },
     { name: 'crash', share: 100, what: 'killed at every file-system operation' },
     { name: 'sim', share: 130, what: 'mechanisms under seeded faults' },
     { name: 'e2e', share: 100, what: 'real processes, the vendor’s bundle' },
-    { name: 'browser', share: 20, what: 'the dashboard in Chromium' },
     { name: 'chaos', share: 60, what: 'hosts that die and lose their network, under load' },
     { name: 'clients', share: 40, what: 'stock npm, pnpm and Verdaccio' },
   ],
