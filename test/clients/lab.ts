@@ -3,21 +3,13 @@
 // start it as a program, since their room may not reach in here.
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import {
-  chmodSync,
-  lstatSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { once } from 'node:events';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { CHECKOUT, startServer, type Finished } from '../../deployment/quickstart/programs.ts';
 import { freePort } from '../../packages/network/src/free-port.ts';
+import { removeTree } from '../e2e/shared.ts';
 import { stockTools, type Tools } from './tools.ts';
 
 export interface Served {
@@ -290,17 +282,6 @@ function stop(pid: number): void {
   } catch {
     // it ended by itself
   }
-}
-
-/** Installed trees are read-only, for whoever is not root. */
-function removeTree(path: string): void {
-  const open = (folder: string): void => {
-    if (!lstatSync(folder).isDirectory()) return;
-    chmodSync(folder, 0o700);
-    for (const name of readdirSync(folder)) open(join(folder, name));
-  };
-  open(path);
-  rmSync(path, { recursive: true, force: true });
 }
 
 if (import.meta.main) {

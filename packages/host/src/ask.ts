@@ -56,7 +56,7 @@ export function ask(question: Question, respondent: Respondent): void {
   new Inquiry(question, respondent).attempt();
 }
 
-/** No async function: its frame, promises and closures, for thousands of questions at once, were a third of the work of a busy leader. */
+/** No async function: its frame, promises and closures, for thousands of questions at once, were a quarter of the work of a busy leader. */
 class Inquiry {
   readonly #question: Question;
   readonly #respondent: Respondent;
