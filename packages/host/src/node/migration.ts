@@ -126,7 +126,7 @@ export class Migration {
   async plan(target: MigrationTarget): Promise<MigrationPlan> {
     this.#demandIdle();
     try {
-      return await this.#plan(target);
+      return await this.#plan(target, Number.POSITIVE_INFINITY);
     } finally {
       if (this.#phase === 'idle') this.#letGo();
     }
@@ -142,14 +142,14 @@ export class Migration {
     if (this.#phase !== 'idle') throw new HyperSyncError('HS-2054', 'This node is preparing a migration already.');
   }
 
-  async #plan(target: MigrationTarget): Promise<MigrationPlan> {
+  async #plan(target: MigrationTarget, until: number): Promise<MigrationPlan> {
     const { beginning, descriptor } = this.#parts.member();
     const present = beginning.epoch;
     const { mechanism, members: wanted = present.members } = target;
     const base = mechanism === present.mechanism ? present.config : this.#parts.defaultsOf(mechanism);
     const config = { ...base, ...target.config };
     const to = { number: present.number + 1, mechanism, config, members: wanted };
-    const members = await this.#rehearseAll(to, present);
+    const members = await this.#rehearseAll(to, present, until);
     const goesOn = new Set(to.members.map(({ id }) => id));
     const lost = Object.keys(members).filter((id) => members[id] === AWAY && !goesOn.has(id));
     const next = this.#parts.descriptorOf(to.mechanism);
@@ -168,7 +168,7 @@ export class Migration {
   /**
    * Plans, seals the epoch and waits until this node is in the next one. Where members may lie, others have to be asked the same
    * meanwhile (`MigrationPlan.askers`). Throws HS-2053 where something is in the way, HS-2055 where a loss needs consent, HS-2054
-   * when another migration was first, HS-2057 when it was given up, HS-2017 when the epoch does not end in time, HS-2021 when this
+   * when another migration was first, HS-2057 when it was given up, HS-2017 when members do not answer or the epoch does not end in time, HS-2021 when this
    * node is stopped meanwhile: the others may go on. One that asks for its own removal is done when it is out.
    */
   async start(
@@ -181,7 +181,7 @@ export class Migration {
     this.#isGivenUp = false;
     try {
       await this.#stateIsHere(until);
-      const plan = await this.#plan(target);
+      const plan = await this.#plan(target, until);
       if (plan.problem !== null) throw new HyperSyncError('HS-2053', `${plan.problem}.`, { details: { plan } });
       if (plan.move.kind === 'consent' && options.allowWeaker !== true) {
         const what = `${plan.to.mechanism} in place of ${plan.from.mechanism} gives up ${plan.move.losses.join('; ')}.`;
@@ -231,7 +231,7 @@ export class Migration {
       if (this.#told.has(peer) && !answers.has(peer)) this.#parts.send(peer, { t: 'prepare', id, epoch });
   }
 
-  async #rehearseAll(to: Epoch, present: Epoch): Promise<Record<NodeId, string>> {
+  async #rehearseAll(to: Epoch, present: Epoch, until: number): Promise<Record<NodeId, string>> {
     const { self, send, presence } = this.#parts;
     const answers = new Map<NodeId, string>();
     const known = new Set(present.members.map((member) => member.id));
@@ -241,7 +241,7 @@ export class Migration {
     const others = everybody.filter((member) => member !== self);
     // A newcomer that replaces a member has its name, under which it may still count as gone.
     const isAwaited = (id: NodeId): boolean => (known.has(id) ? presence(id) === 'awaited' : presence(id) !== 'here');
-    await this.#until(() => !others.some(isAwaited), CONNECT_MS);
+    await this.#waitFor(() => others.filter(isAwaited), CONNECT_MS, until);
     const id = ++this.#lastId;
     const epoch = encodeEpoch(to);
     this.#asked.set(id, { epoch, answers });
@@ -251,9 +251,17 @@ export class Migration {
     }
     if (everybody.includes(self)) answers.set(self, await this.#problemWith(to));
     // whoever is lost on the way was not asked, or cannot answer
-    await this.#until(() => others.every((other) => answers.has(other) || presence(other) !== 'here'), PREPARE_MS);
-    this.#asked.delete(id);
+    const silent = (): NodeId[] => others.filter((other) => !answers.has(other) && presence(other) === 'here');
+    await this.#waitFor(silent, PREPARE_MS, until).finally(() => this.#asked.delete(id));
     return Object.fromEntries(everybody.map((member) => [member, answers.get(member) ?? AWAY]));
+  }
+
+  /** Who is still missing after `patienceMs` counts as away. Not so where the caller's time ends before that: HS-2017. */
+  async #waitFor(missing: () => readonly NodeId[], patienceMs: number, until: number): Promise<void> {
+    const leftMs = until - performance.now();
+    const areHere = await this.#until(() => missing().length === 0, Math.min(patienceMs, leftMs));
+    if (!areHere && leftMs < patienceMs)
+      throw new HyperSyncError('HS-2017', `${missing().join(', ')} did not answer in time; nothing has changed.`);
   }
 
   /** Both epochs must be able to work with those that are ready. */

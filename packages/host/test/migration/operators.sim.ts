@@ -1,6 +1,6 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { IN_TIME_MS } from './promises.ts';
-import { inWorld } from './world.ts';
+import { inWorld, type World } from './world.ts';
 
 const cluster = { mechanisms: ['raft', 'paxos'], nodes: ['a', 'b', 'c'] };
 
@@ -32,5 +32,23 @@ it('a member that was cut off does not say "done" of its own migration when the 
     world.heal();
     await expect(lost).rejects.toMatchObject({ code: 'HS-2054' });
     expect(a.epoch).toMatchObject({ number: 3, mechanism: 'raft' });
+  });
+});
+
+it.each([
+  ['who may come yet', (world: World) => vi.spyOn(world.node('a'), 'peers', 'get').mockReturnValue([])],
+  ['whose answer takes long', (world: World) => vi.spyOn(world.node('c').migration, 'receive').mockReturnValue()],
+])('a migration waits no longer than it was told for a member %s, and changes nothing', async (_, hinder) => {
+  await inWorld(cluster, async (world) => {
+    const a = world.node('a');
+    hinder(world);
+    const asked = world.simulation.ms;
+    await expect(a.migration.start({ mechanism: 'paxos' }, { timeoutMs: 500 })).rejects.toMatchObject({
+      code: 'HS-2017',
+      message: expect.stringContaining('c did not answer in time'),
+    });
+    expect(world.simulation.ms - asked).toBeLessThan(510);
+    await a.propose({ key: 'color', value: 'blue' });
+    expect([a.epoch.number, a.migration.phase]).toEqual([1, 'idle']);
   });
 });
