@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '@hypersync/network';
@@ -70,4 +70,16 @@ it('its recovery is written to the audit log', async () => {
 it('a recovery makes no folder where there is none', async () => {
   await expect(make(join(folder, 'nowhere')).recover()).rejects.toMatchObject({ code: 'HS-2050' });
   expect(existsSync(join(folder, 'nowhere'))).toBe(false);
+});
+
+it('the old epoch is kept also where the recovery ends before it has moved it', async () => {
+  const dataDir = await leftBehind('interrupted');
+  const kept = join(dataDir, 'before-recovery');
+  writeFileSync(kept, 'in the way');
+  await expect(make(dataDir, { peers: [] }).recover()).rejects.toMatchObject({ code: 'HS-2027' });
+  rmSync(kept);
+  const node = await make(dataDir, { peers: [] }).start();
+  await expect.poll(() => readdirSync(join(dataDir, 'epochs'))).toEqual([String(node.epoch.number)]);
+  await node.stop({ drainMs: 0 });
+  expect(readdirSync(join(kept, '1'))).toEqual(expect.arrayContaining(['begin', 'log']));
 });

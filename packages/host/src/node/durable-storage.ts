@@ -17,6 +17,8 @@ import { decodeBeginning, encodeBeginning, type Entrance } from './epoch.ts';
 import { durableLives, type Lives } from './lives.ts';
 import type { NodeStorage } from './node-storage.ts';
 
+const KEPT = 'before-recovery';
+
 /** Hears where a write was cut off that a crash had torn. */
 type OnCut = (cut: NonNullable<Recovery['cut']>) => void;
 
@@ -30,6 +32,7 @@ type OnCut = (cut: NonNullable<Recovery['cut']>) => void;
  *     epochs/<k>/used    that there is such a log
  *     epochs/<k>/log/    what its mechanism keeps
  *     epochs/<k>/record/ what it was asked, for a replay; stays until the next epoch is over, too
+ *     epochs/<k>/keep    that a recovery was about to replace it
  *     before-recovery/   epochs that a recovery has replaced; nothing reads or removes them
  *     audit/             the audit log
  *     lock               held by the node while it runs, and by a recovery
@@ -64,6 +67,7 @@ export async function durableStorage(
     },
     openDisk: (epoch) => openLog(join(epochs, String(epoch)), lives, onCut),
     async retire(before) {
+      await moveKeptEpochs(directory, before);
       for (const epoch of await numbersIn(epochs))
         if (epoch < before) await removeEpoch(join(epochs, String(epoch)), epoch === before - 1);
     },
@@ -104,15 +108,23 @@ export async function lockDataFolder(directory: string): Promise<() => void> {
   }
 }
 
-/** Moves all epochs before one that has begun to where they are not retired; returns where that is. Throws HS-2027. */
-export async function keepEpochsBefore(directory: string, begun: number): Promise<string> {
-  const [epochs, kept] = [join(directory, 'epochs'), join(directory, 'before-recovery')];
+/** The epochs that there are now will not be removed, whoever ends them. Returns where they go then. Throws HS-2027. */
+export async function keepEpochs(directory: string): Promise<string> {
+  const epochs = join(directory, 'epochs');
+  for (const epoch of await numbersIn(epochs)) await writeDurably(join(epochs, String(epoch), 'keep'), Buffer.of(1));
+  return join(directory, KEPT);
+}
+
+/** Of the epochs before one that has begun, those that are to be kept. Throws HS-2027. */
+export async function moveKeptEpochs(directory: string, begun: number): Promise<void> {
+  const [epochs, kept] = [join(directory, 'epochs'), join(directory, KEPT)];
   try {
-    await nodeLogFiles.makeFolder(kept);
-    for (const epoch of await numbersIn(epochs))
-      if (epoch < begun) await rename(join(epochs, String(epoch)), join(kept, String(epoch)));
-    await nodeLogFiles.syncFolder(kept);
-    return kept;
+    for (const epoch of await numbersIn(epochs)) {
+      if (epoch >= begun || !existsSync(join(epochs, String(epoch), 'keep'))) continue;
+      await nodeLogFiles.makeFolder(kept);
+      await rename(join(epochs, String(epoch)), join(kept, String(epoch)));
+      await nodeLogFiles.syncFolder(kept);
+    }
   } catch (thrown) {
     throw storageError(thrown, `Epoch ${begun} has begun. Moving those before it`);
   }

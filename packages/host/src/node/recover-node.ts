@@ -5,7 +5,7 @@ import type { Host } from '../host.ts';
 import { openAuditLog } from '../observe/audit/audit-log.ts';
 import { KeyValue } from '../state/key-value.ts';
 import type { StateMachine } from '../state/state-machine.ts';
-import { keepEpochsBefore, lockDataFolder } from './durable-storage.ts';
+import { keepEpochs, lockDataFolder, moveKeptEpochs } from './durable-storage.ts';
 import type { Epoch } from './epoch.ts';
 import { admission, membersOf, type Founders } from './founding.ts';
 import { refound, salvage } from './remains.ts';
@@ -42,8 +42,9 @@ export async function recoverNode(
   opened.defer(() => audit.close());
   const facts = { from: remains.epoch.number, mechanism: founding.mechanism, members: members.map(({ id }) => id) };
   await audit.record({ by: 'local', event: 'cluster.recovering', facts });
+  const kept = await keepEpochs(dataDir);
   const epoch = await refound(remains, { dataDir, founding, self }, random);
-  const kept = await keepEpochsBefore(dataDir, epoch.number);
+  await moveKeptEpochs(dataDir, epoch.number);
   await audit.record({ by: 'local', event: 'cluster.recovered', facts: { ...facts, epoch: epoch.number, kept } });
   return { epoch, kept };
 }
