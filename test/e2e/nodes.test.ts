@@ -331,6 +331,8 @@ describe.concurrent('a cluster without a mechanism', () => {
     expect(calls.flatMap(({ broken }) => broken)).toEqual([]);
     const beginnings = calls.map(({ story }) => /^(n\d) begins in epoch 1 with n1, n2, n3/.exec(story[0] ?? '')?.[1]);
     expect(beginnings.filter((node) => node !== undefined)).toEqual(['n1', 'n2', 'n3']);
+    const ofNoGeneration = await host.hypersync('replay', '--generation', '9', ...folders);
+    expect(ofNoGeneration.json.error).toMatchObject({ message: expect.stringMatching(/generation 9/i) });
     const log = join(config, '../data/audit/000000000001.ndjson');
     writeFileSync(log, readFileSync(log, 'utf8').replace('"raft"', '"pbft"'));
     expect((await host.hypersync('audit', 'verify', '--config', config)).json.error).toMatchObject({ code: 'HS-2081' });

@@ -95,6 +95,24 @@ it('a leader lets another one lead before its mechanism is busy with a large sna
   expect(leads()).toBe(false);
 });
 
+it('a large state that a migration has brought is not due for a snapshot as soon as a small one', async () => {
+  const host = await handMadeHost([await realMechanism('raft')]);
+  let snapshots = 0;
+  const snapshot = (): Uint8Array => (snapshots++, new Uint8Array(2_000_000));
+  await using nodes = await troubledNodes(host, 'raft', () => ({
+    machine: Object.assign(new KeyValue(), { snapshot, restore: () => {} }),
+  }));
+  await nodes[0].migration.start({ mechanism: 'raft' });
+  for (const node of nodes) expect(await node.until(() => node.epoch.number === 2, 20_000)).toBe(true);
+  const write = async (times: number): Promise<number> => {
+    snapshots = 0;
+    for (let i = 0; i < times; i++) await nodes[0].propose(new Uint8Array(900_000), { timeoutMs: 20_000 });
+    return snapshots;
+  };
+  expect(await write(3)).toBe(0);
+  expect(await write(3)).toBeGreaterThan(0);
+});
+
 describe('a node on its way into the next epoch', () => {
   let host: Host;
   beforeAll(async () => {
