@@ -121,7 +121,7 @@ const RANGES: Readonly<Record<string, Range>> = {
   },
   retainedBytes: {
     setting: 'retainedBytes',
-    byDefault: 4 * MIB,
+    byDefault: 2 * MIB,
     low: 0,
     high: 256 * MIB,
     factor: 1,
