@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { rememberSignatures } from '@hypersync/testkit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ERRORS, hitEveryOperation, KILLS, type Fault } from './model.ts';
 import { makeScenarios, type Scenario } from './scenarios.ts';
@@ -16,6 +17,7 @@ const MATRIX: readonly (readonly [Scenario['name'], readonly Fault[]])[] = [
 let scenarios: readonly Scenario[];
 let box: string;
 
+beforeAll(rememberSignatures);
 beforeAll(async () => {
   box = mkdtempSync(join(tmpdir(), 'hs crash model '));
   scenarios = await makeScenarios(box, 'basic', ['gossip', 'crdt']);

@@ -1,4 +1,5 @@
 import { availableParallelism } from 'node:os';
+import { rememberSignatures } from '@hypersync/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { KillRig } from './real.ts';
 import { makeScenarios, type Scenario } from './scenarios.ts';
@@ -7,6 +8,7 @@ const NAMES = ['install', 'upgrade', 'rollback', 'gc'] as const;
 const rig = new KillRig();
 let scenarios: readonly Scenario[];
 
+beforeAll(rememberSignatures);
 beforeAll(async () => {
   scenarios = await makeScenarios(rig.box, 'basic', ['gossip']);
   await rig.open();

@@ -4,6 +4,7 @@ import {
   generationContent,
   MemoryDisk,
   powerCut,
+  rememberSignatures,
   type DiskFault,
   type FakeVendor,
 } from '@hypersync/testkit';
@@ -19,6 +20,7 @@ let vendor: FakeVendor;
 let before: Content;
 let after: Content;
 
+beforeAll(rememberSignatures);
 beforeAll(async () => {
   vendor = await smallVendor();
   before = await generationContent(vendor, 'core');
