@@ -7,6 +7,7 @@ import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { watchPace } from './pace.ts';
 import type { FileReport } from './reporter.ts';
+import { IS_STRICT } from './strict.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const bin = join(root, 'node_modules', '.bin');
@@ -15,9 +16,6 @@ const bin = join(root, 'node_modules', '.bin');
 const WHOLE = 2 * 600;
 /** Above the promise it is said; this much above it, at the pace of a usual machine, it is a fault. */
 const WHOLE_LATE = 2;
-
-/** As what lands is judged: a test that is skipped fails the run, and coverage is held, whose measuring takes a third more time for `unit`. */
-const IS_STRICT = process.env['HYPERSYNC_STRICT'] === '1';
 
 interface Part {
   readonly name: string;

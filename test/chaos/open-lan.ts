@@ -1,3 +1,4 @@
+import { IS_STRICT } from '../strict.ts';
 import type { Lan } from './lan.ts';
 import { LoopbackLan } from './loopback-lan.ts';
 import { NamespaceLan, withoutNamespaces } from './namespace-lan.ts';
@@ -8,6 +9,6 @@ export function openLan(): Lan {
   const reason = withoutNamespaces();
   if (reason === null) return new NamespaceLan();
   // What judges a change must not get weaker unnoticed.
-  if (process.env['HYPERSYNC_STRICT'] === '1') throw new Error(`HYPERSYNC_STRICT=1 takes no proxies, and ${reason}.`);
+  if (IS_STRICT) throw new Error(`HYPERSYNC_STRICT=1 takes no proxies, and ${reason}.`);
   return new LoopbackLan();
 }

@@ -1,13 +1,15 @@
 import { describe, expect, it } from 'vitest';
+import { IS_STRICT } from '../strict.ts';
 import { mechanismsWithBugs, plantedBugs } from './catalogue.ts';
 import { hunt } from './hunt.ts';
 import { readLedger } from './ledger.ts';
 
-/** The whole search is a script (`npm run planted-bugs`); the quickest of each mechanism is searched here. */
+/** The whole search is a script (`npm run planted-bugs`); the quickest of a mechanism is searched here. */
 const BUGS_PER_MECHANISM = 1;
+const MECHANISMS = mechanismsWithBugs().filter((_, place) => IS_STRICT || place % 4 === 0);
 
 describe('planted bugs that are caught quickly are caught now, and the code as it is stays silent', () => {
-  it.each(mechanismsWithBugs())('%s', async (mechanism) => {
+  it.each(MECHANISMS)('%s', async (mechanism) => {
     const effort = new Map(readLedger(mechanism)?.bugs.map(({ id, seeds }) => [id, seeds]));
     const quickest = plantedBugs(mechanism)
       .filter(({ run }) => run.explorer === undefined && run.check === undefined)

@@ -1,6 +1,9 @@
 import { campaignRun, runSimulation } from '@hypersync/testkit/consensus';
 import { describe, expect, it } from 'vitest';
+import { IS_STRICT } from '../strict.ts';
 import { simulatedMechanisms, simulationOfMechanism } from './simulations.ts';
+
+const SEEDS = IS_STRICT ? 20 : 4;
 
 /**
  * Far slower than the time-outs, so that much is said, repeated and asked for before it is durable, and then the power goes.
@@ -17,7 +20,7 @@ describe('disks slower than the time-outs, and the power goes again and again', 
   it.each(simulatedMechanisms())('%s stands by all that it ever said', async (id) => {
     const simulation = await simulationOfMechanism(id);
     let cuts = 0;
-    for (let seed = 1; seed <= 20; seed++) {
+    for (let seed = 1; seed <= SEEDS; seed++) {
       const { attackers: _, ...options } = campaignRun(simulation, seed).options;
       const { violation, faults } = runSimulation({ ...options, ...SLOW_DISKS });
       expect(violation).toBeNull();
