@@ -60,7 +60,9 @@ node=${keepNode ? `$root/bin/${OWN_NODE}` : quoted(node)}
 }
 # Left to themselves, glibc and V8 let a busy node take a hundred megabytes more, for a fifth more writes at most.
 export MALLOC_ARENA_MAX="\${MALLOC_ARENA_MAX:-1}" MALLOC_MMAP_THRESHOLD_="\${MALLOC_MMAP_THRESHOLD_:-131072}"
-exec "$node" --max-semi-space-size=4 --heap-growing-percent=50 --v8-pool-size=2 "$program" "$@"
+# So small a young generation is collected sooner than other threads could be woken to help.
+young='--max-semi-space-size=2 --no-parallel-scavenge --no-concurrent-array-buffer-sweeping'
+exec "$node" $young --heap-growing-percent=50 --v8-pool-size=2 "$program" "$@"
 `;
 }
 
