@@ -30,6 +30,7 @@ import {
   type VersionVector,
 } from '@hypersync/interface';
 import { OpenCalls } from '@hypersync/network';
+import { giveBack } from './buffer-memory.ts';
 import { InboxQuota } from './inbox-quota.ts';
 import type { KeyRing } from './key-ring.ts';
 import type { Realm } from './plugin-worker.ts';
@@ -184,7 +185,7 @@ export class NodeDriver {
     this.#push({ t: 'suspicion', node, phi }, false);
   }
 
-  /** Tells the mechanism that the application's state up to `index` is kept in `state`. */
+  /** Tells the mechanism that the application's state up to `index` is kept in `state`, whose memory is the driver's from now on. */
   compact(index: number, state: Uint8Array): void {
     this.#push({ t: 'compact', index, state }, false);
   }
@@ -268,6 +269,7 @@ export class NodeDriver {
       if (taken >= BATCH_INPUTS || this.#writer.length >= BATCH_BYTES) break;
       this.#write(input);
       if (input.t === 'message') this.#inbox.leave(input.from, input.bytes);
+      else if (input.t === 'compact') giveBack(input.state);
       taken++;
     }
     queue.splice(0, taken);

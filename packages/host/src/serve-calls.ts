@@ -1,9 +1,12 @@
+import { getHeapStatistics } from 'node:v8';
+import { measureMemory } from 'node:vm';
 import type { MessagePort } from 'node:worker_threads';
+import { BufferGrowth, giveBack } from './buffer-memory.ts';
 import { Hatch, type HatchCall } from './hatch.ts';
 import type { WorkerReply, WorkerRequest } from './worker-protocol.ts';
 
 export interface WorkerDuties {
-  /** A view that holds until the next call; null when there is not even a refusal. */
+  /** Keeps nothing of the request. A view that holds until the next call; null when there is not even a refusal. */
   readonly call: (call: HatchCall) => Uint8Array<ArrayBuffer> | null;
   readonly manage: (request: Exclude<WorkerRequest, { t: 'call' }>) => WorkerReply;
 }
@@ -14,6 +17,8 @@ const LARGE_REPLY = 4 * 1024 * 1024;
 /** The worker's side of a `PluginWorker`: answers in order, whichever way a request has come. */
 export function serveCalls(port: MessagePort, memory: SharedArrayBuffer, { call, manage }: WorkerDuties): void {
   const hatch = new Hatch(memory);
+  // Measuring begins with a collection: the one way to ask for that without giving every realm a `gc`.
+  const growth = new BufferGrowth(() => measureMemory({ execution: 'eager' }).catch(() => {}));
   let isOpening = false;
 
   const post = (id: number, reply: Uint8Array<ArrayBuffer> | null): void => {
@@ -24,13 +29,17 @@ export function serveCalls(port: MessagePort, memory: SharedArrayBuffer, { call,
 
   port.on('message', (request: WorkerRequest) => {
     hatch.heard();
-    if (request.t === 'call') post(request.id, call(request));
-    else port.postMessage(manage(request));
+    if (request.t === 'call') {
+      post(request.id, call(request));
+      giveBack(request.bytes);
+    } else port.postMessage(manage(request));
     if (isOpening) return;
     isOpening = true;
     setImmediate(() => {
       isOpening = false;
       hatch.serve(call, post);
+      const { external_memory: buffers, used_heap_size: heap } = getHeapStatistics();
+      growth.observe(buffers, heap);
     });
   });
 }

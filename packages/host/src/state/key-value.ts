@@ -67,7 +67,7 @@ export class KeyValue implements StateMachine {
       writer.text(key);
       writer.bytes(Buffer.from(value, 'latin1'));
     });
-    return writer.take();
+    return writer.written();
   }
 
   restore(snapshot: Uint8Array): void {

@@ -79,10 +79,15 @@ export class ReplicatedState {
   }
 
   snapshot(): Uint8Array {
-    const writer = new BorderWriter(Number.MAX_SAFE_INTEGER, 1024 * 1024);
-    this.#answers.write(writer);
-    writer.bytes(this.machine.snapshot());
-    return writer.take();
+    const state = this.machine.snapshot();
+    const head = new BorderWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
+    this.#answers.write(head);
+    head.uint(state.length);
+    // One copy of the state, in memory of its own.
+    const snapshot = new Uint8Array(head.length + state.length);
+    snapshot.set(head.written());
+    snapshot.set(state, head.length);
+    return snapshot;
   }
 
   /** `index` is the decision that the snapshot includes last; 0 at an epoch's beginning. Throws RangeError on foreign bytes. */

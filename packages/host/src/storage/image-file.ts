@@ -3,12 +3,15 @@ import { HyperSyncError } from '@hypersync/base';
 import { BorderWriter } from '@hypersync/interface';
 import type { LiveImage } from './live-image.ts';
 import { parseFileName } from './log-format.ts';
-import { CHUNK_BYTES, createFile, type LogOptions } from './log.ts';
+import { createFile, type LogOptions } from './log.ts';
 import { frame, SECTOR } from './record.ts';
 import { WriteGatherer } from './write-group.ts';
 
 /** Refused while the log is still there, which says the same. */
 const MOST_BYTES = 1024 * 1024 * 1024;
+
+/** A record of an image ends with the value that fills so much. Each is in memory several times on its way. */
+const PART_BYTES = 192 * 1024;
 
 export interface ImageTask extends LogOptions {
   readonly image: LiveImage;
@@ -33,8 +36,9 @@ export async function writeImage(task: ImageTask): Promise<void> {
   await createFile(task, { kind: 'image', number: task.number, prepared: 0 }, async (file, salt) => {
     let at = SECTOR;
     let sequence = 0;
+    const buffer = Buffer.allocUnsafeSlow(2 * PART_BYTES);
     const write = async (content: Uint8Array): Promise<void> => {
-      const record = frame(content, { sequence: ++sequence, salt }, Buffer.alloc(0));
+      const record = frame(content, { sequence: ++sequence, salt }, buffer);
       await file.write(record, at);
       at += record.length;
     };
@@ -50,7 +54,7 @@ export async function writeImage(task: ImageTask): Promise<void> {
       // What was there at the start comes first; all that came later is in the log.
       if (left-- === 0) break;
       gatherer.add({ op: 'put', key, value });
-      if (gatherer.length >= CHUNK_BYTES) await writeGathered();
+      if (gatherer.length >= PART_BYTES) await writeGathered();
     }
     if (gatherer.length > 0) await writeGathered();
     const end = new BorderWriter(SECTOR);

@@ -1,4 +1,5 @@
 import type { DurableImage } from '@hypersync/interface';
+import { giveBack } from '../buffer-memory.ts';
 import { readGroup, type WriteGroup } from './write-group.ts';
 
 /** Where a value lies. Many share one piece of memory: one each would cost more than all the rest of a write. */
@@ -95,10 +96,10 @@ export class LiveImage {
     for (const key of this.#places.keys()) if (key >= from && key < to) this.#delete(key);
   }
 
-  /** Nobody has seen its memory, so it goes back now: left to the collector, megabytes a second would each wait for a full collection. */
+  /** Nobody has seen its memory. */
   #drop({ content, bytes }: Run): void {
     this.#bytes -= bytes;
-    if (content.length === content.buffer.byteLength) (content.buffer as ArrayBuffer).transfer(0);
+    giveBack(content);
   }
 
   #placeRuns(): void {

@@ -6,8 +6,8 @@ import { encodeHead, fileName, type FileHead } from './log-format.ts';
 import type { Recovered, Segment } from './recover.ts';
 import { frame, SECTOR } from './record.ts';
 
-/** One write of zeros, or one part of an image. */
-export const CHUNK_BYTES = 1024 * 1024;
+/** One write of zeros; and the largest record whose memory is kept for the next. */
+const CHUNK_BYTES = 1024 * 1024;
 
 export interface LogOptions {
   readonly directory: string;
