@@ -34,6 +34,11 @@ describe('the replicated state', () => {
     expect(copy.snapshot()).toEqual(state.snapshot());
   });
 
+  it('takes no text for the snapshot of an application: it would be kept as zeros', () => {
+    const machine = Object.assign(new KeyValue(), { snapshot: () => '{}' as never });
+    expect(() => new ReplicatedState(machine).snapshot()).toThrow(TypeError);
+  });
+
   it('refuses foreign bytes and keeps what it had', () => {
     const { state, machine } = filled(4);
     expect(() => state.restore(9, Uint8Array.of(200, 1, 2))).toThrow(RangeError);

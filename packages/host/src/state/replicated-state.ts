@@ -80,6 +80,7 @@ export class ReplicatedState {
 
   snapshot(): Uint8Array {
     const state = this.machine.snapshot();
+    if (!(state instanceof Uint8Array)) throw new TypeError('the snapshot of the state machine is no Uint8Array');
     const head = new BorderWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
     this.#answers.write(head);
     head.uint(state.length);
