@@ -20,8 +20,7 @@ function project(name: string, include: string[], timeoutSeconds: number, exclud
       isolate: false,
       // Node loads TypeScript itself. Through Vite each use of an import is a getter, which costs simulations a third.
       experimental: { viteModuleRunner: false },
-      // Most code here runs for seconds only: optimising all that Node would costs some percent more than it brings.
-      execArgv: ['--invocation-count-for-turbofan=100000', `--import=${new URL('preload.ts', import.meta.url).href}`],
+      execArgv: [`--import=${new URL('preload.ts', import.meta.url).href}`],
     },
   };
 }

@@ -1,7 +1,5 @@
-import { getHeapStatistics } from 'node:v8';
-import { measureMemory } from 'node:vm';
 import type { MessagePort } from 'node:worker_threads';
-import { BufferGrowth, giveBack } from './buffer-memory.ts';
+import { giveBack } from './buffer-memory.ts';
 import { Hatch, type HatchCall } from './hatch.ts';
 import type { WorkerReply, WorkerRequest } from './worker-protocol.ts';
 
@@ -17,8 +15,6 @@ const LARGE_REPLY = 4 * 1024 * 1024;
 /** The worker's side of a `PluginWorker`: answers in order, whichever way a request has come. */
 export function serveCalls(port: MessagePort, memory: SharedArrayBuffer, { call, manage }: WorkerDuties): void {
   const hatch = new Hatch(memory);
-  // Measuring begins with a collection: the one way to ask for that without giving every realm a `gc`.
-  const growth = new BufferGrowth(() => measureMemory({ execution: 'eager' }).catch(() => {}));
   let isOpening = false;
 
   const post = (id: number, reply: Uint8Array<ArrayBuffer> | null): void => {
@@ -38,8 +34,6 @@ export function serveCalls(port: MessagePort, memory: SharedArrayBuffer, { call,
     setImmediate(() => {
       isOpening = false;
       hatch.serve(call, post);
-      const { external_memory: buffers, used_heap_size: heap } = getHeapStatistics();
-      growth.observe(buffers, heap);
     });
   });
 }
