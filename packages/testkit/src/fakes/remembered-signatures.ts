@@ -3,7 +3,7 @@ import { syncBuiltinESMExports } from 'node:module';
 
 /**
  * Until what it returns is called, `node:crypto` reads each public key once and checks each signature once, whoever asks. For matrices
- * of faults, which verify the same metadata ten thousand times: any other byte is another question, so no answer changes.
+ * of faults, which verify the same metadata again and again: any other byte is another question, so no answer changes.
  */
 export function rememberSignatures(): () => void {
   const { createPublicKey, verify } = crypto;
