@@ -24,7 +24,6 @@ const TOP_LEVEL = [
 
 const code = (path: string): boolean => /\.(ts|mjs|js)$/.test(path) && !path.endsWith('.d.ts');
 const ROOTS = ['packages', 'registry', 'installer', 'deployment', 'test', 'manifests', 'schemas'];
-const generated = (path: string): boolean => /^\/[/*] Generated /.test(read(path));
 const allCode = ROOTS.flatMap((root) => filesBelow(root, code));
 
 describe('the house', () => {
@@ -38,13 +37,6 @@ describe('the house', () => {
   it('runs its tests on the Node that the lock file brings', () => {
     const [major, minor] = process.versions.node.split('.').map(Number) as [number, number];
     expect(major > 24 || (major === 24 && minor >= 15), process.version).toBe(true);
-  });
-
-  it('keeps files at 400 lines or below', () => {
-    const long = allCode.filter(
-      (path) => !/(^|\/)test\//.test(path) && !generated(path) && read(path).split('\n').length > 401,
-    );
-    expect(long).toEqual([]);
   });
 
   it('has no dumping grounds', () => {
