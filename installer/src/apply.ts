@@ -1,4 +1,4 @@
-import { HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { LockFile, TierId } from '@hypersync/manifest';
 import {
   bundleName,
@@ -150,7 +150,7 @@ function contentOf(origin: Origin, plan: Plan, artifacts: readonly Obtained[]): 
   const metadata = new Map(catalog.files());
   for (const { content, bundle } of artifacts) metadata.set(bundleName(content.artifact.entry), bundle);
   const runtime = artifacts.find((artifact) => artifact.id === 'runtime');
-  if (runtime === undefined) throw new HyperSyncError('HS-1001', 'The plan has no runtime.');
+  if (runtime === undefined) throw new HyperSyncError(codes.unexpected, 'The plan has no runtime.');
   const plugins = artifacts.filter((artifact) => artifact.id !== 'runtime');
   const { role, roleVersion, rootVersion, sha512, manifest } = verified;
   return {
@@ -179,7 +179,7 @@ async function confirmLoss({ environment, report }: Context, plan: Plan, yes: bo
   const names = lossy.map((change) => change.name).join(', ');
   const ask = report.form === 'text' ? environment.confirm : null;
   if (ask !== null && (await ask(`This removes or downgrades ${names}. Go on?`))) return;
-  throw new HyperSyncError('HS-1612', `The plan removes or downgrades ${names}; nothing was changed.`);
+  throw new HyperSyncError(codes.confirmationRequired, `The plan removes or downgrades ${names}; nothing was changed.`);
 }
 
 interface Candidate {
@@ -204,7 +204,7 @@ export async function testOrGoBack(
     result = await runSelfTest(context, entry);
   } catch (thrown) {
     // An interrupted test says nothing about the generation; a failed one does.
-    const failed = isHyperSyncError(thrown) && thrown.code !== 'HS-1006';
+    const failed = isHyperSyncError(thrown) && thrown.code !== codes.interrupted;
     if (license !== null) await session.keepLicense(license);
     const outcome = await goBack(context, session, generation, failed ? (instead ?? previous) : previous);
     if (failed) await session.markUnhealthy(generation);

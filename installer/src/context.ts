@@ -1,6 +1,6 @@
 import type { Store } from '@hypersync/store';
 import { requireAnchor, type TrustAnchor } from '@hypersync/trust';
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { InstallerEnvironment } from './environment.ts';
 import type { Reporter } from './report.ts';
 import type { Settings } from './settings.ts';
@@ -21,7 +21,7 @@ export function anchorOf({ environment }: Pick<Context, 'environment'>): TrustAn
 /** Between steps: an interrupted command stops before its next effect. */
 export function checkInterrupted({ environment }: Pick<Context, 'environment'>): void {
   if (environment.interrupted.aborted) {
-    throw new HyperSyncError('HS-1006', 'Interrupted; the generation that was in place is still in place.');
+    throw new HyperSyncError(codes.interrupted, 'Interrupted; the generation that was in place is still in place.');
   }
 }
 

@@ -1,4 +1,4 @@
-import { HyperSyncError, isHyperSyncError, LIMITS, type ErrorCode } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, LIMITS, type ErrorCode } from '@hypersync/base';
 import type { ArtifactEntry, LockedArtifact } from '@hypersync/manifest';
 import { bundleName, type GenerationArtifact, type WriteSession } from '@hypersync/store';
 import {
@@ -101,15 +101,15 @@ interface Failure {
 
 /** Says nothing of one artifact: the next would only meet the same. */
 const ABOUT_ALL: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
-  'HS-1005', // no space
-  'HS-1006', // interrupted
-  'HS-1009', // nothing can be written
-  'HS-1401', // no way to the registry
-  'HS-1402', // too slow
-  'HS-1403', // TLS
-  'HS-1410', // proxy
-  'HS-1411', // no license that counts
-  'HS-1508', // the disk fails
+  codes.noSpace, // no space
+  codes.interrupted, // interrupted
+  codes.fileUnwritable, // nothing can be written
+  codes.registryUnreachable, // no way to the registry
+  codes.registryTimeout, // too slow
+  codes.registryTlsFailed, // TLS
+  codes.proxyRejected, // proxy
+  codes.registryUnauthorized, // no license that counts
+  codes.diskError, // the disk fails
 ]);
 
 /** One failure is itself. Of several, the first one that is a matter of trust gives its code, or else the first. */

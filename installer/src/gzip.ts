@@ -1,5 +1,5 @@
 import { crc32, inflateRawSync } from 'node:zlib';
-import { HyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 
 const HEADER = 10;
 const TRAILER = 8;
@@ -10,7 +10,7 @@ const TRAILER = 8;
  */
 export function gunzipOne(bytes: Uint8Array, what: string): Uint8Array {
   const refuse = (reason: string): never => {
-    throw new HyperSyncError('HS-1604', `${what}: ${reason}.`);
+    throw new HyperSyncError(codes.archiveRejected, `${what}: ${reason}.`);
   };
   if (bytes.length < HEADER + TRAILER || bytes[0] !== 0x1f || bytes[1] !== 0x8b || bytes[2] !== 8) {
     return refuse('not a gzip file');

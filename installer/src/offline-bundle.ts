@@ -1,5 +1,5 @@
 import { gzipSync } from 'node:zlib';
-import { HyperSyncError, LIMITS, parseJson, sha512Hex, toUtf8 } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, parseJson, sha512Hex, toUtf8 } from '@hypersync/base';
 import type { TierId } from '@hypersync/manifest';
 import type { Registry } from '@hypersync/registry-client';
 import { readError } from '@hypersync/store';
@@ -41,7 +41,7 @@ export class OfflineContents {
     packed[9] = 255; // RFC 1952: no operating system, so that all of them write the same
     if (packed.length <= LIMITS.tarballBytes) return packed;
     throw new HyperSyncError(
-      'HS-1615',
+      codes.invalidOfflineBundle,
       `The bundle has ${packed.length} bytes; at most ${LIMITS.tarballBytes} are read.`,
     );
   }
@@ -50,7 +50,8 @@ export class OfflineContents {
 function archived(path: string, bytes: Uint8Array): readonly Uint8Array[] {
   const header = new Header({ path, mode: 0o644, uid: 0, gid: 0, size: bytes.length, type: 'File' });
   const block = Buffer.alloc(BLOCK);
-  if (header.encode(block, 0)) throw new HyperSyncError('HS-1001', `${path} does not fit a plain archive header.`);
+  if (header.encode(block, 0))
+    throw new HyperSyncError(codes.unexpected, `${path} does not fit a plain archive header.`);
   return [block, bytes, new Uint8Array((BLOCK - (bytes.length % BLOCK)) % BLOCK)];
 }
 
@@ -64,7 +65,9 @@ export function openOfflineBundle({ environment }: Context, path: string, addres
   const have = (name: string): Uint8Array => {
     const bytes = files.get(name);
     if (bytes !== undefined) return bytes;
-    throw new HyperSyncError('HS-1615', `${path} has no ${name}.`, { details: { path, missing: name } });
+    throw new HyperSyncError(codes.invalidOfflineBundle, `${path} has no ${name}.`, {
+      details: { path, missing: name },
+    });
   };
   return {
     address,
@@ -72,11 +75,14 @@ export function openOfflineBundle({ environment }: Context, path: string, addres
     metadata: async (wanted, maxBytes) => {
       const bytes = files.get(plainName(wanted)) ?? null;
       if (bytes !== null && bytes.length > maxBytes) {
-        throw new HyperSyncError('HS-1008', `${wanted} in ${path} is larger than ${maxBytes} bytes.`);
+        throw new HyperSyncError(codes.limitExceeded, `${wanted} in ${path} is larger than ${maxBytes} bytes.`);
       }
       // What every registry has not, a next root, is no news; what a bundle of the right tier has, is.
       if (bytes === null && /tier-|targets\//.test(wanted)) {
-        throw new HyperSyncError('HS-1615', `${path} has no ${wanted}; it says that it is for the tier ${label}.`);
+        throw new HyperSyncError(
+          codes.invalidOfflineBundle,
+          `${path} has no ${wanted}; it says that it is for the tier ${label}.`,
+        );
       }
       return bytes;
     },
@@ -84,7 +90,10 @@ export function openOfflineBundle({ environment }: Context, path: string, addres
       const { name, size, sha512 } = wanted;
       const bytes = have(tarballName(wanted));
       if (bytes.length !== size || sha512Hex(bytes) !== sha512) {
-        throw new HyperSyncError('HS-1408', `${tarballName(wanted)} in ${path} is not what the signed manifest names.`);
+        throw new HyperSyncError(
+          codes.downloadDigestMismatch,
+          `${tarballName(wanted)} in ${path} is not what the signed manifest names.`,
+        );
       }
       onProgress?.({ name, received: size, total: size });
       return bytes;
@@ -109,7 +118,7 @@ function labelOf(bytes: Uint8Array | undefined, path: string): string {
   if (label?.['kind'] === 'offline-bundle' && label['schemaVersion'] === 1) {
     return JSON.stringify(label['tier'] ?? null).slice(0, 40);
   }
-  throw new HyperSyncError('HS-1615', `${path} is not an offline bundle of version 1.`);
+  throw new HyperSyncError(codes.invalidOfflineBundle, `${path} is not an offline bundle of version 1.`);
 }
 
 /** A name of 128 hex digits does not fit a plain archive header; whoever asks knows the digest and checks it. */

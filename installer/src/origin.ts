@@ -1,4 +1,4 @@
-import { HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import {
   decide,
   parseLicenseKeys,
@@ -135,7 +135,7 @@ async function openCatalog(
   try {
     return await attempt('hypersync');
   } catch (thrown) {
-    if (!isHyperSyncError(thrown) || thrown.code !== 'HS-1218') throw thrown;
+    if (!isHyperSyncError(thrown) || thrown.code !== codes.metadataMissing) throw thrown;
     return attempt('auto');
   }
 }

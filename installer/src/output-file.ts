@@ -1,4 +1,4 @@
-import { cannotWrite, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { cannotWrite, codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { Context } from './context.ts';
 
 /** What `--out` asked for, whole or not at all. Only a file gives way to it: root could replace a device. */
@@ -6,7 +6,8 @@ export function writeOutput({ environment: { fs } }: Context, path: string, byte
   const temporary = `${path}.new-${process.pid}`;
   try {
     const kind = fs.stat(path)?.kind ?? 'file';
-    if (kind !== 'file') throw new HyperSyncError('HS-1009', `${path} cannot be written: it is there, and no file.`);
+    if (kind !== 'file')
+      throw new HyperSyncError(codes.fileUnwritable, `${path} cannot be written: it is there, and no file.`);
     if (fs.stat(temporary) !== null) fs.remove(temporary);
     fs.writeFile(temporary, bytes, 0o644);
     fs.rename(temporary, path);

@@ -1,4 +1,4 @@
-import { canonicalJson, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
+import { canonicalJson, codes, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
 import type { Context } from './context.ts';
 import { writeOutput } from './output-file.ts';
 import type { Plan } from './plan.ts';
@@ -19,7 +19,7 @@ export function loadPlan(
   const saved = readSaved(environment.fs, path);
   if (saved['root'] !== settings.root) {
     throw new HyperSyncError(
-      'HS-1606',
+      codes.stalePlan,
       `${path} was made for ${JSON.stringify(saved['root'])}, not for ${settings.root}.`,
     );
   }
@@ -28,9 +28,13 @@ export function loadPlan(
     require: (plan) => {
       const differs = differences(saved, { ...plan, root: settings.root });
       if (differs.length === 0) return;
-      throw new HyperSyncError('HS-1606', `${path} cannot be applied exactly: ${differs.join(', ')} changed since.`, {
-        details: { changed: differs },
-      });
+      throw new HyperSyncError(
+        codes.stalePlan,
+        `${path} cannot be applied exactly: ${differs.join(', ')} changed since.`,
+        {
+          details: { changed: differs },
+        },
+      );
     },
   };
 }
@@ -40,16 +44,18 @@ function readSaved(fs: Context['environment']['fs'], path: string): Saved {
   try {
     bytes = fs.readFile(path, LIMITS.manifestBytes);
   } catch (cause) {
-    throw new HyperSyncError('HS-1004', `The plan ${path} cannot be read: ${(cause as Error).message}.`, { cause });
+    throw new HyperSyncError(codes.fileUnreadable, `The plan ${path} cannot be read: ${(cause as Error).message}.`, {
+      cause,
+    });
   }
   try {
     const limits = { maxBytes: LIMITS.manifestBytes, maxDepth: 8, source: path };
     const value = parseJson(bytes, limits) as Saved | null;
     if (value?.['kind'] === 'plan' && value['schemaVersion'] === 1 && typeof value.tier === 'string') return value;
   } catch (cause) {
-    throw new HyperSyncError('HS-1607', `${path}: ${(cause as Error).message}`, { cause });
+    throw new HyperSyncError(codes.invalidPlanFile, `${path}: ${(cause as Error).message}`, { cause });
   }
-  throw new HyperSyncError('HS-1607', `${path} is not a saved plan.`);
+  throw new HyperSyncError(codes.invalidPlanFile, `${path} is not a saved plan.`);
 }
 
 /** Warnings are about the machine and the day, not about what is done. */

@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import {
   planChanges,
   tierName,
@@ -103,7 +103,7 @@ function refuseOtherBytes(lock: LockFile | null, changes: readonly Change[]): vo
     const held = id === 'runtime' ? lock?.runtime : lock?.plugins[id];
     if (action !== 'replace' || held?.name !== name) continue;
     throw new HyperSyncError(
-      'HS-1614',
+      codes.installedVersionChanged,
       `${name} ${to} is installed, and the release names other bytes for the same version.`,
       {
         details: { package: name, version: to, installed: held.sha512 },
@@ -130,7 +130,7 @@ function judgeYanks(
     const said = `${entry.name} ${entry.version} was withdrawn (${yank.level}): ${yank.reason}${instead}`;
     const isNew = action !== 'keep' && action !== 'repair';
     if (isNew && yank.level === 'block') {
-      throw new HyperSyncError('HS-1610', said, {
+      throw new HyperSyncError(codes.versionBlocked, said, {
         details: { package: entry.name, version: entry.version, level: yank.level, replacement: yank.replacement },
       });
     }

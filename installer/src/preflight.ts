@@ -1,4 +1,4 @@
-import { HyperSyncError, type ErrorCode } from '@hypersync/base';
+import { codes, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import { interfaceAccepts, type PluginEntry, type TierManifest } from '@hypersync/manifest';
 import { ownNodePath } from '@hypersync/store';
 import type { Context } from './context.ts';
@@ -53,7 +53,12 @@ function nodeCheck(version: string, range: string): Check {
   const fits = interfaceAccepts(range, version.replace(/^v/, ''));
   return fits
     ? { id: 'node', status: 'pass', message: `Node ${version} is in ${range}`, code: null }
-    : { id: 'node', status: 'fail', message: `This is Node ${version}; the runtime needs ${range}.`, code: 'HS-1601' };
+    : {
+        id: 'node',
+        status: 'fail',
+        message: `This is Node ${version}; the runtime needs ${range}.`,
+        code: codes.unsupportedNodeVersion,
+      };
 }
 
 /** A runtime that could not load a plugin would be found by the self-test; this says so before anything is fetched. */
@@ -61,14 +66,14 @@ function interfaceChecks({ runtime, plugins }: TierManifest): readonly Check[] {
   const odd = plugins.find((plugin) => !interfaceAccepts(runtime.interfaceRange, plugin.interfaceVersion));
   if (odd === undefined) return [];
   const message = `${odd.name} ${odd.version} is built for interface ${odd.interfaceVersion}; runtime ${runtime.version} drives ${runtime.interfaceRange}.`;
-  return [{ id: 'interface', status: 'fail', message, code: 'HS-1605' }];
+  return [{ id: 'interface', status: 'fail', message, code: codes.incompatiblePlugin }];
 }
 
 function clockCheck(now: number, signed: number): Check {
   const stands = `The clock stands at ${new Date(now).toISOString()}`;
   if (now + CLOCK_TOLERANCE_MS >= signed) return { id: 'clock', status: 'pass', message: stands, code: null };
   const message = `${stands}, but the vendor has signed ${new Date(signed).toISOString()}.`;
-  return { id: 'clock', status: 'fail', message, code: 'HS-1603' };
+  return { id: 'clock', status: 'fail', message, code: codes.clockBehindSignedTime };
 }
 
 function diskCheck(fs: Context['environment']['fs'], root: string, needed: number): Check {
@@ -78,7 +83,7 @@ function diskCheck(fs: Context['environment']['fs'], root: string, needed: numbe
   const message = `${size(needed)} are needed below ${root}, ${size(free)} are free`;
   return free >= needed
     ? { id: 'disk', status: 'pass', message, code: null }
-    : { id: 'disk', status: 'fail', message: `${message}.`, code: 'HS-1602' };
+    : { id: 'disk', status: 'fail', message: `${message}.`, code: codes.insufficientDiskSpace };
 }
 
 /** One mechanism runs at a time, so too small a machine still serves the lighter ones: a warning that names the others. */

@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { yankOf, type ArtifactEntry, type RevocationList } from '@hypersync/manifest';
 
 /**
@@ -10,7 +10,11 @@ export function refuseQuarantined(entry: ArtifactEntry, list: RevocationList): v
   if (yank?.level !== 'quarantine') return;
   const { reason, replacement } = yank;
   const instead = replacement === null ? '' : ` Use ${replacement} instead.`;
-  throw new HyperSyncError('HS-1212', `${entry.name} ${entry.version} is quarantined: ${reason}${instead}`, {
-    details: { package: entry.name, version: entry.version, reason, replacement },
-  });
+  throw new HyperSyncError(
+    codes.versionQuarantined,
+    `${entry.name} ${entry.version} is quarantined: ${reason}${instead}`,
+    {
+      details: { package: entry.name, version: entry.version, reason, replacement },
+    },
+  );
 }

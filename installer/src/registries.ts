@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { TIERS } from '@hypersync/manifest';
 import { readSecretFile, secretOf, type Registry, type Secret } from '@hypersync/registry-client';
 import type { Context } from './context.ts';
@@ -59,6 +59,6 @@ async function readText({ environment }: Context, path: string): Promise<string>
   try {
     return Buffer.from(environment.fs.readFile(path, 1 << 20)).toString('utf8');
   } catch (cause) {
-    throw new HyperSyncError('HS-1004', `${path} cannot be read: ${(cause as Error).message}.`, { cause });
+    throw new HyperSyncError(codes.fileUnreadable, `${path} cannot be read: ${(cause as Error).message}.`, { cause });
   }
 }

@@ -1,4 +1,4 @@
-import { fromUtf8, HyperSyncError } from '@hypersync/base';
+import { codes, fromUtf8, HyperSyncError } from '@hypersync/base';
 import type { RevocationList } from '@hypersync/manifest';
 import { fileMetadataStore, keepRefresh, newestCatalog } from '@hypersync/store';
 import type { TrustedCatalog } from '@hypersync/trust';
@@ -41,7 +41,11 @@ export async function refuseOldCatalog(
     return; // damaged, and counts for nothing
   }
   if (versionOf(catalog.files().get(name)!) >= known) return;
-  throw new HyperSyncError('HS-1502', 'Another command has seen a newer state of the catalog meanwhile.', {
-    hint: 'Run the command again.',
-  });
+  throw new HyperSyncError(
+    codes.installationLocked,
+    'Another command has seen a newer state of the catalog meanwhile.',
+    {
+      hint: 'Run the command again.',
+    },
+  );
 }

@@ -1,4 +1,4 @@
-import { errorFrom, HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { openStore, readError } from '@hypersync/store';
 import type { Context } from './context.ts';
 import type { InstallerEnvironment } from './environment.ts';
@@ -30,9 +30,9 @@ function fail(environment: InstallerEnvironment, thrown: unknown, line: CommandL
 /** Whatever an interrupted command failed with, it failed because it was interrupted. */
 function interruption(thrown: unknown): HyperSyncError {
   const error = errorFrom(thrown);
-  if (error.code === 'HS-1006') return error;
+  if (error.code === codes.interrupted) return error;
   return new HyperSyncError(
-    'HS-1006',
+    codes.interrupted,
     `Interrupted; the generation that was in place is in place. (${error.message})`,
     {
       cause: thrown,
@@ -105,5 +105,8 @@ function absolute({ environment }: Context, path: string | null): string | null 
 
 function keepCount(text: string): number {
   if (/^\d{1,6}$/.test(text)) return Number(text);
-  throw new HyperSyncError('HS-1002', `--keep ${JSON.stringify(text.slice(0, 40))} is not a number of generations.`);
+  throw new HyperSyncError(
+    codes.invalidUsage,
+    `--keep ${JSON.stringify(text.slice(0, 40))} is not a number of generations.`,
+  );
 }

@@ -1,4 +1,4 @@
-import { HyperSyncError, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
+import { codes, HyperSyncError, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
 import { checkInterrupted, type Context } from './context.ts';
 import type { SelfTestOutcome } from './environment.ts';
 
@@ -34,7 +34,7 @@ export async function runSelfTest(context: Context, entry: string): Promise<Self
   const runtime = said(outcome);
   if (outcome.timedOut) {
     throw new HyperSyncError(
-      'HS-1609',
+      codes.installSelfTestTimeout,
       `The self-test did not end within ${settings.selfTestTimeoutMs / 1000} seconds.`,
     );
   }
@@ -42,7 +42,7 @@ export async function runSelfTest(context: Context, entry: string): Promise<Self
     return { ok: true, milliseconds: Math.round(performance.now() - begin), runtime };
   }
   const ended = outcome.exitCode === null ? 'was killed' : `ended with exit code ${outcome.exitCode}`;
-  throw new HyperSyncError('HS-1608', `The self-test ${ended}.${reason(runtime, outcome)}`, {
+  throw new HyperSyncError(codes.installSelfTestFailed, `The self-test ${ended}.${reason(runtime, outcome)}`, {
     details: { exitCode: outcome.exitCode, runtime, stderr: outcome.stderr.slice(-2000) },
   });
 }

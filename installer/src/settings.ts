@@ -1,4 +1,4 @@
-import { HyperSyncError, LIMITS, type JsonValue } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, type JsonValue } from '@hypersync/base';
 import type { InstallerEnvironment } from './environment.ts';
 
 export type OutputForm = 'text' | 'json' | 'ndjson';
@@ -121,7 +121,7 @@ function seconds(found: Found | null, otherwise: number): number {
 }
 
 function wrong({ source }: Found, what: string): HyperSyncError {
-  const code = source.startsWith('--') ? 'HS-1002' : 'HS-1007';
+  const code = source.startsWith('--') ? codes.invalidUsage : codes.invalidConfiguration;
   return new HyperSyncError(code, `${source} ${what}.`, { details: { source } });
 }
 

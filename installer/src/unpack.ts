@@ -1,4 +1,4 @@
-import { HyperSyncError, LIMITS, parseJson, sha512Hex, type JsonValue } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, parseJson, sha512Hex, type JsonValue } from '@hypersync/base';
 import type { ArtifactEntry } from '@hypersync/manifest';
 import { isSafePath } from '@hypersync/store';
 import { Header } from 'tar/header';
@@ -183,7 +183,7 @@ class FoldedNames {
 function checkPackage(files: ReadonlyMap<string, Uint8Array>, entry: ArtifactEntry): void {
   const what = `${entry.name} ${entry.version}`;
   const refuse = (reason: string): never => {
-    throw new HyperSyncError('HS-1613', `${what}: ${reason}.`, {
+    throw new HyperSyncError(codes.packageManifestMismatch, `${what}: ${reason}.`, {
       details: { package: entry.name, version: entry.version },
     });
   };
@@ -208,5 +208,5 @@ function isEmpty(value: JsonValue | undefined): boolean {
 }
 
 function refusal(what: string, reason: string, cause?: unknown): HyperSyncError {
-  return new HyperSyncError('HS-1604', `${what}: ${reason}.`, cause === undefined ? {} : { cause });
+  return new HyperSyncError(codes.archiveRejected, `${what}: ${reason}.`, cause === undefined ? {} : { cause });
 }

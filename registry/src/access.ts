@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { tierCovers, tierName, yankOf, type TierId } from '@hypersync/manifest';
 import type { Identity } from './identity.ts';
 import type { Tree } from './tree.ts';
@@ -12,7 +12,7 @@ export type Needed = 'open' | TierId | null;
  */
 export function admit(identity: Identity, needed: Needed, view: TierId | null): TierId {
   if (needed === 'open') return view ?? 'core';
-  if (identity.kind === 'refused') throw new HyperSyncError('HS-1802', identity.reason);
+  if (identity.kind === 'refused') throw new HyperSyncError(codes.licenseRejected, identity.reason);
   const wanted = needed === null ? null : higher(needed, view);
   if (identity.kind === 'anonymous') {
     if (wanted === 'core') return 'core';
@@ -21,7 +21,7 @@ export function admit(identity: Identity, needed: Needed, view: TierId | null): 
   if (wanted === null) throw notFound();
   if (tierCovers(identity.tier, wanted)) return identity.tier;
   throw new HyperSyncError(
-    'HS-1803',
+    codes.notInTier,
     `${tierName(wanted)} has this; the license of ${identity.customer} is for ${tierName(identity.tier)}.`,
     {
       details: { tier: wanted, licensed: identity.tier },
@@ -34,11 +34,11 @@ function higher(tier: TierId, other: TierId | null): TierId {
 }
 
 export function licenseNeeded(): HyperSyncError {
-  return new HyperSyncError('HS-1801', 'This needs a license.');
+  return new HyperSyncError(codes.licenseRequired, 'This needs a license.');
 }
 
 export function notFound(): HyperSyncError {
-  return new HyperSyncError('HS-1804', 'There is no such thing here.');
+  return new HyperSyncError(codes.resourceNotFound, 'There is no such thing here.');
 }
 
 /** The lowest tier that has the package; null for a name that nobody has. */
@@ -53,7 +53,7 @@ export function refuseQuarantined(tree: Tree, name: string, version: string): vo
   if (yank?.level !== 'quarantine') return;
   const instead = yank.replacement === null ? 'There is no replacement yet.' : `Use ${yank.replacement} instead.`;
   throw new HyperSyncError(
-    'HS-1805',
+    codes.resourceQuarantined,
     `${name}@${version} is in quarantine since ${yank.at}: ${yank.reason} ${instead}`,
     {
       details: { reason: yank.reason, replacement: yank.replacement, at: yank.at },

@@ -1,4 +1,5 @@
 import {
+  codes,
   isHyperSyncError,
   LIMITS,
   parseJson,
@@ -74,7 +75,7 @@ export function createAnswerer(tree: Tree, tarballs: TarballStore, origin: strin
         return await found(context, { resource, query, identity, abbreviated, sight: { tier, view } });
       } catch (error) {
         // Without a license there are the names of CORE and nothing else, not even what is missing among them.
-        const missing = isHyperSyncError(error) && error.code === 'HS-1804';
+        const missing = isHyperSyncError(error) && error.code === codes.resourceNotFound;
         throw missing && needed !== 'open' && identity.kind === 'anonymous' ? licenseNeeded() : error;
       }
     },

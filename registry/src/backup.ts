@@ -1,4 +1,4 @@
-import { HyperSyncError, type Clock } from '@hypersync/base';
+import { codes, HyperSyncError, type Clock } from '@hypersync/base';
 import { createReadStream } from 'node:fs';
 import { copyFile, mkdir, open, rename, rm, stat, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -51,7 +51,10 @@ export async function backup(
         }
       }
       if (attempt === ATTEMPTS)
-        throw new HyperSyncError('HS-1810', `${tree} changed during each of ${ATTEMPTS} attempts to copy it.`);
+        throw new HyperSyncError(
+          codes.treeChangedDuringBackup,
+          `${tree} changed during each of ${ATTEMPTS} attempts to copy it.`,
+        );
       await wait(PAUSE_MS);
     }
   } catch (error) {
@@ -67,7 +70,7 @@ function refuseFaults(check: FsckReport): void {
   const [first] = grave;
   if (first === undefined) return;
   throw new HyperSyncError(
-    'HS-1809',
+    codes.treeCheckFailed,
     `Not backed up, the tree has ${grave.length} fault(s); the first: ${first.path}: ${first.message}.`,
     {
       details: { faults: grave },
@@ -81,7 +84,7 @@ async function refuseExisting(to: string): Promise<void> {
     () => false,
   );
   if (exists)
-    throw new HyperSyncError('HS-1005', `${to} exists already.`, {
+    throw new HyperSyncError(codes.noSpace, `${to} exists already.`, {
       hint: 'Name a new folder or file; a backup never overwrites.',
     });
 }
@@ -91,7 +94,7 @@ function asRefusal(error: unknown, to: string): unknown {
   const code = (error as NodeJS.ErrnoException).code;
   return code === undefined
     ? error
-    : new HyperSyncError('HS-1005', `${to}: ${code}.`, { cause: error, details: { code } });
+    : new HyperSyncError(codes.noSpace, `${to}: ${code}.`, { cause: error, details: { code } });
 }
 
 /** Registry.json and the timestamp come last, as in a publication: a copy that is cut short is no tree. */
@@ -156,5 +159,5 @@ async function append(archive: FileHandle, path: string, size: number): Promise<
     await archive.writeFile(chunk as Uint8Array);
     written += (chunk as Uint8Array).length;
   }
-  if (written !== size) throw new HyperSyncError('HS-1810', `${path} shrank while it was copied.`);
+  if (written !== size) throw new HyperSyncError(codes.treeChangedDuringBackup, `${path} shrank while it was copied.`);
 }

@@ -1,4 +1,4 @@
-import { errorFrom, isHyperSyncError, LIMITS, sha512Hex, type Clock, type JsonObject } from '@hypersync/base';
+import { codes, errorFrom, isHyperSyncError, LIMITS, sha512Hex, type Clock, type JsonObject } from '@hypersync/base';
 import { yankOf, type ArtifactEntry } from '@hypersync/manifest';
 import type { TrustedCatalog } from '@hypersync/trust';
 import { createHash, createPublicKey, verify, type KeyObject } from 'node:crypto';
@@ -198,7 +198,7 @@ async function checkSigned(tree: Tree, clock: Clock, fault: Report, counts: { ti
   const open = (judge: Clock | null): Promise<TrustedCatalog> => openSignedState(tree.directory, tree.info, judge);
   let catalog = await attempt(
     () => open(clock),
-    (message, code) => fault(code === 'HS-1207' ? 'stale' : 'refused', 'tuf/metadata', message),
+    (message, code) => fault(code === codes.metadataExpired ? 'stale' : 'refused', 'tuf/metadata', message),
   );
   catalog ??= await attempt(
     () => open(null),

@@ -1,4 +1,4 @@
-import { errorFrom, HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
 import { Command, CommanderError, Option } from 'commander';
 import { readFile, stat } from 'node:fs/promises';
 import about from '../package.json' with { type: 'json' };
@@ -112,11 +112,11 @@ interface ServeOptions {
 async function serve({ clock, stdout, stderr, stop }: ProgramEnvironment, options: ServeOptions): Promise<void> {
   const port = Number(options.port);
   if (!/^\d{1,5}$/.test(options.port) || port > 65_535)
-    throw new HyperSyncError('HS-1002', `--port ${options.port} is no port.`);
+    throw new HyperSyncError(codes.invalidUsage, `--port ${options.port} is no port.`);
   const tls = await readTls(options);
   const local = ['127.0.0.1', '::1', 'localhost'].includes(options.host);
   if (!local && tls === null && options.behindProxy !== true) {
-    throw new HyperSyncError('HS-1812', `--host ${options.host} serves other machines, without TLS.`);
+    throw new HyperSyncError(codes.plainHttpRejected, `--host ${options.host} serves other machines, without TLS.`);
   }
   await mustBeFolder(options.tree);
   const { pino } = await import('pino');
@@ -149,7 +149,7 @@ async function serve({ clock, stdout, stderr, stop }: ProgramEnvironment, option
 function originOf(text: string): string {
   const url = URL.parse(text);
   if (url === null || !/^https?:$/.test(url.protocol) || url.search !== '' || url.hash !== '' || url.username !== '') {
-    throw new HyperSyncError('HS-1002', `--origin ${text} is no address like https://registry.example.`);
+    throw new HyperSyncError(codes.invalidUsage, `--origin ${text} is no address like https://registry.example.`);
   }
   return url.href.replace(/\/+$/, '');
 }
@@ -157,7 +157,7 @@ function originOf(text: string): string {
 async function readTls({ tlsCert, tlsKey }: ServeOptions): Promise<{ cert: string; key: string } | null> {
   if (tlsCert === undefined && tlsKey === undefined) return null;
   if (tlsCert === undefined || tlsKey === undefined)
-    throw new HyperSyncError('HS-1002', '--tls-cert and --tls-key belong together.');
+    throw new HyperSyncError(codes.invalidUsage, '--tls-cert and --tls-key belong together.');
   const [cert, key] = await Promise.all([readPem(tlsCert), readPem(tlsKey)]);
   return { cert, key };
 }
@@ -166,23 +166,31 @@ async function readPem(path: string): Promise<string> {
   try {
     const { size } = await stat(path);
     if (size > LIMITS.keyFileBytes)
-      throw new HyperSyncError('HS-1008', `${path} has ${size} bytes, more than ${LIMITS.keyFileBytes}.`);
+      throw new HyperSyncError(codes.limitExceeded, `${path} has ${size} bytes, more than ${LIMITS.keyFileBytes}.`);
     return await readFile(path, 'utf8');
   } catch (cause) {
     if (cause instanceof HyperSyncError) throw cause;
-    throw new HyperSyncError('HS-1004', `${path}: ${(cause as NodeJS.ErrnoException).code ?? 'cannot be read'}.`, {
-      cause,
-    });
+    throw new HyperSyncError(
+      codes.fileUnreadable,
+      `${path}: ${(cause as NodeJS.ErrnoException).code ?? 'cannot be read'}.`,
+      {
+        cause,
+      },
+    );
   }
 }
 
 async function mustBeFolder(path: string): Promise<void> {
   const facts = await stat(path).catch((cause: unknown) => {
-    throw new HyperSyncError('HS-1004', `${path}: ${(cause as NodeJS.ErrnoException).code ?? 'cannot be read'}.`, {
-      cause,
-    });
+    throw new HyperSyncError(
+      codes.fileUnreadable,
+      `${path}: ${(cause as NodeJS.ErrnoException).code ?? 'cannot be read'}.`,
+      {
+        cause,
+      },
+    );
   });
-  if (!facts.isDirectory()) throw new HyperSyncError('HS-1004', `${path} is not a folder.`);
+  if (!facts.isDirectory()) throw new HyperSyncError(codes.fileUnreadable, `${path} is not a folder.`);
 }
 
 async function check(
@@ -201,7 +209,7 @@ async function check(
     );
   }
   if (report.ok) return 0;
-  const error = new HyperSyncError('HS-1809', `${tree} has ${report.faults.length} fault(s).`);
+  const error = new HyperSyncError(codes.treeCheckFailed, `${tree} has ${report.faults.length} fault(s).`);
   stderr.write(`error ${error.code} ${error.message}\n  What to do: ${error.hint}\n`);
   return error.exitCode;
 }

@@ -1,4 +1,4 @@
-import { ERRORS, errorFrom, HyperSyncError, toUtf8 } from '@hypersync/base';
+import { codes, ERRORS, errorFrom, HyperSyncError, toUtf8 } from '@hypersync/base';
 import type { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import type { Answer, Caching } from './answers.ts';
@@ -75,7 +75,7 @@ function rangeReply(answer: Answer, conditions: Conditions, headers: Record<stri
   if (range === null)
     return { status: 200, headers: { ...whole, 'content-length': String(size) }, body: part(0, size - 1) };
   if (range === 'unsatisfiable') {
-    const refusal = problemReply(new HyperSyncError('HS-1813', `The file has ${size} bytes.`));
+    const refusal = problemReply(new HyperSyncError(codes.rangeNotSatisfiable, `The file has ${size} bytes.`));
     return { ...refusal, headers: { ...refusal.headers, 'content-range': `bytes */${size}` } };
   }
   const [start, end] = range;

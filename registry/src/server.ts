@@ -1,4 +1,4 @@
-import { HyperSyncError, isHyperSyncError, systemClock, type Clock } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, systemClock, type Clock } from '@hypersync/base';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import type { AddressInfo } from 'node:net';
 import { createLiveTree, type LiveTree } from './live-tree.ts';
@@ -79,7 +79,7 @@ export async function createRegistryServer(options: RegistryServerOptions): Prom
         await app.listen({ host, port });
       } catch (cause) {
         const code = (cause as NodeJS.ErrnoException).code ?? 'unknown';
-        throw new HyperSyncError('HS-1811', `Cannot listen on ${host} port ${port}: ${code}.`, {
+        throw new HyperSyncError(codes.registryListenFailed, `Cannot listen on ${host} port ${port}: ${code}.`, {
           cause,
           details: { host, port, code },
         });
@@ -121,7 +121,7 @@ async function handle(
   let answer: Reply;
   try {
     if (method !== 'GET' && method !== 'HEAD')
-      throw new HyperSyncError('HS-1806', `This registry does not answer ${method}.`);
+      throw new HyperSyncError(codes.registryReadOnly, `This registry does not answer ${method}.`);
     const state = await live.current();
     const identity = await state.identifier.identify(headers.authorization);
     if (identity.kind === 'licensed') customer = identity.customer;
@@ -135,7 +135,7 @@ async function handle(
     });
   } catch (thrown) {
     answer = problemReply(thrown);
-    code = isHyperSyncError(thrown) ? thrown.code : 'HS-1001';
+    code = isHyperSyncError(thrown) ? thrown.code : codes.unexpected;
     if (answer.status >= 500) logger.error({ code, error: (thrown as Error).message }, 'a request failed');
   }
   // The path only: a query or a header may hold what is nobody's business.

@@ -1,4 +1,4 @@
-import { fixedClock, fromUtf8, HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
+import { codes, fixedClock, fromUtf8, HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
 import type { RegistryInfo } from '@hypersync/manifest';
 import { memoryMetadataStore, openTrustedCatalog, type TrustedCatalog } from '@hypersync/trust';
 import { join } from 'node:path';
@@ -17,7 +17,7 @@ export async function openSignedState(
   const root = await readFileOf(directory, 'tuf/metadata/1.root.json', LIMITS.tufRootBytes);
   if (root === null) {
     throw new HyperSyncError(
-      'HS-1808',
+      codes.treeRejected,
       `${join(directory, 'tuf/metadata/1.root.json')} is missing: the tree was never signed.`,
     );
   }

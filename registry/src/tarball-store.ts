@@ -1,4 +1,4 @@
-import { HyperSyncError, sha512Hex } from '@hypersync/base';
+import { codes, HyperSyncError, sha512Hex } from '@hypersync/base';
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
@@ -82,5 +82,5 @@ async function hashOf(file: FileHandle): Promise<string> {
 }
 
 function damaged(path: string, what: string): HyperSyncError {
-  return new HyperSyncError('HS-1807', `${path} is not served: ${what}.`, { details: { path } });
+  return new HyperSyncError(codes.treeFileDamaged, `${path} is not served: ${what}.`, { details: { path } });
 }

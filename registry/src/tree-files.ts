@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { constants } from 'node:fs';
 import { open, readdir, stat, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -28,12 +28,12 @@ export async function openFileOf(directory: string, path: string): Promise<{ fil
   } catch (cause) {
     const code = (cause as NodeJS.ErrnoException).code;
     if (code === 'ENOENT' || code === 'ENOTDIR') return null;
-    throw new HyperSyncError('HS-1004', `${join(directory, path)}: ${code ?? 'cannot be read'}.`, { cause });
+    throw new HyperSyncError(codes.fileUnreadable, `${join(directory, path)}: ${code ?? 'cannot be read'}.`, { cause });
   }
   const facts = await file.stat();
   if (facts.isFile()) return { file, size: facts.size };
   await file.close();
-  throw new HyperSyncError('HS-1004', `${join(directory, path)} is not a regular file.`);
+  throw new HyperSyncError(codes.fileUnreadable, `${join(directory, path)} is not a regular file.`);
 }
 
 /** The bytes of a file of the tree, null where there is none, HS-1008 beyond `maxBytes`. */
@@ -42,7 +42,10 @@ export async function readFileOf(directory: string, path: string, maxBytes: numb
   if (opened === null) return null;
   try {
     if (opened.size > maxBytes)
-      throw new HyperSyncError('HS-1008', `${join(directory, path)} has ${opened.size} bytes, more than ${maxBytes}.`);
+      throw new HyperSyncError(
+        codes.limitExceeded,
+        `${join(directory, path)} has ${opened.size} bytes, more than ${maxBytes}.`,
+      );
     return await opened.file.readFile();
   } finally {
     await opened.file.close();
@@ -84,10 +87,14 @@ async function isPublishing(journal: string): Promise<boolean> {
   } catch (cause) {
     const code = (cause as NodeJS.ErrnoException).code ?? 'unreadable';
     if (code === 'ENOENT') return false;
-    throw new HyperSyncError('HS-1808', `${journal}: ${code}; so nobody can tell whether a publication is under way.`, {
-      cause,
-      hint: `Let the user of this server into the folder: chmod 755 ${dirname(journal)}.`,
-    });
+    throw new HyperSyncError(
+      codes.treeRejected,
+      `${journal}: ${code}; so nobody can tell whether a publication is under way.`,
+      {
+        cause,
+        hint: `Let the user of this server into the folder: chmod 755 ${dirname(journal)}.`,
+      },
+    );
   }
 }
 

@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
@@ -24,9 +24,13 @@ export async function listTree(directory: string): Promise<TreeListing> {
   try {
     await walk('');
   } catch (cause) {
-    throw new HyperSyncError('HS-1004', `${directory}: ${(cause as NodeJS.ErrnoException).code ?? 'cannot be read'}.`, {
-      cause,
-    });
+    throw new HyperSyncError(
+      codes.fileUnreadable,
+      `${directory}: ${(cause as NodeJS.ErrnoException).code ?? 'cannot be read'}.`,
+      {
+        cause,
+      },
+    );
   }
   return { files: new Map(files.sort(([a], [b]) => (a < b ? -1 : 1))), strange: strange.sort() };
 }

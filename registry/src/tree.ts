@@ -1,4 +1,5 @@
 import {
+  codes,
   hexFromIntegrity,
   HyperSyncError,
   LIMITS,
@@ -57,8 +58,8 @@ export async function readTree(directory: string, clock: Clock | null): Promise<
   try {
     return await readChecked(directory, clock);
   } catch (cause) {
-    if (!(cause instanceof HyperSyncError) || cause.code === 'HS-1808') throw cause;
-    throw new HyperSyncError('HS-1808', `The tree ${directory} is not served: ${cause.message}`, {
+    if (!(cause instanceof HyperSyncError) || cause.code === codes.treeRejected) throw cause;
+    throw new HyperSyncError(codes.treeRejected, `The tree ${directory} is not served: ${cause.message}`, {
       cause,
       details: { tree: directory, code: cause.code },
     });
@@ -166,5 +167,5 @@ export function isObject(value: JsonValue | undefined): value is JsonObject {
 }
 
 function refuse(message: string): HyperSyncError {
-  return new HyperSyncError('HS-1808', message);
+  return new HyperSyncError(codes.treeRejected, message);
 }

@@ -1,20 +1,25 @@
-import { ERRORS, EXIT_CODES } from '@hypersync/base';
+import { codes, ERRORS, EXIT_CODES } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
 import { filesBelow, read } from './source-files.ts';
 
 const sources = ['packages', 'registry', 'installer', 'deployment'].flatMap((root) =>
   filesBelow(root, (path) => path.endsWith('.ts') && path.includes('/src/') && !path.includes('base/src/errors/')),
 );
-const used = new Map<string, string>();
-for (const path of sources) for (const match of read(path).matchAll(/'(HS-\d{4})'/g)) used.set(match[1] ?? '', path);
+const used = new Set(sources.flatMap((path) => [...read(path).matchAll(/\bcodes\.(\w+)/g)].map((match) => match[1])));
 
 describe('the error table', () => {
-  it('has a row for every code that the source names', () => {
-    expect([...used].filter(([code]) => !Object.hasOwn(ERRORS, code))).toEqual([]);
+  it('gives every code exactly one symbolic name', () => {
+    expect(Object.values(codes).toSorted()).toEqual(Object.keys(ERRORS).toSorted());
   });
 
-  it('has no row that nothing throws', () => {
-    expect(Object.keys(ERRORS).filter((code) => !used.has(code))).toEqual([]);
+  it('has no code that the source never uses', () => {
+    expect(Object.keys(codes).filter((name) => !used.has(name))).toEqual([]);
+  });
+
+  it('is referred to by symbolic name, not by number', () => {
+    // The dashboard and the examples are written like external programs, which see only the numbers.
+    const internal = sources.filter((path) => !/\/(dashboard|examples|generated)\b/.test(path));
+    expect(internal.filter((path) => /'HS-\d{4}'/.test(read(path)))).toEqual([]);
   });
 
   it.each(Object.entries(ERRORS))('%s is written for a person', (_code, row) => {

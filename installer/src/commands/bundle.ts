@@ -1,4 +1,4 @@
-import { HyperSyncError, parseJson, LIMITS, sha512Hex } from '@hypersync/base';
+import { codes, HyperSyncError, parseJson, LIMITS, sha512Hex } from '@hypersync/base';
 import { parseTier, tierName, type TierId } from '@hypersync/manifest';
 import type { Context } from '../context.ts';
 import { fetchRelease } from '../fetch-artifacts.ts';
@@ -55,9 +55,13 @@ function tierOf({ settings, store }: Context): TierId {
   if (settings.tier !== null) return parseTier(settings.tier);
   const installed = store.state().generations.find((generation) => generation.current)?.lock?.tier;
   if (installed !== undefined) return installed;
-  throw new HyperSyncError('HS-1002', 'A bundle of which tier? None was given, and nothing is installed here.', {
-    hint: 'hyper-install bundle --tier CORE needs no license; hyper-install bundle --help shows the rest.',
-  });
+  throw new HyperSyncError(
+    codes.invalidUsage,
+    'A bundle of which tier? None was given, and nothing is installed here.',
+    {
+      hint: 'hyper-install bundle --tier CORE needs no license; hyper-install bundle --help shows the rest.',
+    },
+  );
 }
 
 /** When the first of the roles ends, each taken in its newest version. */

@@ -1,4 +1,4 @@
-import { errorFrom, ERRORS, isHyperSyncError, type ErrorCode } from '@hypersync/base';
+import { codes, errorFrom, ERRORS, isHyperSyncError, type ErrorCode } from '@hypersync/base';
 import { parseTier, TIERS, type TierId } from '@hypersync/manifest';
 import type { Context } from '../context.ts';
 import { openOrigin, type Origin } from '../origin.ts';
@@ -62,7 +62,7 @@ function rootFindings({ store, settings }: Context): readonly Finding[] {
       id: 'current',
       status: 'fail',
       message: problem,
-      code: 'HS-1504',
+      code: codes.generationRecordModified,
       fix: 'hyper-install rollback --to N chooses a generation again.',
     });
   }

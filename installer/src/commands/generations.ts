@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { tierName, yankOf, type LockFile, type RevocationList } from '@hypersync/manifest';
 import { notePending, type Context } from '../context.ts';
 import { size } from '../report.ts';
@@ -44,7 +44,7 @@ function quarantinedIn(lock: LockFile | null, revocations: RevocationList | null
 export async function collectGarbage(context: Context, keep: number): Promise<number> {
   const { store, settings, report, environment } = context;
   if (environment.fs.stat(settings.root) === null) {
-    throw new HyperSyncError('HS-1501', `There is no installation in ${settings.root}.`);
+    throw new HyperSyncError(codes.notInstalled, `There is no installation in ${settings.root}.`);
   }
   const done = await store.write('gc', (session) => session.collectGarbage(keep), { waitMs: settings.waitMs });
   const { generations: removed, trees, bytes, inUse } = done;

@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { parseTier, tierCovers, tierName, type TierId } from '@hypersync/manifest';
 import { apply, type Applied } from '../apply.ts';
 import { notePending, type Context } from '../context.ts';
@@ -22,7 +22,7 @@ export async function upgrade(context: Context, flags: InstallFlags): Promise<nu
   const installed = installedTier(context);
   if (installed === null) {
     throw new HyperSyncError(
-      'HS-1501',
+      codes.notInstalled,
       `Nothing is installed in ${context.settings.root}, so there is nothing to upgrade.`,
     );
   }
@@ -101,7 +101,7 @@ function installedTier({ store }: Context): TierId | null {
 
 function wantedTier({ settings }: Context): TierId {
   if (settings.tier !== null) return parseTier(settings.tier);
-  throw new HyperSyncError('HS-1002', 'Which tier? None was given.', {
+  throw new HyperSyncError(codes.invalidUsage, 'Which tier? None was given.', {
     hint: 'hyper-install --tier CORE needs no license; hyper-install --help shows the rest.',
   });
 }

@@ -1,4 +1,4 @@
-import { HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { tierName } from '@hypersync/manifest';
 import type { StoreState, VerifiedGeneration } from '@hypersync/store';
 import { testOrGoBack } from '../apply.ts';
@@ -64,19 +64,19 @@ async function verifyFirst(context: Context, [target, next, ...others]: Targets)
 
 function requireGeneration({ generations }: StoreState, root: string, id: number): number {
   if (generations.some((generation) => generation.id === id)) return id;
-  throw new HyperSyncError('HS-1505', `There is no generation ${id} in ${root}.`);
+  throw new HyperSyncError(codes.generationNotFound, `There is no generation ${id} in ${root}.`);
 }
 
 /** Those below the current one that are not known to be broken, the newest first. */
 function earlierIn({ current, generations }: StoreState, root: string): Targets {
-  if (generations.length === 0) throw new HyperSyncError('HS-1501', `There is no installation in ${root}.`);
+  if (generations.length === 0) throw new HyperSyncError(codes.notInstalled, `There is no installation in ${root}.`);
   const [newest, ...others] = generations
     .filter(({ id, healthy, lock }) => healthy && lock !== null && (current === null || id < current))
     .map(({ id }) => id)
     .toReversed();
   if (newest !== undefined) return [newest, ...others];
   throw new HyperSyncError(
-    'HS-1611',
+    codes.noRollbackTarget,
     `No generation in ${root} is older than ${current ?? 'the current one'} and healthy.`,
   );
 }

@@ -1,4 +1,4 @@
-import { HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { tierName } from '@hypersync/manifest';
 import { loadGeneration, type Store, type VerifiedGeneration } from '@hypersync/store';
 import { anchorOf, notePending, type Context } from '../context.ts';
@@ -100,5 +100,8 @@ function held(store: Store, id: number | null): () => void {
 
 export function generationNumber(text: string): number {
   if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
-  throw new HyperSyncError('HS-1002', `${JSON.stringify(text.slice(0, 40))} is not the number of a generation.`);
+  throw new HyperSyncError(
+    codes.invalidUsage,
+    `${JSON.stringify(text.slice(0, 40))} is not the number of a generation.`,
+  );
 }

@@ -1,4 +1,4 @@
-import { fromUtf8, HyperSyncError, toUtf8 } from '@hypersync/base';
+import { codes, fromUtf8, HyperSyncError, toUtf8 } from '@hypersync/base';
 
 /** Bytes in JSON: text where they are UTF-8, which is also how they came in; else base64. */
 export type JsonValueOfBytes = string | { readonly base64: string };
@@ -15,7 +15,7 @@ export function toJson(bytes: Uint8Array): JsonValueOfBytes {
 export function fromJson(value: JsonValueOfBytes): Uint8Array {
   if (typeof value !== 'string') return new Uint8Array(Buffer.from(value.base64, 'base64'));
   if (value.isWellFormed()) return toUtf8(value);
-  throw new HyperSyncError('HS-2306', 'The value has a lone surrogate: it is no text.', {
+  throw new HyperSyncError(codes.invalidRequest, 'The value has a lone surrogate: it is no text.', {
     hint: 'Send bytes as {"base64": "..."}.',
   });
 }

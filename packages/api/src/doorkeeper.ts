@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import { errorFrom, HyperSyncError, type Clock } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, type Clock } from '@hypersync/base';
 import { certifiedClient, Refusals, type ClientIdentity, type ClientToken, type Role } from '@hypersync/network';
 import { namesLoopback } from './listen.ts';
 import { RateLimit } from './rate-limit.ts';
@@ -46,11 +46,12 @@ export class Doorkeeper {
 
   #callerOf(request: Knock, role: Role | null): ClientIdentity {
     const { headers, address } = request;
-    if (isOfAnotherSite(headers)) throw new HyperSyncError('HS-2314', 'A page of another site made this request.');
+    if (isOfAnotherSite(headers))
+      throw new HyperSyncError(codes.originNotAllowed, 'A page of another site made this request.');
     if (this.#tokens === null) {
       this.#rate.take(address);
       if (namesLoopback(headers.host)) return LOCAL_CALLER;
-      throw new HyperSyncError('HS-2314', 'The Host header names no address of loopback.');
+      throw new HyperSyncError(codes.originNotAllowed, 'The Host header names no address of loopback.');
     }
     if (role === null) {
       this.#rate.take(address);

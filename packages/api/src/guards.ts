@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { checkNodes } from '@hypersync/host';
 import { mechanismOf, tierCovers, tierName } from '@hypersync/manifest';
 import type { Call, Surroundings } from './call.ts';
@@ -15,10 +15,14 @@ export function guard({ guards = [] }: Operation, call: Call, surroundings: Surr
 function demandTier({ catalog, host: { tier } }: Surroundings, id: string): void {
   const { firstTier, title } = mechanismOf(catalog, id);
   if (tierCovers(tier, firstTier)) return;
-  throw new HyperSyncError('HS-2309', `${title} begins in ${tierName(firstTier)}; installed is ${tierName(tier)}.`, {
-    hint: `hyper-install --tier "${tierName(firstTier)}" installs it, with a license for that tier.`,
-    details: { mechanism: id, tier: firstTier, installed: tier },
-  });
+  throw new HyperSyncError(
+    codes.mechanismNotInTier,
+    `${title} begins in ${tierName(firstTier)}; installed is ${tierName(tier)}.`,
+    {
+      hint: `hyper-install --tier "${tierName(firstTier)}" installs it, with a license for that tier.`,
+      details: { mechanism: id, tier: firstTier, installed: tier },
+    },
+  );
 }
 
 /** Throws HS-2012 for what is not installed, HS-2013, HS-2014 and HS-2016 for clusters that may not or cannot be. */

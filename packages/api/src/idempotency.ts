@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { canonicalJson, HyperSyncError, LIMITS, sha256Hex, toUtf8, type JsonValue } from '@hypersync/base';
+import { canonicalJson, codes, HyperSyncError, LIMITS, sha256Hex, toUtf8, type JsonValue } from '@hypersync/base';
 import type { ClientIdentity } from '@hypersync/network';
 
 /** Above the 48 bits from which nodes and clients draw the names of their own sessions. */
@@ -45,7 +45,7 @@ export class Repetitions {
       if (this.#known.size > LIMITS.idempotencyKeys) this.#known.delete(this.#known.keys().next().value!);
     } else if (known.request !== request) {
       throw new HyperSyncError(
-        'HS-2310',
+        codes.idempotencyKeyReused,
         `The Idempotency-Key ${JSON.stringify(key)} came with another request before.`,
       );
     }

@@ -1,5 +1,5 @@
 import { BlockList, isIP } from 'node:net';
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 
 export interface ListenAddress {
   readonly host: string;
@@ -12,7 +12,7 @@ function parseListen(text: string): ListenAddress {
   const host = v6 ?? name;
   if (host === undefined || Number(digits) > 65_535)
     throw new HyperSyncError(
-      'HS-1007',
+      codes.invalidConfiguration,
       `The API cannot listen on ${JSON.stringify(text.slice(0, 300))}: write host:port.`,
     );
   return { host, port: Number(digits) };
@@ -41,7 +41,7 @@ export function safeListenAddress(
   const address = parseListen(text);
   if (isLoopback(address.host) || (hasTokens && hasTls)) return address;
   throw new HyperSyncError(
-    'HS-2312',
+    codes.apiUnprotected,
     `The API was to listen on ${text} without ${hasTokens ? 'a certificate' : 'tokens'}.`,
   );
 }

@@ -1,6 +1,6 @@
 import type { AddressInfo } from 'node:net';
 import type { Server } from 'node:tls';
-import { HyperSyncError, systemClock, type Clock, type ErrorCode } from '@hypersync/base';
+import { codes, HyperSyncError, systemClock, type Clock, type ErrorCode } from '@hypersync/base';
 import { Metrics, type AuditLog, type Host, type MetricsOptions, type Node } from '@hypersync/host';
 import type { Catalog } from '@hypersync/manifest';
 import type { ClientToken, Refusal } from '@hypersync/network';
@@ -79,7 +79,7 @@ export async function openApi(options: ApiOptions): Promise<Api> {
     clock,
     node: () => {
       if (node !== null) return node;
-      throw new HyperSyncError('HS-2311', 'The node is starting.');
+      throw new HyperSyncError(codes.nodeNotReady, 'The node is starting.');
     },
     nodeOrNull: () => node,
     select: options.select ?? null,
@@ -93,7 +93,7 @@ export async function openApi(options: ApiOptions): Promise<Api> {
     await app.listen({ host, port });
   } catch (cause) {
     const { code = 'unknown' } = cause as NodeJS.ErrnoException;
-    throw new HyperSyncError('HS-2313', `The API cannot listen on ${options.listen}: ${code}.`, { cause });
+    throw new HyperSyncError(codes.apiListenFailed, `The API cannot listen on ${options.listen}: ${code}.`, { cause });
   }
   const bound = app.server.address() as AddressInfo;
   const name = bound.family === 'IPv6' ? `[${bound.address}]` : bound.address;
@@ -135,9 +135,13 @@ function renew(app: FastifyInstance, tls: TlsTexts): void {
   try {
     (app.server as unknown as Server).setSecureContext(secureContext(tls));
   } catch (cause) {
-    throw new HyperSyncError('HS-1007', `The certificate of the API cannot be used: ${(cause as Error).message}.`, {
-      cause,
-    });
+    throw new HyperSyncError(
+      codes.invalidConfiguration,
+      `The certificate of the API cannot be used: ${(cause as Error).message}.`,
+      {
+        cause,
+      },
+    );
   }
 }
 

@@ -1,5 +1,6 @@
 /** @file HTTP/1.1 lets a caller ask again before it has its answer; Node then works on all, and holds the answers until it is their turn. */
 import type { Socket } from 'node:net';
+import { codes } from '@hypersync/base';
 import type { Refusals } from '@hypersync/network';
 import type { FastifyInstance } from 'fastify';
 
@@ -13,7 +14,11 @@ export function limitPipelining(app: FastifyInstance, refusals: Refusals): void 
     if (socket.destroyed) return;
     const before = open.get(socket) ?? 0;
     if (before >= MOST_OPEN) {
-      refusals.add('HS-2305', `More than ${MOST_OPEN} requests at once on one connection.`, socket.remoteAddress);
+      refusals.add(
+        codes.rateLimited,
+        `More than ${MOST_OPEN} requests at once on one connection.`,
+        socket.remoteAddress,
+      );
       return void socket.destroy();
     }
     open.set(socket, before + 1);

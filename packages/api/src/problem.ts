@@ -1,4 +1,4 @@
-import { ERRORS, errorFrom, HyperSyncError, isHyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, ERRORS, errorFrom, HyperSyncError, isHyperSyncError, LIMITS } from '@hypersync/base';
 
 /** The body of every refusal (RFC 9457). */
 export interface Problem {
@@ -13,12 +13,13 @@ export interface Problem {
 
 /** What fastify throws before a handler runs, as ours. */
 const FRAMEWORK: Readonly<Record<string, () => HyperSyncError>> = {
-  FST_ERR_CTP_INVALID_MEDIA_TYPE: () => new HyperSyncError('HS-2307', 'The body is of another type than JSON.'),
+  FST_ERR_CTP_INVALID_MEDIA_TYPE: () =>
+    new HyperSyncError(codes.unsupportedMediaType, 'The body is of another type than JSON.'),
   FST_ERR_CTP_BODY_TOO_LARGE: () =>
-    new HyperSyncError('HS-1008', `The body has more than ${LIMITS.requestBytes} bytes.`),
+    new HyperSyncError(codes.limitExceeded, `The body has more than ${LIMITS.requestBytes} bytes.`),
   FST_ERR_CTP_INVALID_CONTENT_LENGTH: () =>
-    new HyperSyncError('HS-2306', 'The body has another length than its header says.'),
-  FST_ERR_BAD_URL: () => new HyperSyncError('HS-2303', 'The path is not encoded as a path must be.'),
+    new HyperSyncError(codes.invalidRequest, 'The body has another length than its header says.'),
+  FST_ERR_BAD_URL: () => new HyperSyncError(codes.routeNotFound, 'The path is not encoded as a path must be.'),
 };
 
 /** Anything thrown while a request was answered. */
@@ -30,7 +31,7 @@ export function errorOf(thrown: unknown): HyperSyncError {
 /** What was not foreseen says nothing about itself: such messages may hold anything. */
 export function problemOf(error: HyperSyncError): Problem {
   const { title, http } = ERRORS[error.code];
-  const foreseen = error.code !== 'HS-1001';
+  const foreseen = error.code !== codes.unexpected;
   return {
     type: `/errors/${error.code}`,
     title,

@@ -1,4 +1,4 @@
-import { HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
 
 /** So many callers are remembered; a new one takes the place of whoever asked longest ago. */
 const MOST_CALLERS = 10_000;
@@ -23,6 +23,8 @@ export class RateLimit {
     this.#buckets.set(caller, { left: Math.max(0, left - price), at: now });
     if (this.#buckets.size > MOST_CALLERS) this.#buckets.delete(this.#buckets.keys().next().value!);
     if (left >= price) return;
-    throw new HyperSyncError('HS-2305', `More than ${full} requests in a second.`, { details: { perSecond: full } });
+    throw new HyperSyncError(codes.rateLimited, `More than ${full} requests in a second.`, {
+      details: { perSecond: full },
+    });
   }
 }

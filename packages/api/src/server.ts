@@ -1,5 +1,5 @@
 import type { SecureContextOptions } from 'node:tls';
-import { HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
 import { Places } from '@hypersync/network';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import { Plain, type Call, type Handler, type Surroundings } from './call.ts';
@@ -54,7 +54,7 @@ export function createServer(parts: ServerParts): FastifyInstance {
     frameworkErrors: (error: unknown, _request: unknown, reply: FastifyReply) => refuse(reply, error, logger),
   } as object);
   const places = new Places(app.server, LIMITS.connections, (why, from) =>
-    doorkeeper.refusals.add('HS-2208', why, from),
+    doorkeeper.refusals.add(codes.handshakeFailed, why, from),
   );
   app.removeAllContentTypeParsers();
   app.addContentTypeParser('application/json', { parseAs: 'buffer' }, async (_request: unknown, body: Buffer) =>
@@ -135,7 +135,10 @@ class Pipeline {
 function keyOf(key: string | string[] | undefined): string | null {
   if (key === undefined) return null;
   if (typeof key === 'string' && /^[\x21-\x7e]{1,255}$/.test(key)) return key;
-  throw new HyperSyncError('HS-2306', 'The Idempotency-Key has other characters than visible ASCII, or more than 255.');
+  throw new HyperSyncError(
+    codes.invalidRequest,
+    'The Idempotency-Key has other characters than visible ASCII, or more than 255.',
+  );
 }
 
 const ADDRESSES = (Object.values(OPERATIONS) as Operation[]).map(({ method, path }) => ({
@@ -147,15 +150,18 @@ const ADDRESSES = (Object.values(OPERATIONS) as Operation[]).map(({ method, path
 function nothingFor({ method, url }: FastifyRequest, reply: FastifyReply): HyperSyncError {
   const path = url.split('?', 1)[0]!;
   const allowed = ADDRESSES.filter(({ pattern }) => pattern.test(path)).map((address) => address.method);
-  if (allowed.length === 0) return new HyperSyncError('HS-2303', `There is no ${path.slice(0, 200)}.`);
+  if (allowed.length === 0) return new HyperSyncError(codes.routeNotFound, `There is no ${path.slice(0, 200)}.`);
   void reply.header('allow', allowed.join(', '));
-  return new HyperSyncError('HS-2304', `${path.slice(0, 200)} answers ${allowed.join(' and ')}, not ${method}.`);
+  return new HyperSyncError(
+    codes.methodNotAllowed,
+    `${path.slice(0, 200)} answers ${allowed.join(' and ')}, not ${method}.`,
+  );
 }
 
 function refuse(reply: FastifyReply, thrown: unknown, logger: ApiLogger): FastifyReply {
   const error = errorOf(thrown);
   const problem = problemOf(error);
-  if (error.code === 'HS-1001') logger.error({ code: error.code, error: error.message }, 'a request failed');
+  if (error.code === codes.unexpected) logger.error({ code: error.code, error: error.message }, 'a request failed');
   if (problem.status === 401) void reply.header('www-authenticate', 'Bearer realm="hypersync"');
   if (problem.status === 503 || problem.status === 429) void reply.header('retry-after', '1');
   return reply.code(problem.status).type('application/problem+json; charset=utf-8').send(JSON.stringify(problem));

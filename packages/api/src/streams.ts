@@ -1,5 +1,5 @@
 import { PassThrough } from 'node:stream';
-import { HyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { Lagged } from '@hypersync/host';
 import { Plain } from './call.ts';
 
@@ -24,7 +24,7 @@ export class Streams {
   /** What is past goes first. The source ends with the connection. Throws HS-2305. */
   answer<T>(open: () => Source<T>, tell: Telling<T>, past: readonly T[] = []): Plain {
     if (this.#open.size >= LIMITS.eventReaders)
-      throw new HyperSyncError('HS-2305', `${LIMITS.eventReaders} readers follow events already.`);
+      throw new HyperSyncError(codes.rateLimited, `${LIMITS.eventReaders} readers follow events already.`);
     const source = open();
     const out = new PassThrough();
     const beat = setInterval(() => void (out.writableNeedDrain || out.write(': no news\n\n')), BEAT_MS);

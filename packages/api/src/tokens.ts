@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { holderOf, ROLES, type ClientIdentity, type ClientToken, type Role } from '@hypersync/network';
 
 /**
@@ -12,14 +12,14 @@ export function parseTokens(text: string, source: string): readonly ClientToken[
     const sha256 = printed.replaceAll(':', '').toLowerCase();
     const fine = [...ROLES, 'none'].includes(role ?? '') && name !== undefined && /^[0-9a-f]{64}$/.test(sha256);
     if (fine && more === undefined) return [{ role: role as ClientToken['role'], name, sha256 }];
-    throw new HyperSyncError('HS-1007', `${source}:${i + 1} is no token.`, {
+    throw new HyperSyncError(codes.invalidConfiguration, `${source}:${i + 1} is no token.`, {
       hint: 'A line has a role (read, write, admin, or none to take it back), a name, and the SHA-256 of the token or certificate.',
     });
   });
   const open = tokens.filter(({ role }) => role !== 'none');
   const twice = open.find(({ name }, i) => open.findIndex((token) => token.name === name) < i);
   if (twice === undefined) return tokens;
-  throw new HyperSyncError('HS-1007', `${source} has two tokens of the name ${twice.name}.`);
+  throw new HyperSyncError(codes.invalidConfiguration, `${source} has two tokens of the name ${twice.name}.`);
 }
 
 /** Whoever reaches a loopback address without tokens owns the machine anyway. */
@@ -29,16 +29,16 @@ export const LOCAL_CALLER: ClientIdentity = { name: 'local', role: 'admin' };
 export function identify(tokens: readonly ClientToken[], authorization: string | undefined): ClientIdentity {
   const token = /^Bearer +([\x21-\x7e]{1,512}) *$/i.exec(authorization ?? '')?.[1];
   if (token === undefined)
-    throw new HyperSyncError('HS-2301', 'The request shows no token, nor the certificate of a client.');
+    throw new HyperSyncError(codes.apiUnauthenticated, 'The request shows no token, nor the certificate of a client.');
   const holder = holderOf(token, tokens);
-  if (holder === null) throw new HyperSyncError('HS-2301', 'The token is not known here.');
+  if (holder === null) throw new HyperSyncError(codes.apiUnauthenticated, 'The token is not known here.');
   return holder;
 }
 
 /** Throws HS-2302. */
 export function demandRole(caller: ClientIdentity, needed: Role): void {
   if (ROLES.indexOf(caller.role) >= ROLES.indexOf(needed)) return;
-  throw new HyperSyncError('HS-2302', `This needs the role ${needed}; ${caller.name} has ${caller.role}.`, {
+  throw new HyperSyncError(codes.apiForbidden, `This needs the role ${needed}; ${caller.name} has ${caller.role}.`, {
     details: { needed, role: caller.role },
   });
 }

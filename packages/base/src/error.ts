@@ -1,3 +1,4 @@
+import { codes } from './errors/codes.ts';
 import { ERRORS, type ErrorCode, type ExitCode } from './errors/table.ts';
 
 /** Facts for machines: printed under `details` in JSON output. Never put a secret here. */
@@ -55,10 +56,12 @@ const NO_SPACE = new Set<unknown>(['ENOSPC', 'EDQUOT', 'EROFS', 'EMLINK']);
 const PATH = new Set<unknown>(['EACCES', 'EPERM', 'EEXIST', 'ENOENT', 'ENOTDIR', 'EISDIR', 'ENAMETOOLONG']);
 
 /** Which of ours it is that the system did not write a file: no space, a path that cannot be written to, or the disk itself. */
-export function writeErrorCode(thrown: unknown): 'HS-1005' | 'HS-1009' | 'HS-1508' {
+export function writeErrorCode(
+  thrown: unknown,
+): typeof codes.noSpace | typeof codes.fileUnwritable | typeof codes.diskError {
   const system = thrown instanceof Error ? (thrown as { code?: unknown }).code : undefined;
-  if (NO_SPACE.has(system)) return 'HS-1005';
-  return PATH.has(system) ? 'HS-1009' : 'HS-1508';
+  if (NO_SPACE.has(system)) return codes.noSpace;
+  return PATH.has(system) ? codes.fileUnwritable : codes.diskError;
 }
 
 /** Why a file or folder was not written, for people. `hint`: instead of the one of its code. */
@@ -72,5 +75,5 @@ export function cannotWrite(path: string, cause: unknown, hint?: string): HyperS
 export function errorFrom(thrown: unknown): HyperSyncError {
   if (isHyperSyncError(thrown)) return thrown;
   const message = thrown instanceof Error ? thrown.message : String(thrown);
-  return new HyperSyncError('HS-1001', message, { cause: thrown });
+  return new HyperSyncError(codes.unexpected, message, { cause: thrown });
 }

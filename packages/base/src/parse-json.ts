@@ -1,3 +1,4 @@
+import { codes } from './errors/codes.ts';
 import type { JsonValue } from './canonical-json.ts';
 import { HyperSyncError } from './error.ts';
 import { fromUtf8 } from './bytes.ts';
@@ -16,7 +17,7 @@ export interface JsonLimits {
 export function parseJson(bytes: Uint8Array, limits: JsonLimits): JsonValue {
   if (bytes.length > limits.maxBytes) {
     throw new HyperSyncError(
-      'HS-1008',
+      codes.limitExceeded,
       `${limits.source}: ${bytes.length} bytes of JSON, more than ${limits.maxBytes}.`,
     );
   }
@@ -24,13 +25,13 @@ export function parseJson(bytes: Uint8Array, limits: JsonLimits): JsonValue {
   try {
     text = fromUtf8(bytes);
   } catch (cause) {
-    throw new HyperSyncError('HS-1003', `${limits.source}: not UTF-8.`, { cause });
+    throw new HyperSyncError(codes.malformedJson, `${limits.source}: not UTF-8.`, { cause });
   }
   checkStructure(text, limits);
   try {
     return JSON.parse(text) as JsonValue;
   } catch (cause) {
-    throw new HyperSyncError('HS-1003', `${limits.source}: ${(cause as Error).message}`, { cause });
+    throw new HyperSyncError(codes.malformedJson, `${limits.source}: ${(cause as Error).message}`, { cause });
   }
 }
 
@@ -42,7 +43,7 @@ function checkStructure(text: string, limits: JsonLimits): void {
     if (char === '{' || char === '[') {
       open.push(char === '{' ? new Set() : null);
       if (open.length > limits.maxDepth) {
-        throw new HyperSyncError('HS-1008', `${limits.source}: nested deeper than ${limits.maxDepth}.`);
+        throw new HyperSyncError(codes.limitExceeded, `${limits.source}: nested deeper than ${limits.maxDepth}.`);
       }
     } else if (char === '}' || char === ']') {
       open.pop();
@@ -74,9 +75,11 @@ function addKey(keys: Set<string>, literal: string, source: string): void {
   try {
     key = JSON.parse(literal) as string;
   } catch (cause) {
-    throw new HyperSyncError('HS-1003', `${source}: malformed key ${literal.slice(0, 40)}.`, { cause });
+    throw new HyperSyncError(codes.malformedJson, `${source}: malformed key ${literal.slice(0, 40)}.`, { cause });
   }
-  if (key === '__proto__') throw new HyperSyncError('HS-1003', `${source}: the key "__proto__" is not allowed.`);
-  if (keys.has(key)) throw new HyperSyncError('HS-1003', `${source}: the key ${JSON.stringify(key)} stands twice.`);
+  if (key === '__proto__')
+    throw new HyperSyncError(codes.malformedJson, `${source}: the key "__proto__" is not allowed.`);
+  if (keys.has(key))
+    throw new HyperSyncError(codes.malformedJson, `${source}: the key ${JSON.stringify(key)} stands twice.`);
   keys.add(key);
 }

@@ -1,5 +1,5 @@
 import type { Selection } from '@hypersync/api';
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { checkNodes, demandKeys, judgeConfig, type Host } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/manifest';
 import { hasEpochs } from './data-folder.ts';
@@ -25,7 +25,7 @@ export async function checkMechanism(
   if (problem === undefined) return;
   const { key, allowed, reason } = problem;
   throw new HyperSyncError(
-    'HS-2015',
+    codes.invalidMechanismConfig,
     `${mechanism} refuses protocol.config.${key}: allowed is ${allowed} (${reason}).`,
   );
 }

@@ -1,5 +1,5 @@
 import { createPrivateKey } from 'node:crypto';
-import { HyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { isBeyondLoopback, parseTokens, safeListenAddress } from '@hypersync/api';
 import type { NodeConfiguration } from '@hypersync/manifest';
 import { listenAddress, memberTlsOptions, type ClientToken } from '@hypersync/network';
@@ -43,13 +43,21 @@ function checkSigningKey(configuration: NodeConfiguration): void {
   const signingKey = readSigningKey(configuration);
   if (signingKey === null) return;
   if (!isEd25519(signingKey))
-    throw new HyperSyncError('HS-1007', `${path} holds no signing key: a private one, Ed25519, in PEM.`, {
-      hint: 'Correct signing_key_file; hypersync certs makes such keys.',
-    });
+    throw new HyperSyncError(
+      codes.invalidConfiguration,
+      `${path} holds no signing key: a private one, Ed25519, in PEM.`,
+      {
+        hint: 'Correct signing_key_file; hypersync certs makes such keys.',
+      },
+    );
   if (publicKey === null || publicKeyOf(signingKey) === publicKey) return;
-  throw new HyperSyncError('HS-1007', `${path} is not the key that the list of peers states for this node.`, {
-    hint: 'Correct signing_key_file, or the public_key of this node in the peers of every member.',
-  });
+  throw new HyperSyncError(
+    codes.invalidConfiguration,
+    `${path} is not the key that the list of peers states for this node.`,
+    {
+      hint: 'Correct signing_key_file, or the public_key of this node in the peers of every member.',
+    },
+  );
 }
 
 function isEd25519(signingKey: string): boolean {
@@ -75,8 +83,12 @@ function checkPorts(listeners: readonly Listener[]): void {
   for (const [i, one] of listeners.entries()) {
     const other = listeners.slice(0, i).find(({ host, port }) => port === one.port && meet(host, one.host));
     if (other === undefined || one.port === 0) continue;
-    throw new HyperSyncError('HS-1007', `${one.key} and ${other.key} have the same port, ${one.port}.`, {
-      hint: `Give ${one.key} a port of its own.`,
-    });
+    throw new HyperSyncError(
+      codes.invalidConfiguration,
+      `${one.key} and ${other.key} have the same port, ${one.port}.`,
+      {
+        hint: `Give ${one.key} a port of its own.`,
+      },
+    );
   }
 }

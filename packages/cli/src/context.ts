@@ -1,4 +1,4 @@
-import { HyperSyncError, LIMITS, parseJson, toUtf8 } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, parseJson, toUtf8 } from '@hypersync/base';
 import type { Environment } from './environment.ts';
 import type { OutputForm, Reporter } from './report.ts';
 
@@ -38,7 +38,7 @@ export function objectOf(text: string, flag: string): Readonly<Record<string, un
 }
 
 export function wrongUsage(message: string, hint?: string): HyperSyncError {
-  return new HyperSyncError('HS-1002', message, hint === undefined ? {} : { hint });
+  return new HyperSyncError(codes.invalidUsage, message, hint === undefined ? {} : { hint });
 }
 
 /** Resolves when the process is told to stop. */

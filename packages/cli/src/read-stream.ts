@@ -1,4 +1,4 @@
-import { HyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 
 type Chunks = AsyncIterable<Uint8Array>;
 
@@ -8,7 +8,7 @@ export async function allOf(chunks: Chunks, maxBytes: number, source: string): P
   let size = 0;
   for await (const chunk of chunks) {
     size += chunk.length;
-    if (size > maxBytes) throw new HyperSyncError('HS-1008', `${source} has more than ${maxBytes} bytes.`);
+    if (size > maxBytes) throw new HyperSyncError(codes.limitExceeded, `${source} has more than ${maxBytes} bytes.`);
     all.push(chunk);
   }
   return Buffer.concat(all);
@@ -27,7 +27,7 @@ export async function* linesOf(chunks: Chunks, source: string): AsyncGenerator<s
     begun.push(chunk.subarray(from));
     size += chunk.length - from;
     if (size > LIMITS.answerBytes)
-      throw new HyperSyncError('HS-1008', `${source} has a line of more than ${LIMITS.answerBytes} bytes.`);
+      throw new HyperSyncError(codes.limitExceeded, `${source} has a line of more than ${LIMITS.answerBytes} bytes.`);
   }
   if (size > 0) yield Buffer.concat(begun).toString();
 }

@@ -2,6 +2,7 @@ import { request as plainRequest, type ClientRequest, type IncomingMessage, type
 import { request as tlsRequest } from 'node:https';
 import type { SecureContextOptions } from 'node:tls';
 import {
+  codes,
   describeError,
   HyperSyncError,
   isHyperSyncError,
@@ -141,7 +142,7 @@ function tlsOf(credentials: ClientCredentials | null): SecureContextOptions {
 }
 
 function silent(api: string, ms: number): HyperSyncError {
-  return new HyperSyncError('HS-2213', `${api} says nothing for ${ms / 1000} s.`, {
+  return new HyperSyncError(codes.connectionLost, `${api} says nothing for ${ms / 1000} s.`, {
     hint: 'Its process may be frozen or its machine overloaded: look at its log, and restart it if it stays so. --api URL asks another node. What was to be changed may still come.',
   });
 }
@@ -149,7 +150,7 @@ function silent(api: string, ms: number): HyperSyncError {
 function unreachable(api: string, thrown: unknown): HyperSyncError {
   if (isHyperSyncError(thrown)) return thrown;
   const { message, code = '' } = thrown as NodeJS.ErrnoException;
-  return new HyperSyncError('HS-2213', `${api} does not answer: ${message || code}.`, {
+  return new HyperSyncError(codes.connectionLost, `${api} does not answer: ${message || code}.`, {
     cause: thrown,
     hint: 'Is the node running (hypersync serve), and is this its api_address? --api URL asks another one.',
   });
@@ -159,7 +160,7 @@ function unreachable(api: string, thrown: unknown): HyperSyncError {
 function problemFrom(value: JsonValue, source: string): HyperSyncError {
   const { code, detail, hint, details } = Object(value) as Readonly<Record<string, unknown>>;
   if (typeof code !== 'string' || describeError(code) === null || typeof detail !== 'string')
-    return new HyperSyncError('HS-2213', `${source} answers like no node of HyperSync.`);
+    return new HyperSyncError(codes.connectionLost, `${source} answers like no node of HyperSync.`);
   return new HyperSyncError(code as ErrorCode, detail, {
     ...(typeof hint === 'string' ? { hint } : {}),
     ...(typeof details === 'object' && details !== null ? { details: details as Record<string, unknown> } : {}),

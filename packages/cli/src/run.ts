@@ -1,4 +1,4 @@
-import { errorFrom, HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { absolute, type Context } from './context.ts';
 import type { Environment } from './environment.ts';
 import { readCommandLine, type CommandLine } from './program.ts';
@@ -28,6 +28,8 @@ export async function runCommand({ flags, perform }: CommandLine, environment: E
 /** Whoever is interrupted gives up waiting: that is no failure of the node. */
 function interruption(thrown: unknown): HyperSyncError {
   const error = errorFrom(thrown);
-  if (error.code !== 'HS-2213' && (thrown as Error | null)?.name !== 'AbortError') return error;
-  return new HyperSyncError('HS-1006', 'Interrupted. What was to be changed may still come.', { cause: thrown });
+  if (error.code !== codes.connectionLost && (thrown as Error | null)?.name !== 'AbortError') return error;
+  return new HyperSyncError(codes.interrupted, 'Interrupted. What was to be changed may still come.', {
+    cause: thrown,
+  });
 }

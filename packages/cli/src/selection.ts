@@ -1,7 +1,7 @@
 import { closeSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Selection } from '@hypersync/api';
-import { HyperSyncError, LIMITS, parseJson, cannotWrite } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, parseJson, cannotWrite } from '@hypersync/base';
 import type { NodeConfiguration } from '@hypersync/manifest';
 
 const FILE = 'selection.json';
@@ -19,7 +19,9 @@ export function readSelection(dataDir: string): Selection | null {
     bytes = readFileSync(source);
   } catch (thrown) {
     if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') return null;
-    throw new HyperSyncError('HS-1004', `${source} cannot be read: ${(thrown as Error).message}.`, { cause: thrown });
+    throw new HyperSyncError(codes.fileUnreadable, `${source} cannot be read: ${(thrown as Error).message}.`, {
+      cause: thrown,
+    });
   }
   return parseJson(bytes, { maxBytes: LIMITS.configBytes, maxDepth: 4, source }) as unknown as Selection;
 }

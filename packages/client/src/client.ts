@@ -1,4 +1,12 @@
-import { HyperSyncError, isHyperSyncError, LIMITS, systemRandom, type JsonValue } from '@hypersync/base';
+import {
+  codes,
+  HyperSyncError,
+  isHyperSyncError,
+  LIMITS,
+  systemRandom,
+  type JsonValue,
+  type ErrorCode,
+} from '@hypersync/base';
 import {
   extended,
   NEW_SESSION,
@@ -66,11 +74,16 @@ const DEFAULT_TIMEOUT_MS = 10_000;
 /** After an error that may pass, before the same is asked again. */
 const RETRY_MS = 50;
 /** From a node that was given the operation and has no answer: it may have taken effect, as when the connection was lost. */
-const UNCERTAIN = ['HS-2017', 'HS-2020', 'HS-2021', 'HS-2059'];
+const UNCERTAIN: readonly ErrorCode[] = [
+  codes.requestTimeout,
+  codes.nodeNotRunning,
+  codes.clusterStopped,
+  codes.noQuorum,
+];
 /** Asked again, the same may have an answer. */
-const PASSING = ['HS-2213', ...UNCERTAIN];
+const PASSING: readonly ErrorCode[] = [codes.connectionLost, ...UNCERTAIN];
 /** Whoever is told one of these knows that a write may have taken effect. */
-const OPEN_ENDED = [...PASSING, 'HS-2058', 'HS-2215'];
+const OPEN_ENDED = [...PASSING, codes.writeOutcomeUnknown, codes.repliesDisagree];
 
 /**
  * A cluster from outside. Finds a node that answers, changes to another when it is lost or cut off, and repeats what has no answer. A write
@@ -139,7 +152,7 @@ export class Client {
       const there = values.at(-1)?.bytes ?? null;
       const written = await this.propose(key, value, { ...options, expected: there });
       if (written.success) return written;
-      if (performance.now() >= deadline) throw new HyperSyncError('HS-2017', `Others keep writing ${key}.`);
+      if (performance.now() >= deadline) throw new HyperSyncError(codes.requestTimeout, `Others keep writing ${key}.`);
     }
   }
 
@@ -207,7 +220,7 @@ export class Client {
     // Beyond the largest message a node would end the connection, and with it everything else that is under way.
     const bytes = value.length + (expected?.length ?? 0);
     if (bytes > LIMITS.proposalBytes)
-      throw new HyperSyncError('HS-1008', `The write has ${bytes} bytes, more than ${LIMITS.proposalBytes}.`);
+      throw new HyperSyncError(codes.limitExceeded, `The write has ${bytes} bytes, more than ${LIMITS.proposalBytes}.`);
     let repeated = false;
     const propose = (id: number, sequence: number, repeats: number): Promise<CommittedAnswer> => {
       repeated = repeats > 0;
@@ -242,7 +255,7 @@ export class Client {
     let reason: HyperSyncError | null = null;
     // Not made beforehand: an error's stack costs more than a request.
     const late = (): Promise<never> =>
-      Promise.reject(reason ?? new HyperSyncError('HS-2017', 'The cluster did not answer in time.'));
+      Promise.reject(reason ?? new HyperSyncError(codes.requestTimeout, 'The cluster did not answer in time.'));
     for (;;) {
       const now = performance.now();
       const left = deadline - now;
@@ -270,9 +283,13 @@ function connectionFor(options: ConnectOptions): ClientConnection {
 /** An error that leaves open whether a write took effect, out of one that may not. */
 function openEnded(error: HyperSyncError): HyperSyncError {
   if (OPEN_ENDED.includes(error.code)) return error;
-  return new HyperSyncError('HS-2017', `The cluster did not answer in time, and said before: ${error.message}`, {
-    cause: error,
-  });
+  return new HyperSyncError(
+    codes.requestTimeout,
+    `The cluster did not answer in time, and said before: ${error.message}`,
+    {
+      cause: error,
+    },
+  );
 }
 
 function isPassing(error: unknown): error is HyperSyncError {

@@ -1,4 +1,4 @@
-import { isHyperSyncError, type HyperSyncError, type JsonValue } from '@hypersync/base';
+import { codes, isHyperSyncError, type HyperSyncError, type JsonValue, type ErrorCode } from '@hypersync/base';
 import {
   within,
   type ClientConnection,
@@ -17,7 +17,8 @@ const PAUSE_MS = 5000;
 const ANSWER_MS = 2000;
 /** The node is cut off, was removed, or has lost its data: the others may do well. */
 export function sendsOn(error: unknown): error is HyperSyncError {
-  return isHyperSyncError(error) && ['HS-2059', 'HS-2052', 'HS-2024'].includes(error.code);
+  const nodeFailures: readonly ErrorCode[] = [codes.noQuorum, codes.nodeNotInCluster, codes.storageCorrupt];
+  return isHyperSyncError(error) && nodeFailures.includes(error.code);
 }
 
 /**

@@ -1,4 +1,4 @@
-import { HyperSyncError, isHyperSyncError, toHex, type JsonValue } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, toHex, type JsonValue } from '@hypersync/base';
 import {
   connectClient,
   type ClientConnection,
@@ -25,7 +25,7 @@ export class SeveralNodes implements ClientConnection {
     const addresses = [...new Set(options.addresses)];
     if (!Number.isSafeInteger(faulty) || faulty < 1 || addresses.length < 2 * faulty + 1) {
       const message = `With ${faulty} faulty nodes it takes the addresses of at least ${2 * faulty + 1} different ones.`;
-      throw new HyperSyncError('HS-1007', message);
+      throw new HyperSyncError(codes.invalidConfiguration, message);
     }
     this.#connections = addresses.map((address) => connectClient({ ...options, addresses: [address] }));
     this.#enough = faulty + 1;
@@ -107,8 +107,9 @@ function wordsOfRefusal(error: unknown): string {
 
 /** That some nodes are busy or away says nothing of what the others did with a write. */
 function maybeTaken(error: unknown): never {
-  if (!isHyperSyncError(error) || (error.details['retryable'] !== true && error.code !== 'HS-2213')) throw error;
-  const code = error.code === 'HS-2212' ? 'HS-2017' : error.code;
+  if (!isHyperSyncError(error) || (error.details['retryable'] !== true && error.code !== codes.connectionLost))
+    throw error;
+  const code = error.code === codes.inFlightLimitReached ? codes.requestTimeout : error.code;
   throw new HyperSyncError(code, error.message, {
     cause: error,
     hint: error.hint,
@@ -118,7 +119,7 @@ function maybeTaken(error: unknown): never {
 
 function dissent(opinions: number): HyperSyncError {
   const message = `The nodes gave ${opinions} different answers, and none of them often enough.`;
-  return new HyperSyncError('HS-2215', message, { details: { retryable: true, sent: true } });
+  return new HyperSyncError(codes.repliesDisagree, message, { details: { retryable: true, sent: true } });
 }
 
 function firstReason(error: unknown): never {

@@ -1,4 +1,4 @@
-import { HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
 import type { ClientNews, Place } from '@hypersync/network';
 
 /** Decisions, whatever else happens on the node, and where decisions are missing. */
@@ -11,7 +11,7 @@ export type WatchNews =
   | { readonly type: 'gap'; readonly next: Place };
 
 /** The watch ended with its connection, or because it was read too slowly. */
-const GOES_ON = ['HS-2213', 'HS-2212'];
+const GOES_ON: readonly ErrorCode[] = [codes.connectionLost, codes.inFlightLimitReached];
 const PAUSE_MS = 50;
 
 /** A watch that outlives its connections: at the next node it goes on after the last decision that was told. */

@@ -1,3 +1,4 @@
+import { codes } from '@hypersync/base';
 import type { License } from './license.ts';
 
 /** `clock-suspect`: the clock stands before the latest signed time that this host has seen. */
@@ -8,7 +9,13 @@ export type LicenseAction = 'fetch' | 'install' | 'upgrade' | 'scale-out' | 'run
 
 export interface Decision {
   readonly allowed: boolean;
-  readonly code: 'HS-1301' | 'HS-1302' | 'HS-1303' | 'HS-1304' | 'HS-1305' | null;
+  readonly code:
+    | typeof codes.notEntitled
+    | typeof codes.licenseNotYetValid
+    | typeof codes.licenseExpired
+    | typeof codes.licenseClockBehind
+    | typeof codes.licenseInGracePeriod
+    | null;
   readonly reason: string;
   readonly state: LicenseState;
   /** Tiers that the license covers, as slugs; the smallest always. */
@@ -41,11 +48,11 @@ const ALLOWED: Readonly<Record<Exclude<LicenseState, 'none'>, readonly LicenseAc
 };
 
 const REFUSAL = {
-  grace: 'HS-1305',
-  expired: 'HS-1303',
-  'not-yet': 'HS-1302',
-  'clock-suspect': 'HS-1304',
-  active: 'HS-1301',
+  grace: codes.licenseInGracePeriod,
+  expired: codes.licenseExpired,
+  'not-yet': codes.licenseNotYetValid,
+  'clock-suspect': codes.licenseClockBehind,
+  active: codes.notEntitled,
 } as const;
 
 /** `tiers` from smallest to largest. The first needs no license. */
@@ -73,13 +80,13 @@ export function decide(request: {
 
   if (action === 'run' || action === 'diagnose')
     return yes('Running and diagnosing never depend on a license’s dates.');
-  if (rank < 0) return no('HS-1301', `There is no tier ${JSON.stringify(tier)}.`);
+  if (rank < 0) return no(codes.notEntitled, `There is no tier ${JSON.stringify(tier)}.`);
   if (rank === 0) return yes(`Tier ${tier} needs no license.`);
   if (license === null || state === 'none')
-    return no('HS-1301', `Tier ${tier} needs a license; without one only ${covers.join(', ')} is covered.`);
+    return no(codes.notEntitled, `Tier ${tier} needs a license; without one only ${covers.join(', ')} is covered.`);
   if (!covers.includes(tier)) {
     return no(
-      'HS-1301',
+      codes.notEntitled,
       `The license of ${license.customer} is for tier ${license.tier} and covers ${covers.join(', ')}, not ${tier}.`,
     );
   }

@@ -1,4 +1,4 @@
-import { HyperSyncError, toUtf8 } from '@hypersync/base';
+import { codes, HyperSyncError, toUtf8 } from '@hypersync/base';
 import { claimsOf, type License, LICENSE_TYPE } from './license.ts';
 
 /** What the vendor grants: a license, and who says so. Times are milliseconds since 1970. */
@@ -22,7 +22,7 @@ export async function issueLicense(terms: LicenseTerms, signer: LicenseSigner): 
 
 function checkTerms(terms: LicenseTerms): void {
   const refuse = (what: string): never => {
-    throw new HyperSyncError('HS-1308', `Cannot issue a license: ${what}.`);
+    throw new HyperSyncError(codes.invalidLicenseTerms, `Cannot issue a license: ${what}.`);
   };
   for (const name of ['vendor', 'customer', 'serial', 'tier'] as const) {
     if (terms[name].trim() === '' || terms[name].length > 200) refuse(`${name} must have 1 to 200 characters`);

@@ -1,5 +1,5 @@
 import { createPublicKey, verify } from 'node:crypto';
-import { HyperSyncError, LIMITS, parseJson, toUtf8 } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, parseJson, toUtf8 } from '@hypersync/base';
 
 /** Slug of a tier. This room knows tiers only by name and by the order that its callers pass in. */
 export type TierName = string;
@@ -56,7 +56,8 @@ export function parseLicenseKeys(bytes: Uint8Array, source: string): LicenseKeyS
     value.keys.every(isLicenseKey) &&
     Array.isArray(value.revokedSerials) &&
     value.revokedSerials.every((serial) => typeof serial === 'string');
-  if (!wellFormed) throw new HyperSyncError('HS-1309', `${source}: not a list of license keys of schema version 1.`);
+  if (!wellFormed)
+    throw new HyperSyncError(codes.malformedLicenseKeys, `${source}: not a list of license keys of schema version 1.`);
   return value as LicenseKeySet;
 }
 
@@ -77,7 +78,7 @@ export async function verifyLicense(token: string, keys: LicenseKeySet): Promise
   const license = genuineLicense(token, keys);
   if (keys.revokedSerials.includes(license.serial)) {
     throw new HyperSyncError(
-      'HS-1307',
+      codes.licenseRevoked,
       `License ${license.serial} of ${license.customer} was revoked by ${keys.vendor}.`,
       {
         details: { serial: license.serial, customer: license.customer },
@@ -101,7 +102,7 @@ export function refuseSuperseded(license: License, kept: string, keys: LicenseKe
   }
   if (later.customer !== license.customer || later.sequence <= license.sequence) return;
   throw new HyperSyncError(
-    'HS-1310',
+    codes.licenseSuperseded,
     `License ${license.serial} is number ${license.sequence} of ${license.customer}; number ${later.sequence} (${later.serial}) was used here already.`,
     { details: { serial: license.serial, sequence: license.sequence, later: later.sequence } },
   );
@@ -110,7 +111,7 @@ export function refuseSuperseded(license: License, kept: string, keys: LicenseKe
 function genuineLicense(token: string, keys: LicenseKeySet): License {
   const compact = token.trim();
   if (compact.length > LIMITS.licenseBytes || !/^[\w-]+\.[\w-]+\.[\w-]+$/.test(compact)) {
-    throw new HyperSyncError('HS-1306', 'The license is not a signed token (three parts of base64url).');
+    throw new HyperSyncError(codes.invalidLicense, 'The license is not a signed token (three parts of base64url).');
   }
   return licenseFromClaims(signedPayload(compact, keys), keys.vendor);
 }
@@ -121,7 +122,11 @@ function genuineLicense(token: string, keys: LicenseKeySet): License {
  */
 function signedPayload(compact: string, keys: LicenseKeySet): Uint8Array {
   const refuse = (what: string, cause?: unknown): never => {
-    throw new HyperSyncError('HS-1306', `The license does not verify: ${what}.`, cause === undefined ? {} : { cause });
+    throw new HyperSyncError(
+      codes.invalidLicense,
+      `The license does not verify: ${what}.`,
+      cause === undefined ? {} : { cause },
+    );
   };
   const parts = compact.split('.').map((part) => Buffer.from(part, 'base64url'));
   const [header, payload, signature] = parts as [Buffer, Buffer, Buffer];
@@ -151,7 +156,9 @@ function readHeader(bytes: Uint8Array): Readonly<Record<string, unknown>> {
   try {
     value = parseJson(bytes, limits);
   } catch (cause) {
-    throw new HyperSyncError('HS-1306', `The license does not verify: ${(cause as Error).message}`, { cause });
+    throw new HyperSyncError(codes.invalidLicense, `The license does not verify: ${(cause as Error).message}`, {
+      cause,
+    });
   }
   return typeof value === 'object' && value !== null ? (value as Readonly<Record<string, unknown>>) : {};
 }
@@ -188,9 +195,13 @@ function licenseFromClaims(payload: Uint8Array, vendor: string): License {
 }
 
 function claimError(name: string): HyperSyncError {
-  return new HyperSyncError('HS-1306', `The license’s claim "${name}" is missing or not what this vendor issues.`, {
-    details: { claim: name },
-  });
+  return new HyperSyncError(
+    codes.invalidLicense,
+    `The license’s claim "${name}" is missing or not what this vendor issues.`,
+    {
+      details: { claim: name },
+    },
+  );
 }
 
 /** The claims that `licenseFromClaims` reads back. */

@@ -1,4 +1,4 @@
-import { canonicalJson, HyperSyncError, sha512Hex } from '@hypersync/base';
+import { canonicalJson, codes, HyperSyncError, sha512Hex } from '@hypersync/base';
 import { decodeValue, INTERFACE_VERSION, type Descriptor } from '@hypersync/interface';
 import { interfaceAccepts, type PluginEntry } from '@hypersync/manifest';
 import type { VerifiedPlugin } from '@hypersync/store';
@@ -33,7 +33,7 @@ export function admitPlugin(verified: VerifiedPlugin, interfaceRange: string): A
   for (const range of [interfaceRange, hostRange(INTERFACE_VERSION)]) {
     if (!interfaceAccepts(range, entry.interfaceVersion)) {
       throw new HyperSyncError(
-        'HS-2004',
+        codes.unsupportedInterfaceVersion,
         `${source} was built for interface ${entry.interfaceVersion}; this runtime drives ${range}.`,
         { details: { plugin: entry.name, interfaceVersion: entry.interfaceVersion, range } },
       );
@@ -52,10 +52,15 @@ export async function checkModule(plugin: AdmittedPlugin, realm: Realm): Promise
   try {
     said = canonicalJson(decodeValue(reply));
   } catch (cause) {
-    throw new HyperSyncError('HS-2007', `${source}: the module's descriptor is no plain data.`, { cause });
+    throw new HyperSyncError(codes.pluginDescriptorMismatch, `${source}: the module's descriptor is no plain data.`, {
+      cause,
+    });
   }
   if (said !== plugin.signedDescriptor) {
-    throw new HyperSyncError('HS-2007', `${source}: the module states another descriptor than ${DESCRIPTOR}.`);
+    throw new HyperSyncError(
+      codes.pluginDescriptorMismatch,
+      `${source}: the module states another descriptor than ${DESCRIPTOR}.`,
+    );
   }
 }
 
@@ -70,7 +75,7 @@ function hashedFile({ entry, files }: VerifiedPlugin, path: string): Uint8Array 
   const listed = entry.files.find((file) => file.path === path);
   if (bytes === undefined || listed === undefined || sha512Hex(bytes) !== listed.sha512) {
     const what = bytes === undefined || listed === undefined ? 'is missing' : 'has other bytes than the manifest signs';
-    throw new HyperSyncError('HS-2003', `${entry.name} ${entry.version}: ${path} ${what}.`, {
+    throw new HyperSyncError(codes.pluginModified, `${entry.name} ${entry.version}: ${path} ${what}.`, {
       details: { plugin: entry.name, path },
     });
   }
@@ -87,7 +92,7 @@ function checkAgainstManifest(descriptor: Descriptor, entry: PluginEntry): void 
   for (const [field, said, signed] of pairs) {
     if (said !== signed) {
       throw new HyperSyncError(
-        'HS-2006',
+        codes.descriptorManifestMismatch,
         `${entry.name} ${entry.version}: ${DESCRIPTOR} says ${field} ${said}, the signed manifest ${signed}.`,
         { details: { plugin: entry.name, field, said, signed } },
       );

@@ -1,5 +1,5 @@
 /** What a self-test asks of a cluster, by class: to agree on a few values in the way its descriptor promises. */
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { Decision, NodeId } from '@hypersync/interface';
 import type { Cluster } from './cluster.ts';
 import { DEFAULT_KEY, readCoordinates } from './operations.ts';
@@ -136,7 +136,7 @@ function textOf(decision: Decision): string {
 }
 
 function disagreement(cluster: Cluster, what: string): HyperSyncError {
-  return new HyperSyncError('HS-2022', `${cluster.descriptor.id}: ${what}.`);
+  return new HyperSyncError(codes.selfTestFailed, `${cluster.descriptor.id}: ${what}.`);
 }
 
 function left(deadline: number): number {

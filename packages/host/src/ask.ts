@@ -1,4 +1,4 @@
-import { errorFrom, HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { Outcome } from '@hypersync/interface';
 import { Deadline, type Waiter } from '@hypersync/network';
 import type { News } from './news.ts';
@@ -122,7 +122,7 @@ class Inquiry {
   async #answerAfter(index: number, asked: EpochMember, answer: Answer): Promise<void> {
     const left = this.#question.until - performance.now();
     if (!(await this.#respondent.news.until(() => asked.state.applied >= index, left)))
-      throw new HyperSyncError('HS-2017', `${asked.self} did not apply decision ${index} in time.`);
+      throw new HyperSyncError(codes.requestTimeout, `${asked.self} did not apply decision ${index} in time.`);
     this.#question.answered(asked, answer, this.#attempts);
   }
 
@@ -143,7 +143,7 @@ class Inquiry {
   #rejected({ self }: EpochMember, reason: string): HyperSyncError {
     const { what } = this.#question;
     if (this.#since !== null && what === 'propose') return refusedRepetition(reason);
-    return new HyperSyncError('HS-2018', `${self} rejected the ${what}: ${reason}.`, {
+    return new HyperSyncError(codes.operationRejected, `${self} rejected the ${what}: ${reason}.`, {
       details: { node: self, reason },
     });
   }
@@ -151,7 +151,7 @@ class Inquiry {
   #unanswered(): HyperSyncError {
     const [{ what, timeoutMs }, last] = [this.#question, this.#last];
     const why = last?.kind === 'rejected' ? `; the last answer was ${last.reason}` : '';
-    return new HyperSyncError('HS-2017', `No answer to the ${what} within ${timeoutMs} ms${why}.`, {
+    return new HyperSyncError(codes.requestTimeout, `No answer to the ${what} within ${timeoutMs} ms${why}.`, {
       details: { mechanism: this.#member(true).descriptor.id, last },
     });
   }
@@ -200,16 +200,18 @@ function stillMember(member: () => EpochMember): EpochMember {
     return member();
   } catch (thrown) {
     const { code, message } = errorFrom(thrown);
-    throw code === 'HS-2020' || code === 'HS-2021' ? thrown : new HyperSyncError('HS-2059', message, { cause: thrown });
+    throw code === codes.nodeNotRunning || code === codes.clusterStopped
+      ? thrown
+      : new HyperSyncError(codes.noQuorum, message, { cause: thrown });
   }
 }
 
 function refusedRepetition(reason: string): HyperSyncError {
   const message = `The write may have taken effect, though its repetition was rejected: ${reason}.`;
-  return new HyperSyncError('HS-2058', message, { details: { retryable: false } });
+  return new HyperSyncError(codes.writeOutcomeUnknown, message, { details: { retryable: false } });
 }
 
 function uncertain({ self, descriptor }: EpochMember): HyperSyncError {
   const message = `The write may have taken effect, and ${descriptor.id} cannot tell this repetition from a second one.`;
-  return new HyperSyncError('HS-2058', message, { details: { node: self, retryable: false } });
+  return new HyperSyncError(codes.writeOutcomeUnknown, message, { details: { node: self, retryable: false } });
 }

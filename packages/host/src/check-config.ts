@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { BorderWriter, decodeProblems, encodeConfig } from '@hypersync/interface';
 import type { AdmittedPlugin } from './admit-plugin.ts';
 import type { Realm } from './plugin-worker.ts';
@@ -11,7 +11,7 @@ export function plainConfig(config: Readonly<Record<string, unknown>>): PlainCon
   for (const [key, value] of Object.entries(config)) {
     if (typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value)) continue;
     throw new HyperSyncError(
-      'HS-2015',
+      codes.invalidMechanismConfig,
       `The configuration has a ${typeof value} under ${key}, which is no plain value.`,
     );
   }
@@ -30,7 +30,11 @@ export async function checkConfig(
   const problems = decodeProblems(await realm.call('validateConfig', writer.written()));
   if (problems.length === 0) return;
   const lines = problems.map(({ key, allowed, reason }) => `${key}: allowed is ${allowed} (${reason})`);
-  throw new HyperSyncError('HS-2015', `${plugin.id} refuses its configuration. ${lines.join('; ')}.`, {
-    details: { mechanism: plugin.id, problems },
-  });
+  throw new HyperSyncError(
+    codes.invalidMechanismConfig,
+    `${plugin.id} refuses its configuration. ${lines.join('; ')}.`,
+    {
+      details: { mechanism: plugin.id, problems },
+    },
+  );
 }

@@ -1,4 +1,4 @@
-import { HyperSyncError, type JsonValue } from '@hypersync/base';
+import { codes, HyperSyncError, type JsonValue } from '@hypersync/base';
 import type { NodeId, Op } from '@hypersync/interface';
 import type { ClientHandler, ClientNews, CommittedAnswer, Place, ProposeRequest } from '@hypersync/network';
 import type { PlainConfig } from './check-config.ts';
@@ -92,9 +92,13 @@ async function administer(
 ): Promise<JsonValue> {
   const { mechanism, config, allowWeaker = false } = (body ?? {}) as MigrationBody;
   if ((command !== 'migrate' && command !== 'plan') || typeof mechanism !== 'string') {
-    throw new HyperSyncError('HS-1007', `There is no order ${JSON.stringify(command.slice(0, 40))} of this form.`, {
-      hint: 'Orders are plan and migrate, each with { "mechanism": "<id>" }.',
-    });
+    throw new HyperSyncError(
+      codes.invalidConfiguration,
+      `There is no order ${JSON.stringify(command.slice(0, 40))} of this form.`,
+      {
+        hint: 'Orders are plan and migrate, each with { "mechanism": "<id>" }.',
+      },
+    );
   }
   const target = { mechanism, ...(config === undefined ? {} : { config }) };
   if (command === 'plan') return plain(await node.migration.plan(target));

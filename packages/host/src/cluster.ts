@@ -1,4 +1,4 @@
-import { HyperSyncError, isHyperSyncError, type Random } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, type Random } from '@hypersync/base';
 import type { Descriptor, NodeId, ReadLevel, Status } from '@hypersync/interface';
 import { DEFAULT_TIMEOUT_MS } from './ask.ts';
 import type { EventStream, Lagged } from './event-stream.ts';
@@ -159,25 +159,27 @@ export class Cluster {
         return await call(node, Math.max(1, deadline - performance.now()));
       } catch (error) {
         // A node that fails leaves the call to another one; the session keeps it to one effect.
-        const gone = isHyperSyncError(error) && error.code === 'HS-2020' && options.node === undefined;
+        const gone = isHyperSyncError(error) && error.code === codes.nodeNotRunning && options.node === undefined;
         if (!gone || performance.now() >= deadline) throw error;
       }
     }
   }
 
   #choose(wanted: NodeId | undefined): Node {
-    if (this.#stopped) throw new HyperSyncError('HS-2021', 'The cluster was stopped.');
+    if (this.#stopped) throw new HyperSyncError(codes.clusterStopped, 'The cluster was stopped.');
     if (wanted !== undefined) return this.#node(wanted);
     const running = this.#all.filter(({ fault }) => fault === null);
     const leader = running.find(({ id }) => id === this.#leader);
     const node = leader ?? running[this.#turn++ % Math.max(1, running.length)];
-    if (node === undefined) throw new HyperSyncError('HS-2020', 'No node of the cluster is running.');
+    if (node === undefined) throw new HyperSyncError(codes.nodeNotRunning, 'No node of the cluster is running.');
     return node;
   }
 
   #node(id: NodeId): Node {
     const node = this.#parts.nodes.get(id)?.node;
     if (node !== undefined) return node;
-    throw new HyperSyncError('HS-2020', `There is no node ${id}.`, { hint: `The nodes are ${this.nodes.join(', ')}.` });
+    throw new HyperSyncError(codes.nodeNotRunning, `There is no node ${id}.`, {
+      hint: `The nodes are ${this.nodes.join(', ')}.`,
+    });
   }
 }

@@ -1,4 +1,12 @@
-import { canonicalJson, HyperSyncError, LIMITS, parseJson, type JsonObject, type JsonValue } from '@hypersync/base';
+import {
+  canonicalJson,
+  codes,
+  HyperSyncError,
+  LIMITS,
+  parseJson,
+  type JsonObject,
+  type JsonValue,
+} from '@hypersync/base';
 import { OP_KINDS, type Descriptor, type Guarantee } from '@hypersync/interface';
 
 const DEPTH = 8;
@@ -15,7 +23,7 @@ export function readDescriptor(bytes: Uint8Array, source: string): SignedDescrip
   try {
     value = parseJson(bytes, { maxBytes: LIMITS.configBytes, maxDepth: DEPTH, source });
   } catch (cause) {
-    throw new HyperSyncError('HS-2005', (cause as Error).message, { cause });
+    throw new HyperSyncError(codes.invalidDescriptor, (cause as Error).message, { cause });
   }
   return { descriptor: asDescriptor(value, source), canonical: canonicalJson(value) };
 }
@@ -23,7 +31,10 @@ export function readDescriptor(bytes: Uint8Array, source: string): SignedDescrip
 /** Checks everything that a driver relies on. Throws HS-2005, which names the field. */
 export function asDescriptor(value: JsonValue, source: string): Descriptor {
   const refuse = (field: string): never => {
-    throw new HyperSyncError('HS-2005', `${source}: ${field} is missing or not what the interface allows.`);
+    throw new HyperSyncError(
+      codes.invalidDescriptor,
+      `${source}: ${field} is missing or not what the interface allows.`,
+    );
   };
   if (!isObject(value)) return refuse('the descriptor');
   for (const field of ['id', 'version', 'interfaceVersion', 'finality']) {

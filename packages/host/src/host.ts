@@ -1,4 +1,4 @@
-import { fromUtf8, HyperSyncError, isHyperSyncError, systemClock } from '@hypersync/base';
+import { codes, fromUtf8, HyperSyncError, isHyperSyncError, systemClock } from '@hypersync/base';
 import type { MechanismFacts, TierManifest } from '@hypersync/manifest';
 import { loadGeneration, nodeFileSystem, openStore, type FileSystem, type VerifiedGeneration } from '@hypersync/store';
 import type { TrustAnchor } from '@hypersync/trust';
@@ -48,7 +48,10 @@ export async function openHost(options: {
 }): Promise<Host> {
   const { root, anchor, generation, parts, fs = nodeFileSystem } = options;
   if (anchor === null)
-    throw new HyperSyncError('HS-2001', 'This runtime was not published by a vendor: it trusts nobody.');
+    throw new HyperSyncError(
+      codes.runtimeWithoutTrustAnchor,
+      'This runtime was not published by a vendor: it trusts nobody.',
+    );
   const verified = await loadGeneration({ root, anchor, fs, ...(generation === undefined ? {} : { generation }) });
   const host = await admitGeneration(verified, parts ?? partsOf(verified));
   return fs === nodeFileSystem ? { ...host, close: hold(root, verified.id) } : host;
@@ -90,10 +93,14 @@ export async function admitGeneration(
     plugin(mechanism) {
       const plugin = plugins.get(mechanism);
       if (plugin !== undefined) return plugin;
-      throw new HyperSyncError('HS-2012', `The mechanism ${JSON.stringify(mechanism.slice(0, 64))} is not installed.`, {
-        hint: `Installed are: ${mechanisms.map(({ id }) => id).join(', ')}.`,
-        details: { mechanism, installed: mechanisms.map(({ id }) => id) },
-      });
+      throw new HyperSyncError(
+        codes.mechanismNotInstalled,
+        `The mechanism ${JSON.stringify(mechanism.slice(0, 64))} is not installed.`,
+        {
+          hint: `Installed are: ${mechanisms.map(({ id }) => id).join(', ')}.`,
+          details: { mechanism, installed: mechanisms.map(({ id }) => id) },
+        },
+      );
     },
   };
 }
@@ -103,7 +110,10 @@ function partsOf({ runtimeFiles, manifest }: VerifiedGeneration): RuntimeParts {
   const text = (path: string): string => {
     const bytes = runtimeFiles.get(path);
     if (bytes === undefined) {
-      throw new HyperSyncError('HS-2002', `${manifest.runtime.name} ${manifest.runtime.version} has no ${path}.`);
+      throw new HyperSyncError(
+        codes.runtimeIncomplete,
+        `${manifest.runtime.name} ${manifest.runtime.version} has no ${path}.`,
+      );
     }
     return fromUtf8(bytes);
   };

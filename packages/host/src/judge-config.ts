@@ -1,4 +1,4 @@
-import { HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { ConfigProblem } from '@hypersync/interface';
 import type { AdmittedPlugin } from './admit-plugin.ts';
 import { checkConfig, plainConfig } from './check-config.ts';
@@ -35,7 +35,7 @@ function inTurn<T>(host: Host, question: () => Promise<T>): Promise<T> {
   const queue = queues.get(host) ?? { open: 0, last: Promise.resolve() };
   queues.set(host, queue);
   if (queue.open === MOST_OPEN)
-    throw new HyperSyncError('HS-2305', `${MOST_OPEN} configurations wait to be judged already.`);
+    throw new HyperSyncError(codes.rateLimited, `${MOST_OPEN} configurations wait to be judged already.`);
   queue.open++;
   const answer = queue.last.then(question).finally(() => queue.open--);
   queue.last = answer.catch(() => {});
@@ -53,9 +53,9 @@ async function ask(
     await checkConfig(plugin, realm, plainConfig({ ...plugin.entry.config, ...config }), nodes);
     return [];
   } catch (error) {
-    if (!isHyperSyncError(error) || error.code !== 'HS-2015') throw error;
+    if (!isHyperSyncError(error) || error.code !== codes.invalidMechanismConfig) throw error;
     return (error.details['problems'] ?? []) as readonly ConfigProblem[];
   } finally {
-    await realm.release(new HyperSyncError('HS-2021', 'The question was answered.'));
+    await realm.release(new HyperSyncError(codes.clusterStopped, 'The question was answered.'));
   }
 }

@@ -1,5 +1,5 @@
 import { createPublicKey, generateKeyPairSync, sign, verify, type KeyObject } from 'node:crypto';
-import { HyperSyncError, toUtf8 } from '@hypersync/base';
+import { codes, HyperSyncError, toUtf8 } from '@hypersync/base';
 import type { Descriptor, NodeId } from '@hypersync/interface';
 
 /** Answers a mechanism's crypto effects. Ed25519 (RFC 8032); off the main thread, in Node's pool. */
@@ -42,7 +42,7 @@ export function demandKeys(
 ): void {
   if (authentication === 'signed' && keyless.length > 0)
     throw new HyperSyncError(
-      'HS-2056',
+      codes.memberCannotSign,
       `${mechanism} signs its messages, and no public key is stated for ${keyless.join(', ')}.`,
     );
 }
@@ -50,7 +50,7 @@ export function demandKeys(
 /** Throws HS-1007 for anything but 64 hex digits. */
 export function publicKeyFrom(hex: string): KeyObject {
   if (!/^[0-9a-f]{64}$/.test(hex))
-    throw new HyperSyncError('HS-1007', `${JSON.stringify(hex.slice(0, 80))} is no public key.`, {
+    throw new HyperSyncError(codes.invalidConfiguration, `${JSON.stringify(hex.slice(0, 80))} is no public key.`, {
       hint: 'A public key of a member is 64 hex digits (Ed25519); hypersync certs writes them.',
     });
   return createPublicKey({ key: Buffer.concat([DER_PREFIX, Buffer.from(hex, 'hex')]), format: 'der', type: 'spki' });

@@ -1,4 +1,4 @@
-import { errorFrom, HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import {
   BorderWriter,
   decodeEffects,
@@ -381,7 +381,9 @@ export class NodeDriver {
   }
 
   #broke(what: string): HyperSyncError {
-    return new HyperSyncError('HS-2009', `Node ${this.id}: ${what}.`, { details: { node: this.id } });
+    return new HyperSyncError(codes.pluginViolatedInterface, `Node ${this.id}: ${what}.`, {
+      details: { node: this.id },
+    });
   }
 }
 
@@ -390,8 +392,12 @@ function readReply(bytes: Uint8Array): StepReply {
   try {
     return decodeEffects(bytes);
   } catch (cause) {
-    throw new HyperSyncError('HS-2009', `A reply of the plugin cannot be read: ${(cause as Error).message}.`, {
-      cause,
-    });
+    throw new HyperSyncError(
+      codes.pluginViolatedInterface,
+      `A reply of the plugin cannot be read: ${(cause as Error).message}.`,
+      {
+        cause,
+      },
+    );
   }
 }

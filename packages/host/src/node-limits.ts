@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { decide, parseLicenseKeys, verifyLicense, type License } from '@hypersync/entitlement';
 import {
   nextTierFor,
@@ -39,7 +39,12 @@ export async function readNodeLimits(options: {
   if (!manifest.evidence.license) return { ...base, byLicense: null, license: null, refusal: null };
   if (license === null) {
     const message = `The tier ${tierName(manifest.tier)} needs a license to form a cluster, and none is kept here.`;
-    return { ...base, byLicense: null, license: null, refusal: new HyperSyncError('HS-2016', message) };
+    return {
+      ...base,
+      byLicense: null,
+      license: null,
+      refusal: new HyperSyncError(codes.clusterLicenseRequired, message),
+    };
   }
   let verified: License;
   try {
@@ -49,7 +54,12 @@ export async function readNodeLimits(options: {
   }
   if (!tierCovers(verified.tier as TierId, manifest.tier)) {
     const message = `The license ${verified.serial} covers ${verified.tier}, the installation is ${manifest.tier}.`;
-    return { ...base, byLicense: null, license: verified, refusal: new HyperSyncError('HS-2016', message) };
+    return {
+      ...base,
+      byLicense: null,
+      license: verified,
+      refusal: new HyperSyncError(codes.clusterLicenseRequired, message),
+    };
   }
   return { ...base, byLicense: verified.nodes, license: verified, refusal: null };
 }
@@ -78,24 +88,32 @@ export function checkNodes(
   const { byTier, byLicense, tier } = limits;
   if (byTier > 0 && nodes > byTier) {
     const next = nextTierFor(tier, nodes);
-    throw new HyperSyncError('HS-2013', `A cluster of ${nodes} nodes: the tier ${tierName(tier)} allows ${byTier}.`, {
-      hint:
-        next === null
-          ? 'Form a smaller cluster.'
-          : `${tierName(next)} is the first tier that allows so many: hyper-install --tier ${tierName(next)}.`,
-      details: { nodes, limit: byTier, by: 'tier', tier, liftedBy: next },
-    });
+    throw new HyperSyncError(
+      codes.nodeLimitExceeded,
+      `A cluster of ${nodes} nodes: the tier ${tierName(tier)} allows ${byTier}.`,
+      {
+        hint:
+          next === null
+            ? 'Form a smaller cluster.'
+            : `${tierName(next)} is the first tier that allows so many: hyper-install --tier ${tierName(next)}.`,
+        details: { nodes, limit: byTier, by: 'tier', tier, liftedBy: next },
+      },
+    );
   }
   if (byLicense !== null && byLicense > 0 && nodes > byLicense) {
-    throw new HyperSyncError('HS-2013', `A cluster of ${nodes} nodes: the license allows ${byLicense}.`, {
+    throw new HyperSyncError(codes.nodeLimitExceeded, `A cluster of ${nodes} nodes: the license allows ${byLicense}.`, {
       hint: `Ask the vendor for a license for more nodes; the tier ${tierName(tier)} itself allows ${byTier === 0 ? 'any number' : byTier}.`,
       details: { nodes, limit: byLicense, by: 'license', tier },
     });
   }
   if (!Number.isSafeInteger(nodes) || nodes < minNodes || (maxNodes > 0 && nodes > maxNodes)) {
     const range = maxNodes > 0 ? `${minNodes} to ${maxNodes}` : `at least ${minNodes}`;
-    throw new HyperSyncError('HS-2014', `${entry.mechanism.title} runs on ${range} nodes, not on ${nodes}.`, {
-      details: { nodes, minNodes, maxNodes },
-    });
+    throw new HyperSyncError(
+      codes.unsupportedClusterSize,
+      `${entry.mechanism.title} runs on ${range} nodes, not on ${nodes}.`,
+      {
+        details: { nodes, minNodes, maxNodes },
+      },
+    );
   }
 }

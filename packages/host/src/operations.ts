@@ -1,4 +1,4 @@
-import { HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
 import {
   BorderReader,
   BorderWriter,
@@ -45,7 +45,7 @@ export function toOp(descriptor: Descriptor, proposal: Proposal): Op {
   if (!kinds.includes(op.kind)) throw unsupported(descriptor, `operation ${op.kind}`, kinds);
   const size = 'value' in op && op.value instanceof Uint8Array ? op.value.length : 0;
   if (size > LIMITS.proposalBytes) {
-    throw new HyperSyncError('HS-1008', `The proposal has ${size} bytes, more than ${LIMITS.proposalBytes}.`);
+    throw new HyperSyncError(codes.limitExceeded, `The proposal has ${size} bytes, more than ${LIMITS.proposalBytes}.`);
   }
   return op;
 }
@@ -137,9 +137,13 @@ function pointOf(descriptor: Descriptor, text: string): readonly number[] {
   const coordinates = text.replace(/^\s*\[(.*)\]\s*$/s, '$1').split(',');
   const point = coordinates.map((word) => (word.trim() === '' ? Number.NaN : Number(word)));
   if (point.every((coordinate) => Number.isFinite(coordinate))) return point;
-  throw new HyperSyncError('HS-2019', `${descriptor.id} agrees on points, and ${JSON.stringify(text)} is none.`, {
-    hint: 'Write its coordinates, such as "[0.5, 2]", as many as the configuration\'s dimension.',
-  });
+  throw new HyperSyncError(
+    codes.unsupportedOperation,
+    `${descriptor.id} agrees on points, and ${JSON.stringify(text)} is none.`,
+    {
+      hint: 'Write its coordinates, such as "[0.5, 2]", as many as the configuration\'s dimension.',
+    },
+  );
 }
 
 function pointAsText(value: Uint8Array): Uint8Array {
@@ -180,7 +184,7 @@ function bytesOf(value: string | Uint8Array): Uint8Array {
 }
 
 function unsupported(descriptor: Descriptor, what: string, has: readonly string[]): HyperSyncError {
-  return new HyperSyncError('HS-2019', `${descriptor.id} has no ${what}.`, {
+  return new HyperSyncError(codes.unsupportedOperation, `${descriptor.id} has no ${what}.`, {
     hint: `It has: ${has.join(', ')}.`,
     details: { mechanism: descriptor.id, has },
   });

@@ -1,5 +1,5 @@
 import { Worker } from 'node:worker_threads';
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { BorderReader } from '@hypersync/interface';
 import { OPERATIONS, REPLY, type Operation } from './border.ts';
 import type { LoadProblem } from './confinement.ts';
@@ -92,7 +92,7 @@ export class PluginWorker {
     const reply = await this.#replyTo(id, `load ${name}`, this.#limits.loadTimeoutMs);
     if (reply.t === 'refused') {
       const said = reply.said === '' ? '' : `: ${JSON.stringify(reply.said)}`;
-      throw new HyperSyncError('HS-2008', `Plugin ${name}: ${PROBLEMS[reply.problem]}${said}.`, {
+      throw new HyperSyncError(codes.pluginLoadFailed, `Plugin ${name}: ${PROBLEMS[reply.problem]}${said}.`, {
         details: { plugin: name, problem: reply.problem },
       });
     }
@@ -178,7 +178,7 @@ export class PluginWorker {
       // Late: this process stood still itself, and has not read what came meanwhile.
       if (performance.now() - armed > 1.2 * oldest.limitMs + 20) return this.#watch();
       const message = `${oldest.what} did not return within ${oldest.limitMs} ms.`;
-      void this.terminate(new HyperSyncError('HS-2010', message, { details: { limitMs: oldest.limitMs } }));
+      void this.terminate(new HyperSyncError(codes.pluginTimeout, message, { details: { limitMs: oldest.limitMs } }));
     }, oldest.limitMs);
   }
 
@@ -218,7 +218,7 @@ function entryOf(worker: URL | string): URL {
 }
 
 function broken(name: string, operation: Operation, why: string): HyperSyncError {
-  return new HyperSyncError('HS-2009', `Plugin ${name}, ${operation}: ${why}.`, {
+  return new HyperSyncError(codes.pluginViolatedInterface, `Plugin ${name}, ${operation}: ${why}.`, {
     details: { plugin: name, operation },
   });
 }
@@ -228,17 +228,22 @@ function faultOf(error: { code?: unknown; message?: unknown } | null): HyperSync
   const message = memory
     ? 'The worker reached its limit of heap memory.'
     : `The worker failed: ${String(error?.message)}`;
-  return new HyperSyncError('HS-2011', message, { details: { reason: memory ? 'memory' : 'error' }, cause: error });
+  return new HyperSyncError(codes.pluginTerminated, message, {
+    details: { reason: memory ? 'memory' : 'error' },
+    cause: error,
+  });
 }
 
 function exitFault(code: number): HyperSyncError {
   if (code === WORKER_EXIT.memory) {
     const message = 'The worker ended itself: the plugin holds more memory in ArrayBuffers than it may.';
-    return new HyperSyncError('HS-2011', message, { details: { reason: 'memory' } });
+    return new HyperSyncError(codes.pluginTerminated, message, { details: { reason: 'memory' } });
   }
   if (code === WORKER_EXIT.surfaced) {
     const message = 'The worker ended itself: an exception or rejection left the confined realm.';
-    return new HyperSyncError('HS-2011', message, { details: { reason: 'surfaced' } });
+    return new HyperSyncError(codes.pluginTerminated, message, { details: { reason: 'surfaced' } });
   }
-  return new HyperSyncError('HS-2011', `The worker ended with code ${code}.`, { details: { reason: 'exit', code } });
+  return new HyperSyncError(codes.pluginTerminated, `The worker ended with code ${code}.`, {
+    details: { reason: 'exit', code },
+  });
 }

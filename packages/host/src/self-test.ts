@@ -1,4 +1,4 @@
-import { ERRORS, errorFrom, HyperSyncError, type ErrorCode } from '@hypersync/base';
+import { codes, ERRORS, errorFrom, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import type { Guarantee } from '@hypersync/interface';
 import { agree } from './agreement.ts';
 import type { Cluster } from './cluster.ts';
@@ -94,7 +94,7 @@ async function agreement(host: Host, mechanism: string, nodes: number, deadline:
       const half = performance.now() + left(deadline) / 2;
       return await attempt(host, mechanism, nodes, half, inQuickMotion(entry.config));
     } catch (thrown) {
-      if (errorFrom(thrown).exitCode === ERRORS['HS-2007'].exit) throw thrown;
+      if (errorFrom(thrown).exitCode === ERRORS[codes.pluginDescriptorMismatch].exit) throw thrown;
     }
   }
   return attempt(host, mechanism, nodes, deadline, {});
@@ -156,7 +156,7 @@ function timeLimit(deadline: number, mechanism: string): TimeLimit {
   const reached = new Promise<never>((_, reject) => {
     timer = setTimeout(() => {
       over = true;
-      reject(new HyperSyncError('HS-2023', `The time was over before ${mechanism} had agreed.`));
+      reject(new HyperSyncError(codes.selfTestTimeout, `The time was over before ${mechanism} had agreed.`));
     }, left(deadline));
   });
   reached.catch(() => {});

@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { Caller } from './node/calls.ts';
 import type { Node } from './node/node.ts';
 import { systemTime, type Time } from './time.ts';
@@ -43,7 +43,7 @@ export class Solitude {
   #look(): void {
     this.#alone = this.#node.isReady ? 0 : this.#alone + 1;
     if (this.#alone >= PATIENCE_LOOKS) {
-      const error = new HyperSyncError('HS-2059', `${this.#node.id} hears too few of the other members.`);
+      const error = new HyperSyncError(codes.noQuorum, `${this.#node.id} hears too few of the other members.`);
       while (this.#seam.newer instanceof Call) this.#seam.newer.reject(error);
     }
     this.#lookAgain();

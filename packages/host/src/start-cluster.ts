@@ -1,4 +1,4 @@
-import { HyperSyncError, systemRandom, type Random } from '@hypersync/base';
+import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { MemoryNetwork } from '@hypersync/network';
 import { checkConfig, plainConfig } from './check-config.ts';
@@ -109,7 +109,7 @@ function membersOf({ nodes, weights }: ClusterOptions): readonly ClusterMember[]
 }
 
 function wrongMember(what: string): HyperSyncError {
-  return new HyperSyncError('HS-1007', `The cluster was given ${what}.`, {
+  return new HyperSyncError(codes.invalidConfiguration, `The cluster was given ${what}.`, {
     hint: 'Names are 1 to 64 characters of a-z 0-9 . _ - and differ; weights are integers from 1 to 2^32.',
   });
 }

@@ -1,4 +1,4 @@
-import { HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
 import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
@@ -103,7 +103,7 @@ function readSource<S extends SchemaId>(directory: string, file: string, schema:
     bytes = readFileSync(source);
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') throw unreadable(source, cause);
-    throw new HyperSyncError('HS-1107', `${source} is missing.`, { cause, details: { source } });
+    throw new HyperSyncError(codes.manifestMisplaced, `${source} is missing.`, { cause, details: { source } });
   }
   const limits = { maxBytes: LIMITS.manifestBytes, maxDepth: LIMITS.manifestDepth, source };
   const value = file.endsWith('.json') ? parseJson(bytes, limits) : parseYaml(bytes, limits);
@@ -185,7 +185,7 @@ function checkFolder(folder: string, ids: readonly string[]): void {
   }
   for (const name of names.sort()) {
     if (!ids.includes(name.replace(/\.yaml$/, '')) || !name.endsWith('.yaml')) {
-      throw new HyperSyncError('HS-1107', `${join(folder, name)}: nothing has this name.`, {
+      throw new HyperSyncError(codes.manifestMisplaced, `${join(folder, name)}: nothing has this name.`, {
         hint: `Rename or remove it; files here are ${ids.map((id) => `${id}.yaml`).join(', ')}.`,
         details: { source: join(folder, name) },
       });
@@ -244,11 +244,11 @@ function checkNamed(source: string, path: string, found: string, expected: strin
 }
 
 function contradiction(source: string, message: string, hint: string): HyperSyncError {
-  return new HyperSyncError('HS-1106', `${source}: ${message}`, { hint, details: { source } });
+  return new HyperSyncError(codes.manifestsInconsistent, `${source}: ${message}`, { hint, details: { source } });
 }
 
 function unreadable(source: string, cause: unknown): HyperSyncError {
-  return new HyperSyncError('HS-1004', `${source} cannot be read: ${(cause as Error).message}`, {
+  return new HyperSyncError(codes.fileUnreadable, `${source} cannot be read: ${(cause as Error).message}`, {
     cause,
     details: { source },
   });

@@ -1,4 +1,4 @@
-import { canonicalJsonBytes, HyperSyncError, type JsonValue, type Sha512Hex, bytesEqual } from '@hypersync/base';
+import { canonicalJsonBytes, codes, HyperSyncError, type JsonValue, type Sha512Hex, bytesEqual } from '@hypersync/base';
 import { readInstallationDocument } from './read-installation-document.ts';
 import type { TierId } from './tier.ts';
 
@@ -46,7 +46,7 @@ export function serializeLockFile(lock: LockFile): Uint8Array {
 export function parseLockFile(bytes: Uint8Array, source: string): LockFile {
   const lock = readInstallationDocument('lock', bytes, source);
   if (!bytesEqual(serializeLockFile(lock), bytes)) {
-    throw new HyperSyncError('HS-1105', `${source}: not in canonical form; the file was edited.`);
+    throw new HyperSyncError(codes.lockFileNotCanonical, `${source}: not in canonical form; the file was edited.`);
   }
   return lock;
 }

@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { Catalog, MechanismSource } from './catalog.ts';
 import type { Config } from './documents.ts';
 import { tierCovers, tierName, type TierId } from './tier.ts';
@@ -7,7 +7,7 @@ import { tierCovers, tierName, type TierId } from './tier.ts';
 export function mechanismOf({ mechanisms }: Catalog, id: string): MechanismSource {
   const found = mechanisms.find((mechanism) => mechanism.id === id);
   if (found !== undefined) return found;
-  throw new HyperSyncError('HS-1102', `There is no mechanism ${JSON.stringify(id.slice(0, 64))}.`, {
+  throw new HyperSyncError(codes.unknownMechanism, `There is no mechanism ${JSON.stringify(id.slice(0, 64))}.`, {
     hint: `There are: ${mechanisms.map((mechanism) => mechanism.id).join(', ')}.`,
   });
 }
@@ -20,7 +20,7 @@ export function effectiveConfig(catalog: Catalog, tier: TierId, mechanism: strin
       .filter((candidate) => tierCovers(tier, candidate.firstTier))
       .map((candidate) => candidate.id);
     throw new HyperSyncError(
-      'HS-1102',
+      codes.unknownMechanism,
       `${tierName(tier)} has no mechanism ${JSON.stringify(mechanism.slice(0, 64))}.`,
       {
         hint: `Use one of: ${known.join(', ')}.`,

@@ -1,4 +1,4 @@
-import { HyperSyncError, LIMITS, type JsonValue } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, type JsonValue } from '@hypersync/base';
 import { explainProblem, type Problem } from './explain-problem.ts';
 import { NODE_SETTINGS, type NodeSetting } from './node-setting-names.ts';
 import { NODE_VALIDATORS } from './node-validators.mjs';
@@ -48,7 +48,7 @@ export class NodeSettings {
   refusal(path: SettingPath, { message, fix, path: named = `$.${path.join('.')}` }: Partial<Problem>): HyperSyncError {
     const label = this.#labelOf(path);
     const source = label ?? this.#placeOf(path);
-    const code = label?.startsWith('--') === true ? 'HS-1002' : 'HS-1007';
+    const code = label?.startsWith('--') === true ? codes.invalidUsage : codes.invalidConfiguration;
     return new HyperSyncError(code, `${source}: ${named} ${message}`, {
       ...(fix === undefined ? {} : { hint: fix }),
       details: { source, path: named },
@@ -77,7 +77,7 @@ export class NodeSettings {
 
 function nothingSaid(): HyperSyncError {
   return new HyperSyncError(
-    'HS-1007',
+    codes.invalidConfiguration,
     'Which node is this? No configuration was named, and none stands in the usual places.',
     {
       hint: 'hypersync certs --nodes a=host:port,b=host:port,c=host:port makes one for each: serve --config FILE. hypersync demo needs none.',

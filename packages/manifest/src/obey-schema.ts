@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { ValidateFunction } from 'ajv';
 import type { SchemaId } from './documents.ts';
 import { explainProblem } from './explain-problem.ts';
@@ -14,7 +14,7 @@ export function obeySchema(
 ): void {
   if (validate(value)) return;
   const { path, message, fix } = explainProblem(validate.errors?.[0], value);
-  throw new HyperSyncError('HS-1103', `${source}: ${path} ${message}`, {
+  throw new HyperSyncError(codes.schemaViolation, `${source}: ${path} ${message}`, {
     hint: fix,
     details: { source, schema, path },
   });

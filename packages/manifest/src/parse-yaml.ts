@@ -1,4 +1,4 @@
-import { fromUtf8, HyperSyncError, type JsonValue } from '@hypersync/base';
+import { codes, fromUtf8, HyperSyncError, type JsonValue } from '@hypersync/base';
 import {
   isCollection,
   isMap,
@@ -47,7 +47,10 @@ export function parseYaml(bytes: Uint8Array, limits: YamlLimits): JsonValue {
 export function parsePlacedYaml(bytes: Uint8Array, limits: YamlLimits): PlacedYaml {
   const { source, maxDepth } = limits;
   if (bytes.length > limits.maxBytes) {
-    throw new HyperSyncError('HS-1008', `${source}: ${bytes.length} bytes of YAML, more than ${limits.maxBytes}.`);
+    throw new HyperSyncError(
+      codes.limitExceeded,
+      `${source}: ${bytes.length} bytes of YAML, more than ${limits.maxBytes}.`,
+    );
   }
   const text = decode(bytes, source);
   const lines = new LineCounter();
@@ -134,9 +137,9 @@ function decode(bytes: Uint8Array, source: string): string {
 }
 
 function malformed(source: string, message: string, cause?: unknown): HyperSyncError {
-  return new HyperSyncError('HS-1104', `${source}: ${message}`, { cause, details: { source } });
+  return new HyperSyncError(codes.malformedYaml, `${source}: ${message}`, { cause, details: { source } });
 }
 
 function tooDeep(source: string, maxDepth: number): HyperSyncError {
-  return new HyperSyncError('HS-1008', `${source}: nested deeper than ${maxDepth}.`, { details: { source } });
+  return new HyperSyncError(codes.limitExceeded, `${source}: nested deeper than ${maxDepth}.`, { details: { source } });
 }

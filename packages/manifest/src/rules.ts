@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { join } from 'node:path';
 import type { Catalog, MechanismSource, TierSource } from './catalog.ts';
 import { TIERS, type TierId } from './tier.ts';
@@ -34,10 +34,14 @@ export function checkRules(catalog: Catalog, directory: string): void {
     const broken = brokenBy(rule, catalog);
     if (broken !== null) {
       const why = rule.why === undefined ? '' : ` (${rule.why})`;
-      throw new HyperSyncError('HS-1106', `${join(directory, broken.file)}: ${broken.message}${why}.`, {
-        hint: `Correct ${broken.path} in ${broken.file}, or the rule "${rule.check}" in validation-rules.yaml.`,
-        details: { source: join(directory, broken.file), path: broken.path, rule: rule.check },
-      });
+      throw new HyperSyncError(
+        codes.manifestsInconsistent,
+        `${join(directory, broken.file)}: ${broken.message}${why}.`,
+        {
+          hint: `Correct ${broken.path} in ${broken.file}, or the rule "${rule.check}" in validation-rules.yaml.`,
+          details: { source: join(directory, broken.file), path: broken.path, rule: rule.check },
+        },
+      );
     }
   }
   for (const mechanism of catalog.mechanisms) {
@@ -47,7 +51,7 @@ export function checkRules(catalog: Catalog, directory: string): void {
         const file = where === 'defaults' ? `defaults/${mechanism.id}.yaml` : 'tier-overrides.yaml';
         const path =
           where === 'defaults' ? `$.config.${problem.key}` : `$.tiers.${where}.${mechanism.id}.${problem.key}`;
-        throw new HyperSyncError('HS-1106', `${join(directory, file)}: ${path} ${problem.message}.`, {
+        throw new HyperSyncError(codes.manifestsInconsistent, `${join(directory, file)}: ${path} ${problem.message}.`, {
           hint: `Correct ${path} in ${file}.`,
           details: { source: join(directory, file), path, rule: 'configuration' },
         });

@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import mapping from '@hypersync/manifests/tier-mapping.json' with { type: 'json' };
 
 /** The slug: how a tier is written in paths, roles and files. */
@@ -21,7 +21,7 @@ export function parseTier(text: string): TierId {
   const tier = TIERS.find((candidate) => candidate === wanted);
   if (tier !== undefined) return tier;
   const names = TIERS.map(tierName).join(', ');
-  throw new HyperSyncError('HS-1101', `There is no tier ${JSON.stringify(text.slice(0, 40))}.`, {
+  throw new HyperSyncError(codes.unknownTier, `There is no tier ${JSON.stringify(text.slice(0, 40))}.`, {
     hint: `Use one of: ${names}.`,
     details: { given: text.slice(0, 40), tiers: TIERS.map(tierName) },
   });

@@ -1,5 +1,5 @@
 import { BlockList, isIP } from 'node:net';
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 
 export interface HostPort {
   readonly host: string;
@@ -11,7 +11,8 @@ export function parseAddress(address: string): HostPort {
   const [, v6, name, digits] = /^(?:\[([0-9a-f:.]+)\]|([^\s:/[\]]+)):(\d{1,5})$/i.exec(address) ?? [];
   const host = v6 ?? name;
   const port = Number(digits);
-  if (host === undefined || port > 65_535) throw new HyperSyncError('HS-2201', `"${address}" is no host:port.`);
+  if (host === undefined || port > 65_535)
+    throw new HyperSyncError(codes.invalidAddress, `"${address}" is no host:port.`);
   return { host, port };
 }
 
@@ -33,5 +34,6 @@ loopback.addAddress('::1', 'ipv6');
 /** Throws HS-2203 unless nothing sent there leaves the machine. */
 export function demandLoopback({ host }: HostPort): void {
   const local = isIP(host) === 0 ? host === 'localhost' : loopback.check(host, isIP(host) === 6 ? 'ipv6' : 'ipv4');
-  if (!local) throw new HyperSyncError('HS-2203', `${host} is not of the loopback interface, and there is no TLS.`);
+  if (!local)
+    throw new HyperSyncError(codes.plaintextRejected, `${host} is not of the loopback interface, and there is no TLS.`);
 }

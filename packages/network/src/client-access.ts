@@ -1,7 +1,7 @@
 import { createHash, timingSafeEqual, X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import { HyperSyncError, sha256Hex } from '@hypersync/base';
+import { codes, HyperSyncError, sha256Hex } from '@hypersync/base';
 import { ROLES, type ClientIdentity, type Role } from './client-messages.ts';
 import { clientOf, nodeOf } from './identity.ts';
 
@@ -34,15 +34,16 @@ export class ClientAccess {
   identify(authorization: string, socket: Socket): ClientIdentity {
     if (authorization !== '') {
       const holder = holderOf(authorization.replace(/^Bearer /i, ''), this.tokens ?? []);
-      if (holder === null) throw new HyperSyncError('HS-2210', 'the token is not known');
+      if (holder === null) throw new HyperSyncError(codes.clientUnauthenticated, 'the token is not known');
       return holder;
     }
     if (!(socket instanceof TLSSocket)) {
       if (this.tokens === null) return { name: 'this machine', role: 'admin' };
-      throw new HyperSyncError('HS-2210', 'a token is needed');
+      throw new HyperSyncError(codes.clientUnauthenticated, 'a token is needed');
     }
     const identity = certifiedClient(socket, this.tokens ?? []);
-    if (identity === null) throw new HyperSyncError('HS-2210', 'a token or the certificate of a client is needed');
+    if (identity === null)
+      throw new HyperSyncError(codes.clientUnauthenticated, 'a token or the certificate of a client is needed');
     return identity;
   }
 
@@ -106,5 +107,5 @@ function identityOf({ name, role }: ClientToken): ClientIdentity | null {
 /** Throws HS-2211. */
 export function demandRole({ name, role }: ClientIdentity, needed: Role): void {
   if (ROLES.indexOf(role) >= ROLES.indexOf(needed)) return;
-  throw new HyperSyncError('HS-2211', `${name} has the role ${role}; this needs ${needed}.`);
+  throw new HyperSyncError(codes.clientForbidden, `${name} has the role ${role}; this needs ${needed}.`);
 }

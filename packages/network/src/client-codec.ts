@@ -2,6 +2,7 @@
 import { create, fromBinary, toBinary, type MessageInitShape } from '@bufbuild/protobuf';
 import { BinaryReader } from '@bufbuild/protobuf/wire';
 import {
+  codes,
   describeError,
   errorFrom,
   HyperSyncError,
@@ -78,7 +79,10 @@ export function proposeRequest(request: Propose): ProposeRequest {
   const { value, key, kind, expected, seen, session, sequence, repeats, after } = request;
   const [id, number] = [Number(session), Number(sequence)];
   if (!Number.isSafeInteger(id) || !Number.isSafeInteger(number) || !(kind === '' || KINDS.includes(kind))) {
-    throw new HyperSyncError('HS-2207', 'The proposal has a session, sequence or kind that there cannot be.');
+    throw new HyperSyncError(
+      codes.protocolViolation,
+      'The proposal has a session, sequence or kind that there cannot be.',
+    );
   }
   const read: { -readonly [Key in keyof ProposeRequest]: ProposeRequest[Key] } = { value: ownBytes(value) };
   if (key !== undefined) read.key = key;
@@ -104,14 +108,20 @@ export function readRequest({ key, level, after }: Read): ReadRequest {
 function seenPosition(json: string): Position {
   const position = saidBy(json) as Partial<Position> | null;
   if (typeof position?.class === 'string') return position as Position;
-  throw new HyperSyncError('HS-2207', 'The proposal names what its writer has seen, and that is no position.');
+  throw new HyperSyncError(
+    codes.protocolViolation,
+    'The proposal names what its writer has seen, and that is no position.',
+  );
 }
 
 function sessionToken(json: string): SessionToken {
   const token = saidBy(json) as Partial<SessionToken> | null;
   if (Number.isSafeInteger(token?.epoch) && typeof token?.seen === 'object' && token.seen !== null)
     return token as SessionToken;
-  throw new HyperSyncError('HS-2207', 'The request says what its client has seen, and that is no token of ours.');
+  throw new HyperSyncError(
+    codes.protocolViolation,
+    'The request says what its client has seen, and that is no token of ours.',
+  );
 }
 
 /** Null for what is no JSON. What of the rest counts, the mechanism checks. */
@@ -128,7 +138,7 @@ export function watchedFrom({ fromEpoch, fromIndex }: Watch): Place | null {
   if (fromIndex === undefined) return null;
   const [epoch, index] = [Number(fromEpoch), Number(fromIndex)];
   if (Number.isSafeInteger(epoch) && Number.isSafeInteger(index)) return { epoch, index };
-  throw new HyperSyncError('HS-2207', 'The watch begins where there can be no decision.');
+  throw new HyperSyncError(codes.protocolViolation, 'The watch begins where there can be no decision.');
 }
 
 export function newsOutcome(news: ClientNews): Outcome {
@@ -159,7 +169,7 @@ export function rejectedOutcome(thrown: unknown): Outcome {
 
 /** The error that a node answered with, thrown again at the client with `details.retryable`. */
 export function rejectionOf({ code, message, retryable }: Rejected): HyperSyncError {
-  const known: ErrorCode = describeError(code) === null ? 'HS-1001' : (code as ErrorCode);
+  const known: ErrorCode = describeError(code) === null ? codes.unexpected : (code as ErrorCode);
   return new HyperSyncError(known, message, { details: { retryable } });
 }
 

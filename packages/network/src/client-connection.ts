@@ -1,6 +1,6 @@
 import type { SecureContextOptions } from 'node:tls';
 import { fromBinary } from '@bufbuild/protobuf';
-import { HyperSyncError, LIMITS, type JsonValue, type Random } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, type JsonValue, type Random } from '@hypersync/base';
 import * as codec from './client-codec.ts';
 import { ClientLink } from './client-link.ts';
 import type {
@@ -60,11 +60,11 @@ export function connectClient(options: ClientOptions): NodeConnection {
   // Out of a file it ends with a line break.
   const token = options.token?.trim();
   if (addresses.length === 0)
-    throw new HyperSyncError('HS-1007', 'addresses: name the client_address of one node at least.');
+    throw new HyperSyncError(codes.invalidConfiguration, 'addresses: name the client_address of one node at least.');
   if (token !== undefined && !/^[!-~]+$/.test(token))
-    throw new HyperSyncError('HS-1007', 'token: it has characters that no token has, or none at all.');
+    throw new HyperSyncError(codes.invalidConfiguration, 'token: it has characters that no token has, or none at all.');
   if (credentials === undefined && options.insecure !== true) {
-    throw new HyperSyncError('HS-2203', 'There are no credentials, and plain text was not asked for.');
+    throw new HyperSyncError(codes.plaintextRejected, 'There are no credentials, and plain text was not asked for.');
   }
   return new Connection(
     { ...options, ...(token === undefined ? {} : { token }) },
@@ -74,7 +74,7 @@ export function connectClient(options: ClientOptions): NodeConnection {
 
 /** By its owner: no use to ask again. */
 const closedError = (): HyperSyncError =>
-  new HyperSyncError('HS-2213', 'This client was closed.', {
+  new HyperSyncError(codes.connectionLost, 'This client was closed.', {
     hint: 'Connect again: a closed client stays closed.',
     details: { closed: true },
   });
@@ -182,7 +182,7 @@ class Connection implements NodeConnection {
     if (this.#closed || open >= LIMITS.clientRequests) {
       const error = this.#closed
         ? closedError()
-        : new HyperSyncError('HS-2212', `Too much at once: ${open} requests are open.`);
+        : new HyperSyncError(codes.inFlightLimitReached, `Too much at once: ${open} requests are open.`);
       queueMicrotask(() => taker(error));
       return 0;
     }
@@ -215,5 +215,5 @@ function take<T>(answer: Answer | HyperSyncError, read: (answer: Answer) => T | 
   } catch {
     // JSON that is none
   }
-  return new HyperSyncError('HS-2207', 'The node answered something else than it was asked.');
+  return new HyperSyncError(codes.protocolViolation, 'The node answered something else than it was asked.');
 }

@@ -1,5 +1,5 @@
 import { checkServerIdentity, type SecureContextOptions } from 'node:tls';
-import { describeError, errorFrom, HyperSyncError, LIMITS, systemRandom } from '@hypersync/base';
+import { codes, describeError, errorFrom, HyperSyncError, LIMITS, systemRandom } from '@hypersync/base';
 import type { ErrorCode, Random } from '@hypersync/base';
 import { parseAddress } from './address.ts';
 import { retryDelay } from './backoff.ts';
@@ -151,7 +151,7 @@ function errorOf(address: string, reason: string): HyperSyncError {
   const [, code = '', message = ''] = /^(HS-\d{4}): (.*)$/s.exec(reason) ?? [];
   if (describeError(code) !== null) return new HyperSyncError(code as ErrorCode, `${address}: ${message}`);
   const hint = MISTAKES.find(([sign]) => sign.test(reason))?.[1];
-  return new HyperSyncError('HS-2213', `${address}: ${reason}`, hint === undefined ? {} : { hint });
+  return new HyperSyncError(codes.connectionLost, `${address}: ${reason}`, hint === undefined ? {} : { hint });
 }
 
 /** What waiting does not mend, by the words of the libraries below. */

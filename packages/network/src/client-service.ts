@@ -1,5 +1,5 @@
 import { Metadata, status } from '@grpc/grpc-js';
-import { errorFrom, HyperSyncError, LIMITS, type ErrorCode } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, LIMITS, type ErrorCode } from '@hypersync/base';
 import { ClientAccess, type ClientToken } from './client-access.ts';
 import { Share } from './client-share.ts';
 import { ClientSession, type ClientHandler, type ClientLimits, type SessionParts } from './client-session.ts';
@@ -85,7 +85,7 @@ class Accounts {
 export async function openClientService(options: ClientServiceOptions): Promise<ClientService> {
   const { credentials, tokens, handler, time = systemTime } = options;
   if (credentials === undefined && options.insecure !== true) {
-    throw new HyperSyncError('HS-2203', 'There are no credentials, and plain text was not asked for.');
+    throw new HyperSyncError(codes.plaintextRejected, 'There are no credentials, and plain text was not asked for.');
   }
   const access = new ClientAccess(tokens);
   const accounts = new Accounts({ ...USUAL_LIMITS, ...options.limits }, time);
@@ -101,7 +101,7 @@ export async function openClientService(options: ClientServiceOptions): Promise<
     frameBytes: LIMITS.proposalBytes + FRAME_PAYLOAD,
     connections: LIMITS.connections,
     keepalive: true,
-    refused: (reason, from) => refusals.add('HS-2208', reason, from),
+    refused: (reason, from) => refusals.add(codes.handshakeFailed, reason, from),
     accept(call, socket) {
       try {
         const authorization = String(call.metadata.get('authorization')[0] ?? '');
@@ -115,7 +115,7 @@ export async function openClientService(options: ClientServiceOptions): Promise<
         return true;
       } catch (error) {
         const { code, message } = errorFrom(error);
-        refusals.add('HS-2210', message, socket.remoteAddress);
+        refusals.add(codes.clientUnauthenticated, message, socket.remoteAddress);
         call.emit('error', { code: status.UNAUTHENTICATED, details: `${code}: ${message}` });
         return false;
       }

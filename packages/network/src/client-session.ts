@@ -1,4 +1,4 @@
-import { errorFrom, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
 import { BatchWriter } from './batch-writer.ts';
 import { demandRole } from './client-access.ts';
 import {
@@ -54,7 +54,10 @@ export interface SessionParts {
   /** Ends the connection at once. */
   readonly hangUp: () => void;
   /** The client broke the protocol (HS-2207), wanted more than its role allows (HS-2211), or does not read (HS-2212). */
-  readonly refused: (code: 'HS-2207' | 'HS-2211' | 'HS-2212', what: string) => void;
+  readonly refused: (
+    code: typeof codes.protocolViolation | typeof codes.clientForbidden | typeof codes.inFlightLimitReached,
+    what: string,
+  ) => void;
 }
 
 const NOTHING_TO_END = (): void => {};
@@ -94,7 +97,7 @@ export class ClientSession implements Reader {
   }
 
   sendAway(): void {
-    this.#refuse('HS-2212', 'does not read its answers');
+    this.#refuse(codes.inFlightLimitReached, 'does not read its answers');
   }
 
   /** Ends watches, takes nothing new, and closes the stream when all that is open is answered. Resolves when it is closed. */
@@ -111,7 +114,7 @@ export class ClientSession implements Reader {
     try {
       requests = decodeRequests(plainView(frame));
     } catch {
-      return this.#refuse('HS-2207', 'sent bytes that are no requests');
+      return this.#refuse(codes.protocolViolation, 'sent bytes that are no requests');
     }
     this.#take(requests, frame.length / requests.length);
   }
@@ -123,7 +126,7 @@ export class ClientSession implements Reader {
       const open = this.#open.get(request.id);
       if (request.ask.case === 'unwatch') open?.();
       else if (open === undefined) this.#serve(request, bytes);
-      else return this.#refuse('HS-2207', 'gave two requests one number');
+      else return this.#refuse(codes.protocolViolation, 'gave two requests one number');
     }
   }
 
@@ -155,7 +158,7 @@ export class ClientSession implements Reader {
 
   #ask({ id, ask }: Request, bytes: number): void {
     const { handler, client, proposals } = this.#parts;
-    if (this.#idle !== null) throw new HyperSyncError('HS-2213', 'The node is stopping.');
+    if (this.#idle !== null) throw new HyperSyncError(codes.connectionLost, 'The node is stopping.');
     switch (ask.case) {
       case 'propose':
         this.#demand('write');
@@ -175,7 +178,10 @@ export class ClientSession implements Reader {
       }
       case 'unwatch':
       case undefined:
-        throw new HyperSyncError('HS-2207', 'This node does not know the request; the client may be newer.');
+        throw new HyperSyncError(
+          codes.protocolViolation,
+          'This node does not know the request; the client may be newer.',
+        );
     }
   }
 
@@ -199,7 +205,7 @@ export class ClientSession implements Reader {
     try {
       demandRole(this.#parts.client, role);
     } catch (thrown) {
-      this.#parts.refused('HS-2211', errorFrom(thrown).message);
+      this.#parts.refused(codes.clientForbidden, errorFrom(thrown).message);
       throw thrown;
     }
   }
@@ -218,7 +224,7 @@ export class ClientSession implements Reader {
       await this.#writer.room();
     }
     if (stopped && this.#idle === null) return;
-    throw new HyperSyncError('HS-2213', 'The watch ended with its node.');
+    throw new HyperSyncError(codes.connectionLost, 'The watch ended with its node.');
   }
 
   #answer(id: number, answer: Uint8Array): void {
@@ -228,7 +234,7 @@ export class ClientSession implements Reader {
     this.#parts.share.grown(this);
   }
 
-  #refuse(code: 'HS-2207' | 'HS-2212', what: string): void {
+  #refuse(code: typeof codes.protocolViolation | typeof codes.inFlightLimitReached, what: string): void {
     if (this.#over) return;
     this.#over = true;
     this.#parts.refused(code, `${this.#parts.client.name} ${what}`);
@@ -248,9 +254,10 @@ function orRejection<T>(
   }
 }
 
-const tooMuch = (what: string): HyperSyncError => new HyperSyncError('HS-2212', `Too much at once: ${what}.`);
+const tooMuch = (what: string): HyperSyncError =>
+  new HyperSyncError(codes.inFlightLimitReached, `Too much at once: ${what}.`);
 const tooLarge = ({ length }: Uint8Array): HyperSyncError =>
-  new HyperSyncError('HS-1008', `The answer has ${length} bytes, more than ${ANSWER_BYTES}.`);
+  new HyperSyncError(codes.limitExceeded, `The answer has ${length} bytes, more than ${ANSWER_BYTES}.`);
 const rejection = (id: number, thrown: unknown): Uint8Array => encodeAnswer(id, rejectedOutcome(thrown));
 const json = (id: number, value: JsonValue): Uint8Array =>
   encodeAnswer(id, { case: 'json', value: JSON.stringify(value) });

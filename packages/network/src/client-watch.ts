@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { ClientNews } from './client-messages.ts';
 
 /** Bytes that a watch may hold for a reader that is busy. */
@@ -27,7 +27,7 @@ export class ClientWatch implements AsyncIterableIterator<ClientNews> {
     this.#bytes += costOf(news);
     if (this.#bytes <= HELD_BYTES) return;
     this.#stop();
-    this.fail(new HyperSyncError('HS-2212', 'The watch was read too slowly, and ended.'));
+    this.fail(new HyperSyncError(codes.inFlightLimitReached, 'The watch was read too slowly, and ended.'));
   }
 
   /** Thrown to the reader after what is held. */

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { nodeOf } from './identity.ts';
 
@@ -23,7 +23,9 @@ export function tlsOptions(credentials: ClientCredentials): SecureContextOptions
     createSecureContext(options);
     return options;
   } catch (cause) {
-    throw new HyperSyncError('HS-2202', `The credentials cannot be used: ${(cause as Error).message}.`, { cause });
+    throw new HyperSyncError(codes.invalidCredentials, `The credentials cannot be used: ${(cause as Error).message}.`, {
+      cause,
+    });
   }
 }
 
@@ -38,7 +40,10 @@ export function memberTlsOptions(self: NodeId, credentials: Credentials): Secure
   const options = tlsOptions(credentials);
   const named = nodeOf(new X509Certificate(credentials.certificate).subjectAltName);
   if (named !== self) {
-    throw new HyperSyncError('HS-2202', `The certificate was issued to ${named ?? 'no node'}, not to ${self}.`);
+    throw new HyperSyncError(
+      codes.invalidCredentials,
+      `The certificate was issued to ${named ?? 'no node'}, not to ${self}.`,
+    );
   }
   return options;
 }

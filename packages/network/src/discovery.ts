@@ -1,5 +1,5 @@
 import { promises as dns } from 'node:dns';
-import { errorFrom, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { retryDelay } from './backoff.ts';
 import { dnsSource, type Names } from './dns-source.ts';
@@ -95,7 +95,7 @@ async function follow(
     } catch (error) {
       if (signal.aborted) return;
       const message = `Members cannot be looked up: ${errorFrom(error).message}`;
-      if (message !== told) failed(new HyperSyncError('HS-2209', message, { cause: error }));
+      if (message !== told) failed(new HyperSyncError(codes.discoveryFailed, message, { cause: error }));
       told = message;
       await backOff(failures++);
     }

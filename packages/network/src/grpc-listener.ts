@@ -2,7 +2,7 @@ import type { ServerHttp2Stream } from 'node:http2';
 import { createServer, type AddressInfo, type Server as NetServer, type Socket } from 'node:net';
 import { createServer as createTlsServer, type SecureContextOptions, TLSSocket } from 'node:tls';
 import { Server, ServerCredentials, type ServerDuplexStream, type ServiceDefinition } from '@grpc/grpc-js';
-import { HyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { formatAddress, listenAddress } from './address.ts';
 import { WINDOW } from './grpc-dialer.ts';
 import { peerOf, Places } from './places.ts';
@@ -150,7 +150,7 @@ async function bind(server: NetServer, address: { readonly host: string; readonl
     server.once('error', (cause: NodeJS.ErrnoException) => {
       const message = `${formatAddress(address)} cannot be listened on: ${cause.message}.`;
       const advice = cause.code === 'EADDRNOTAVAIL' ? { hint: notOfThisMachine(address.port) } : {};
-      reject(new HyperSyncError('HS-2201', message, { cause, ...advice }));
+      reject(new HyperSyncError(codes.invalidAddress, message, { cause, ...advice }));
     });
     server.listen(address, resolve);
   });

@@ -1,4 +1,4 @@
-import { HyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { BorderReader, BorderWriter } from '@hypersync/interface';
 import { plainView } from './frame-writer.ts';
 
@@ -55,7 +55,9 @@ export function decodeWrite(bytes: Uint8Array): KeyWrite | null {
 
 /** Throws HS-2019 and HS-1008 for a key that not every mechanism takes: the next one has to hold what the present one held. */
 export function demandKey(key: string, maxBytes: number = LIMITS.keyBytes): void {
-  if (!key.isWellFormed()) throw new HyperSyncError('HS-2019', 'The key has a lone surrogate: it is no text.');
+  if (!key.isWellFormed())
+    throw new HyperSyncError(codes.unsupportedOperation, 'The key has a lone surrogate: it is no text.');
   const size = Buffer.byteLength(key);
-  if (size > maxBytes) throw new HyperSyncError('HS-1008', `The key has ${size} bytes, more than ${maxBytes}.`);
+  if (size > maxBytes)
+    throw new HyperSyncError(codes.limitExceeded, `The key has ${size} bytes, more than ${maxBytes}.`);
 }

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { get } from 'node:https';
 import { join } from 'node:path';
-import { HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
 import { formatAddress } from './address.ts';
 import type { DiscoveredPeer, PeerSource } from './discovery.ts';
 import { systemTime, type TransportTime } from './time.ts';
@@ -64,7 +64,10 @@ export function kubernetesSource(
     });
     if (response.statusCode === 200) return response;
     response.destroy();
-    throw new HyperSyncError('HS-2209', `${api.address} answered ${response.statusCode} for the slices of ${service}`);
+    throw new HyperSyncError(
+      codes.discoveryFailed,
+      `${api.address} answered ${response.statusCode} for the slices of ${service}`,
+    );
   };
   return {
     async list(signal) {
@@ -112,7 +115,7 @@ async function withTimeLimit<T>(
     return await body(AbortSignal.any([signal, late.signal]));
   } catch (cause) {
     if (!late.signal.aborted) throw cause;
-    throw new HyperSyncError('HS-2209', `the API did not answer within ${ms / 1000} s`, { cause });
+    throw new HyperSyncError(codes.discoveryFailed, `the API did not answer within ${ms / 1000} s`, { cause });
   } finally {
     cancel();
   }
@@ -139,7 +142,8 @@ async function readAll(response: IncomingMessage): Promise<Uint8Array> {
   let size = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
     size += chunk.length;
-    if (size > LIMITS.discoveryBytes) throw new HyperSyncError('HS-1008', 'The list of addresses is too long.');
+    if (size > LIMITS.discoveryBytes)
+      throw new HyperSyncError(codes.limitExceeded, 'The list of addresses is too long.');
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { TLSSocket, type SecureContextOptions } from 'node:tls';
 import { status } from '@grpc/grpc-js';
-import { HyperSyncError, LIMITS, systemRandom, type ErrorCode, type Random } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, systemRandom, type ErrorCode, type Random } from '@hypersync/base';
 import { SUSPECT_PHI, type Lane, type NodeId } from '@hypersync/interface';
 import { memberTlsOptions, type Credentials } from './credentials.ts';
 import { discover, type DiscoveredPeer, type Discovery, type DiscoverySource } from './discovery.ts';
@@ -78,7 +78,7 @@ const LOOKS = 4;
  */
 export async function openTransport(options: TransportOptions): Promise<GrpcTransport> {
   if (options.credentials === undefined && options.insecure !== true) {
-    throw new HyperSyncError('HS-2203', 'There are no credentials, and plain text was not asked for.');
+    throw new HyperSyncError(codes.plaintextRejected, 'There are no credentials, and plain text was not asked for.');
   }
   const tls = options.credentials === undefined ? null : memberTlsOptions(options.self, options.credentials);
   const transport = new MemberTransport(options, tls);
@@ -118,7 +118,7 @@ class MemberTransport implements GrpcTransport {
       interval,
       limits: this.#limits,
       threshold: suspectThreshold,
-      fault: (peer, what) => this.#refusals.add('HS-2207', `${peer.id} sent ${what}`),
+      fault: (peer, what) => this.#refusals.add(codes.protocolViolation, `${peer.id} sent ${what}`),
     };
     this.#whereabouts = new Whereabouts(random);
   }
@@ -133,7 +133,7 @@ class MemberTransport implements GrpcTransport {
       connections: this.#limits.connections,
       handshakeMs: this.#limits.handshakeMs,
       accept: (call, socket) => this.#accept(call, socket),
-      refused: (reason, from) => this.#refusals.add('HS-2208', reason, from),
+      refused: (reason, from) => this.#refusals.add(codes.handshakeFailed, reason, from),
     });
     this.#tick();
   }
@@ -218,7 +218,10 @@ class MemberTransport implements GrpcTransport {
         const named = nodeOf(subjectaltname);
         if (named !== null) this.#whereabouts.met(named, address);
         if (named === id) return;
-        return new HyperSyncError('HS-2206', `HS-2206: ${address} is ${named ?? 'no node'}, not ${id}`);
+        return new HyperSyncError(
+          codes.peerIdentityMismatch,
+          `HS-2206: ${address} is ${named ?? 'no node'}, not ${id}`,
+        );
       },
     });
   };
@@ -236,19 +239,20 @@ class MemberTransport implements GrpcTransport {
       return false;
     };
     if (from === null || from !== said('from'))
-      return refuse('HS-2206', `the certificate is of ${from ?? 'no node'}, not of ${said('from')}`);
-    if (said('to') !== this.self) return refuse('HS-2206', `this is ${this.self}, not ${said('to')}`);
+      return refuse(codes.peerIdentityMismatch, `the certificate is of ${from ?? 'no node'}, not of ${said('from')}`);
+    if (said('to') !== this.self) return refuse(codes.peerIdentityMismatch, `this is ${this.self}, not ${said('to')}`);
     if (said('cluster') !== this.#cluster)
-      return refuse('HS-2204', `${this.self} and ${from} are of different clusters`);
-    if (link === undefined) return refuse('HS-2205', `${this.self} knows no member ${from}`);
+      return refuse(codes.clusterMismatch, `${this.self} and ${from} are of different clusters`);
+    if (link === undefined) return refuse(codes.peerNotAMember, `${this.self} knows no member ${from}`);
     if (lane === 'knock' && from > this.self) {
       call.end();
       this.#discovery?.miss();
       link.knocked();
       return false;
     }
-    if (from > this.self) return refuse('HS-2207', `between ${this.self} and ${from}, ${this.self} dials`);
-    if (lane !== 'control' && lane !== 'bulk') return refuse('HS-2207', `there is no lane ${lane}`);
+    if (from > this.self)
+      return refuse(codes.protocolViolation, `between ${this.self} and ${from}, ${this.self} dials`);
+    if (lane !== 'control' && lane !== 'bulk') return refuse(codes.protocolViolation, `there is no lane ${lane}`);
     link.accept(lane, call, () => socket.destroy());
     return true;
   }

@@ -1,4 +1,4 @@
-import { isHyperSyncError, type Random } from '@hypersync/base';
+import { codes, isHyperSyncError, type Random } from '@hypersync/base';
 
 /**
  * Client sessions for proposals in flight. Mechanisms remember what each session was answered, so each carries one proposal
@@ -22,7 +22,7 @@ export class SessionPool {
       this.#free.push(slot);
       return result;
     } catch (error) {
-      if (isHyperSyncError(error) && error.code === 'HS-2018') this.#free.push(slot);
+      if (isHyperSyncError(error) && error.code === codes.operationRejected) this.#free.push(slot);
       throw error;
     }
   }

@@ -1,4 +1,4 @@
-import { HyperSyncError, type Random } from '@hypersync/base';
+import { codes, HyperSyncError, type Random } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { DiscoveredPeer } from './discovery.ts';
 import type { PeerAddress } from './transport.ts';
@@ -57,7 +57,7 @@ export class Whereabouts {
     const candidates = attempts >= TRUSTING_ATTEMPTS && doubt < 32 ? all : this.#likely(id, address);
     const chosen = candidates[choice % candidates.length] ?? all[0];
     if (chosen !== undefined) return chosen;
-    throw new HyperSyncError('HS-2209', `Nobody has said yet where ${id} is.`);
+    throw new HyperSyncError(codes.discoveryFailed, `Nobody has said yet where ${id} is.`);
   }
 
   /** Where it was met, else where it is said to be, else wherever nobody was met. */

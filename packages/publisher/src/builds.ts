@@ -1,5 +1,13 @@
 import { join } from 'node:path';
-import { canonicalJsonBytes, HyperSyncError, LIMITS, parseJson, sha512Hex, type JsonValue } from '@hypersync/base';
+import {
+  canonicalJsonBytes,
+  codes,
+  HyperSyncError,
+  LIMITS,
+  parseJson,
+  sha512Hex,
+  type JsonValue,
+} from '@hypersync/base';
 import { loadCatalog } from '@hypersync/manifest';
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { buildPlugin, buildRuntime, type BuildRequest, type BuiltArtifact } from './build/artifact.ts';
@@ -59,7 +67,10 @@ function runtime(workspace: Workspace, request: BuildRequest): Promise<BuiltArti
 
 function sourceRoot(source: string): string {
   if (existsSync(join(source, 'packages', 'mechanisms'))) return realpathSync(source);
-  throw new HyperSyncError('HS-1713', `${source} is no checkout of HyperSync: it has no packages/mechanisms.`);
+  throw new HyperSyncError(
+    codes.invalidPackageSource,
+    `${source} is no checkout of HyperSync: it has no packages/mechanisms.`,
+  );
 }
 
 /** What can be built from a checkout, the runtime first. */
@@ -74,7 +85,7 @@ function wantedIds(checkout: string, only: readonly string[] | undefined): reado
   if (only === undefined || only.length === 0) return known;
   const unknown = only.find((id) => !known.includes(id));
   if (unknown === undefined) return [...new Set(only)];
-  throw new HyperSyncError('HS-1711', `There is no source of ${JSON.stringify(unknown.slice(0, 64))}.`, {
+  throw new HyperSyncError(codes.packageNotFound, `There is no source of ${JSON.stringify(unknown.slice(0, 64))}.`, {
     hint: `Use some of: ${known.join(', ')}.`,
   });
 }
@@ -82,7 +93,10 @@ function wantedIds(checkout: string, only: readonly string[] | undefined): reado
 function checkVersion(version: string): string {
   if (/^(0|[1-9]\d{0,9})\.(0|[1-9]\d{0,9})\.(0|[1-9]\d{0,9})(-[0-9A-Za-z-]+(\.[0-9A-Za-z-]+)*)?$/.test(version))
     return version;
-  throw new HyperSyncError('HS-1714', `${JSON.stringify(version.slice(0, 64))} is not a version like 1.2.3.`);
+  throw new HyperSyncError(
+    codes.versionStampFailed,
+    `${JSON.stringify(version.slice(0, 64))} is not a version like 1.2.3.`,
+  );
 }
 
 function storeBuild(workspace: Workspace, build: StoredBuild): void {
@@ -111,7 +125,7 @@ function readBuild(path: string): StoredBuild {
   const file = path.replace(/\.json$/, '.tgz');
   const tarball = readBounded(file, LIMITS.tarballBytes);
   if (tarball === null || sha512Hex(tarball) !== facts.sha512) {
-    throw new HyperSyncError('HS-1710', `${file} is not the tarball that was built; build it again.`);
+    throw new HyperSyncError(codes.treeInconsistent, `${file} is not the tarball that was built; build it again.`);
   }
   return { ...facts, tarball };
 }

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { canonicalJsonBytes, HyperSyncError, parseJson, type JsonObject, type JsonValue } from '@hypersync/base';
+import { canonicalJsonBytes, codes, HyperSyncError, parseJson, type JsonObject, type JsonValue } from '@hypersync/base';
 import type { ArtifactEntry, Revocation } from '@hypersync/manifest';
 import { readBounded } from './durable-files.ts';
 
@@ -59,7 +59,7 @@ export function readState(tree: string, vendor: string): CatalogState {
   const value = parseJson(bytes, { maxBytes: MAX_STATE_BYTES, maxDepth: 16, source: path }) as unknown as CatalogState;
   if (value.kind !== 'publisher-state' || value.vendor !== vendor) {
     throw new HyperSyncError(
-      'HS-1710',
+      codes.treeInconsistent,
       `${path} belongs to ${JSON.stringify(value.vendor)}, not to ${JSON.stringify(vendor)}.`,
     );
   }
@@ -76,7 +76,7 @@ export function artifactOf(state: CatalogState, name: string, version: string): 
   const artifact = versions !== undefined && Object.hasOwn(versions, version) ? versions[version] : undefined;
   if (artifact !== undefined) return artifact;
   const known = versions === undefined ? Object.keys(state.packages) : Object.keys(versions);
-  throw new HyperSyncError('HS-1711', `${name}@${version} was never published.`, {
+  throw new HyperSyncError(codes.packageNotFound, `${name}@${version} was never published.`, {
     hint: `${versions === undefined ? 'Published packages' : 'Published versions'}: ${known.sort().join(', ') || 'none'}.`,
   });
 }

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { bytesEqual, HyperSyncError, LIMITS } from '@hypersync/base';
+import { bytesEqual, codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { loadCatalog, type Catalog } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import { readState, STATE_PATH, stateBytes, type CatalogState, type PublishedArtifact } from './catalog-state.ts';
@@ -155,7 +155,7 @@ function filesToWrite(
   const tarballOf = ({ entry }: PublishedArtifact): Uint8Array => {
     const path = packagePath(entry.name, entry.version, 'tgz');
     const bytes = fresh.get(path) ?? readBounded(join(tree, path), LIMITS.tarballBytes);
-    if (bytes === null) throw new HyperSyncError('HS-1710', `${join(tree, path)} is missing.`);
+    if (bytes === null) throw new HyperSyncError(codes.treeInconsistent, `${join(tree, path)} is missing.`);
     return bytes;
   };
   const surface = renewal ? [] : npmSurface(made.state, catalog, workspace, keyring.records, tarballOf);

@@ -10,7 +10,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 
 /** Writes beside, flushes, renames, flushes the folder: a reader sees the old or the new file, also after a power cut. */
 export function writeDurably(path: string, bytes: Uint8Array, mode = 0o644): void {
@@ -56,7 +56,8 @@ export function readBounded(path: string, maxBytes: number): Uint8Array | null {
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return null;
     throw diskError(path, cause);
   }
-  if (size > maxBytes) throw new HyperSyncError('HS-1008', `${path} has ${size} bytes, more than ${maxBytes}.`);
+  if (size > maxBytes)
+    throw new HyperSyncError(codes.limitExceeded, `${path} has ${size} bytes, more than ${maxBytes}.`);
   try {
     return new Uint8Array(readFileSync(path));
   } catch (cause) {
@@ -68,5 +69,7 @@ const NO_ROOM: readonly (string | undefined)[] = ['ENOSPC', 'EDQUOT', 'EROFS', '
 
 export function diskError(path: string, cause: unknown): HyperSyncError {
   const { code, message } = cause as NodeJS.ErrnoException;
-  return new HyperSyncError(NO_ROOM.includes(code) ? 'HS-1005' : 'HS-1004', `${path}: ${message}`, { cause });
+  return new HyperSyncError(NO_ROOM.includes(code) ? codes.noSpace : codes.fileUnreadable, `${path}: ${message}`, {
+    cause,
+  });
 }

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { HyperSyncError, type Clock } from '@hypersync/base';
+import { codes, HyperSyncError, type Clock } from '@hypersync/base';
 import type { Secret } from '@hypersync/registry-client';
 import { diskError, writeDurably } from './durable-files.ts';
 import { KEY_ROLES, makeKey, openKeyring, readKeys, shapeOf, writeKeys, type KeyRecord } from './keyring.ts';
@@ -21,10 +21,10 @@ export interface InitOptions
 export async function initWorkspace(options: InitOptions): Promise<Workspace> {
   const directory = resolve(options.directory);
   if (existsSync(join(directory, 'vendor.json')))
-    throw new HyperSyncError('HS-1702', `${directory} already is a workspace.`);
+    throw new HyperSyncError(codes.workspaceExists, `${directory} already is a workspace.`);
   if (options.passphrase.reveal().length < 12) {
     throw new HyperSyncError(
-      'HS-1706',
+      codes.passphraseRequired,
       'The passphrase is shorter than 12 characters; it protects every key of this vendor.',
     );
   }

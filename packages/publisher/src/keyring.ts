@@ -2,6 +2,7 @@ import { existsSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   canonicalJsonBytes,
+  codes,
   HyperSyncError,
   LIMITS,
   parseJson,
@@ -76,10 +77,11 @@ const NEXT = 'keys.next.json';
 export function readKeys(workspace: Pick<Workspace, 'paths'>): readonly KeyRecord[] {
   const path = join(workspace.paths.keys, INDEX);
   const bytes = readBounded(path, LIMITS.policyBytes);
-  if (bytes === null) throw new HyperSyncError('HS-1705', `${path} is missing, so no key of this workspace is known.`);
+  if (bytes === null)
+    throw new HyperSyncError(codes.keyFileUnreadable, `${path} is missing, so no key of this workspace is known.`);
   const value = parseJson(bytes, { maxBytes: LIMITS.policyBytes, maxDepth: 6, source: path }) as { keys?: unknown };
   if (!Array.isArray(value.keys) || !value.keys.every(isKeyRecord)) {
-    throw new HyperSyncError('HS-1705', `${path} is not the key list of a workspace.`);
+    throw new HyperSyncError(codes.keyFileUnreadable, `${path} is not the key list of a workspace.`);
   }
   return value.keys;
 }
@@ -174,8 +176,9 @@ export function openKeyring(
     let known = opened.get(id);
     if (known === undefined) {
       const record = records.find((key) => key.id === id);
-      if (record === undefined) throw new HyperSyncError('HS-1705', `The workspace lists no key ${id}.`);
-      if (passphrase === null) throw new HyperSyncError('HS-1706', `Signing with ${id} needs its passphrase.`);
+      if (record === undefined) throw new HyperSyncError(codes.keyFileUnreadable, `The workspace lists no key ${id}.`);
+      if (passphrase === null)
+        throw new HyperSyncError(codes.passphraseRequired, `Signing with ${id} needs its passphrase.`);
       if (!existsSync(keyPath(workspace, id)))
         throw missingKey(keyPath(workspace, id), record.role, missingOf(record.role));
       known = openKey(workspace, record, passphrase);
@@ -185,7 +188,8 @@ export function openKeyring(
   };
   const signersOf = (role: KeyRole): readonly Signer[] => {
     const active = activeOf(role);
-    if (active.length === 0) throw new HyperSyncError('HS-1705', `The workspace has no active key for ${role}.`);
+    if (active.length === 0)
+      throw new HyperSyncError(codes.keyFileUnreadable, `The workspace has no active key for ${role}.`);
     return active.map((key) => signer(key.id));
   };
   return { records, signer, signersOf, missingOf };
@@ -195,7 +199,7 @@ export function openKeyring(
 function missingKey(path: string, role: KeyRole, ids: readonly string[]): HyperSyncError {
   // What licenses and packages were signed with goes on counting, also when it is lost.
   const replace = `hyper-publish keys rotate --role ${role}${isTufRole(role) ? ` --revoke ${ids.join(' ')}` : ''}`;
-  return new HyperSyncError('HS-1705', `${path} is missing.`, {
+  return new HyperSyncError(codes.keyFileUnreadable, `${path} is missing.`, {
     hint: `Mount its medium, or restore it from a backup. If it is lost, replace it: ${replace}.`,
   });
 }
@@ -209,10 +213,13 @@ function openKey(workspace: Pick<Workspace, 'paths'>, record: KeyRecord, passphr
     signer = signerOf(record.id, record.algorithm, unsealPrivateKey(pem, passphrase));
   } catch (cause) {
     // OpenSSL's words never hold the passphrase, but they help nobody either.
-    throw new HyperSyncError('HS-1705', `${path} cannot be opened with this passphrase.`, { cause });
+    throw new HyperSyncError(codes.keyFileUnreadable, `${path} cannot be opened with this passphrase.`, { cause });
   }
   if (Buffer.from(signer.publicKey).toString('base64') !== record.spki) {
-    throw new HyperSyncError('HS-1705', `${path} holds another key than ${INDEX} lists for ${record.id}.`);
+    throw new HyperSyncError(
+      codes.keyFileUnreadable,
+      `${path} holds another key than ${INDEX} lists for ${record.id}.`,
+    );
   }
   return signer;
 }
@@ -221,7 +228,7 @@ function checkPrivate(path: string): void {
   if (process.platform === 'win32') return; // no such bits there
   const mode = statSync(path).mode & 0o777;
   if ((mode & 0o077) !== 0)
-    throw new HyperSyncError('HS-1704', `${path} has the mode ${mode.toString(8)}; 600 is needed.`);
+    throw new HyperSyncError(codes.keyFileExposed, `${path} has the mode ${mode.toString(8)}; 600 is needed.`);
 }
 
 function keyPath(workspace: Pick<Workspace, 'paths'>, id: string): string {
@@ -231,6 +238,7 @@ function keyPath(workspace: Pick<Workspace, 'paths'>, id: string): string {
 /** Signers are listed oldest first; a role of one signs with its newest. */
 export function newestSigner(keyring: Keyring, role: KeyRole): Signer {
   const signer = keyring.signersOf(role).at(-1);
-  if (signer === undefined) throw new HyperSyncError('HS-1705', `The workspace has no active key for ${role}.`);
+  if (signer === undefined)
+    throw new HyperSyncError(codes.keyFileUnreadable, `The workspace has no active key for ${role}.`);
   return signer;
 }

@@ -2,6 +2,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   canonicalJsonBytes,
+  codes,
   fromUtf8,
   HyperSyncError,
   LIMITS,
@@ -77,7 +78,8 @@ export async function issueWorkspaceLicense(
   };
   const token = await issueLicense(terms, { kid: signer.id, sign: (message) => signer.sign(message) });
   const file = tokenPath(workspace, serial);
-  if (existsSync(file)) throw new HyperSyncError('HS-1703', `A license with the serial ${serial} was issued before.`);
+  if (existsSync(file))
+    throw new HyperSyncError(codes.versionImmutable, `A license with the serial ${serial} was issued before.`);
   writeDurably(file, toUtf8(`${token}\n`), 0o600);
   writeDurably(recordPath(workspace, serial), canonicalJsonBytes({ terms, key: signer.id } as unknown as JsonValue));
   const secret: Secret = { reveal: () => token, toString: () => '[secret]', toJSON: () => '[secret]' };
@@ -99,7 +101,7 @@ export function showLicense(workspace: Workspace, serial: string): IssuedLicense
   checkSerial(serial);
   const path = recordPath(workspace, serial);
   const bytes = readBounded(path, LIMITS.licenseBytes);
-  if (bytes === null) throw new HyperSyncError('HS-1715', `There is no license with the serial ${serial}.`);
+  if (bytes === null) throw new HyperSyncError(codes.licenseNotFound, `There is no license with the serial ${serial}.`);
   const { terms, key } = parseJson(bytes, {
     maxBytes: LIMITS.licenseBytes,
     maxDepth: 4,
@@ -126,14 +128,15 @@ export async function revokeLicense(
 /** The token of a license, for whoever sends it to the customer. */
 export function licenseToken(workspace: Workspace, serial: string): string {
   const bytes = readBounded(showLicense(workspace, serial).file, LIMITS.licenseBytes);
-  if (bytes === null) throw new HyperSyncError('HS-1715', `The token of ${serial} is not in the workspace.`);
+  if (bytes === null)
+    throw new HyperSyncError(codes.licenseNotFound, `The token of ${serial} is not in the workspace.`);
   return fromUtf8(bytes).trim();
 }
 
 function checkSerial(serial: string): void {
   if (/^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/.test(serial)) return;
   throw new HyperSyncError(
-    'HS-1715',
+    codes.licenseNotFound,
     `${JSON.stringify(serial.slice(0, 40))} is not a serial (letters, digits, . _ -).`,
   );
 }

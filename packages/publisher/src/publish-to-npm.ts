@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
 import { METADATA_PACKAGE, publishPackage, type Secret } from '@hypersync/registry-client';
 import { packTarball } from './build/tarball.ts';
 import { readState, selectedVersion, type PublishedArtifact } from './catalog-state.ts';
@@ -66,7 +66,7 @@ async function metadataPackage(
   bundles: ReadonlyMap<string, Uint8Array>,
 ): Promise<{ manifest: Readonly<Record<string, unknown>>; tarball: Uint8Array }> {
   const { timestamp } = heads;
-  if (timestamp === null) throw new HyperSyncError('HS-1711', 'Nothing is published here yet.');
+  if (timestamp === null) throw new HyperSyncError(codes.packageNotFound, 'Nothing is published here yet.');
   const manifest = {
     name: METADATA_PACKAGE,
     version: `${release}.${timestamp.version}.0`,
@@ -100,6 +100,7 @@ function currentMetadata(
 
 function read(workspace: Workspace, path: string): Uint8Array {
   const bytes = readBounded(join(workspace.paths.tree, path), LIMITS.tarballBytes);
-  if (bytes === null) throw new HyperSyncError('HS-1710', `${join(workspace.paths.tree, path)} is missing.`);
+  if (bytes === null)
+    throw new HyperSyncError(codes.treeInconsistent, `${join(workspace.paths.tree, path)} is missing.`);
   return bytes;
 }

@@ -1,4 +1,4 @@
-import { HyperSyncError, sha512Hex } from '@hypersync/base';
+import { codes, HyperSyncError, sha512Hex } from '@hypersync/base';
 import { OLDEST_NODE } from '@hypersync/base/old-node';
 import type { Revocation, YankLevel } from '@hypersync/manifest';
 import { readBuilds, type StoredBuild } from './builds.ts';
@@ -51,7 +51,7 @@ export async function publish(
     if (heads.tiers.size === 0 && contents.every((content) => content.missing.length > 0)) {
       const [smallest] = contents;
       throw new HyperSyncError(
-        'HS-1712',
+        codes.noCompleteTier,
         `No tier is complete: ${smallest?.tier.title} lacks ${smallest?.missing.join(', ')}.`,
       );
     }
@@ -74,7 +74,7 @@ export async function renew(
   options: ChangeOptions = {},
 ): Promise<ChangeResult> {
   return changeCatalog(workspace, passphrase, options, async (before, { heads }) => {
-    if (heads.timestamp === null) throw new HyperSyncError('HS-1711', 'Nothing is published here yet.');
+    if (heads.timestamp === null) throw new HyperSyncError(codes.packageNotFound, 'Nothing is published here yet.');
     return { state: before, artifacts: [], renewal: true };
   });
 }
@@ -91,7 +91,7 @@ export async function promote(
       Object.values(versions).filter(({ stage }) => stage === 'candidate'),
     );
     const wanted = what.packages.length === 0 ? candidates : what.packages.map((id) => named(before, id));
-    if (wanted.length === 0) throw new HyperSyncError('HS-1711', 'There is no candidate to promote.');
+    if (wanted.length === 0) throw new HyperSyncError(codes.packageNotFound, 'There is no candidate to promote.');
     const state = wanted.reduce((next, artifact) => withArtifact(next, { ...artifact, stage: 'stable' }), before);
     return { state, artifacts: [] };
   });
@@ -138,7 +138,10 @@ export async function yank(
 function named(state: CatalogState, id: string): PublishedArtifact {
   const cut = id.lastIndexOf('@');
   if (cut <= 0)
-    throw new HyperSyncError('HS-1711', `${JSON.stringify(id.slice(0, 200))} is not of the form name@version.`);
+    throw new HyperSyncError(
+      codes.packageNotFound,
+      `${JSON.stringify(id.slice(0, 200))} is not of the form name@version.`,
+    );
   return artifactOf(state, packageName(id.slice(0, cut)), id.slice(cut + 1));
 }
 
@@ -158,7 +161,7 @@ function chosen(builds: readonly StoredBuild[], only: readonly string[]): readon
     });
     if (matching.length === 0) {
       const known = builds.map((build) => `${build.name}@${build.version}`);
-      throw new HyperSyncError('HS-1711', `${id} was not built here.`, {
+      throw new HyperSyncError(codes.packageNotFound, `${id} was not built here.`, {
         hint: `Builds: ${known.join(', ') || 'none'}.`,
       });
     }
@@ -182,7 +185,7 @@ function isNew(
   const id = `${build.name}@${build.version}`;
   const later = builds.find(({ name, version }) => name === build.name && compareVersions(version, build.version) > 0);
   if (later === undefined)
-    throw new HyperSyncError('HS-1703', `${id} is published with other bytes than the build here.`, {
+    throw new HyperSyncError(codes.versionImmutable, `${id} is published with other bytes than the build here.`, {
       details: { package: id, published: held.entry.tarball.sha512, built: build.sha512 },
     });
   note(`${id} stays as it was published, though it was built again; ${later.version} follows it`);

@@ -1,5 +1,14 @@
 import { join } from 'node:path';
-import { canonicalJson, fromUtf8, HyperSyncError, LIMITS, sha512Hex, toUtf8, type JsonObject } from '@hypersync/base';
+import {
+  canonicalJson,
+  codes,
+  fromUtf8,
+  HyperSyncError,
+  LIMITS,
+  sha512Hex,
+  toUtf8,
+  type JsonObject,
+} from '@hypersync/base';
 import type { Catalog, SignerPolicy } from '@hypersync/manifest';
 import type { MetaFile, Targets } from '@tufjs/models';
 import type { CatalogState } from './catalog-state.ts';
@@ -76,7 +85,7 @@ function nextManifests(request: ReleaseRequest): Manifests {
     const next = tierManifest(content, catalog, state.release, now);
     const bytes = publishedManifest(workspace.paths.tree, content.tier.id, heads.tiers.get(content.tier.id));
     if (next === null)
-      throw new HyperSyncError('HS-1710', `The published tier ${content.tier.id} has lost its runtime.`);
+      throw new HyperSyncError(codes.treeInconsistent, `The published tier ${content.tier.id} has lost its runtime.`);
     if (bytes !== null) old.set(content.tier.id, bytes);
     if (bytes === null || essence(JSON.parse(fromUtf8(bytes))) !== essence(next)) changed = true;
   }
@@ -98,7 +107,7 @@ function publishedManifest(tree: string, slug: string, role: Targets | undefined
   if (listed === undefined) return null;
   const path = join(tree, 'tuf', 'targets', slug, `${listed.hashes['sha512']}.manifest.json`);
   const bytes = readBounded(path, LIMITS.manifestBytes);
-  if (bytes === null) throw new HyperSyncError('HS-1710', `${path} is missing.`);
+  if (bytes === null) throw new HyperSyncError(codes.treeInconsistent, `${path} is missing.`);
   return bytes;
 }
 

@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { Secret } from '@hypersync/registry-client';
 import {
   changeCatalog,
@@ -39,7 +39,7 @@ export async function rotateKeys(
   const result = await changeCatalog(workspace, passphrase, options, async (state, context) => {
     if (context.heads.timestamp === null) {
       throw new HyperSyncError(
-        'HS-1717',
+        codes.keyNotRotatable,
         'Nothing is published yet, so there is nobody to whom a new key could be told.',
       );
     }
@@ -67,13 +67,13 @@ function planRotation(
 ): Rotation {
   const { role } = request;
   if (!KEY_ROLES.includes(role))
-    throw new HyperSyncError('HS-1717', `There is no key role ${JSON.stringify(role.slice(0, 40))}.`);
+    throw new HyperSyncError(codes.keyNotRotatable, `There is no key role ${JSON.stringify(role.slice(0, 40))}.`);
   const own = keyring.records.filter((record) => record.role === role);
   const revoke = new Set(request.revoke ?? []);
   for (const id of revoke) {
     if (!own.some((record) => record.id === id && record.state !== 'revoked')) {
       throw new HyperSyncError(
-        'HS-1717',
+        codes.keyNotRotatable,
         `${role} has no key ${JSON.stringify(id.slice(0, 64))} that could be revoked.`,
       );
     }

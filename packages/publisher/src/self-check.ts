@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { fixedClock, fromUtf8, HyperSyncError } from '@hypersync/base';
+import { codes, fixedClock, fromUtf8, HyperSyncError } from '@hypersync/base';
 import {
   memoryMetadataStore,
   openTrustedCatalog,
@@ -16,7 +16,7 @@ import type { VendorFacts } from './workspace.ts';
 export function anchorFrom(tree: string, vendor: VendorFacts, rootVersion: number, floor: number): TrustAnchor {
   const path = join(tree, 'tuf', 'metadata', `${rootVersion}.root.json`);
   const bytes = readBounded(path, 1024 * 1024);
-  if (bytes === null) throw new HyperSyncError('HS-1710', `${path} is missing.`);
+  if (bytes === null) throw new HyperSyncError(codes.treeInconsistent, `${path} is missing.`);
   return { vendor: vendor.vendor, root: fromUtf8(bytes), registry: vendor.registry, floor };
 }
 
@@ -55,9 +55,13 @@ export async function checkAsCustomer(
       }
     }
   } catch (cause) {
-    throw new HyperSyncError('HS-1718', `A customer would refuse this publication: ${(cause as Error).message}`, {
-      cause,
-    });
+    throw new HyperSyncError(
+      codes.publicationCheckFailed,
+      `A customer would refuse this publication: ${(cause as Error).message}`,
+      {
+        cause,
+      },
+    );
   }
 }
 

@@ -1,4 +1,4 @@
-import { HyperSyncError, sha512Hex } from '@hypersync/base';
+import { codes, HyperSyncError, sha512Hex } from '@hypersync/base';
 import { readBuilds, type StoredBuild } from './builds.ts';
 import { withArtifact, yankLevel, type CatalogState, type PublishedArtifact } from './catalog-state.ts';
 import { npmKeyId, signEvidence, signForNpm } from './evidence.ts';
@@ -50,9 +50,13 @@ function buildOf({ entry }: PublishedArtifact, builds: readonly StoredBuild[]): 
   const { name, version, tarball } = entry;
   const build = builds.find((candidate) => candidate.name === name && candidate.version === version);
   if (build?.sha512 === tarball.sha512) return build;
-  throw new HyperSyncError('HS-1711', `${name}@${version} is not among the builds here, so it is not signed again.`, {
-    hint: `Build it again (the same sources give the same bytes), or withdraw it: hyper-publish yank ${name}@${version} --level quarantine.`,
-  });
+  throw new HyperSyncError(
+    codes.packageNotFound,
+    `${name}@${version} is not among the builds here, so it is not signed again.`,
+    {
+      hint: `Build it again (the same sources give the same bytes), or withdraw it: hyper-publish yank ${name}@${version} --level quarantine.`,
+    },
+  );
 }
 
 function isQuarantined(state: CatalogState, { entry }: PublishedArtifact): boolean {

@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { setTimeout as wait } from 'node:timers/promises';
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { diskError } from './durable-files.ts';
 
 const SQLITE_BUSY = 5;
@@ -18,7 +18,7 @@ export async function lockTree(tree: string, waitMs: number): Promise<() => void
   for (;;) {
     const release = tryLock(path);
     if (release !== null) return release;
-    if (performance.now() >= deadline) throw new HyperSyncError('HS-1709', `Another publisher holds ${path}.`);
+    if (performance.now() >= deadline) throw new HyperSyncError(codes.treeLocked, `Another publisher holds ${path}.`);
     await wait(POLL_MS);
   }
 }

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { canonicalJsonBytes, HyperSyncError, isSha512Hex, LIMITS, parseJson, sha512Hex } from '@hypersync/base';
+import { canonicalJsonBytes, codes, HyperSyncError, isSha512Hex, LIMITS, parseJson, sha512Hex } from '@hypersync/base';
 import { diskError, readBounded, syncDirectory, writeDurably, writeFlushed } from './durable-files.ts';
 
 /** One file of a publication: path below the tree, and its bytes. Written in order; the last one makes it visible. */
@@ -66,7 +66,7 @@ function finishCommit(tree: string, onStep: (step: string) => void): void {
     }
     const placed = readBounded(target, MAX_FILE);
     if (placed === null || sha512Hex(placed) !== sha512) {
-      throw new HyperSyncError('HS-1710', `${target} is not what the interrupted publication wrote.`);
+      throw new HyperSyncError(codes.treeInconsistent, `${target} is not what the interrupted publication wrote.`);
     }
   }
   // Only now may the journal go: a rename that a power cut undoes is done again from it.
@@ -92,7 +92,7 @@ function readJournal(tree: string): Journal {
   const sound =
     Array.isArray(value.files) &&
     value.files.every(({ path, sha512 }) => typeof path === 'string' && isSha512Hex(sha512) && isBelow(path));
-  if (!sound) throw new HyperSyncError('HS-1710', `${path} is not the journal of a publication.`);
+  if (!sound) throw new HyperSyncError(codes.treeInconsistent, `${path} is not the journal of a publication.`);
   return value;
 }
 

@@ -1,5 +1,15 @@
 import { join } from 'node:path';
-import { canonicalJson, fromUtf8, HyperSyncError, LIMITS, sha256Hex, sha512Hex, toHex, toUtf8 } from '@hypersync/base';
+import {
+  canonicalJson,
+  codes,
+  fromUtf8,
+  HyperSyncError,
+  LIMITS,
+  sha256Hex,
+  sha512Hex,
+  toHex,
+  toUtf8,
+} from '@hypersync/base';
 import {
   Key,
   MetaFile,
@@ -55,14 +65,18 @@ export function readHeads(tree: string): TufHeads {
     try {
       return parse(JSON.parse(fromUtf8(bytes)) as Json, bytes);
     } catch (cause) {
-      throw new HyperSyncError('HS-1710', `${join(directory, name)} is malformed: ${(cause as Error).message}`, {
-        cause,
-      });
+      throw new HyperSyncError(
+        codes.treeInconsistent,
+        `${join(directory, name)} is malformed: ${(cause as Error).message}`,
+        {
+          cause,
+        },
+      );
     }
   };
   const must = <T>(name: string, parse: (json: Json) => T): T => {
     const document = read(name, parse);
-    if (document === null) throw new HyperSyncError('HS-1710', `${join(directory, name)} is missing.`);
+    if (document === null) throw new HyperSyncError(codes.treeInconsistent, `${join(directory, name)} is missing.`);
     return document;
   };
   const root = read(`${newest}.root.json`, (json, bytes) => ({

@@ -1,5 +1,13 @@
 import { join, resolve } from 'node:path';
-import { canonicalJsonBytes, HyperSyncError, LIMITS, parseJson, type Clock, type JsonValue } from '@hypersync/base';
+import {
+  canonicalJsonBytes,
+  codes,
+  HyperSyncError,
+  LIMITS,
+  parseJson,
+  type Clock,
+  type JsonValue,
+} from '@hypersync/base';
 import { readBounded, writeDurably } from './durable-files.ts';
 
 /** Who publishes, and what its statements say. `vendor.json` of the workspace. */
@@ -49,7 +57,7 @@ export function openWorkspace(options: {
 }): Workspace {
   const directory = resolve(options.directory);
   const facts = readFacts(directory);
-  if (facts === null) throw new HyperSyncError('HS-1701', `${directory} has no ${FILE}.`);
+  if (facts === null) throw new HyperSyncError(codes.notAWorkspace, `${directory} has no ${FILE}.`);
   const onProgress = options.onProgress ?? (() => {});
   return { ...facts, directory, clock: options.clock, onProgress, paths: workspacePaths(directory) };
 }
@@ -62,7 +70,7 @@ export function readFacts(directory: string): VendorFacts | null {
   try {
     value = parseJson(bytes, { maxBytes: LIMITS.configBytes, maxDepth: 4, source: path });
   } catch (cause) {
-    throw new HyperSyncError('HS-1701', `${path} is damaged.`, { cause });
+    throw new HyperSyncError(codes.notAWorkspace, `${path} is damaged.`, { cause });
   }
   return checkFacts(value, path);
 }
@@ -78,14 +86,14 @@ function checkFacts(value: JsonValue, source: string): VendorFacts {
   for (const name of NAMES) {
     const text = facts[name];
     if (typeof text !== 'string' || text.length < 1 || text.length > 200) {
-      throw new HyperSyncError('HS-1701', `${source}: ${name} has to be a text of 1 to 200 characters.`);
+      throw new HyperSyncError(codes.notAWorkspace, `${source}: ${name} has to be a text of 1 to 200 characters.`);
     }
   }
   const { vendor, registry, builder, source: origin } = facts as VendorFacts;
   const url = URL.parse(registry);
   if (url === null || !/^https?:$/.test(url.protocol) || /[?#]|\/$/.test(registry) || url.username !== '') {
     throw new HyperSyncError(
-      'HS-1701',
+      codes.notAWorkspace,
       `${source}: registry has to be an address like https://registry.example/hypersync.`,
     );
   }

@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 
 /**
  * The base address of a registry as a URL without a trailing slash in its path. Plain http is accepted only for this
@@ -52,9 +52,15 @@ export function checkMetadataPath(path: string): string {
 }
 
 function refuseName(what: string, text: string): HyperSyncError {
-  return new HyperSyncError('HS-1416', `The ${what} ${JSON.stringify(text.slice(0, 100))} is not of an accepted form.`);
+  return new HyperSyncError(
+    codes.unsafeName,
+    `The ${what} ${JSON.stringify(text.slice(0, 100))} is not of an accepted form.`,
+  );
 }
 
 function refuse(address: string, reason: string): HyperSyncError {
-  return new HyperSyncError('HS-1405', `The registry address ${JSON.stringify(address.slice(0, 200))} ${reason}.`);
+  return new HyperSyncError(
+    codes.invalidRegistryUrl,
+    `The registry address ${JSON.stringify(address.slice(0, 200))} ${reason}.`,
+  );
 }

@@ -1,4 +1,4 @@
-import { HyperSyncError, sha512Hex } from '@hypersync/base';
+import { codes, HyperSyncError, sha512Hex } from '@hypersync/base';
 import type { IncomingMessage } from 'node:http';
 import { shown } from './failures.ts';
 import { noPartial, partialFile } from './partial-file.ts';
@@ -35,7 +35,7 @@ export async function downloadExactly(
     }
   } catch (error) {
     // What was received is kept where going on makes sense: not after a refusal of the bytes themselves.
-    if (error instanceof HyperSyncError && error.code === 'HS-1408') await partial.remove();
+    if (error instanceof HyperSyncError && error.code === codes.downloadDigestMismatch) await partial.remove();
     else await partial.write(buffer.subarray(0, body.received()));
     throw error;
   }
@@ -115,7 +115,11 @@ function wrongRange(answer: IncomingMessage, url: URL, from: number, size: numbe
 }
 
 function otherBytes(url: URL, what: string): HyperSyncError {
-  return new HyperSyncError('HS-1408', `${shown(url)} is not what the signed manifest names: ${what}.`, {
-    details: { url: shown(url) },
-  });
+  return new HyperSyncError(
+    codes.downloadDigestMismatch,
+    `${shown(url)} is not what the signed manifest names: ${what}.`,
+    {
+      details: { url: shown(url) },
+    },
+  );
 }

@@ -1,8 +1,13 @@
-import { HyperSyncError, type ErrorCode } from '@hypersync/base';
+import { codes, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import type { IncomingHttpHeaders } from 'node:http';
 
 /** Failures that may pass if we ask again: network, stall, broken body, server trouble. */
-const TRANSIENT: ReadonlySet<ErrorCode> = new Set(['HS-1401', 'HS-1402', 'HS-1407', 'HS-1415']);
+const TRANSIENT: ReadonlySet<ErrorCode> = new Set([
+  codes.registryUnreachable,
+  codes.registryTimeout,
+  codes.brokenResponse,
+  codes.registryServerError,
+]);
 
 export function isTransient(error: HyperSyncError): boolean {
   return TRANSIENT.has(error.code) && error.details['final'] !== true;
@@ -18,40 +23,54 @@ export function failureFrom(thrown: unknown, url: URL): HyperSyncError {
   if (code === 'ABORT_ERR' || error.name === 'AbortError') return interrupted(url, error);
   if (code === 'ERR_PROXY_TUNNEL') {
     const status = error.statusCode === undefined ? '' : ` with status ${error.statusCode}`;
-    return new HyperSyncError('HS-1410', `The proxy refused a connection to ${url.host}${status}.`, {
+    return new HyperSyncError(codes.proxyRejected, `The proxy refused a connection to ${url.host}${status}.`, {
       cause: error,
       details: { ...details, status: error.statusCode ?? null },
     });
   }
   if (/CERT|SELF_SIGNED|UNABLE_TO_|^EPROTO$|^ERR_(TLS|SSL)_/.test(code)) {
-    return new HyperSyncError('HS-1403', `${where}: ${code}, ${printable(error.message)}.`, { cause: error, details });
+    return new HyperSyncError(codes.registryTlsFailed, `${where}: ${code}, ${printable(error.message)}.`, {
+      cause: error,
+      details,
+    });
   }
   if (code.startsWith('HPE_')) {
-    return new HyperSyncError('HS-1407', `${where}: the answer is not HTTP (${code}).`, { cause: error, details });
+    return new HyperSyncError(codes.brokenResponse, `${where}: the answer is not HTTP (${code}).`, {
+      cause: error,
+      details,
+    });
   }
   // A name that does not resolve will not resolve a second later either.
   const final = code === 'ENOTFOUND' || code === 'EACCES';
   const reason = code === '' ? printable(error.message) : code;
-  return new HyperSyncError('HS-1401', `${where}: ${reason}.`, { cause: error, details: { ...details, final } });
+  return new HyperSyncError(codes.registryUnreachable, `${where}: ${reason}.`, {
+    cause: error,
+    details: { ...details, final },
+  });
 }
 
 export function interrupted(url: URL, cause: unknown): HyperSyncError {
-  return new HyperSyncError('HS-1006', `Stopped while reading ${shown(url)}.`, { cause, details: { url: shown(url) } });
+  return new HyperSyncError(codes.interrupted, `Stopped while reading ${shown(url)}.`, {
+    cause,
+    details: { url: shown(url) },
+  });
 }
 
 const BY_STATUS: Readonly<Record<number, readonly [ErrorCode, string]>> = {
-  401: ['HS-1411', 'wants a valid license'],
-  403: ['HS-1412', 'does not give this to the license'],
-  404: ['HS-1413', 'has nothing there'],
-  407: ['HS-1410', 'is behind a proxy that wants credentials'],
-  410: ['HS-1414', 'serves this no more'],
+  401: [codes.registryUnauthorized, 'wants a valid license'],
+  403: [codes.registryForbidden, 'does not give this to the license'],
+  404: [codes.registryNotFound, 'has nothing there'],
+  407: [codes.proxyRejected, 'is behind a proxy that wants credentials'],
+  410: [codes.registryVersionGone, 'serves this no more'],
 };
 
 /** An answer that is no success. The registry's own words are passed on, bounded and printable, as what it says. */
 export function failureOf(status: number, body: Uint8Array, headers: IncomingHttpHeaders, url: URL): HyperSyncError {
   const where = shown(url);
   const busy = status >= 500 || status === 408 || status === 425 || status === 429;
-  const [code, words] = BY_STATUS[status] ?? (busy ? ['HS-1415', 'has trouble'] : ['HS-1417', 'answers strangely']);
+  const [code, words] =
+    BY_STATUS[status] ??
+    (busy ? [codes.registryServerError, 'has trouble'] : [codes.unexpectedResponse, 'answers strangely']);
   const said = problemIn(body);
   const tail = said.detail === null ? '' : ` It says: ${said.detail}`;
   return new HyperSyncError(code, `${url.host} ${words} (${status} for ${where}).${tail}`, {

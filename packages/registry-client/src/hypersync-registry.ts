@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { below, checkMetadataPath, checkVersion, splitName } from './address.ts';
 import { downloadExactly } from './download.ts';
 import type { Registry } from './registry.ts';
@@ -37,7 +37,7 @@ export function hypersyncRegistry(connection: Connection): Registry {
       try {
         return await fetchBytes(connection, `-/hypersync/tuf/${checkMetadataPath(path)}`, maxBytes, 'application/json');
       } catch (error) {
-        if (error instanceof HyperSyncError && error.code === 'HS-1413') return null;
+        if (error instanceof HyperSyncError && error.code === codes.registryNotFound) return null;
         throw error;
       }
     },
@@ -61,5 +61,5 @@ export function hypersyncRegistry(connection: Connection): Registry {
 /** A bundle's digest is checked where it is verified; a wrong size is told early. */
 export function checkSize(bytes: Uint8Array, size: number, what: string): Uint8Array {
   if (bytes.length === size) return bytes;
-  throw new HyperSyncError('HS-1408', `${what} has ${bytes.length} bytes instead of ${size}.`);
+  throw new HyperSyncError(codes.downloadDigestMismatch, `${what} has ${bytes.length} bytes instead of ${size}.`);
 }

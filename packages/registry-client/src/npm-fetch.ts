@@ -1,4 +1,4 @@
-import { HyperSyncError, LIMITS, parseJson, toUtf8, type JsonObject, type JsonValue } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonObject, type JsonValue } from '@hypersync/base';
 import type { Agent } from 'node:http';
 import type { Socket } from 'node:net';
 import { isLoopback } from './address.ts';
@@ -80,7 +80,7 @@ async function bounded(body: AsyncIterable<Uint8Array>, url: URL): Promise<Uint8
 }
 
 function tooLarge(url: URL): HyperSyncError {
-  return new HyperSyncError('HS-1008', `${shown(url)} is larger than ${LIMITS.packumentBytes} bytes.`);
+  return new HyperSyncError(codes.limitExceeded, `${shown(url)} is larger than ${LIMITS.packumentBytes} bytes.`);
 }
 
 /**
@@ -96,7 +96,7 @@ function originGuard(
   const guard = (target: { host?: string | null | undefined; port?: number | string | null | undefined }): void => {
     if (target.host === base.hostname.replace(/^\[|\]$/g, '') && Number(target.port) === port) return;
     violation = new HyperSyncError(
-      'HS-1406',
+      codes.redirectRejected,
       `${base.host} redirects to ${String(target.host)}:${String(target.port)}.`,
     );
     throw violation;

@@ -1,4 +1,12 @@
-import { hexFromIntegrity, HyperSyncError, LIMITS, sha512Hex, type JsonObject, type JsonValue } from '@hypersync/base';
+import {
+  codes,
+  hexFromIntegrity,
+  HyperSyncError,
+  LIMITS,
+  sha512Hex,
+  type JsonObject,
+  type JsonValue,
+} from '@hypersync/base';
 import { below, checkMetadataPath, checkVersion, splitName } from './address.ts';
 import { downloadExactly } from './download.ts';
 import { shown } from './failures.ts';
@@ -40,7 +48,10 @@ export function npmRegistry(connection: Connection, client: NpmClient, unpack: U
       // by whoever asked for it.
       const bytes = carried.get(name) ?? carried.get(name.replace(/\/[0-9a-f]{128}\.([^/]+)$/, '/$1')) ?? null;
       if (bytes !== null && bytes.length > maxBytes) {
-        throw new HyperSyncError('HS-1008', `${path} in ${METADATA_PACKAGE} is larger than ${maxBytes} bytes.`);
+        throw new HyperSyncError(
+          codes.limitExceeded,
+          `${path} in ${METADATA_PACKAGE} is larger than ${maxBytes} bytes.`,
+        );
       }
       return bytes;
     },
@@ -54,7 +65,7 @@ export function npmRegistry(connection: Connection, client: NpmClient, unpack: U
       const file = `bundles/${splitName(wanted.name).base}-${checkVersion(wanted.version)}.sigstore.json`;
       const bytes = (await files()).get(file);
       if (bytes === undefined)
-        throw new HyperSyncError('HS-1413', `${METADATA_PACKAGE} on ${base.host} has no ${file}.`);
+        throw new HyperSyncError(codes.registryNotFound, `${METADATA_PACKAGE} on ${base.host} has no ${file}.`);
       return checkSize(bytes, wanted.size, file);
     },
     close: async () => connection.transport.close(),
@@ -77,7 +88,7 @@ async function readPackument(connection: Connection, client: NpmClient, name: st
   const url = below(connection.base, `@${scope}%2f${base}`);
   const value = await withRetries(connection.retry, () => client.request({ method: 'GET', url, accept: ABBREVIATED }));
   if (!isObject(value) || value['name'] !== name || !isObject(value['versions'])) {
-    throw new HyperSyncError('HS-1417', `${shown(url)} is no packument of ${name}.`);
+    throw new HyperSyncError(codes.unexpectedResponse, `${shown(url)} is no packument of ${name}.`);
   }
   return value;
 }
@@ -90,7 +101,7 @@ async function readMetadataPackage(
   const tags = packument['dist-tags'];
   const latest = isObject(tags) ? tags['latest'] : undefined;
   if (typeof latest !== 'string')
-    throw new HyperSyncError('HS-1417', `${METADATA_PACKAGE} has no version tagged latest.`);
+    throw new HyperSyncError(codes.unexpectedResponse, `${METADATA_PACKAGE} has no version tagged latest.`);
   const url = tarballAddress(packument, METADATA_PACKAGE, checkVersion(latest), connection.base);
   const tarball = await withRetries(connection.retry, async () => {
     const body = memorySink(LIMITS.tarballBytes, url);
@@ -101,7 +112,10 @@ async function readMetadataPackage(
   const integrity = distOf(packument, METADATA_PACKAGE, latest)['integrity'];
   const sha512 = typeof integrity === 'string' ? hexFromIntegrity(integrity) : null;
   if (sha512 !== null && sha512 !== sha512Hex(tarball)) {
-    throw new HyperSyncError('HS-1408', `${shown(url)} is not what its packument names: its SHA-512 differs.`);
+    throw new HyperSyncError(
+      codes.downloadDigestMismatch,
+      `${shown(url)} is not what its packument names: its SHA-512 differs.`,
+    );
   }
   const files = await unpack(tarball);
   return new Map([...files].map(([path, bytes]) => [path.replace(/^package\//, ''), bytes]));
@@ -110,9 +124,10 @@ async function readMetadataPackage(
 function distOf(packument: JsonObject, name: string, version: string): JsonObject {
   const versions = packument['versions'] as JsonObject;
   const entry = Object.hasOwn(versions, version) ? versions[version] : undefined;
-  if (!isObject(entry)) throw new HyperSyncError('HS-1413', `The registry has no ${name}@${version}.`);
+  if (!isObject(entry)) throw new HyperSyncError(codes.registryNotFound, `The registry has no ${name}@${version}.`);
   const dist = entry['dist'];
-  if (!isObject(dist)) throw new HyperSyncError('HS-1417', `The packument of ${name}@${version} has no dist.`);
+  if (!isObject(dist))
+    throw new HyperSyncError(codes.unexpectedResponse, `The packument of ${name}@${version} has no dist.`);
   return dist;
 }
 
@@ -120,10 +135,11 @@ function distOf(packument: JsonObject, name: string, version: string): JsonObjec
 function tarballAddress(packument: JsonObject, name: string, version: string, base: URL): URL {
   const text = distOf(packument, name, version)['tarball'];
   const url = typeof text === 'string' ? URL.parse(text) : null;
-  if (url === null) throw new HyperSyncError('HS-1417', `The packument of ${name}@${version} names no tarball.`);
+  if (url === null)
+    throw new HyperSyncError(codes.unexpectedResponse, `The packument of ${name}@${version} names no tarball.`);
   if (url.origin !== base.origin || url.username !== '' || url.password !== '') {
     throw new HyperSyncError(
-      'HS-1418',
+      codes.foreignTarballHost,
       `The tarball of ${name}@${version} lies at ${url.origin}, not at ${base.origin}.`,
     );
   }

@@ -1,4 +1,5 @@
 import {
+  codes,
   HyperSyncError,
   sha512Hex,
   sha512Integrity,
@@ -74,7 +75,7 @@ async function isPublished(
   try {
     packument = await client.request({ method: 'GET', url, accept: 'application/json' });
   } catch (error) {
-    if (error instanceof HyperSyncError && error.code === 'HS-1413') return false;
+    if (error instanceof HyperSyncError && error.code === codes.registryNotFound) return false;
     throw error;
   }
   const versions = isObject(packument) ? packument['versions'] : undefined;
@@ -82,9 +83,13 @@ async function isPublished(
   if (!isObject(entry)) return false;
   const held = isObject(entry['dist']) ? entry['dist']['integrity'] : undefined;
   if (held === wanted.integrity) return true;
-  throw new HyperSyncError('HS-1409', `${wanted.name}@${wanted.version} is already published with other bytes.`, {
-    details: { name: wanted.name, version: wanted.version, published: held ?? null, offered: wanted.integrity },
-  });
+  throw new HyperSyncError(
+    codes.publishConflict,
+    `${wanted.name}@${wanted.version} is already published with other bytes.`,
+    {
+      details: { name: wanted.name, version: wanted.version, published: held ?? null, offered: wanted.integrity },
+    },
+  );
 }
 
 function publishBody(

@@ -1,4 +1,4 @@
-import { HyperSyncError, LIMITS, systemRandom, type Random } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, systemRandom, type Random } from '@hypersync/base';
 import { createAgents } from './agents.ts';
 import { parseAddress } from './address.ts';
 import { fetchBytes, hypersyncRegistry, type Connection } from './hypersync-registry.ts';
@@ -75,7 +75,7 @@ async function askKind(connection: Connection): Promise<'hypersync' | 'npm'> {
     );
     return 'hypersync';
   } catch (error) {
-    if (error instanceof HyperSyncError && error.code === 'HS-1413') return 'npm';
+    if (error instanceof HyperSyncError && error.code === codes.registryNotFound) return 'npm';
     connection.transport.close();
     throw error;
   }

@@ -1,4 +1,4 @@
-import { HyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { closeSync, openSync, readSync } from 'node:fs';
 
 /** A credential that never prints: its text comes out only through `reveal`. */
@@ -54,5 +54,5 @@ function readBounded(path: string): string {
 }
 
 function refuse(path: string, reason: string, cause?: unknown): HyperSyncError {
-  return new HyperSyncError('HS-1404', `${path}: ${reason}.`, { cause, details: { path } });
+  return new HyperSyncError(codes.invalidSecretFile, `${path}: ${reason}.`, { cause, details: { path } });
 }

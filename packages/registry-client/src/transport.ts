@@ -1,4 +1,4 @@
-import { concatBytes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, concatBytes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { IncomingMessage } from 'node:http';
 import type { Agents } from './agents.ts';
 import { isLoopback } from './address.ts';
@@ -74,7 +74,9 @@ function checkRedirect(from: URL, location: string): URL {
 }
 
 function refuseRedirect(from: URL, what: string): HyperSyncError {
-  return new HyperSyncError('HS-1406', `${shown(from)} redirects ${what}.`, { details: { url: shown(from) } });
+  return new HyperSyncError(codes.redirectRejected, `${shown(from)} redirects ${what}.`, {
+    details: { url: shown(from) },
+  });
 }
 
 interface Exchange {
@@ -179,7 +181,7 @@ const early = (received: number, announced: string | undefined): string =>
   `it ended after ${received} bytes${announced === undefined ? '' : ` of ${announced}`}`;
 
 export function broken(url: URL, what: string): HyperSyncError {
-  return new HyperSyncError('HS-1407', `The answer of ${shown(url)} is broken: ${what}.`, {
+  return new HyperSyncError(codes.brokenResponse, `The answer of ${shown(url)} is broken: ${what}.`, {
     details: { url: shown(url) },
   });
 }
@@ -203,7 +205,7 @@ function watchRate(patience: Patience, url: URL, cut: () => void): RateWatch {
   let timer: NodeJS.Timeout | undefined;
   let verdict: HyperSyncError | null = null;
   const tooSlow = (what: string): void => {
-    verdict ??= new HyperSyncError('HS-1402', `${shown(url)}: ${what}.`, {
+    verdict ??= new HyperSyncError(codes.registryTimeout, `${shown(url)}: ${what}.`, {
       details: { url: shown(url), received: total },
     });
     cut();
@@ -238,7 +240,7 @@ export function memorySink(maxBytes: number, url: URL): Sink & { bytes(): Uint8A
   let chunks: Uint8Array[] = [];
   let length = 0;
   const refuse = (): never => {
-    throw new HyperSyncError('HS-1008', `${shown(url)} is larger than ${maxBytes} bytes.`, {
+    throw new HyperSyncError(codes.limitExceeded, `${shown(url)} is larger than ${maxBytes} bytes.`, {
       details: { url: shown(url), maxBytes },
     });
   };

@@ -1,10 +1,10 @@
-import { errorFrom, HyperSyncError, isHyperSyncError, writeErrorCode } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, isHyperSyncError, writeErrorCode } from '@hypersync/base';
 
 /** Whatever writing to the disk threw, as one of ours: what was being done, and Node's own words. */
 export function writeError(thrown: unknown, doing: string): HyperSyncError {
   if (isHyperSyncError(thrown)) return thrown;
   const code = codeOf(thrown);
-  if (code === null) return new HyperSyncError('HS-1001', `${doing}: ${String(thrown)}`, { cause: thrown });
+  if (code === null) return new HyperSyncError(codes.unexpected, `${doing}: ${String(thrown)}`, { cause: thrown });
   const details = { system: code };
   return new HyperSyncError(writeErrorCode(thrown), `${doing}: ${(thrown as Error).message}`, {
     cause: thrown,
@@ -21,10 +21,14 @@ export function readError(thrown: unknown, doing: string): HyperSyncError {
   const code = codeOf(thrown);
   if (code === null) return errorFrom(thrown);
   const configuration = code === 'EACCES' || code === 'EPERM' || code === 'ENOENT' || code === 'ENOTDIR';
-  return new HyperSyncError(configuration ? 'HS-1004' : 'HS-1508', `${doing}: ${(thrown as Error).message}`, {
-    cause: thrown,
-    details: { system: code },
-  });
+  return new HyperSyncError(
+    configuration ? codes.fileUnreadable : codes.diskError,
+    `${doing}: ${(thrown as Error).message}`,
+    {
+      cause: thrown,
+      details: { system: code },
+    },
+  );
 }
 
 /** The system's name of an error (`ENOSPC`), or null for what did not come from the system. */

@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { codeOf } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import { namesIn, type Layout } from './layout.ts';
@@ -57,5 +57,8 @@ function refuseForeign(fs: FileSystem, layout: Layout): void {
   if (names.length === 0 || names.includes('generations')) return;
   const foreign = names.find((name) => !known.has(name) && !HARMLESS.has(name));
   if (foreign === undefined) return;
-  throw new HyperSyncError('HS-1507', `${layout.root} is not empty (${foreign}) and is not an installation.`);
+  throw new HyperSyncError(
+    codes.notAnInstallation,
+    `${layout.root} is not empty (${foreign}) and is not an installation.`,
+  );
 }

@@ -1,4 +1,4 @@
-import { HyperSyncError, isHyperSyncError, isSha512Hex, type Sha512Hex } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, isSha512Hex, type Sha512Hex } from '@hypersync/base';
 import { codeOf, readError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 
@@ -49,7 +49,7 @@ export function layoutOf(root: string): Layout {
 
 export function treeName(sha512: Sha512Hex): string {
   if (!isSha512Hex(sha512))
-    throw new HyperSyncError('HS-1510', 'A tree is named by something else than a SHA-512 digest.');
+    throw new HyperSyncError(codes.inconsistentTransaction, 'A tree is named by something else than a SHA-512 digest.');
   return `sha512-${sha512}`;
 }
 
@@ -80,12 +80,15 @@ export function readCurrent(fs: FileSystem, layout: Layout): number | null {
   } catch (thrown) {
     const code = codeOf(thrown);
     if (code === 'ENOENT' || code === 'ENOTDIR') return null;
-    if (code === 'EINVAL') throw new HyperSyncError('HS-1504', `${layout.current} is not a link.`);
+    if (code === 'EINVAL') throw new HyperSyncError(codes.generationRecordModified, `${layout.current} is not a link.`);
     throw readError(thrown, `Reading ${layout.current}`);
   }
   const id = target.startsWith('generations/') ? generationId(target.slice('generations/'.length)) : null;
   if (id === null) {
-    throw new HyperSyncError('HS-1504', `${layout.current} leads to ${JSON.stringify(target.slice(0, 200))}.`);
+    throw new HyperSyncError(
+      codes.generationRecordModified,
+      `${layout.current} leads to ${JSON.stringify(target.slice(0, 200))}.`,
+    );
   }
   return id;
 }
@@ -95,7 +98,7 @@ export function currentOrNull(fs: FileSystem, layout: Layout): number | null {
   try {
     return readCurrent(fs, layout);
   } catch (thrown) {
-    if (isHyperSyncError(thrown) && thrown.code === 'HS-1504') return null;
+    if (isHyperSyncError(thrown) && thrown.code === codes.generationRecordModified) return null;
     throw thrown;
   }
 }

@@ -1,4 +1,4 @@
-import { bytesEqual, HyperSyncError, LIMITS, sha512Hex, isHyperSyncError } from '@hypersync/base';
+import { bytesEqual, codes, HyperSyncError, LIMITS, sha512Hex, isHyperSyncError } from '@hypersync/base';
 import {
   parseLockFile,
   type ArtifactEntry,
@@ -64,10 +64,10 @@ export async function loadGeneration(options: {
   const { root, anchor, fs } = options;
   const layout = layoutOf(root);
   const id = options.generation ?? readCurrent(fs, layout);
-  if (id === null) throw new HyperSyncError('HS-1501', `There is no installation in ${root}.`);
+  if (id === null) throw new HyperSyncError(codes.notInstalled, `There is no installation in ${root}.`);
   if (fs.stat(layout.generation(id)) === null) {
     throw new HyperSyncError(
-      options.generation === undefined ? 'HS-1504' : 'HS-1505',
+      options.generation === undefined ? codes.generationRecordModified : codes.generationNotFound,
       `${root} has no generation ${id}.`,
     );
   }
@@ -132,7 +132,7 @@ function kindedNames(fs: FileSystem, folder: string): readonly string[] {
   } catch (thrown) {
     throw readError(thrown, `Reading ${folder}`);
   }
-  throw new HyperSyncError('HS-1504', `${folder} is missing or no folder.`);
+  throw new HyperSyncError(codes.generationRecordModified, `${folder} is missing or no folder.`);
 }
 
 function readKept(fs: FileSystem, folder: string, name: string, maxBytes: number): Uint8Array {
@@ -153,9 +153,9 @@ function readLock(kept: ReadonlyMap<string, Uint8Array>, layout: Layout, id: num
     if (lock.generation === id) return lock;
   } catch (cause) {
     if (!isHyperSyncError(cause)) throw cause;
-    throw new HyperSyncError('HS-1504', `${path}: ${cause.message}`, { cause });
+    throw new HyperSyncError(codes.generationRecordModified, `${path}: ${cause.message}`, { cause });
   }
-  throw new HyperSyncError('HS-1504', `${path} belongs to another generation.`);
+  throw new HyperSyncError(codes.generationRecordModified, `${path} belongs to another generation.`);
 }
 
 function split(kept: ReadonlyMap<string, Uint8Array>): {
@@ -194,7 +194,8 @@ function admitted(
   rules: ArtifactRules,
 ): AdmittedEvidence {
   const what = `${entry.name} ${entry.version}`;
-  if (bundle === undefined) throw new HyperSyncError('HS-1504', `The signature bundle of ${what} is missing.`);
+  if (bundle === undefined)
+    throw new HyperSyncError(codes.generationRecordModified, `The signature bundle of ${what} is missing.`);
   const evidence = verifyEvidence(entry, bundle, rules);
   const agrees =
     locked !== undefined &&
@@ -202,7 +203,11 @@ function admitted(
     locked.version === entry.version &&
     locked.sha512 === entry.tarball.sha512 &&
     JSON.stringify(sorted(locked.evidence)) === JSON.stringify(sorted(evidence));
-  if (!agrees) throw new HyperSyncError('HS-1504', `The lock file says about ${what} what its signatures do not say.`);
+  if (!agrees)
+    throw new HyperSyncError(
+      codes.generationRecordModified,
+      `The lock file says about ${what} what its signatures do not say.`,
+    );
   return evidence;
 }
 
@@ -221,7 +226,8 @@ function checkLinks(fs: FileSystem, layout: Layout, id: number, manifest: TierMa
     ]),
   ]);
   for (const name of kindedNames(fs, `${folder}/plugins`)) {
-    if (!expected.has(`plugins/${name}`)) throw changed(folder, `plugins/${name}`, 'was added', 'HS-1503');
+    if (!expected.has(`plugins/${name}`))
+      throw changed(folder, `plugins/${name}`, 'was added', codes.installedFileModified);
   }
   for (const [name, target] of expected) {
     let actual: string | null = null;
@@ -231,7 +237,7 @@ function checkLinks(fs: FileSystem, layout: Layout, id: number, manifest: TierMa
       const code = codeOf(thrown);
       if (code !== 'ENOENT' && code !== 'EINVAL') throw readError(thrown, `Reading ${folder}/${name}`);
     }
-    if (actual !== target) throw changed(folder, name, 'does not lead to its tree', 'HS-1503');
+    if (actual !== target) throw changed(folder, name, 'does not lead to its tree', codes.installedFileModified);
   }
 }
 
@@ -248,11 +254,16 @@ function readableLicense(fs: FileSystem, layout: Layout): string | null {
   try {
     return readLicense(fs, layout);
   } catch (thrown) {
-    if (isHyperSyncError(thrown) && thrown.code === 'HS-1004') return null;
+    if (isHyperSyncError(thrown) && thrown.code === codes.fileUnreadable) return null;
     throw thrown;
   }
 }
 
-function changed(folder: string, name: string, what: string, code: 'HS-1503' | 'HS-1504' = 'HS-1504'): HyperSyncError {
+function changed(
+  folder: string,
+  name: string,
+  what: string,
+  code: typeof codes.installedFileModified | typeof codes.generationRecordModified = codes.generationRecordModified,
+): HyperSyncError {
   return new HyperSyncError(code, `${folder}/${name} ${what}.`, { details: { path: `${folder}/${name}` } });
 }

@@ -1,4 +1,4 @@
-import { HyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { MetadataStore } from '@hypersync/trust';
 import { codeOf, writeError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
@@ -16,7 +16,10 @@ export interface FileMetadataStore extends MetadataStore {
 export function fileMetadataStore(directory: string, fs: FileSystem): FileMetadataStore {
   const pathOf = (name: string): string => {
     if (/^[A-Za-z0-9][A-Za-z0-9._-]{0,200}$/.test(name)) return `${directory}/${name}`;
-    throw new HyperSyncError('HS-1510', `Metadata cannot be kept under the name ${JSON.stringify(name.slice(0, 80))}.`);
+    throw new HyperSyncError(
+      codes.inconsistentTransaction,
+      `Metadata cannot be kept under the name ${JSON.stringify(name.slice(0, 80))}.`,
+    );
   };
   return {
     read: async (name) => {

@@ -1,4 +1,4 @@
-import { canonicalJsonBytes, HyperSyncError, bytesEqual, parseJson, sha512Hex } from '@hypersync/base';
+import { canonicalJsonBytes, codes, HyperSyncError, bytesEqual, parseJson, sha512Hex } from '@hypersync/base';
 
 /**
  * Digests of every file of a generation. The signatures judge what is signed; the seal finds a changed byte also where no
@@ -19,9 +19,9 @@ export function parseSeal(bytes: Uint8Array, source: string): ReadonlyMap<string
     const again = { schemaVersion: 1, kind: 'seal', files: Object.fromEntries(digests) };
     if (bytesEqual(canonicalJsonBytes(again), bytes)) return digests;
   } catch (cause) {
-    throw new HyperSyncError('HS-1504', `${source} cannot be read as a seal.`, { cause });
+    throw new HyperSyncError(codes.generationRecordModified, `${source} cannot be read as a seal.`, { cause });
   }
-  throw new HyperSyncError('HS-1504', `${source} was edited.`);
+  throw new HyperSyncError(codes.generationRecordModified, `${source} was edited.`);
 }
 
 export const SEAL_BYTES = 512 * 1024;

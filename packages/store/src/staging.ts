@@ -1,4 +1,4 @@
-import { HyperSyncError, type Sha512Hex } from '@hypersync/base';
+import { codes, HyperSyncError, type Sha512Hex } from '@hypersync/base';
 import type { ArtifactEntry } from '@hypersync/manifest';
 import type { VerifiedArtifact } from '@hypersync/trust';
 import type { FileSystem } from './file-system.ts';
@@ -98,7 +98,11 @@ export function isIntact(fs: FileSystem, layout: Layout, entry: ArtifactEntry): 
 /** Kept trees are hashed again: a plan must not build on files that were damaged since. */
 export function requireIntact(fs: FileSystem, layout: Layout, entry: ArtifactEntry): void {
   if (isIntact(fs, layout, entry)) return;
-  throw new HyperSyncError('HS-1509', `${entry.name} ${entry.version} was to be kept, but its tree is damaged.`, {
-    details: { package: entry.name, version: entry.version },
-  });
+  throw new HyperSyncError(
+    codes.storedTreeDamaged,
+    `${entry.name} ${entry.version} was to be kept, but its tree is damaged.`,
+    {
+      details: { package: entry.name, version: entry.version },
+    },
+  );
 }

@@ -1,5 +1,13 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { canonicalJsonBytes, HyperSyncError, isHyperSyncError, LIMITS, parseJson, type Clock } from '@hypersync/base';
+import {
+  canonicalJsonBytes,
+  codes,
+  HyperSyncError,
+  isHyperSyncError,
+  LIMITS,
+  parseJson,
+  type Clock,
+} from '@hypersync/base';
 import { parseLockFile, type ArtifactEntry, type LockFile } from '@hypersync/manifest';
 import type { VerifiedArtifact } from '@hypersync/trust';
 import { codeOf, writeError } from './disk-error.ts';
@@ -110,7 +118,7 @@ export function openStore(options: StoreOptions): Store {
     use: (generation) => {
       const release = locks.acquire(layout.use(generation), 'shared');
       if (release !== null) return release;
-      throw new HyperSyncError('HS-1502', `Generation ${generation} in ${root} is being removed.`);
+      throw new HyperSyncError(codes.installationLocked, `Generation ${generation} in ${root} is being removed.`);
     },
     write: async (action, body, { waitMs = 0 } = {}) => {
       await guarded(`Preparing ${root}`, () => makeLayout(fs, layout));
@@ -154,7 +162,7 @@ function sessionOf(context: TransactionContext, staging: Staging, locks: LockFil
       ),
     switchTo: async (generation) => {
       if (!generationIds(fs, layout).includes(generation)) {
-        throw new HyperSyncError('HS-1505', `There is no generation ${generation} in ${layout.root}.`);
+        throw new HyperSyncError(codes.generationNotFound, `There is no generation ${generation} in ${layout.root}.`);
       }
       await guarded(`Switching in ${layout.root}`, () => switchGeneration(context, generation));
     },
@@ -183,7 +191,7 @@ function readState(fs: FileSystem, layout: Layout, locks: LockFiles | null, know
     current = readCurrent(fs, layout);
   } catch (thrown) {
     // Only what was read and is wrong is a problem of the installation; a disk that cannot be read is not "nothing".
-    if (!isHyperSyncError(thrown) || thrown.code !== 'HS-1504') throw thrown;
+    if (!isHyperSyncError(thrown) || thrown.code !== codes.generationRecordModified) throw thrown;
     problem = thrown.message;
   }
   const generations = generationIds(fs, layout).map((id): GenerationSummary => {
@@ -238,9 +246,13 @@ async function takeLock(fs: FileSystem, layout: Layout, locks: LockFiles, waitMs
     await delay(Math.min(LOCK_POLL_MS, waitMs - waited));
   }
   const owner = readOwner(fs, layout);
-  throw new HyperSyncError('HS-1502', `${layout.root} is being changed by ${owner ?? 'another command'}.`, {
-    details: { root: layout.root, owner, waitedMs: waitMs },
-  });
+  throw new HyperSyncError(
+    codes.installationLocked,
+    `${layout.root} is being changed by ${owner ?? 'another command'}.`,
+    {
+      details: { root: layout.root, owner, waitedMs: waitMs },
+    },
+  );
 }
 
 function isRunning(fs: FileSystem, layout: Layout, locks: LockFiles): boolean {

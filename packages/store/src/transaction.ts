@@ -1,4 +1,4 @@
-import { HyperSyncError, type Clock, type Sha512Hex } from '@hypersync/base';
+import { codes, HyperSyncError, type Clock, type Sha512Hex } from '@hypersync/base';
 import { serializeLockFile, type LockFile } from '@hypersync/manifest';
 import type { VerifiedArtifact } from '@hypersync/trust';
 import { writeError } from './disk-error.ts';
@@ -155,7 +155,7 @@ async function takeBack(
 /** The lock must say exactly what is installed; a mistake here would be found only by the next `verify`. */
 function checkContent({ lock, runtime, plugins }: GenerationContent): void {
   const refuse = (what: string): never => {
-    throw new HyperSyncError('HS-1510', `The lock file to be written ${what}.`);
+    throw new HyperSyncError(codes.inconsistentTransaction, `The lock file to be written ${what}.`);
   };
   if (lock.runtime.sha512 !== digestOf(runtime.artifact)) refuse('names another runtime');
   if (Object.keys(lock.plugins).length !== plugins.size) refuse('lists another number of plugins');
@@ -215,7 +215,10 @@ async function switchCurrent({ fs, layout, emit }: TransactionContext, from: num
 /** Names come from signed metadata, but a name is still no path. */
 function flat(name: string): string {
   if (!/^[A-Za-z0-9@][A-Za-z0-9._@+-]{0,254}$/.test(name)) {
-    throw new HyperSyncError('HS-1510', `Metadata cannot be kept under the name ${JSON.stringify(name.slice(0, 80))}.`);
+    throw new HyperSyncError(
+      codes.inconsistentTransaction,
+      `Metadata cannot be kept under the name ${JSON.stringify(name.slice(0, 80))}.`,
+    );
   }
   return name;
 }

@@ -1,4 +1,4 @@
-import { HyperSyncError, LIMITS, sha512Hex, toUtf8 } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, sha512Hex, toUtf8 } from '@hypersync/base';
 import type { ArtifactEntry, ArtifactFile } from '@hypersync/manifest';
 import { codeOf, readError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
@@ -9,9 +9,13 @@ export const FOLDER_MODE = 0o555;
 /** The files of a tree by path, checked against the signed list: exactly these paths, sizes and digests (attack X19). */
 export function checkFiles(entry: ArtifactEntry, files: ReadonlyMap<string, Uint8Array>): void {
   const refuse = (path: string, what: string): never => {
-    throw new HyperSyncError('HS-1506', `${entry.name} ${entry.version}: ${JSON.stringify(path)} ${what}.`, {
-      details: { package: entry.name, version: entry.version, path },
-    });
+    throw new HyperSyncError(
+      codes.contentMismatch,
+      `${entry.name} ${entry.version}: ${JSON.stringify(path)} ${what}.`,
+      {
+        details: { package: entry.name, version: entry.version, path },
+      },
+    );
   };
   const folders = new Set(foldersOf(entry.files.map((file) => file.path)));
   const folded = new Set<string>();
@@ -127,7 +131,7 @@ class TreeReader {
 
   #refuse(path: string, what: string): never {
     const { name, version } = this.#entry;
-    throw new HyperSyncError('HS-1503', `${name} ${version}: ${path} ${what} (in ${this.#folder}).`, {
+    throw new HyperSyncError(codes.installedFileModified, `${name} ${version}: ${path} ${what} (in ${this.#folder}).`, {
       details: { package: name, version, path, folder: this.#folder },
     });
   }

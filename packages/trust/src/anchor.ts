@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 
 /**
  * What an installer or runtime is born with; nothing at run time can replace it. Null in programs run from source,
@@ -17,5 +17,5 @@ export interface TrustAnchor {
 /** The anchor, or HS-1201 in a program that was started from source. */
 export function requireAnchor(anchor: TrustAnchor | null): TrustAnchor {
   if (anchor !== null) return anchor;
-  throw new HyperSyncError('HS-1201', 'This program runs from source and has no trust anchor.');
+  throw new HyperSyncError(codes.noTrustAnchor, 'This program runs from source and has no trust anchor.');
 }

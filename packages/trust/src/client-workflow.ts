@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { Metadata, Root, Snapshot, Targets, Timestamp } from '@tufjs/models';
 import type { RootChain } from './root-chain.ts';
 import type { ListedFile, Supply } from './supply.ts';
@@ -92,7 +92,7 @@ async function updateSnapshot(
     // 5.5.5: no role goes back, none disappears (T14, T15).
     const now = Object.hasOwn(snapshot.signed.meta, name) ? snapshot.signed.meta[name] : undefined;
     if (now === undefined)
-      throw new HyperSyncError('HS-1206', `The snapshot no longer lists ${name}, which this host knows.`);
+      throw new HyperSyncError(codes.metadataRollback, `The snapshot no longer lists ${name}, which this host knows.`);
     if (now.version < old.version) throw rollback(`${name} in snapshot.json`, now.version, old.version);
   }
   checkFresh(snapshot.signed, reference, 'snapshot.json'); // 5.5.6
@@ -112,7 +112,7 @@ export async function loadTargets(
 ): Promise<Metadata<Targets>> {
   const name = `${role}.json`;
   const meta = Object.hasOwn(snapshot.signed.meta, name) ? snapshot.signed.meta[name] : undefined;
-  if (meta === undefined) throw new HyperSyncError('HS-1208', `The snapshot does not list ${name}.`);
+  if (meta === undefined) throw new HyperSyncError(codes.metadataMismatch, `The snapshot does not list ${name}.`);
   const bytes = await supply.listed(roleFile(role, meta)); // 5.6.1, 5.6.2
   const document = parseRole('targets', bytes, name);
   checkSignatures(delegator, role, document, name); // 5.6.3
@@ -135,11 +135,18 @@ function roleFile(role: string, meta: Snapshot['meta'][string]): ListedFile {
 
 function checkVersion(version: number, listed: number, what: string): void {
   if (version === listed) return;
-  throw new HyperSyncError('HS-1208', `${what} holds version ${version}, but version ${listed} is listed.`);
+  throw new HyperSyncError(
+    codes.metadataMismatch,
+    `${what} holds version ${version}, but version ${listed} is listed.`,
+  );
 }
 
 function rollback(what: string, offered: number, known: number): HyperSyncError {
-  return new HyperSyncError('HS-1206', `${what} has version ${offered}, but this host has already accepted ${known}.`, {
-    details: { file: what, offered, known },
-  });
+  return new HyperSyncError(
+    codes.metadataRollback,
+    `${what} has version ${offered}, but this host has already accepted ${known}.`,
+    {
+      details: { file: what, offered, known },
+    },
+  );
 }

@@ -1,5 +1,5 @@
 import { createPublicKey, type KeyObject } from 'node:crypto';
-import { canonicalJsonBytes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
+import { canonicalJsonBytes, codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
 import type { PackageRule, SignerKey, SignerPolicy } from '@hypersync/manifest';
 import {
   BUNDLE_V03_MEDIA_TYPE,
@@ -29,7 +29,7 @@ export function openEnvelope(name: string, bytes: Uint8Array, rule: PackageRule,
   const bundle = parseBundle(bytes, what);
   const { hint, envelope } = checkMode(bundle, rule, what);
   const key = signerKey(hint, rule, policy, name);
-  refusing('HS-1215', what, () => {
+  refusing(codes.invalidSignature, what, () => {
     const material = toTrustMaterial(TrustedRoot.fromJSON({}), () => ({ publicKey: key, validFor: () => true }));
     // No log and no timestamp: the mode is by key, and `checkMode` refused whatever could count as one.
     new Verifier(material, { tlogThreshold: 0, timestampThreshold: 0 }).verify(toSignedEntity(bundle));
@@ -38,14 +38,14 @@ export function openEnvelope(name: string, bytes: Uint8Array, rule: PackageRule,
 }
 
 function parseBundle(bytes: Uint8Array, what: string): Bundle {
-  return refusing('HS-1213', what, () => {
+  return refusing(codes.invalidSignatureBundle, what, () => {
     const value = parseJson(bytes, { maxBytes: LIMITS.bundleBytes, maxDepth: LIMITS.manifestDepth, source: what });
     return bundleFromJSON(value);
   });
 }
 
 function checkMode(bundle: Bundle, rule: PackageRule, what: string) {
-  const refuse = (problem: string) => new HyperSyncError('HS-1213', `${what} ${problem}.`);
+  const refuse = (problem: string) => new HyperSyncError(codes.invalidSignatureBundle, `${what} ${problem}.`);
   if (bundle.mediaType !== BUNDLE_V03_MEDIA_TYPE) throw refuse('is not a Sigstore bundle v0.3');
   const { content, tlogEntries, timestampVerificationData } = bundle.verificationMaterial;
   if (rule.mode !== 'public-key' || content.$case !== 'publicKey')
@@ -69,13 +69,16 @@ function isEnvelope(bundle: Bundle): bundle is BundleWithDsseEnvelope {
 
 function signerKey(hint: string, rule: PackageRule, policy: SignerPolicy, name: string): KeyObject {
   const refuse = (problem: string) =>
-    new HyperSyncError('HS-1214', `${name} is signed by the key ${JSON.stringify(hint.slice(0, 64))}, ${problem}.`);
+    new HyperSyncError(
+      codes.signerNotAllowed,
+      `${name} is signed by the key ${JSON.stringify(hint.slice(0, 64))}, ${problem}.`,
+    );
   if (!rule.keys.includes(hint)) throw refuse('which may not sign this package');
   const keys = policy.keys.filter((key) => key.id === hint);
   const [key] = keys;
   if (key === undefined || keys.length !== 1) throw refuse(`which the policy names ${keys.length} times`);
   if (key.revoked) throw refuse('which is revoked');
-  return refusing('HS-1214', `The key ${key.id}`, () => publicKeyOf(key));
+  return refusing(codes.signerNotAllowed, `The key ${key.id}`, () => publicKeyOf(key));
 }
 
 function publicKeyOf(key: SignerKey): KeyObject {
@@ -86,7 +89,8 @@ function publicKeyOf(key: SignerKey): KeyObject {
     ed25519: object.asymmetricKeyType === 'ed25519',
     'ml-dsa-87': String(object.asymmetricKeyType) === 'ml-dsa-87',
   }[key.algorithm];
-  if (!fits) throw new HyperSyncError('HS-1214', `The key ${key.id} is not of the algorithm ${key.algorithm}.`);
+  if (!fits)
+    throw new HyperSyncError(codes.signerNotAllowed, `The key ${key.id} is not of the algorithm ${key.algorithm}.`);
   return object;
 }
 

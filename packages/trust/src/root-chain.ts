@@ -1,4 +1,4 @@
-import { HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
 import type { Metadata, Root } from '@tufjs/models';
 import type { TrustAnchor } from './anchor.ts';
 import { refusal } from './refusal.ts';
@@ -28,7 +28,10 @@ export async function replayRoots(anchor: TrustAnchor, next: NextRoot): Promise<
     const bytes = await next(version, (candidate) => void (following = followingRoot(root, candidate)));
     if (bytes === null) return { root, files };
     if (rotations >= LIMITS.tufRootRotations) {
-      throw new HyperSyncError('HS-1220', `The root chain has more than ${LIMITS.tufRootRotations} rotations.`);
+      throw new HyperSyncError(
+        codes.metadataTooLarge,
+        `The root chain has more than ${LIMITS.tufRootRotations} rotations.`,
+      );
     }
     root = following ?? followingRoot(root, bytes);
     files.set(`${version}.root.json`, bytes);
@@ -74,7 +77,7 @@ function followingRoot(trusted: Metadata<Root>, bytes: Uint8Array): Metadata<Roo
   checkRootSignatures(following, following, `${what} against its own keys`);
   if (following.signed.version !== version) {
     throw new HyperSyncError(
-      'HS-1203',
+      codes.rootVersionOutOfOrder,
       `${what} holds version ${following.signed.version}, and only ${version} may follow.`,
     );
   }
@@ -86,6 +89,6 @@ function checkRootSignatures(delegator: Metadata<Root>, root: Metadata<Root>, wh
     checkSignatures(delegator, 'root', root, what);
   } catch (thrown) {
     const cause = thrown instanceof Error ? (thrown.cause ?? thrown) : thrown;
-    throw refusal('HS-1202', what, cause);
+    throw refusal(codes.rootRejected, what, cause);
   }
 }

@@ -1,4 +1,4 @@
-import { HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
 import type { ArtifactEntry, LockedArtifact, PackageRule } from '@hypersync/manifest';
 import { refusing } from './refusal.ts';
 
@@ -22,27 +22,47 @@ export function checkStatement(
   rule: Pick<PackageRule, 'builder' | 'source'> | null,
 ): LockedArtifact['evidence']['provenance'] {
   const what = `The statement on ${entry.name}@${entry.version}`;
-  const statement = refusing('HS-1216', what, () =>
+  const statement = refusing(codes.statementSubjectMismatch, what, () =>
     parseJson(payload, { maxBytes: LIMITS.bundleBytes, maxDepth: LIMITS.manifestDepth, source: what }),
   );
-  expectSame(member(statement, '_type'), STATEMENT_TYPE, `${what}: _type`, 'HS-1216');
-  expectSame(member(statement, 'predicateType'), PREDICATE_TYPE, `${what}: predicateType`, 'HS-1216');
+  expectSame(member(statement, '_type'), STATEMENT_TYPE, `${what}: _type`, codes.statementSubjectMismatch);
+  expectSame(
+    member(statement, 'predicateType'),
+    PREDICATE_TYPE,
+    `${what}: predicateType`,
+    codes.statementSubjectMismatch,
+  );
   const subjects = member(statement, 'subject');
   if (!Array.isArray(subjects) || subjects.length !== 1) {
-    throw new HyperSyncError('HS-1216', `${what} has not exactly one subject.`);
+    throw new HyperSyncError(codes.statementSubjectMismatch, `${what} has not exactly one subject.`);
   }
   const subject = subjects[0] as JsonValue;
-  expectSame(member(subject, 'name'), packageUrl(entry.name, entry.version), `${what}: subject name`, 'HS-1216');
-  expectSame(member(subject, 'digest', 'sha512'), entry.tarball.sha512, `${what}: subject digest`, 'HS-1216');
+  expectSame(
+    member(subject, 'name'),
+    packageUrl(entry.name, entry.version),
+    `${what}: subject name`,
+    codes.statementSubjectMismatch,
+  );
+  expectSame(
+    member(subject, 'digest', 'sha512'),
+    entry.tarball.sha512,
+    `${what}: subject digest`,
+    codes.statementSubjectMismatch,
+  );
   if (rule === null) return null;
   const builder = member(statement, 'predicate', 'runDetails', 'builder', 'id');
   const source = member(statement, 'predicate', 'buildDefinition', 'externalParameters', 'source', 'uri');
-  expectSame(builder, rule.builder, `${what}: builder`, 'HS-1217');
-  expectSame(source, rule.source, `${what}: source`, 'HS-1217');
+  expectSame(builder, rule.builder, `${what}: builder`, codes.provenanceMismatch);
+  expectSame(source, rule.source, `${what}: source`, codes.provenanceMismatch);
   return { builder: rule.builder, source: rule.source };
 }
 
-function expectSame(actual: JsonValue | undefined, expected: string, what: string, code: 'HS-1216' | 'HS-1217'): void {
+function expectSame(
+  actual: JsonValue | undefined,
+  expected: string,
+  what: string,
+  code: typeof codes.statementSubjectMismatch | typeof codes.provenanceMismatch,
+): void {
   if (actual === expected) return;
   const shown = typeof actual === 'string' ? JSON.stringify(actual.slice(0, 140)) : 'absent or not a text';
   throw new HyperSyncError(code, `${what} is ${shown}, expected ${JSON.stringify(expected)}.`, {

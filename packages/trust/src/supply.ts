@@ -1,4 +1,4 @@
-import { HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { MetadataSource, MetadataStore } from './metadata-store.ts';
 import type { NextRoot } from './root-chain.ts';
 import { isListed, maxBytesOf, type Listing } from './tuf-documents.ts';
@@ -71,7 +71,8 @@ export function liveSupply(source: MetadataSource, store: MetadataStore): Supply
 export function keptSupply(files: ReadonlyMap<string, Uint8Array>): Supply {
   const kept = (flat: string): Uint8Array => {
     const bytes = files.get(flat);
-    if (bytes === undefined) throw new HyperSyncError('HS-1210', `The kept trust metadata has no ${flat}.`);
+    if (bytes === undefined)
+      throw new HyperSyncError(codes.malformedMetadata, `The kept trust metadata has no ${flat}.`);
     return bytes;
   };
   return {
@@ -94,7 +95,7 @@ function accepts(judge: (bytes: Uint8Array) => void, bytes: Uint8Array): boolean
 
 function asListed(file: ListedFile, bytes: Uint8Array): Uint8Array {
   if (isListed(bytes, file.listing)) return bytes;
-  throw new HyperSyncError('HS-1208', `${file.path} is not the file that the signed metadata lists.`, {
+  throw new HyperSyncError(codes.metadataMismatch, `${file.path} is not the file that the signed metadata lists.`, {
     details: {
       path: file.path,
       expectedLength: file.listing.length,
@@ -107,7 +108,7 @@ function asListed(file: ListedFile, bytes: Uint8Array): Uint8Array {
 function checkLimit(file: ListedFile): void {
   if (file.listing.length <= file.maxBytes) return;
   throw new HyperSyncError(
-    'HS-1220',
+    codes.metadataTooLarge,
     `${file.path} is listed with ${file.listing.length} bytes, more than ${file.maxBytes}.`,
   );
 }
@@ -118,7 +119,7 @@ async function fetchBounded(source: MetadataSource, path: string, maxBytes: numb
   try {
     bytes = await source.fetch(path, maxBytes);
   } catch (thrown) {
-    if (isHyperSyncError(thrown) && thrown.code === 'HS-1008') throw endless(path, maxBytes, thrown);
+    if (isHyperSyncError(thrown) && thrown.code === codes.limitExceeded) throw endless(path, maxBytes, thrown);
     throw thrown;
   }
   if (bytes !== null && bytes.length > maxBytes) throw endless(path, maxBytes);
@@ -126,9 +127,9 @@ async function fetchBounded(source: MetadataSource, path: string, maxBytes: numb
 }
 
 function endless(path: string, maxBytes: number, cause?: unknown): HyperSyncError {
-  return new HyperSyncError('HS-1220', `${path} is longer than ${maxBytes} bytes.`, { cause });
+  return new HyperSyncError(codes.metadataTooLarge, `${path} is longer than ${maxBytes} bytes.`, { cause });
 }
 
 function missing(path: string): never {
-  throw new HyperSyncError('HS-1218', `The registry has no ${path}.`, { details: { path } });
+  throw new HyperSyncError(codes.metadataMissing, `The registry has no ${path}.`, { details: { path } });
 }

@@ -1,4 +1,4 @@
-import { HyperSyncError, LIMITS, sha512Hex, type Clock } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, sha512Hex, type Clock } from '@hypersync/base';
 import {
   parseRevocationList,
   parseSignerPolicy,
@@ -68,7 +68,7 @@ export async function openTrustedCatalog(options: {
   const remembered = await readMemory(store);
   if (chain.root.signed.version < remembered.rootVersion) {
     throw new HyperSyncError(
-      'HS-1204',
+      codes.rootRollback,
       `Only root ${chain.root.signed.version} can be reached, but this host has accepted root ${remembered.rootVersion}.`,
     );
   }
@@ -143,8 +143,10 @@ async function catalogOf(parts: CatalogParts): Promise<TrustedCatalog> {
   const roles = targets.signed.delegations?.roles ?? {};
   return {
     rootVersion: state.chain.root.signed.version,
-    policy: refusing('HS-1210', 'policy.json', () => parseSignerPolicy(policy, 'policy.json')),
-    revocations: refusing('HS-1210', 'revocations.json', () => parseRevocationList(revocations, 'revocations.json')),
+    policy: refusing(codes.malformedMetadata, 'policy.json', () => parseSignerPolicy(policy, 'policy.json')),
+    revocations: refusing(codes.malformedMetadata, 'revocations.json', () =>
+      parseRevocationList(revocations, 'revocations.json'),
+    ),
     licenseKeys,
     latestSignedTime: signedTime,
     tiers: TIERS.filter((tier) => Object.hasOwn(roles, `tier-${tier}`)),
@@ -160,7 +162,7 @@ async function loadTierManifest(parts: CatalogParts, tier: TierId, floor: number
   const delegation = Object.hasOwn(roles, role) ? roles[role] : undefined;
   if (delegation === undefined) {
     const published = TIERS.filter((known) => Object.hasOwn(roles, `tier-${known}`)).map(tierName);
-    throw new HyperSyncError('HS-1209', `The vendor does not publish the tier ${tierName(tier)}.`, {
+    throw new HyperSyncError(codes.tierNotPublished, `The vendor does not publish the tier ${tierName(tier)}.`, {
       hint: `Published tiers: ${published.join(', ') || 'none'}.`,
       details: { tier, published },
     });
@@ -171,7 +173,7 @@ async function loadTierManifest(parts: CatalogParts, tier: TierId, floor: number
   if (strangers.length > 0) throw malformed(`${role}.json`, `lists ${strangers[0]}; only ${path} is its own`);
   if (document.signed.delegations !== undefined) throw malformed(`${role}.json`, 'delegates further');
   const bytes = await loadTarget(document, path, `${tier}.manifest.json`, LIMITS.manifestBytes, supply, state.files);
-  const manifest = refusing('HS-1210', path, () => parseTierManifest(bytes, path));
+  const manifest = refusing(codes.malformedMetadata, path, () => parseTierManifest(bytes, path));
   if (manifest.tier !== tier) throw malformed(path, `is the manifest of ${manifest.tier}`);
   const remembered = parts.memory()?.releases[tier];
   const known = remembered !== undefined && sameKeys(remembered.keys, delegation.keyIDs) ? remembered.release : 0;
@@ -191,7 +193,7 @@ async function loadTierManifest(parts: CatalogParts, tier: TierId, floor: number
 function checkFloor(manifest: TierManifest, floor: number): void {
   if (manifest.release >= floor) return;
   throw new HyperSyncError(
-    'HS-1219',
+    codes.releaseTooOld,
     `The manifest of ${tierName(manifest.tier)} is release ${manifest.release}; at least ${floor} is needed.`,
     {
       details: { tier: manifest.tier, release: manifest.release, floor },
@@ -209,7 +211,8 @@ async function loadTarget(
   files: Map<string, Uint8Array>,
 ): Promise<Uint8Array> {
   const target = Object.hasOwn(role.signed.targets, path) ? role.signed.targets[path] : undefined;
-  if (target === undefined) throw new HyperSyncError('HS-1208', `No signed role lists the target ${path}.`);
+  if (target === undefined)
+    throw new HyperSyncError(codes.metadataMismatch, `No signed role lists the target ${path}.`);
   const listing = listingOf(target, path);
   const cut = path.lastIndexOf('/') + 1;
   const consistent = `targets/${path.slice(0, cut)}${listing.sha512}.${path.slice(cut)}`;

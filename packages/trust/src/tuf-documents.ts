@@ -1,5 +1,5 @@
 import { createPublicKey } from 'node:crypto';
-import { HyperSyncError, LIMITS, parseJson, sha512Hex, type JsonValue } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, parseJson, sha512Hex, type JsonValue } from '@hypersync/base';
 import { Metadata, MetadataKind, type Root, type Snapshot, type Targets, type Timestamp } from '@tufjs/models';
 import { refusing } from './refusal.ts';
 
@@ -36,7 +36,7 @@ export function maxBytesOf(kind: RoleKind): number {
 
 /** `what` names the file in errors. */
 export function parseRole<K extends RoleKind>(kind: K, bytes: Uint8Array, what: string): Metadata<DocumentOf[K]> {
-  return refusing('HS-1210', what, () => {
+  return refusing(codes.malformedMetadata, what, () => {
     const value = parseJson(bytes, { maxBytes: MAX_BYTES[kind], maxDepth: LIMITS.manifestDepth, source: what });
     checkShape(kind, value, what);
     const metadata = metadataFrom(kind, value);
@@ -197,13 +197,13 @@ export function checkSignatures(
   document: Metadata<Root | Timestamp | Snapshot | Targets>,
   what: string,
 ): void {
-  refusing('HS-1205', what, () => delegator.verifyDelegate(role, document));
+  refusing(codes.signatureThresholdNotMet, what, () => delegator.verifyDelegate(role, document));
 }
 
 /** TUF 5.3.10, 5.4.4, 5.5.6, 5.6.5. `reference` null: freshness is not asked (a kept generation). */
 export function checkFresh(signed: { expires: string }, reference: number | null, what: string): void {
   if (reference === null || reference < Date.parse(signed.expires)) return;
-  throw new HyperSyncError('HS-1207', `${what} expired at ${signed.expires} (freeze).`, {
+  throw new HyperSyncError(codes.metadataExpired, `${what} expired at ${signed.expires} (freeze).`, {
     details: { file: what, expires: signed.expires, reference: new Date(reference).toISOString() },
   });
 }
@@ -213,7 +213,7 @@ function checkCounter(value: number, what: string): void {
 }
 
 export function malformed(what: string, problem: string): HyperSyncError {
-  return new HyperSyncError('HS-1210', `${what} ${problem}.`);
+  return new HyperSyncError(codes.malformedMetadata, `${what} ${problem}.`);
 }
 
 function isRecord(value: JsonValue | undefined): value is { readonly [key: string]: JsonValue | undefined } {

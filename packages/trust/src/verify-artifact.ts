@@ -1,4 +1,4 @@
-import { HyperSyncError, LIMITS, sha512Hex } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, sha512Hex } from '@hypersync/base';
 import {
   yankOf,
   type ArtifactEntry,
@@ -72,14 +72,17 @@ function checkBytes(
 ): void {
   const what = `The ${kind} of ${entry.name}@${entry.version}`;
   if (bytes.length > limit)
-    throw new HyperSyncError('HS-1211', `${what} has ${bytes.length} bytes, more than ${limit}.`);
+    throw new HyperSyncError(codes.artifactDigestMismatch, `${what} has ${bytes.length} bytes, more than ${limit}.`);
   if (bytes.length !== listed.size) {
-    throw new HyperSyncError('HS-1211', `${what} has ${bytes.length} bytes; the signed manifest lists ${listed.size}.`);
+    throw new HyperSyncError(
+      codes.artifactDigestMismatch,
+      `${what} has ${bytes.length} bytes; the signed manifest lists ${listed.size}.`,
+    );
   }
   const digest = sha512Hex(bytes);
   if (digest === listed.sha512) return;
   throw new HyperSyncError(
-    'HS-1211',
+    codes.artifactDigestMismatch,
     `${what} has SHA-512 ${digest.slice(0, 16)}…; the signed manifest lists ${listed.sha512.slice(0, 16)}….`,
     {
       details: { package: entry.name, version: entry.version, kind, expected: listed.sha512, actual: digest },
@@ -92,9 +95,13 @@ export function checkQuarantine(entry: ArtifactEntry, revocations: RevocationLis
   const yank = yankOf(revocations, entry.name, entry.version);
   if (yank?.level !== 'quarantine') return;
   const instead = yank.replacement === null ? '' : ` Use ${yank.replacement} instead.`;
-  throw new HyperSyncError('HS-1212', `${entry.name}@${entry.version} is quarantined: ${yank.reason}${instead}`, {
-    details: { package: entry.name, version: entry.version, reason: yank.reason, replacement: yank.replacement },
-  });
+  throw new HyperSyncError(
+    codes.versionQuarantined,
+    `${entry.name}@${entry.version} is quarantined: ${yank.reason}${instead}`,
+    {
+      details: { package: entry.name, version: entry.version, reason: yank.reason, replacement: yank.replacement },
+    },
+  );
 }
 
 function ruleFor(entry: ArtifactEntry, policy: SignerPolicy): PackageRule {
@@ -102,7 +109,7 @@ function ruleFor(entry: ArtifactEntry, policy: SignerPolicy): PackageRule {
   const [rule] = rules;
   if (rule === undefined || rules.length !== 1) {
     throw new HyperSyncError(
-      'HS-1214',
+      codes.signerNotAllowed,
       `The signer policy has ${rules.length} rules for ${entry.name}; exactly one is needed.`,
     );
   }

@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { explainProblem } from '@hypersync/manifest';
 import type { Ajv2020, ValidateFunction } from 'ajv/dist/2020.js';
 import type { Operation, Schema } from './operation.ts';
@@ -54,5 +54,5 @@ async function openAjv(coerceTypes: boolean): Promise<Ajv2020> {
 function obey(validate: ValidateFunction, value: unknown, source: string): void {
   if (validate(value)) return;
   const { path, message, fix } = explainProblem(validate.errors?.[0], value);
-  throw new HyperSyncError('HS-2306', `${source}: ${path} ${message}`, { hint: fix, details: { path } });
+  throw new HyperSyncError(codes.invalidRequest, `${source}: ${path} ${message}`, { hint: fix, details: { path } });
 }

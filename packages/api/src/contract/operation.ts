@@ -1,4 +1,4 @@
-import type { ErrorCode } from '@hypersync/base';
+import { codes, type ErrorCode } from '@hypersync/base';
 import type { Role } from '@hypersync/network';
 
 /** JSON Schema 2020-12, as far as this contract uses it. */
@@ -55,18 +55,25 @@ export function errorsOf({
   guards = [],
   errors = [],
 }: Operation): readonly ErrorCode[] {
-  const codes: ErrorCode[] = [
-    'HS-1001',
-    'HS-2305',
-    'HS-2306',
-    'HS-2314',
-    ...(role === null ? [] : (['HS-2301', 'HS-2302'] as const)),
-    ...(parameters === undefined ? [] : (['HS-2303'] as const)),
-    ...(body === undefined ? [] : (['HS-1003', 'HS-1008', 'HS-2307'] as const)),
-    ...(idempotent === undefined ? [] : (['HS-2310'] as const)),
-    ...(guards.includes('tier') ? (['HS-1102', 'HS-2309'] as const) : []),
-    ...(guards.includes('resources') ? (['HS-2012', 'HS-2013', 'HS-2014', 'HS-2016'] as const) : []),
+  const possible: ErrorCode[] = [
+    codes.unexpected,
+    codes.rateLimited,
+    codes.invalidRequest,
+    codes.originNotAllowed,
+    ...(role === null ? [] : ([codes.apiUnauthenticated, codes.apiForbidden] as const)),
+    ...(parameters === undefined ? [] : ([codes.routeNotFound] as const)),
+    ...(body === undefined ? [] : ([codes.malformedJson, codes.limitExceeded, codes.unsupportedMediaType] as const)),
+    ...(idempotent === undefined ? [] : ([codes.idempotencyKeyReused] as const)),
+    ...(guards.includes('tier') ? ([codes.unknownMechanism, codes.mechanismNotInTier] as const) : []),
+    ...(guards.includes('resources')
+      ? ([
+          codes.mechanismNotInstalled,
+          codes.nodeLimitExceeded,
+          codes.unsupportedClusterSize,
+          codes.clusterLicenseRequired,
+        ] as const)
+      : []),
     ...errors,
   ];
-  return [...new Set(codes)].sort();
+  return [...new Set(possible)].sort();
 }

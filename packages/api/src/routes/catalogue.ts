@@ -1,5 +1,5 @@
 import { availableParallelism, totalmem } from 'node:os';
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { judgeConfig, type Host } from '@hypersync/host';
 import {
   compareMechanisms as compare,
@@ -60,9 +60,13 @@ export const compareMechanisms: Handler = async ({ parameters }, { catalog }) =>
   const ids = String(parameters['mechanisms'] ?? '').split(',');
   const mechanisms = ids.map((id) => mechanismOf(catalog, id.trim()));
   if (new Set(mechanisms).size < 2)
-    throw new HyperSyncError('HS-2306', 'The address: $.mechanisms names fewer than two different mechanisms.', {
-      hint: 'Write two ids or more with commas between them: ?mechanisms=raft,pbft',
-    });
+    throw new HyperSyncError(
+      codes.invalidRequest,
+      'The address: $.mechanisms names fewer than two different mechanisms.',
+      {
+        hint: 'Write two ids or more with commas between them: ?mechanisms=raft,pbft',
+      },
+    );
   const smallest = Math.max(...mechanisms.map(({ profile }) => profile.minNodes));
   const nodes = Number(parameters['nodes'] ?? smallest);
   return { nodes, mechanisms: mechanisms.map(({ id }) => id), aspects: compare(mechanisms, nodes) };

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import {
   DEFAULT_KEY,
   proposed,
@@ -49,7 +49,7 @@ export const propose: Handler = async ({ body, caller, idempotencyKey, tracepare
 function proposalIn({ key, value, expected, mutates = false }: ProposalBody): Proposal {
   if (expected !== undefined && (key === undefined || mutates))
     throw new HyperSyncError(
-      'HS-2306',
+      codes.invalidRequest,
       'The body: $.expected compares what a key holds, and needs one; mutations compare nothing.',
     );
   const bytes = value === null ? null : fromJson(value);

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { errorFrom, HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { migrateFor, type Epoch, type MigrationPlan, type MigrationTarget, type Node } from '@hypersync/host';
 import type { Handler, Selection } from '../call.ts';
 
@@ -21,12 +21,12 @@ export const selectMechanism: Handler = async ({ body, caller }, surroundings) =
     const flags = Object.keys(config).length === 0 ? '' : ` --protocol-config '${JSON.stringify(config)}'`;
     const command = `hypersync migrate start --to ${mechanism}${flags}`;
     const present = `The cluster runs ${node.descriptor.id} in epoch ${node.epoch.number}`;
-    throw new HyperSyncError('HS-2308', `${present}; this leads to ${mechanism}: ${command}`, {
+    throw new HyperSyncError(codes.migrationRequired, `${present}; this leads to ${mechanism}: ${command}`, {
       details: { command, request: 'POST /v1/cluster/migration', from: node.descriptor.id, to: mechanism },
     });
   }
   if (select === null)
-    throw new HyperSyncError('HS-2311', 'The node is starting with the mechanism that was chosen for it.');
+    throw new HyperSyncError(codes.nodeNotReady, 'The node is starting with the mechanism that was chosen for it.');
   const by = caller.name;
   await audit?.record({ by, event: 'mechanism.selected', facts: { mechanism, config } });
   try {
@@ -70,7 +70,7 @@ export const startMigration: Handler = async ({ body, caller }, surroundings) =>
   // A repetition finds the cluster where the first one has brought it.
   if (isThere(node, target)) return { epoch: number, mechanism: target.mechanism, effect: 'unchanged' };
   if (fromEpoch !== undefined && fromEpoch !== number)
-    throw new HyperSyncError('HS-2315', `The cluster is in epoch ${number}, not in ${fromEpoch}.`, {
+    throw new HyperSyncError(codes.staleEpoch, `The cluster is in epoch ${number}, not in ${fromEpoch}.`, {
       details: { epoch: number, fromEpoch },
     });
   const administrator = { by: caller.name, audit: surroundings.audit };

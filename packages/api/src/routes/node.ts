@@ -1,4 +1,4 @@
-import { describeError, HyperSyncError } from '@hypersync/base';
+import { codes, describeError, HyperSyncError } from '@hypersync/base';
 import type { Host } from '@hypersync/host';
 import { Plain, type Handler } from '../call.ts';
 import { openApi30 } from '../contract/document-30.ts';
@@ -10,23 +10,25 @@ export const livez: Handler = async () => OK;
 
 export const startupz: Handler = async (_call, { node }) => {
   if (node().isMember) return OK;
-  throw new HyperSyncError('HS-2311', 'The node waits to be let into the cluster.');
+  throw new HyperSyncError(codes.nodeNotReady, 'The node waits to be let into the cluster.');
 };
 
 export const readyz: Handler = async (_call, { node }) => {
   const { id, isMember, ended } = node();
-  if (!isMember) throw new HyperSyncError('HS-2311', `${id} waits to be let into the cluster.`);
+  if (!isMember) throw new HyperSyncError(codes.nodeNotReady, `${id} waits to be let into the cluster.`);
   const { fault, member } = node();
   const why = ended ?? fault;
-  if (why !== null) throw new HyperSyncError('HS-2311', `${id} does not take part: ${why.message}`);
-  if (member.driver.lastStatus?.ready !== true) throw new HyperSyncError('HS-2311', `${id} sees no quorum.`);
+  if (why !== null) throw new HyperSyncError(codes.nodeNotReady, `${id} does not take part: ${why.message}`);
+  if (member.driver.lastStatus?.ready !== true) throw new HyperSyncError(codes.nodeNotReady, `${id} sees no quorum.`);
   return OK;
 };
 
 export const leaderz: Handler = async (_call, { node }) => {
   const { id, leader } = node();
   if (leader === id) return OK;
-  throw new HyperSyncError('HS-2311', `${id} does not lead; ${leader ?? 'nobody'} does.`, { details: { leader } });
+  throw new HyperSyncError(codes.nodeNotReady, `${id} does not lead; ${leader ?? 'nobody'} does.`, {
+    details: { leader },
+  });
 };
 
 export const getInstallation: Handler = async (_call, { host, nodeOrNull, audit }) => {
@@ -64,7 +66,7 @@ export const getMetrics: Handler = async (_call, { metrics, nodeOrNull }) =>
 export const explainError: Handler = async ({ parameters }) => {
   const code = String(parameters['code']);
   const entry = describeError(code);
-  if (entry === null) throw new HyperSyncError('HS-2303', `There is no code ${JSON.stringify(code)}.`);
+  if (entry === null) throw new HyperSyncError(codes.routeNotFound, `There is no code ${JSON.stringify(code)}.`);
   const { title, cause, hint, exit, http } = entry;
   return { code, title, cause, hint, status: http, exit };
 };

@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { objectOf, wrongUsage, type Context } from '../context.ts';
 import { remotesOf, type NodeFlags } from '../endpoints.ts';
 import type { Remote } from '../remote.ts';
@@ -116,7 +116,7 @@ export async function migrate(context: Context, flags: MigrateFlags, action: str
   const plan = await remote.ask<Plan>('POST', '/v1/cluster/migration/plan', target);
   const { kind: move, ...facts } = plan;
   context.report.result({ schemaVersion: 1, kind: 'migration-plan', move, ...facts }, planText(plan));
-  return plan.possible ? 0 : new HyperSyncError('HS-2053', '').exitCode;
+  return plan.possible ? 0 : new HyperSyncError(codes.migrationNotPossible, '').exitCode;
 }
 
 interface Migrated {
@@ -165,7 +165,7 @@ async function verifyMigration({ report }: Context, remote: Remote): Promise<num
     { schemaVersion: 1, kind: 'migration', ...found },
     `Epoch ${found.epoch} of ${found.mechanism}: ${words}${signedBy(found)}`,
   );
-  return other.length > 0 ? new HyperSyncError('HS-2050', '').exitCode : 0;
+  return other.length > 0 ? new HyperSyncError(codes.invalidEpoch, '').exitCode : 0;
 }
 
 function signedBy({ certificate }: Progress): string {

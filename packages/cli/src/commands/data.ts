@@ -1,4 +1,4 @@
-import { HyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { ReadLevel } from '@hypersync/interface';
 import { whole, wrongUsage, type Context } from '../context.ts';
 import { clientOf, withClient, type NodeFlags } from '../endpoints.ts';
@@ -23,9 +23,13 @@ export async function propose(context: Context, flags: ProposeFlags, [key, value
   });
   const { success, position, node } = written;
   if (!success)
-    throw new HyperSyncError('HS-2018', `${JSON.stringify(key)} holds something else than --expected says.`, {
-      hint: 'hypersync read shows what. Nothing was changed.',
-    });
+    throw new HyperSyncError(
+      codes.operationRejected,
+      `${JSON.stringify(key)} holds something else than --expected says.`,
+      {
+        hint: 'hypersync read shows what. Nothing was changed.',
+      },
+    );
   const certificate = Buffer.from(written.certificate).toString('base64');
   const body = { schemaVersion: 1, kind: 'proposal', key, position, certificate, node } as const;
   context.report.result(body, `decided: ${plain(key)} = ${value === '-' ? 'what was read' : plain(value)}`);

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { HyperSyncError, type ErrorCode } from '@hypersync/base';
+import { codes, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import { freePort } from '@hypersync/network';
 import { clusterFiles } from '../cluster-files.ts';
 import { aborted, whole, type Context } from '../context.ts';
@@ -102,7 +102,7 @@ async function ready(process: ChildProcess, id: string): Promise<DemoNode> {
   let said = '';
   process.stderr?.setEncoding('utf8').on('data', (text: string) => (said = (said + text).slice(-2000)));
   const ended = once(process, 'close').then(([code]) => {
-    throw new HyperSyncError('HS-2020', `${id} ended with ${code}:\n${said}`);
+    throw new HyperSyncError(codes.nodeNotRunning, `${id} ended with ${code}:\n${said}`);
   });
   const lines = createInterface({ input: process.stdout! });
   const [line] = await Promise.race([once(lines, 'line') as Promise<[string]>, ended]);
@@ -120,7 +120,7 @@ async function firstDecision(api: string): Promise<string> {
   const { value, code, detail } = (await answer.json()) as { value?: string; code?: string; detail?: string };
   if (answer.ok && value !== undefined) return value;
   throw new HyperSyncError(
-    'HS-2017',
+    codes.requestTimeout,
     `The cluster runs, but decided nothing: ${code ?? answer.status} ${detail ?? ''}`,
   );
 }

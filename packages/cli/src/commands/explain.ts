@@ -1,4 +1,4 @@
-import { describeError, HyperSyncError, type ErrorCode } from '@hypersync/base';
+import { codes, describeError, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import { explainError } from '@hypersync/docs';
 import type { Context } from '../context.ts';
 import type { Style } from '../report.ts';
@@ -8,7 +8,7 @@ export async function explain({ report }: Context, text: string): Promise<number
   const code = `HS-${/^(?:HS-?)?(\d{4})$/i.exec(text.trim())?.[1]}`;
   const entry = describeError(code);
   if (entry === null) {
-    throw new HyperSyncError('HS-1002', `There is no error code ${JSON.stringify(text.slice(0, 40))}.`, {
+    throw new HyperSyncError(codes.invalidUsage, `There is no error code ${JSON.stringify(text.slice(0, 40))}.`, {
       hint: 'Codes look like HS-1301 and stand at the beginning of every error.',
     });
   }

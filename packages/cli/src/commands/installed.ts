@@ -1,4 +1,4 @@
-import { ERRORS } from '@hypersync/base';
+import { codes, ERRORS } from '@hypersync/base';
 import { selfTest, type MechanismResult, type SelfTestResult } from '@hypersync/host';
 import { objectOf, whole, wrongUsage, type Context } from '../context.ts';
 import { withInstallation } from '../installation.ts';
@@ -22,7 +22,7 @@ export function selfTestInstalled(context: Context, flags: SelfTestFlags): Promi
     });
     report.result({ ...result }, verdict(result));
     const failed = result.mechanisms.find(({ error }) => error !== null);
-    return failed?.error == null ? (result.ok ? 0 : ERRORS['HS-2022'].exit) : ERRORS[failed.error.code].exit;
+    return failed?.error == null ? (result.ok ? 0 : ERRORS[codes.selfTestFailed].exit) : ERRORS[failed.error.code].exit;
   });
 }
 

@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs';
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { recoverNode } from '@hypersync/host';
 import { foundersOf, offerOf, readConfiguration, type ConfigurationFlags } from '../configuration.ts';
 import { wrongUsage, type Context } from '../context.ts';
@@ -22,7 +22,7 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
     const self = configuration.nodeId;
     const dataDir = dataDirOf(context, configuration);
     if (!hasEpochs(dataDir))
-      throw new HyperSyncError('HS-2050', `${dataDir} holds no epoch to recover.`, {
+      throw new HyperSyncError(codes.invalidEpoch, `${dataDir} holds no epoch to recover.`, {
         hint: 'A service, as any node that was started with --data-dir, has its data there: name the folder here, too.',
       });
     // While this is still root: the key may be nobody else's to read.
@@ -65,7 +65,7 @@ function actAsOwnerOf(folder: string): () => void {
   };
   if (hasEpochs(folder)) return back;
   back();
-  throw new HyperSyncError('HS-2027', `${folder} belongs to user ${uid}, who cannot reach it here.`, {
+  throw new HyperSyncError(codes.storageFailed, `${folder} belongs to user ${uid}, who cannot reach it here.`, {
     hint: 'Run this where the node runs: of a volume, in a container that has it.',
   });
 }

@@ -1,5 +1,5 @@
 import { closeSync, openSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { cannotWrite, ERRORS, LIMITS } from '@hypersync/base';
+import { cannotWrite, codes, ERRORS, LIMITS } from '@hypersync/base';
 import {
   packRecord,
   recordInFolder,
@@ -53,7 +53,7 @@ export async function replay(context: Context, flags: ReplayFlags, named: readon
     report.note(`${same} answers are the same, ${different} differ, ${unchecked} could not be compared.`);
     report.note(broken === 0 ? 'No promise is broken.' : `Promises are broken: ${broken}.`);
     // The same questions have one answer, or the plugin has a bug.
-    return different === 0 && broken === 0 ? 0 : ERRORS['HS-2009'].exit;
+    return different === 0 && broken === 0 ? 0 : ERRORS[codes.pluginViolatedInterface].exit;
   });
 }
 

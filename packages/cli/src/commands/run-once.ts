@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { Position } from '@hypersync/interface';
 import { proposed, startCluster, type Cluster, type Host } from '@hypersync/host';
 
@@ -48,7 +48,7 @@ export async function runOnce(request: RunRequest): Promise<RunResult> {
     const decisions = await proposeAll(cluster, request);
     return { schemaVersion: 1, kind: 'run', mechanism, nodes, decisions };
   } catch (error) {
-    throw interrupted.aborted ? new HyperSyncError('HS-1006', 'The cluster was stopped.') : error;
+    throw interrupted.aborted ? new HyperSyncError(codes.interrupted, 'The cluster was stopped.') : error;
   } finally {
     interrupted.removeEventListener('abort', stop);
     await cluster.stop();

@@ -1,5 +1,5 @@
 import type { Api, Selection } from '@hypersync/api';
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import {
   createNode,
   lockDataFolder,
@@ -97,7 +97,7 @@ function choiceOf(host: Host, configuration: NodeConfiguration, dataDir: string)
   let isMade = false;
   const select = async (selection: Selection): Promise<void> => {
     await checkMechanism(host, configuration, dataDir, selection);
-    if (isMade) throw new HyperSyncError('HS-2311', 'The node is starting with what was selected before.');
+    if (isMade) throw new HyperSyncError(codes.nodeNotReady, 'The node is starting with what was selected before.');
     keepSelection(dataDir, selection);
     isMade = true;
     resolve(selection);
@@ -113,7 +113,7 @@ async function selected(
 ): Promise<Selection | null> {
   if (api === null)
     throw new HyperSyncError(
-      'HS-1007',
+      codes.invalidConfiguration,
       'The configuration names no mechanism, and without an API nobody can select one.',
       {
         hint: 'Set protocol.type, or api_address and then run hypersync select.',
@@ -157,7 +157,7 @@ function sourceOf({ discovery }: NodeConfiguration, environment: Environment['en
   const api = podApi(environment);
   if (api !== null) return { ...discovery, port: 'peers', api };
   throw new HyperSyncError(
-    'HS-1007',
+    codes.invalidConfiguration,
     'discovery asks Kubernetes, and this is no pod: KUBERNETES_SERVICE_HOST is not set.',
     {
       hint: 'Outside of Kubernetes use dns:name:port or srv:name, or state the address of each member in peers.',

@@ -1,6 +1,6 @@
 import { createReadStream, createWriteStream, renameSync, rmSync } from 'node:fs';
 import { once } from 'node:events';
-import { HyperSyncError, cannotWrite } from '@hypersync/base';
+import { codes, HyperSyncError, cannotWrite } from '@hypersync/base';
 import { SnapshotReader, type SnapshotHead } from '@hypersync/host';
 import type { KeyedValues } from '@hypersync/interface';
 import { absolute, wrongUsage, type Context } from '../context.ts';
@@ -105,7 +105,7 @@ async function readSnapshot(
   const reader = new SnapshotReader(file);
   const input = createReadStream(file);
   const failed = once(input, 'error').then(([cause]: Error[]) => {
-    throw new HyperSyncError('HS-1004', `${file} cannot be read: ${cause?.message}.`, { cause });
+    throw new HyperSyncError(codes.fileUnreadable, `${file} cannot be read: ${cause?.message}.`, { cause });
   });
   failed.catch(() => {});
   const reading = (async () => {

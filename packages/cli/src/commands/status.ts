@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { whole, type Context } from '../context.ts';
 import { ownNode, remoteOf, type NodeFlags } from '../endpoints.ts';
 import { withInstallation } from '../installation.ts';
@@ -85,7 +85,7 @@ async function look(
 function problemOf(running: Running): HyperSyncError | null {
   const { node, ready, fault } = running;
   if (fault !== null)
-    return new HyperSyncError('HS-2020', `The mechanism of ${node} does not run: ${fault}`, {
+    return new HyperSyncError(codes.nodeNotRunning, `The mechanism of ${node} does not run: ${fault}`, {
       hint: `hypersync explain ${fault.split(':', 1)[0]} says what to do; the log of ${node} says what came before.`,
     });
   if (ready) return null;
@@ -94,13 +94,13 @@ function problemOf(running: Running): HyperSyncError | null {
     away.length === 0
       ? 'Wait a moment: all members are here, and have to agree on who leads.'
       : `Start ${away.join(', ')}, or mend the network to there; hypersync members says what is wrong with each.`;
-  return new HyperSyncError('HS-2017', `${node} sees no quorum.`, { hint });
+  return new HyperSyncError(codes.requestTimeout, `${node} sees no quorum.`, { hint });
 }
 
 /** A node that runs has a part in an epoch to tell of, unless it is a newcomer. */
 function whyNot(problem: HyperSyncError): HyperSyncError {
-  if (problem.code !== 'HS-2020') return problem;
-  return new HyperSyncError('HS-2311', problem.message, {
+  if (problem.code !== codes.nodeNotRunning) return problem;
+  return new HyperSyncError(codes.nodeNotReady, problem.message, {
     hint: 'At a member: hypersync members add NAME=HOST:PORT --public-key KEY, as hypersync certs printed it. Who is a member already is let in by the others.',
   });
 }

@@ -1,4 +1,4 @@
-import { isHyperSyncError } from '@hypersync/base';
+import { codes, isHyperSyncError } from '@hypersync/base';
 import type { NodeConfiguration } from '@hypersync/manifest';
 import { checkMechanism } from '../check-mechanism.ts';
 import { findConfiguration, offerOf, offerOfVendor, readConfiguration } from '../configuration.ts';
@@ -58,7 +58,7 @@ async function examine(context: Context, flags: { readonly config?: string }): P
       return { configuration, askedPlugin: selection !== null };
     });
   } catch (thrown) {
-    if (isHyperSyncError(thrown) && thrown.code === 'HS-1501') return alone();
+    if (isHyperSyncError(thrown) && thrown.code === codes.notInstalled) return alone();
     throw thrown;
   }
 }

@@ -1,5 +1,5 @@
 /** @file A proposal and a read at one node, from the call to what its caller is told. */
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import {
   afterIn,
   type NodeId,
@@ -185,5 +185,7 @@ function neededBy(member: EpochMember, after: SessionToken | undefined): Version
 }
 
 function odd({ self: node }: EpochMember, { what }: Question, { kind }: Answer): HyperSyncError {
-  return new HyperSyncError('HS-2009', `${node} answered a ${what} with "${kind}".`, { details: { node } });
+  return new HyperSyncError(codes.pluginViolatedInterface, `${node} answered a ${what} with "${kind}".`, {
+    details: { node },
+  });
 }

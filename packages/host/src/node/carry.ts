@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { decodeEntriesReply, type Descriptor, type KeyedValues, type Sealed } from '@hypersync/interface';
 import { DEFAULT_KEY } from '../operations.ts';
 import { ReplicatedState } from '../state/replicated-state.ts';
@@ -68,7 +68,7 @@ export function checkForm(machine: StateMachine, from: Descriptor, to: Descripto
   const able = ordered === orders || (ordered ? 'entries' in machine : 'load' in machine);
   if (able) return;
   const what = 'The state machine of this application has no form by keys, which the move needs (entries, load).';
-  throw new HyperSyncError('HS-2053', what);
+  throw new HyperSyncError(codes.migrationNotPossible, what);
 }
 
 async function carry(member: EpochMember, sealed: Uint8Array, to: Descriptor): Promise<Carried> {
@@ -85,7 +85,10 @@ async function carry(member: EpochMember, sealed: Uint8Array, to: Descriptor): P
 export async function entriesOf(member: EpochMember, sealed: Uint8Array): Promise<readonly KeyedValues[]> {
   const entries = decodeEntriesReply(await member.realm.call('entries', sealed));
   if (entries !== null) return entries;
-  throw new HyperSyncError('HS-2009', `${member.descriptor.id} cannot read the state that it sealed.`);
+  throw new HyperSyncError(
+    codes.pluginViolatedInterface,
+    `${member.descriptor.id} cannot read the state that it sealed.`,
+  );
 }
 
 /** The first reading of approximate agreement: the point that the epoch before left, where it left one. */

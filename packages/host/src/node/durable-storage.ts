@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { HyperSyncError, LIMITS, systemRandom, type Random } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, systemRandom, type Random } from '@hypersync/base';
 import { BorderReader, BorderWriter, encodeEntries, readEntries, type NodeId } from '@hypersync/interface';
 import { nodeLockFiles } from '@hypersync/store';
 import { KeyValue } from '../state/key-value.ts';
@@ -59,7 +59,7 @@ export async function durableStorage(
       }
       if (lives.epoch === 0) return null;
       // The others would know the folder by its name, and believe it.
-      throw new HyperSyncError('HS-2024', `${join(epochs, String(lives.epoch))} is gone.`);
+      throw new HyperSyncError(codes.storageCorrupt, `${join(epochs, String(lives.epoch))} is gone.`);
     },
     async begin(entrance) {
       const folder = join(epochs, String(entrance.beginning.epoch.number));
@@ -83,12 +83,16 @@ export async function claimForMachine(directory: string, machine: StateMachine, 
   const [isMarked, isOwn] = [(await readDurable(mark, 16)) !== null, !(machine instanceof KeyValue)];
   if (isMarked === isOwn) return;
   if (isMarked)
-    throw new HyperSyncError('HS-2051', `${directory} is of an application with a state machine of its own.`, {
-      hint: 'Only that application can work with it: after registerStateMachine it calls start(), or recover() when the majority is gone for good.',
-    });
+    throw new HyperSyncError(
+      codes.dataDirectoryMismatch,
+      `${directory} is of an application with a state machine of its own.`,
+      {
+        hint: 'Only that application can work with it: after registerStateMachine it calls start(), or recover() when the majority is gone for good.',
+      },
+    );
   if (isNew) return writeDurably(mark, Buffer.of(1));
   throw new HyperSyncError(
-    'HS-2051',
+    codes.dataDirectoryMismatch,
     `${directory} holds keys and values, not the state of an application's machine.`,
     {
       hint: 'Register no state machine, or found a new cluster in empty folders.',
@@ -101,7 +105,7 @@ export async function lockDataFolder(directory: string): Promise<() => void> {
   try {
     await nodeLogFiles.makeFolder(directory);
     const release = nodeLockFiles.acquire(join(directory, 'lock'), 'exclusive');
-    if (release === null) throw new HyperSyncError('HS-2026', `Another process uses ${directory}.`);
+    if (release === null) throw new HyperSyncError(codes.storageLocked, `Another process uses ${directory}.`);
     return release;
   } catch (thrown) {
     throw storageError(thrown, `Opening ${directory}`);
@@ -142,7 +146,7 @@ async function openLog(epoch: string, lives: Lives, onCut: OnCut): Promise<Disk>
   const [mark, directory] = [join(epoch, 'used'), join(epoch, 'log')];
   const used = (await readDurable(mark, 16)) !== null;
   const hasLog = existsSync(directory) && (await readdir(directory)).some((name) => parseFileName(name) !== null);
-  if (used && !hasLog) throw new HyperSyncError('HS-2024', `${directory} is gone.`);
+  if (used && !hasLog) throw new HyperSyncError(codes.storageCorrupt, `${directory} is gone.`);
   const onRecovery = ({ cut }: Recovery): void => {
     if (cut !== null) onCut(cut);
   };
@@ -156,7 +160,7 @@ async function claim(file: string, self: NodeId): Promise<void> {
   if (owner === null) return writeDurably(file, Buffer.from(self));
   if (Buffer.from(owner).toString() !== self)
     throw new HyperSyncError(
-      'HS-2051',
+      codes.dataDirectoryMismatch,
       `${file} says that this is the data of ${Buffer.from(owner).toString()}, not of ${self}.`,
     );
 }

@@ -1,4 +1,4 @@
-import { errorFrom, HyperSyncError, toUtf8 } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, toUtf8 } from '@hypersync/base';
 import {
   wantsClock,
   type Decision,
@@ -99,7 +99,7 @@ export class EpochMember {
   }
 
   get driver(): NodeDriver {
-    if (this.#driver === null) throw new HyperSyncError('HS-2020', `${this.self} has not started.`);
+    if (this.#driver === null) throw new HyperSyncError(codes.nodeNotRunning, `${this.self} has not started.`);
     return this.#driver;
   }
 
@@ -125,7 +125,7 @@ export class EpochMember {
 
   /** Once loaded. */
   get realm(): Realm {
-    if (this.#realm === null) throw new HyperSyncError('HS-2020', `${this.self} has not started.`);
+    if (this.#realm === null) throw new HyperSyncError(codes.nodeNotRunning, `${this.self} has not started.`);
     return this.#realm;
   }
 
@@ -165,7 +165,7 @@ export class EpochMember {
 
   /** Goes on from what is durable, in a new realm. Throws why it was retired, also where that happens meanwhile. */
   async restart(): Promise<void> {
-    await this.end(new HyperSyncError('HS-2020', `${this.self} is being restarted.`));
+    await this.end(new HyperSyncError(codes.nodeNotRunning, `${this.self} is being restarted.`));
     await this.load();
     if (this.#retired === null) return this.run();
     await this.end(this.#retired);
@@ -184,7 +184,7 @@ export class EpochMember {
 
   /** What this member has heard of, as of what is durable. Who asks while somebody else is being told is told the same. */
   async holdings(): Promise<Holdings> {
-    if (this.#disk === null) throw new HyperSyncError('HS-2020', `${this.self} has not started.`);
+    if (this.#disk === null) throw new HyperSyncError(codes.nodeNotRunning, `${this.self} has not started.`);
     this.#telling ??= holdingsOf(this.self, this.beginning, this.#disk.image(), this.#parts);
     try {
       return await this.#telling;
@@ -223,7 +223,10 @@ export class EpochMember {
     const image = await imageFrom(this.realm, carried, init);
     if (image === null) {
       const { id } = this.#parts.plugin;
-      throw new HyperSyncError('HS-2050', `${id} cannot begin epoch ${number} with what the epoch before left.`);
+      throw new HyperSyncError(
+        codes.invalidEpoch,
+        `${id} cannot begin epoch ${number} with what the epoch before left.`,
+      );
     }
     const disk = this.#disk!;
     disk.write({ token: 1, sync: true, writes: [...image].map(([key, value]) => ({ op: 'put', key, value })) });
@@ -267,9 +270,13 @@ export class EpochMember {
     try {
       applied = this.state.apply(index, decision);
     } catch (cause) {
-      throw new HyperSyncError('HS-2009', `${this.self} cannot apply decision ${index}: ${(cause as Error).message}.`, {
-        cause,
-      });
+      throw new HyperSyncError(
+        codes.pluginViolatedInterface,
+        `${this.self} cannot apply decision ${index}: ${(cause as Error).message}.`,
+        {
+          cause,
+        },
+      );
     }
     this.#compactAfter(index, decision.value);
     return applied;
@@ -304,14 +311,18 @@ export class EpochMember {
   #install({ index, state }: Install): void {
     if (index <= this.state.applied) {
       throw new HyperSyncError(
-        'HS-2009',
+        codes.pluginViolatedInterface,
         `${this.self} was to go back from decision ${this.state.applied} to ${index}.`,
       );
     }
     try {
       this.state.restore(index, state);
     } catch (cause) {
-      throw new HyperSyncError('HS-2009', `${this.self} was given a snapshot that is none of ours.`, { cause });
+      throw new HyperSyncError(
+        codes.pluginViolatedInterface,
+        `${this.self} was given a snapshot that is none of ours.`,
+        { cause },
+      );
     }
     this.#schedule.took(state);
   }

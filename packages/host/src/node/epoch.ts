@@ -1,4 +1,4 @@
-import { canonicalJsonBytes, HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
+import { canonicalJsonBytes, codes, HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
 import type { PlainConfig } from '../check-config.ts';
 import {
   BorderReader,
@@ -68,7 +68,7 @@ export function encodeEpoch(epoch: Epoch): Uint8Array {
 export function decodeEpoch(bytes: Uint8Array, source: string): Epoch {
   const value = parseJson(bytes, { maxBytes: LIMITS.epochBytes, maxDepth: 6, source });
   if (isEpoch(value)) return value;
-  throw new HyperSyncError('HS-2050', `${source} describes no epoch.`);
+  throw new HyperSyncError(codes.invalidEpoch, `${source} describes no epoch.`);
 }
 
 function isEpoch(value: unknown): value is Epoch {
@@ -113,7 +113,7 @@ export function decodeBeginning(bytes: Uint8Array, source: string): Beginning {
     reader.end();
     return { epoch, carried, convictions };
   } catch (cause) {
-    throw new HyperSyncError('HS-2050', `${source} is no beginning of an epoch.`, { cause });
+    throw new HyperSyncError(codes.invalidEpoch, `${source} is no beginning of an epoch.`, { cause });
   }
 }
 

@@ -1,4 +1,4 @@
-import { errorFrom, HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { Lane, NodeId, Sealed } from '@hypersync/interface';
 import type { PeerState, Transport, TransportHandlers } from '@hypersync/network';
 import { orElse } from '../or-else.ts';
@@ -122,7 +122,7 @@ export class Epochs {
   get member(): EpochMember {
     if (this.#member !== null) return this.#member;
     const what = this.#transport === null ? 'has not started' : 'waits to be let into the cluster';
-    throw new HyperSyncError('HS-2020', `${this.#parts.self} ${what}.`);
+    throw new HyperSyncError(codes.nodeNotRunning, `${this.#parts.self} ${what}.`);
   }
 
   get isMember(): boolean {
@@ -336,7 +336,7 @@ export class Epochs {
       // One that missed the end of its epoch is still given decisions, which the new beginning holds already.
       this.#entering = true;
       if (last?.sealed === false)
-        await last.retire(new HyperSyncError('HS-2021', `The cluster is in epoch ${number}.`));
+        await last.retire(new HyperSyncError(codes.clusterStopped, `The cluster is in epoch ${number}.`));
       const entered = await this.#load(beginning);
       this.#letPreviousGo();
       this.#last.member = last?.sealed === true ? last : null;

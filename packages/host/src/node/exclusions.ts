@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
 import type { EpochMember } from './epoch-member.ts';
@@ -9,18 +9,18 @@ import { isHonest } from './is-honest.ts';
 /** `epoch`: null where the others only say that they do not know this node. */
 export function noMemberSince(self: NodeId, epoch: number | null): HyperSyncError {
   const since = epoch === null ? 'any more: the others do not know it' : `since epoch ${epoch}`;
-  return new HyperSyncError('HS-2052', `${self} is no member of the cluster ${since}.`);
+  return new HyperSyncError(codes.nodeNotInCluster, `${self} is no member of the cluster ${since}.`);
 }
 
 export function forgotten(self: NodeId, epoch: number): HyperSyncError {
   const message = `${self} took part in epoch ${epoch} with another data folder: what it promised there is gone.`;
-  return new HyperSyncError('HS-2024', message, { details: { node: self, epoch } });
+  return new HyperSyncError(codes.storageCorrupt, message, { details: { node: self, epoch } });
 }
 
 /** A member that is just starting knows nobody for a moment. */
 export const DISOWNED_MS = 10_000;
 
-export const isRefusal = ({ problem }: PeerState): boolean => problem?.startsWith('HS-2205') === true;
+export const isRefusal = ({ problem }: PeerState): boolean => problem?.startsWith(codes.peerNotAMember) === true;
 
 /** Nobody talks to this node, and members say that they do not know it: it was removed while it was away. */
 export function isDisowned(

@@ -1,5 +1,5 @@
 import { createPrivateKey, type KeyObject } from 'node:crypto';
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { Host } from '../host.ts';
 import { demandKeys, publicKeyOf } from '../key-ring.ts';
@@ -45,7 +45,7 @@ export function admission(host: Host): NodeParts['admit'] {
 export function signingKeyOf({ signingKey: pem }: Founders): KeyObject | null {
   const signingKey = pem === undefined ? null : createPrivateKey(pem);
   if (signingKey !== null && signingKey.asymmetricKeyType !== 'ed25519')
-    throw new HyperSyncError('HS-1007', 'The signing key is of another kind than Ed25519.');
+    throw new HyperSyncError(codes.invalidConfiguration, 'The signing key is of another kind than Ed25519.');
   return signingKey;
 }
 

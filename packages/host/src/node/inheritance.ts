@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import {
   BorderWriter,
   decodeImageReply,
@@ -47,7 +47,7 @@ export async function estateFor(
 }
 
 export function tooMuchFor(mechanism: string): HyperSyncError {
-  return new HyperSyncError('HS-2053', `${mechanism} cannot take over what the cluster holds.`, {
+  return new HyperSyncError(codes.migrationNotPossible, `${mechanism} cannot take over what the cluster holds.`, {
     hint: 'There is more of it than its configuration allows, or a key that it does not have.',
   });
 }

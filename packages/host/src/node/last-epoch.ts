@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { EpochMember } from './epoch-member.ts';
 import type { NodeStorage } from './node-storage.ts';
 
@@ -19,7 +19,7 @@ export class LastEpoch {
     this.#droppedBefore = present;
     const { member } = this;
     this.member = null;
-    await member?.end(new HyperSyncError('HS-2021', `Epoch ${member.beginning.epoch.number} is over.`));
+    await member?.end(new HyperSyncError(codes.clusterStopped, `Epoch ${member.beginning.epoch.number} is over.`));
     await this.#storage.retire(present);
   }
 }

@@ -1,4 +1,4 @@
-import { canonicalJson, HyperSyncError, isHyperSyncError, type JsonValue } from '@hypersync/base';
+import { canonicalJson, codes, HyperSyncError, isHyperSyncError, type JsonValue } from '@hypersync/base';
 import type { Descriptor, Member, NodeId } from '@hypersync/interface';
 import type { News } from '../news.ts';
 import type { EpochMember } from './epoch-member.ts';
@@ -139,7 +139,8 @@ export class Migration {
   }
 
   #demandIdle(): void {
-    if (this.#phase !== 'idle') throw new HyperSyncError('HS-2054', 'This node is preparing a migration already.');
+    if (this.#phase !== 'idle')
+      throw new HyperSyncError(codes.migrationSuperseded, 'This node is preparing a migration already.');
   }
 
   async #plan(target: MigrationTarget, until: number): Promise<MigrationPlan> {
@@ -182,12 +183,14 @@ export class Migration {
     try {
       await this.#stateIsHere(until);
       const plan = await this.#plan(target, until);
-      if (plan.problem !== null) throw new HyperSyncError('HS-2053', `${plan.problem}.`, { details: { plan } });
+      if (plan.problem !== null)
+        throw new HyperSyncError(codes.migrationNotPossible, `${plan.problem}.`, { details: { plan } });
       if (plan.move.kind === 'consent' && options.allowWeaker !== true) {
         const what = `${plan.to.mechanism} in place of ${plan.from.mechanism} gives up ${plan.move.losses.join('; ')}.`;
-        throw new HyperSyncError('HS-2055', what, { details: { losses: plan.move.losses } });
+        throw new HyperSyncError(codes.migrationNeedsConsent, what, { details: { losses: plan.move.losses } });
       }
-      if (this.#isGivenUp) throw new HyperSyncError('HS-2057', 'The migration was given up before the epoch ended.');
+      if (this.#isGivenUp)
+        throw new HyperSyncError(codes.migrationCancelled, 'The migration was given up before the epoch ended.');
       this.#phase = 'sealing';
       await this.#seal(plan, until);
       await this.#stateIsHere(until);
@@ -207,7 +210,7 @@ export class Migration {
     const { member } = this.#parts;
     if (await this.#until(() => member().state.complete, until - performance.now())) return;
     const { number } = member().beginning.epoch;
-    throw new HyperSyncError('HS-2017', `Epoch ${number} has not yet taken over what the one before left.`);
+    throw new HyperSyncError(codes.requestTimeout, `Epoch ${number} has not yet taken over what the one before left.`);
   }
 
   /** As `News.until`. Throws what ended this node: it would wait for what cannot come. */
@@ -261,7 +264,10 @@ export class Migration {
     const leftMs = until - performance.now();
     const areHere = await this.#until(() => missing().length === 0, Math.min(patienceMs, leftMs));
     if (!areHere && leftMs < patienceMs)
-      throw new HyperSyncError('HS-2017', `${missing().join(', ')} did not answer in time; nothing has changed.`);
+      throw new HyperSyncError(
+        codes.requestTimeout,
+        `${missing().join(', ')} did not answer in time; nothing has changed.`,
+      );
   }
 
   /** Both epochs must be able to work with those that are ready. */
@@ -335,20 +341,20 @@ export class Migration {
     const stays = to.members.some(({ id }) => id === self);
     const mayConvict = member().descriptor.faults.model !== 'crash';
     const arrived = (): boolean =>
-      member().beginning.epoch.number >= to.number || (!stays && ended()?.code === 'HS-2052');
+      member().beginning.epoch.number >= to.number || (!stays && ended()?.code === codes.nodeNotInCluster);
     while (!arrived() && performance.now() < until) {
       const inTime = this.#until(arrived, until - performance.now()).then(() => null);
       const outcome = await Promise.race([member().driver.seal(sign, lost), inTime]);
       if (outcome === null) break;
       if (outcome.kind === 'rejected' && !outcome.retryable && outcome.reason !== 'superseded')
-        throw new HyperSyncError('HS-2018', `The epoch was not ended: ${outcome.reason}.`);
+        throw new HyperSyncError(codes.operationRejected, `The epoch was not ended: ${outcome.reason}.`);
       // Once this member's word is decided, the rest is up to the others.
       if (outcome.kind === 'committed') await this.#until(arrived, until - performance.now());
       if (outcome.kind === 'rejected') await this.#until(arrived, RETRY_MS);
     }
     if (!arrived()) {
       const others = askers > 1 ? `: at least ${askers} members have to be asked, each by the operator` : '';
-      throw new HyperSyncError('HS-2017', `Epoch ${to.number - 1} did not end in time${others}.`);
+      throw new HyperSyncError(codes.requestTimeout, `Epoch ${to.number - 1} did not end in time${others}.`);
     }
     const now = member().beginning.epoch;
     const members = to.members.filter(({ id }) => !mayConvict || now.members.some((one) => one.id === id));
@@ -356,7 +362,7 @@ export class Migration {
     // Also a later one: this node may have been away while the others went through several.
     if (now.number >= to.number && canonicalJson(now as unknown as JsonValue) !== wanted)
       throw new HyperSyncError(
-        'HS-2054',
+        codes.migrationSuperseded,
         `Epoch ${now.number}, of ${now.mechanism}, is not the one asked for: another was first or came after, or the state had outgrown it.`,
       );
   }

@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { AdaptiveQuorumManager } from '@hypersync/governance';
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
@@ -216,9 +216,13 @@ export class Node {
     const { descriptor, beginning, state } = this.member;
     const entries = descriptor.guarantee === 'total-order' ? state.machine.entries?.() : undefined;
     if (entries === undefined)
-      throw new HyperSyncError('HS-2019', `${mechanism} cannot be saved while it runs, as keys and values.`, {
-        hint: 'Mechanisms with one order of all operations can: migrate to one first.',
-      });
+      throw new HyperSyncError(
+        codes.unsupportedOperation,
+        `${mechanism} cannot be saved while it runs, as keys and values.`,
+        {
+          hint: 'Mechanisms with one order of all operations can: migrate to one first.',
+        },
+      );
     const position = { class: 'total-order', epoch: beginning.epoch.number, index: state.applied } as const;
     return { mechanism: descriptor.id, position, entries };
   }
@@ -248,7 +252,7 @@ export class Node {
   async stop(options: { readonly drainMs?: number } = {}): Promise<void> {
     const drainMs = options.drainMs ?? 1000;
     if (drainMs > 0) await this.#leaveInOrder(drainMs);
-    await this.#epochs.end(new HyperSyncError('HS-2021', `${this.id} was stopped.`), drainMs);
+    await this.#epochs.end(new HyperSyncError(codes.clusterStopped, `${this.id} was stopped.`), drainMs);
     this.#news.tell();
     this.record.close();
     this.#events.close();
@@ -274,7 +278,7 @@ export class Node {
     if (this.ended !== null) throw this.ended;
     const { member, fault } = this;
     if (fault === null || this.#heals) return member;
-    throw new HyperSyncError('HS-2020', `${this.id} does not run: ${fault.message}`);
+    throw new HyperSyncError(codes.nodeNotRunning, `${this.id} does not run: ${fault.message}`);
   }
 
   async #leaveInOrder(drainMs: number): Promise<void> {

@@ -1,4 +1,4 @@
-import { HyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { Op } from '@hypersync/interface';
 import type { EpochMember } from './epoch-member.ts';
 
@@ -13,7 +13,7 @@ export function demandRoom({ state, beginning }: EpochMember, op: Op): void {
   if (op.kind !== 'append') return;
   const quota = Math.floor(SHARE * Number(beginning.epoch.config['maxSnapshotBytes'] ?? LIMITS.beginningBytes));
   if (state.machine.outgrows?.(op.value, quota) === true)
-    throw new HyperSyncError('HS-2060', `The state may have ${quota} bytes, and would have more.`, {
+    throw new HyperSyncError(codes.stateFull, `The state may have ${quota} bytes, and would have more.`, {
       details: { quota },
     });
 }

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { HyperSyncError, type Random } from '@hypersync/base';
+import { codes, HyperSyncError, type Random } from '@hypersync/base';
 import type { Host } from '../host.ts';
 import { openAuditLog } from '../observe/audit/audit-log.ts';
 import { KeyValue } from '../state/key-value.ts';
@@ -29,7 +29,7 @@ export async function recoverNode(
   const { host, dataDir, nodeId: self, peers, random } = options;
   // The lock would make the folder, also one whose name is misspelt.
   if (!existsSync(join(dataDir, 'epochs')))
-    throw new HyperSyncError('HS-2050', `${dataDir} holds no epoch to recover.`);
+    throw new HyperSyncError(codes.invalidEpoch, `${dataDir} holds no epoch to recover.`);
   await using opened = new AsyncDisposableStack();
   opened.defer(await lockDataFolder(dataDir));
   const remains = await salvage(host, dataDir, self, machine);

@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { BorderWriter, encodeInit, type Inheritance, type KeyedValues, type MechanismInit } from '@hypersync/interface';
 import type { AdmittedPlugin } from '../admit-plugin.ts';
 import { checkConfig } from '../check-config.ts';
@@ -92,7 +92,7 @@ export class Rehearsal {
     clearTimeout(this.#expiry);
     const disk = this.#disk;
     this.#disk = null;
-    const reason = new HyperSyncError('HS-2021', 'The migration that it was loaded for did not come.');
+    const reason = new HyperSyncError(codes.clusterStopped, 'The migration that it was loaded for did not come.');
     const realm = this.#realm;
     this.#realm = null;
     await Promise.all([released(realm, reason), closed(disk?.opening)]);
@@ -106,7 +106,8 @@ export class Rehearsal {
     this.#realm = held;
     // Whoever waits for it is told; until then nobody does.
     held.opening.catch(() => {});
-    if (held !== last) await released(last, new HyperSyncError('HS-2021', 'Another migration came in its place.'));
+    if (held !== last)
+      await released(last, new HyperSyncError(codes.clusterStopped, 'Another migration came in its place.'));
     const realm = await this.#unlessLost(held, held.opening);
     await checkConfig(plugin, realm, epoch.config, epoch.members.length);
     return held;

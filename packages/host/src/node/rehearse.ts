@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { isRecognised } from '../key-ring.ts';
 import { checkForm } from './carry.ts';
 import type { EpochMember } from './epoch-member.ts';
@@ -23,7 +23,10 @@ export async function rehearse(
   checkForm(machine, present?.descriptor ?? descriptor, descriptor);
   const signs = descriptor.authentication === 'signed' && epoch.members.some(({ id }) => id === self);
   if (signs && !(await isRecognised(keys(epoch.members), self)))
-    throw new HyperSyncError('HS-2056', `${epoch.mechanism} signs, and the public key of ${self} is of another key.`);
+    throw new HyperSyncError(
+      codes.memberCannotSign,
+      `${epoch.mechanism} signs, and the public key of ${self} is of another key.`,
+    );
   const estate = present === null ? null : await estateFor(present, epoch, descriptor);
   await rehearsal.hold(plugin, epoch);
   if (estate !== null) await rehearsal.inherit(plugin, epoch, estate);

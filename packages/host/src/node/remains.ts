@@ -1,4 +1,4 @@
-import { HyperSyncError, systemRandom, type Random } from '@hypersync/base';
+import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import type { Descriptor, DurableImage, NodeId } from '@hypersync/interface';
 import { MemoryNetwork } from '@hypersync/network';
 import { EventStream } from '../event-stream.ts';
@@ -36,7 +36,7 @@ export async function refound(
   const storage = await durableStorage(dataDir, self);
   const latest = await storage.latest();
   if (latest !== null && latest.beginning.epoch.number !== epoch.number)
-    throw new HyperSyncError('HS-2051', `${dataDir} holds the data of a node already.`, {
+    throw new HyperSyncError(codes.dataDirectoryMismatch, `${dataDir} holds the data of a node already.`, {
       hint: 'Begin in an empty folder, or move the old one away.',
     });
   const next = { ...founding, number: epoch.number + FENCE + Buffer.from(random.bytes(2)).readUInt16BE() };
@@ -57,14 +57,16 @@ export async function salvage(
 ): Promise<Beginning> {
   const storage = await durableStorage(dataDir, self);
   const entrance = await storage.latest();
-  if (entrance === null) throw new HyperSyncError('HS-2050', `${dataDir} holds no epoch to recover.`);
+  if (entrance === null) throw new HyperSyncError(codes.invalidEpoch, `${dataDir} holds no epoch to recover.`);
   await claimForMachine(dataDir, machine, false);
   const last = entrance.beginning;
   const { descriptor } = host.plugin(last.epoch.mechanism);
   if (descriptor.guarantee !== 'total-order') throw holdsItself(descriptor.id);
   if (descriptor.faults.model !== 'crash') {
     const what = `One member of ${descriptor.id} cannot speak for the others: it may be the one that lies.`;
-    throw new HyperSyncError('HS-2053', what, { hint: 'Restore a snapshot: hypersync snapshot restore.' });
+    throw new HyperSyncError(codes.migrationNotPossible, what, {
+      hint: 'Restore a snapshot: hypersync snapshot restore.',
+    });
   }
   const disk = await storage.openDisk(last.epoch.number);
   const image = disk.image();
@@ -104,7 +106,7 @@ async function decideAll(host: Host, survivor: Survivor): Promise<Uint8Array> {
     if (!node.member.sealed) await last;
     return node.member.state.snapshot();
   } finally {
-    const reason = new HyperSyncError('HS-2021', 'The salvage is over.');
+    const reason = new HyperSyncError(codes.clusterStopped, 'The salvage is over.');
     for (const driver of standIns) driver.stop(reason);
     await node.stop({ drainMs: 0 });
     await realms.end(reason);
@@ -131,7 +133,8 @@ function nodeInMemory(host: Host, survivor: Survivor, network: MemoryNetwork, re
       storage: {
         ...memoryStorage(),
         latest: async () => entrance,
-        begin: () => Promise.reject(new HyperSyncError('HS-2021', 'What is salvaged enters no further epoch.')),
+        begin: () =>
+          Promise.reject(new HyperSyncError(codes.clusterStopped, 'What is salvaged enters no further epoch.')),
         openDisk: async () => new MemoryDisk(image),
       },
       addressOf: () => null,
@@ -148,7 +151,7 @@ function nodeInMemory(host: Host, survivor: Survivor, network: MemoryNetwork, re
 }
 
 function holdsItself(mechanism: string): HyperSyncError {
-  return new HyperSyncError('HS-2053', `${mechanism} holds the state itself, on every member.`, {
+  return new HyperSyncError(codes.migrationNotPossible, `${mechanism} holds the state itself, on every member.`, {
     hint: 'Copy the data folder of a stopped node, or migrate to a total-order mechanism first.',
   });
 }

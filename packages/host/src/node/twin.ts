@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { DurableImage, KeyedValues, Sealed } from '@hypersync/interface';
 import { MemoryDisk } from '../memory-disk.ts';
 import { KeyValue } from '../state/key-value.ts';
@@ -39,7 +39,7 @@ export async function holdingsOf(
     send: nothing,
     events: { ...events, sealed: resolve, failed: reject },
   });
-  const late = new HyperSyncError('HS-2017', `A copy of ${self} did not say in time what it holds.`);
+  const late = new HyperSyncError(codes.requestTimeout, `A copy of ${self} did not say in time what it holds.`);
   const timer = setTimeout(() => reject(late), PATIENCE_MS);
   try {
     await twin.load();
@@ -52,6 +52,6 @@ export async function holdingsOf(
     return { position, entries: await entriesOf(twin, state) };
   } finally {
     clearTimeout(timer);
-    await twin.end(new HyperSyncError('HS-2021', 'The copy has said what it holds.'));
+    await twin.end(new HyperSyncError(codes.clusterStopped, 'The copy has said what it holds.'));
   }
 }

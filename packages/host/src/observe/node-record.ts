@@ -1,4 +1,4 @@
-import { isHyperSyncError } from '@hypersync/base';
+import { codes, isHyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { EventStream, type Lagged } from '../event-stream.ts';
 import type { NodeEvent } from '../node/node-event.ts';
@@ -152,6 +152,6 @@ export class NodeRecord {
 
 function endOf(error: unknown): Exclude<ProposalEnd, 'committed'> {
   if (!isHyperSyncError(error)) return 'failed';
-  if (error.code === 'HS-2017') return 'unanswered';
-  return error.code === 'HS-2018' ? 'rejected' : 'failed';
+  if (error.code === codes.requestTimeout) return 'unanswered';
+  return error.code === codes.operationRejected ? 'rejected' : 'failed';
 }

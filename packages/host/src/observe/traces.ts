@@ -1,4 +1,4 @@
-import { HyperSyncError, isHyperSyncError, systemRandom, type Random } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import type { Micros, NodeId, Position } from '@hypersync/interface';
 import { systemTime, type Time } from '../time.ts';
 
@@ -82,7 +82,7 @@ export class Traces {
       end({ attributes: [text('hypersync.guarantee', guarantee), number('hypersync.epoch', epoch)], status: {} });
       return answer;
     } catch (error) {
-      const code = isHyperSyncError(error) ? error.code : 'HS-1001';
+      const code = isHyperSyncError(error) ? error.code : codes.unexpected;
       end({ attributes: [text('error.type', code)], status: { code: ERROR_STATUS, message: code } });
       throw error;
     }
@@ -102,7 +102,7 @@ export class Traces {
     } catch (cause) {
       const { endpoint, failed } = this.#options;
       const message = `${new URL(endpoint).host} takes no traces: ${(cause as Error).message}. Those of ${spans.length} requests are lost.`;
-      if (!this.#hasFailed) failed(new HyperSyncError('HS-2214', message, { cause }));
+      if (!this.#hasFailed) failed(new HyperSyncError(codes.traceExportFailed, message, { cause }));
       this.#hasFailed = true;
     }
   }
@@ -125,7 +125,7 @@ export class Traces {
     const signal = AbortSignal.timeout(PATIENCE_MS);
     const answer = await fetch(this.#options.endpoint, { method: 'POST', headers, body, signal, redirect: 'error' });
     await answer.body?.cancel();
-    if (!answer.ok) throw new HyperSyncError('HS-2214', `it answers with status ${answer.status}`);
+    if (!answer.ok) throw new HyperSyncError(codes.traceExportFailed, `it answers with status ${answer.status}`);
   }
 
   #mayBegin(): boolean {

@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { partsIn, type RecordReader, type RecordPart } from './record-files.ts';
 import { decodeChunks, decodeRecordHead, readEntries, type RecordEntry, type RecordHead } from './record-format.ts';
 
@@ -23,7 +23,9 @@ export async function readRecord(
   if (first === undefined) {
     const there = new Set(all.map((part) => part.incarnation));
     const what = there.size === 0 ? 'anything' : `incarnation ${incarnation}, only ${[...there].join(', ')}`;
-    throw new HyperSyncError('HS-2028', `${directory} does not hold a record of ${what}.`, { details: { directory } });
+    throw new HyperSyncError(codes.nothingToReplay, `${directory} does not hold a record of ${what}.`, {
+      details: { directory },
+    });
   }
   const { head } = await readPart(files, first);
   return { head, calls: callsIn(files, parts) };
@@ -54,5 +56,7 @@ async function readPart(
   const chunks = decodeChunks(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
   const head = decodeRecordHead(chunks.next().value);
   if (head !== null) return { head, entries: chunks.flatMap(readEntries) };
-  throw new HyperSyncError('HS-2028', `${path} does not begin as a record of this version.`, { details: { path } });
+  throw new HyperSyncError(codes.nothingToReplay, `${path} does not begin as a record of this version.`, {
+    details: { path },
+  });
 }

@@ -1,6 +1,6 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { Host } from '../host.ts';
 import type { RealmRecorder } from '../node/epoch-member.ts';
 import { readRecord } from './read-record.ts';
@@ -57,7 +57,7 @@ export async function* replayNode(
 function asMalformed(thrown: unknown, source: string): unknown {
   if (!(thrown instanceof RangeError)) return thrown;
   const options = { cause: thrown, hint: 'No node has written this: ask for the file again.' };
-  return new HyperSyncError('HS-2028', `${source} is malformed: ${thrown.message}.`, options);
+  return new HyperSyncError(codes.nothingToReplay, `${source} is malformed: ${thrown.message}.`, options);
 }
 
 /** The newest first. */
@@ -68,7 +68,7 @@ async function epochsIn(dataDir: string): Promise<readonly number[]> {
 async function firstRecord(dataDir: string, epochs: readonly number[]): Promise<string> {
   for (const epoch of epochs) if ((await namesIn(recordOf(dataDir, epoch))).length > 0) return recordOf(dataDir, epoch);
   throw new HyperSyncError(
-    'HS-2028',
+    codes.nothingToReplay,
     `${dataDir} holds no record of ${epochs.length === 1 ? `epoch ${epochs[0]}` : 'any epoch'}.`,
   );
 }

@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { errorFrom, HyperSyncError, sha512Hex } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, sha512Hex } from '@hypersync/base';
 import {
   BorderReader,
   decodeEffects,
@@ -55,7 +55,7 @@ export async function* replayRecord(options: ReplayOptions): AsyncGenerator<Repl
   const { head, calls } = await readRecord(files, directory, options.incarnation ?? null);
   if (head.module !== sha512Hex(module)) {
     const message = `${directory} is the record of ${head.plugin} ${head.version} (SHA-512 ${head.module.slice(0, 16)}...), and the plugin here has other bytes.`;
-    throw new HyperSyncError('HS-2028', message, { details: { ...head } });
+    throw new HyperSyncError(codes.nothingToReplay, message, { details: { ...head } });
   }
   const worker = new PluginWorker(parts, limits);
   try {
@@ -79,7 +79,7 @@ export async function* replayRecord(options: ReplayOptions): AsyncGenerator<Repl
       yield { ...given, verdict, story: [...given.story, ...answer], broken };
     }
   } finally {
-    await worker.terminate(new HyperSyncError('HS-2021', 'The replay is over.'));
+    await worker.terminate(new HyperSyncError(codes.clusterStopped, 'The replay is over.'));
   }
 }
 

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { HyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { BorderReader, BorderWriter } from '@hypersync/interface';
 import { partOf, partsIn, type EpochRecord } from './record-files.ts';
 import { decodeChunks, encodeChunk } from './record-format.ts';
@@ -38,14 +38,14 @@ export function unpackRecord(file: string, bytes: Uint8Array): EpochRecord {
   const rest = decodeChunks(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
   const paths = listedIn(rest.next().value ?? new Uint8Array(), file);
   if (paths === null)
-    throw new HyperSyncError('HS-2028', `${file} is no saved record of this version.`, {
+    throw new HyperSyncError(codes.nothingToReplay, `${file} is no saved record of this version.`, {
       hint: 'hypersync replay --save FILE makes one, on the host of the node.',
     });
   // Eight zeros are a chunk: only as many are looked at as the head lists.
   const chunks = [...rest.take(paths.length)];
   if (chunks.length < paths.length)
     throw new HyperSyncError(
-      'HS-2028',
+      codes.nothingToReplay,
       `${file} is cut or damaged: ${chunks.length} of ${paths.length} parts are whole.`,
       {
         hint: 'Copy it again.',

@@ -1,5 +1,5 @@
 import { createHash, type Hash } from 'node:crypto';
-import { HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
 import type { KeyedValues, Position } from '@hypersync/interface';
 
 /** Everything that a cluster held as of one decision. */
@@ -82,6 +82,6 @@ export class SnapshotReader {
   }
 
   #damaged(what: string): HyperSyncError {
-    return new HyperSyncError('HS-2029', `${this.#source} ${what}.`, { details: { source: this.#source } });
+    return new HyperSyncError(codes.snapshotCorrupt, `${this.#source} ${what}.`, { details: { source: this.#source } });
   }
 }

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { BorderWriter } from '@hypersync/interface';
 import type { LiveImage } from './live-image.ts';
 import { parseFileName } from './log-format.ts';
@@ -31,7 +31,7 @@ export async function writeImage(task: ImageTask): Promise<void> {
   const { bytes } = task.image;
   if (bytes > MOST_BYTES) {
     const message = `${task.directory} holds ${bytes} bytes, more than the ${MOST_BYTES} that a mechanism can start from.`;
-    throw new HyperSyncError('HS-2027', message, { details: { bytes } });
+    throw new HyperSyncError(codes.storageFailed, message, { details: { bytes } });
   }
   await createFile(task, { kind: 'image', number: task.number, prepared: 0 }, async (file, salt) => {
     let at = SECTOR;

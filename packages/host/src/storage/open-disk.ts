@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { HyperSyncError, systemRandom, type Random } from '@hypersync/base';
+import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import type { DurableImage, Persist, Token } from '@hypersync/interface';
 import { nodeLockFiles, type LockFiles } from '@hypersync/store';
 import type { Disk } from './disk.ts';
@@ -41,7 +41,7 @@ export async function openDisk(options: DiskOptions): Promise<Disk> {
   try {
     await files.makeFolder(directory);
     release = locks.acquire(join(directory, 'lock'), 'exclusive');
-    if (release === null) throw new HyperSyncError('HS-2026', `Another process uses ${directory}.`);
+    if (release === null) throw new HyperSyncError(codes.storageLocked, `Another process uses ${directory}.`);
     return await openLog(log, release, options);
   } catch (thrown) {
     release?.();
@@ -142,7 +142,7 @@ class LogDisk implements Disk {
   async #close(): Promise<void> {
     await this.#flushing;
     await this.#compacting;
-    this.#failure ??= new HyperSyncError('HS-2027', `${this.#options.directory} was closed.`);
+    this.#failure ??= new HyperSyncError(codes.storageFailed, `${this.#options.directory} was closed.`);
     await this.#log.close();
     this.#release();
   }

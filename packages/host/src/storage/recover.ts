@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { BorderReader } from '@hypersync/interface';
 import type { LiveImage } from './live-image.ts';
 import type { LogFiles } from './log-files.ts';
@@ -194,9 +194,13 @@ async function openFile(files: LogFiles, directory: string, kind: FileKind, numb
   bytes.set(read);
   const { format, head } = readHead(bytes);
   if (format !== null && head === null) {
-    throw new HyperSyncError('HS-2025', `${path} has format ${format}, which this version does not read.`, {
-      details: { file: path, format },
-    });
+    throw new HyperSyncError(
+      codes.storageFormatTooNew,
+      `${path} has format ${format}, which this version does not read.`,
+      {
+        details: { file: path, format },
+      },
+    );
   }
   if (head === null || head.kind !== kind || head.number !== number)
     throw damaged(path, 0, 'it does not begin as it must');

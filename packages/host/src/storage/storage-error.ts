@@ -1,8 +1,8 @@
-import { errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 
 /** What was promised is not there, or is something else. */
 export function damaged(file: string, offset: number, what: string): HyperSyncError {
-  return new HyperSyncError('HS-2024', `${file}, byte ${offset}: ${what}.`, { details: { file, offset } });
+  return new HyperSyncError(codes.storageCorrupt, `${file}, byte ${offset}: ${what}.`, { details: { file, offset } });
 }
 
 /** Whatever reading or writing threw, as one of ours. */
@@ -10,5 +10,5 @@ export function storageError(thrown: unknown, doing: string): HyperSyncError {
   if (isHyperSyncError(thrown)) return thrown;
   const { code, message } = thrown as NodeJS.ErrnoException;
   if (code === undefined) return errorFrom(thrown);
-  return new HyperSyncError('HS-2027', `${doing}: ${message}`, { cause: thrown, details: { system: code } });
+  return new HyperSyncError(codes.storageFailed, `${doing}: ${message}`, { cause: thrown, details: { system: code } });
 }

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fromUtf8, HyperSyncError, sha512Hex, toUtf8, type JsonObject } from '@hypersync/base';
+import { codes, fromUtf8, HyperSyncError, sha512Hex, toUtf8, type JsonObject } from '@hypersync/base';
 import { OLDEST_NODE } from '@hypersync/base/old-node';
 import type { ArtifactFile } from '@hypersync/manifest';
 import { bundle, readSourcePackage } from './bundle.ts';
@@ -66,7 +66,7 @@ export async function buildPlugin(request: BuildRequest): Promise<BuiltArtifact>
   const expected = `@hypersync/mechanism-${plugin.descriptor.id}`;
   if (expected !== subject.name) {
     throw new HyperSyncError(
-      'HS-1713',
+      codes.invalidPackageSource,
       `${entry} describes the mechanism ${plugin.descriptor.id}, but its package is ${subject.name}.`,
     );
   }
@@ -154,7 +154,7 @@ function runtimeEntries(directory: string): {
   };
   if (hypersync.kind !== 'runtime' || hypersync.entries === undefined) {
     throw new HyperSyncError(
-      'HS-1713',
+      codes.invalidPackageSource,
       `${join(directory, 'package.json')} has no "hypersync" field of kind "runtime" with entries.`,
     );
   }
@@ -222,7 +222,9 @@ function readSourceFile(path: string): Uint8Array {
   try {
     return new Uint8Array(readFileSync(path));
   } catch (cause) {
-    throw new HyperSyncError('HS-1713', `${path} cannot be read: ${(cause as Error).message}`, { cause });
+    throw new HyperSyncError(codes.invalidPackageSource, `${path} cannot be read: ${(cause as Error).message}`, {
+      cause,
+    });
   }
 }
 

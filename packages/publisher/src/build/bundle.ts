@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { CodeSplittingOptions } from 'rolldown';
 import { takeBuiltinsDirectly } from './builtin-imports.ts';
 
@@ -167,7 +167,7 @@ async function remainingImports(
 }
 
 function refusal(message: string): HyperSyncError {
-  return new HyperSyncError('HS-1708', `Cannot bundle: ${message}`);
+  return new HyperSyncError(codes.packageNotSelfContained, `Cannot bundle: ${message}`);
 }
 
 /** The part of a workspace's package.json that builds read. */
@@ -184,6 +184,10 @@ export function readSourcePackage(directory: string): SourcePackage {
   try {
     return JSON.parse(readFileSync(path, 'utf8')) as SourcePackage;
   } catch (cause) {
-    throw new HyperSyncError('HS-1713', `${path} cannot be read as a package: ${(cause as Error).message}`, { cause });
+    throw new HyperSyncError(
+      codes.invalidPackageSource,
+      `${path} cannot be read as a package: ${(cause as Error).message}`,
+      { cause },
+    );
   }
 }

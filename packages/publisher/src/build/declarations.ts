@@ -4,7 +4,7 @@ import { createRequire, isBuiltin } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join, posix, relative, sep } from 'node:path';
 import { promisify } from 'node:util';
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 
 /** `import` and `export` with names from another module, as the compiler writes them, and types that are imported in place. */
 const NAMES = /^(import|export)( type)? \{([^}]*)\} from ['"]([^'"]+)['"];$/gm;
@@ -167,5 +167,5 @@ export async function compileTypes(checkout: string, files: readonly string[]): 
 }
 
 function refusal(message: string): HyperSyncError {
-  return new HyperSyncError('HS-1708', `Cannot write down the types of a library: ${message}.`);
+  return new HyperSyncError(codes.packageNotSelfContained, `Cannot write down the types of a library: ${message}.`);
 }

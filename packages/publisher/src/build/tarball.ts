@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { constants, gzipSync } from 'node:zlib';
-import { HyperSyncError, sha512Hex } from '@hypersync/base';
+import { codes, HyperSyncError, sha512Hex } from '@hypersync/base';
 import type { ArtifactFile } from '@hypersync/manifest';
 
 /** A package as npm ships it: `package/<path>` for every file. */
@@ -43,7 +43,7 @@ export async function packTarball(files: ReadonlyMap<string, Uint8Array>): Promi
 function checkName(path: string): void {
   const cut = path.lastIndexOf('/') + 1;
   if (Buffer.byteLength(path.slice(cut)) < 100 && Buffer.byteLength(path.slice(0, cut)) < 140) return;
-  throw new HyperSyncError('HS-1707', `The name ${path} is too long for an archive.`);
+  throw new HyperSyncError(codes.bundlingFailed, `The name ${path} is too long for an archive.`);
 }
 
 function describe(path: string, bytes: Uint8Array = new Uint8Array()): ArtifactFile {

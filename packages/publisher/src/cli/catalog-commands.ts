@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { YankLevel } from '@hypersync/manifest';
 import { Option, type Command } from 'commander';
 import type { ChangeOptions, ChangeResult } from '../change-catalog.ts';
@@ -113,7 +113,7 @@ function addPublish(program: Command, add: AddCommand): void {
       if (flags.toNpm !== undefined) return publishElsewhere(context, flags.toNpm, flags.tokenFile);
       const { publish, renew } = await import('../publish.ts');
       if (flags.renew === true && only.length > 0)
-        throw new HyperSyncError('HS-1002', '--renew releases nothing, so it takes no packages.');
+        throw new HyperSyncError(codes.invalidUsage, '--renew releases nothing, so it takes no packages.');
       const [workspace, passphrase] = [await context.workspace(), await context.passphrase()];
       const options = changeOptions(context, flags);
       const result =

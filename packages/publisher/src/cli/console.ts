@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
-import { HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
 import { secretOf, type Secret } from '@hypersync/registry-client';
 import { readBounded } from '../durable-files.ts';
 
@@ -54,11 +54,12 @@ export async function readPassphrase(
 ): Promise<Secret | null> {
   const { passphraseFile, passphraseStdin = false } = options;
   if (passphraseFile !== undefined && passphraseStdin) {
-    throw new HyperSyncError('HS-1002', '--passphrase-file and --passphrase-stdin exclude each other.');
+    throw new HyperSyncError(codes.invalidUsage, '--passphrase-file and --passphrase-stdin exclude each other.');
   }
   if (passphraseFile !== undefined) {
     const bytes = readBounded(passphraseFile, LIMITS.licenseBytes);
-    if (bytes === null) throw new HyperSyncError('HS-1706', `There is no passphrase file ${passphraseFile}.`);
+    if (bytes === null)
+      throw new HyperSyncError(codes.passphraseRequired, `There is no passphrase file ${passphraseFile}.`);
     return firstLine(Buffer.from(bytes).toString('utf8'), passphraseFile);
   }
   return passphraseStdin ? firstLine(await readLine(environment.stdin), 'standard input') : null;
@@ -75,6 +76,6 @@ async function readLine(stdin: PublisherEnvironment['stdin']): Promise<string> {
 
 function firstLine(text: string, source: string): Secret {
   const line = text.split(/\r?\n/, 1)[0] ?? '';
-  if (line === '') throw new HyperSyncError('HS-1706', `The first line of ${source} is empty.`);
+  if (line === '') throw new HyperSyncError(codes.passphraseRequired, `The first line of ${source} is empty.`);
   return secretOf(line);
 }

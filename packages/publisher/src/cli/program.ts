@@ -1,4 +1,4 @@
-import { errorFrom, HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { Command, CommanderError, Option } from 'commander';
 import { createConsole, readPassphrase, type Console, type OutputForm, type PublisherEnvironment } from './console.ts';
 import type { Secret } from '@hypersync/registry-client';
@@ -109,7 +109,10 @@ function contextFor(environment: PublisherEnvironment, console: Console, flags: 
     neededPassphrase: async () => {
       const secret = await passphrase();
       if (secret === null)
-        throw new HyperSyncError('HS-1706', 'This command signs and needs the passphrase of the key files.');
+        throw new HyperSyncError(
+          codes.passphraseRequired,
+          'This command signs and needs the passphrase of the key files.',
+        );
       return secret;
     },
   };
@@ -121,7 +124,7 @@ export function wholeNumber(flag: string, text: string | undefined, otherwise: n
   const value = Number(text);
   if (/^\d{1,9}$/.test(text)) return value;
   throw new HyperSyncError(
-    'HS-1002',
+    codes.invalidUsage,
     `${flag} has to be a whole number, 0 or more; it is ${JSON.stringify(text.slice(0, 40))}.`,
   );
 }

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { HyperSyncError, sha256Hex, toUtf8 } from '@hypersync/base';
+import { codes, HyperSyncError, sha256Hex, toUtf8 } from '@hypersync/base';
 import type { InstallerFiles } from './installer-bundle.ts';
 
 /** Platforms whose Node the lock file brings and whose hosts have a POSIX shell. */
@@ -20,7 +20,10 @@ export async function writeOneFile(
 ): Promise<string> {
   const node = join(options.checkout, 'node_modules', `node-${options.platform}`, 'bin', 'node');
   if (!existsSync(node)) {
-    throw new HyperSyncError('HS-1716', `The Node of ${options.platform} is not in this checkout (${node}).`);
+    throw new HyperSyncError(
+      codes.nodeBinaryMissing,
+      `The Node of ${options.platform} is not in this checkout (${node}).`,
+    );
   }
   const payload = gzipSync(await packPayload(files, readFileSync(node), options.out), { level: 6 });
   const target = join(options.out, `hyper-install-${options.platform}`);

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { HyperSyncError, sha512Integrity } from '@hypersync/base';
+import { codes, HyperSyncError, sha512Integrity } from '@hypersync/base';
 import { loadCatalog, type TierId } from '@hypersync/manifest';
 import type { Registry } from '@hypersync/registry-client';
 import type { FakeArtifact } from './vendor-artifacts.ts';
@@ -13,7 +13,7 @@ import type { FakeVendor } from './vendor.ts';
 export function fakeRegistry(vendor: FakeVendor): Registry {
   const artifact = (name: string, version: string): FakeArtifact => {
     const found = vendor.artifacts.get(`${name}@${version}`);
-    if (found === undefined) throw new HyperSyncError('HS-1001', `the fake registry has no ${name}@${version}`);
+    if (found === undefined) throw new HyperSyncError(codes.unexpected, `the fake registry has no ${name}@${version}`);
     vendor.requests.push(`${name}@${version}`);
     return found;
   };

@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { Guarantee, MechanismPlugin, Micros, NodeId, Op, ReadLevel } from '@hypersync/interface';
 import type { ScriptNode } from './script-node.ts';
 import { ScriptWorld } from './script-world.ts';
@@ -267,5 +267,5 @@ function timeOf(word = ''): Micros {
 }
 
 function fail(what: string): never {
-  throw new HyperSyncError('HS-2104', what);
+  throw new HyperSyncError(codes.invalidSimulationOptions, what);
 }

@@ -1,4 +1,4 @@
-import { toHex, HyperSyncError } from '@hypersync/base';
+import { codes, toHex, HyperSyncError } from '@hypersync/base';
 import {
   wantsClock,
   type Effects,
@@ -248,7 +248,8 @@ export class ScriptWorld<G extends Guarantee> {
   /** Until nothing is under way; time stands still. */
   deliverAll(): void {
     for (let events = 0; this.#mail.length > 0; events++) {
-      if (events === MOST_EVENTS) throw new HyperSyncError('HS-2104', `after ${events} messages there are still more`);
+      if (events === MOST_EVENTS)
+        throw new HyperSyncError(codes.invalidSimulationOptions, `after ${events} messages there are still more`);
       this.deliver(this.#mail[0]!);
     }
   }
@@ -282,7 +283,8 @@ export class ScriptWorld<G extends Guarantee> {
   advance(micros: Micros, delivering: boolean): void {
     const end = this.now + micros;
     for (let events = 0; ; events++) {
-      if (events === MOST_EVENTS) throw new HyperSyncError('HS-2104', `more than ${events} events in ${micros} us`);
+      if (events === MOST_EVENTS)
+        throw new HyperSyncError(codes.invalidSimulationOptions, `more than ${events} events in ${micros} us`);
       const timer = this.#nextTimer();
       const letter = delivering ? this.#mail[0] : undefined;
       const next = Math.min(timer?.at ?? Number.POSITIVE_INFINITY, letter?.at ?? Number.POSITIVE_INFINITY);

@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 
 /** One command of a golden script with the output that stands below it. */
 export interface ScriptStep {
@@ -41,7 +41,8 @@ export function parseScript(
 /** Words apart by blanks; `"..."` is one word, blanks and all. */
 function wordsOf(line: string, where: string): string[] {
   const words = line.match(/"[^"]*"|[^\s"]+/g) ?? [];
-  if ((line.match(/"/g) ?? []).length % 2 === 1) throw new HyperSyncError('HS-2104', `${where}: a " is not closed`);
+  if ((line.match(/"/g) ?? []).length % 2 === 1)
+    throw new HyperSyncError(codes.invalidSimulationOptions, `${where}: a " is not closed`);
   return words.map((word) => (word.startsWith('"') ? word.slice(1, -1) : word));
 }
 

@@ -1,4 +1,4 @@
-import { HyperSyncError, toHex } from '@hypersync/base';
+import { codes, HyperSyncError, toHex } from '@hypersync/base';
 import type { Decision, Op, Position } from '@hypersync/interface';
 import type { SimNode } from '../simulator/node.ts';
 import type { Operation } from '../simulator/operations.ts';
@@ -42,7 +42,10 @@ export class ApproximateJudge implements Judge<G> {
 
   constructor(world: JudgedWorld<G>) {
     if (world.space === null)
-      throw new HyperSyncError('HS-2104', 'approximate agreement is judged in a space: give one to the simulation');
+      throw new HyperSyncError(
+        codes.invalidSimulationOptions,
+        'approximate agreement is judged in a space: give one to the simulation',
+      );
     this.#world = world;
     this.#space = world.space;
   }

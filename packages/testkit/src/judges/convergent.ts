@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { ConvergentOp, Decision, Op, Position } from '@hypersync/interface';
 import type { SimNode } from '../simulator/node.ts';
 import { SWEEP_CLIENT, type Operation } from '../simulator/operations.ts';
@@ -41,7 +41,7 @@ export class ConvergentJudge implements Judge<G> {
     const usable = this.#kinds.filter((kind) => kind !== 'mutate');
     if (usable.length === 0)
       throw new HyperSyncError(
-        'HS-2104',
+        codes.invalidSimulationOptions,
         'only `mutate` is on offer: give the workload an `operation` that builds one',
       );
     const kind = usable[operation.id % 4 === 0 ? usable.length - 1 : 0];

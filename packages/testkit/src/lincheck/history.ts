@@ -1,4 +1,4 @@
-import { HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
 
 export type OperationKind = 'read' | 'write' | 'cas' | 'append';
 
@@ -40,7 +40,10 @@ const NEWLINE = 0x0a;
  */
 export function parseHistory(bytes: Uint8Array): RecordedOperation[] {
   if (bytes.length > LIMITS.historyBytes)
-    throw new HyperSyncError('HS-1008', `the history has ${bytes.length} bytes, more than ${LIMITS.historyBytes}.`);
+    throw new HyperSyncError(
+      codes.limitExceeded,
+      `the history has ${bytes.length} bytes, more than ${LIMITS.historyBytes}.`,
+    );
   const operations: RecordedOperation[] = [];
   let line = 0;
   for (let start = 0; start < bytes.length;) {
@@ -110,5 +113,5 @@ function nameOf(fields: Fields, what: 'client' | 'key', line: number): string {
 }
 
 function wrong(line: number, what: string): never {
-  throw new HyperSyncError('HS-2105', `line ${line}: ${what}`, { details: { line } });
+  throw new HyperSyncError(codes.invalidHistoryLine, `line ${line}: ${what}`, { details: { line } });
 }

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 import { readFileSync } from 'node:fs';
-import { HyperSyncError, systemClock } from '@hypersync/base';
+import { codes, HyperSyncError, systemClock } from '@hypersync/base';
 import { runLincheck } from './program.ts';
 
 process.exitCode = runLincheck({
@@ -12,7 +12,7 @@ process.exitCode = runLincheck({
     try {
       return readFileSync(path === '-' ? 0 : path);
     } catch (cause) {
-      throw new HyperSyncError('HS-1004', `${path}: ${(cause as Error).message}`, { cause });
+      throw new HyperSyncError(codes.fileUnreadable, `${path}: ${(cause as Error).message}`, { cause });
     }
   },
 });

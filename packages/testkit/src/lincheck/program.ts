@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util';
-import { errorFrom, HyperSyncError, isHyperSyncError, type Clock, type ExitCode } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, isHyperSyncError, type Clock, type ExitCode } from '@hypersync/base';
 import { checkHistory, type HistoryVerdict } from './check.ts';
 import { drawCounterexample, nameOf } from './diagram.ts';
 import { parseHistory } from './history.ts';
@@ -67,7 +67,7 @@ export function runLincheck(world: Surroundings): ExitCode {
 
 function parse(argv: readonly string[]): Options | 'help' {
   const usage = (what: string): HyperSyncError =>
-    new HyperSyncError('HS-1002', `${what} See hypersync-lincheck --help.`);
+    new HyperSyncError(codes.invalidUsage, `${what} See hypersync-lincheck --help.`);
   let parsed;
   try {
     parsed = parseArgs({

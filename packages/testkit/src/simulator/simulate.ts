@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { Guarantee } from '@hypersync/interface';
 import {
   FAULT_KINDS,
@@ -19,13 +19,13 @@ import { World } from './world.ts';
 export function simulate<G extends Guarantee>(options: SimulationOptions<G>): SimulationReport {
   const report = runSimulation(options);
   if (report.violation !== null)
-    throw new HyperSyncError('HS-2102', tellStory(options, report.violation), {
+    throw new HyperSyncError(codes.simulationViolation, tellStory(options, report.violation), {
       details: { seed: options.seed, kind: report.violation.kind },
     });
   const idle = unusedFaults(options, report);
   if (idle.length > 0)
     throw new HyperSyncError(
-      'HS-2103',
+      codes.simulationInconclusive,
       `seed ${options.seed}: ${idle.join(', ')} never happened, so passing means nothing`,
     );
   return report;
@@ -45,7 +45,7 @@ export function execute<G extends Guarantee>(
   const problems = options.plugin.validateConfig(options.config ?? {}, size);
   if (problems.length > 0)
     throw new HyperSyncError(
-      'HS-2104',
+      codes.invalidSimulationOptions,
       `${options.plugin.descriptor.id} refuses the configuration: ${JSON.stringify(problems)}`,
     );
   const world = new World(options, telling);

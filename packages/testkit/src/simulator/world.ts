@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { FaultBounds, Guarantee, Input, Member, Micros, Op, Position } from '@hypersync/interface';
 import { Prng, WeightTable } from '@hypersync/consensus-kit';
 import type { ApproximateSpace } from '../judges/approximate-space.ts';
@@ -296,10 +296,11 @@ export function toleratedWeight({ safety, liveness }: FaultBounds, members: read
 function membersOf(options: SimulationOptions): readonly Member[] {
   const { nodes, members, attackers = [] } = options;
   if ((nodes === undefined) === (members === undefined))
-    throw new HyperSyncError('HS-2104', 'give either nodes or members to the simulation');
+    throw new HyperSyncError(codes.invalidSimulationOptions, 'give either nodes or members to the simulation');
   const all = members ?? Array.from({ length: nodes! }, (_, i) => ({ id: `n${i + 1}`, weight: 1 }));
   if (all.length < 1 || all.length > 200)
-    throw new HyperSyncError('HS-2104', `a simulation has 1 to 200 nodes, not ${all.length}`);
-  if (attackers.length >= all.length) throw new HyperSyncError('HS-2104', 'at least one node must be honest');
+    throw new HyperSyncError(codes.invalidSimulationOptions, `a simulation has 1 to 200 nodes, not ${all.length}`);
+  if (attackers.length >= all.length)
+    throw new HyperSyncError(codes.invalidSimulationOptions, 'at least one node must be honest');
   return new WeightTable(all).members;
 }

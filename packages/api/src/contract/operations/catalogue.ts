@@ -1,3 +1,4 @@
+import { codes } from '@hypersync/base';
 import type { Operation, Parameter } from '../operation.ts';
 
 const TIER: Parameter = {
@@ -40,7 +41,7 @@ export const CATALOGUE = {
     role: 'read',
     parameters: { tier: TIER },
     answers: { 200: { description: 'What it offers and demands.', schema: 'Tier' } },
-    errors: ['HS-1101'],
+    errors: [codes.unknownTier],
   },
   listMechanisms: {
     method: 'GET',
@@ -50,7 +51,7 @@ export const CATALOGUE = {
     role: 'read',
     parameters: { tier: TIER },
     answers: { 200: { description: 'All of them, installed here or not.', schema: 'TierMechanisms' } },
-    errors: ['HS-1101'],
+    errors: [codes.unknownTier],
   },
   getMechanism: {
     method: 'GET',
@@ -60,7 +61,7 @@ export const CATALOGUE = {
     role: 'read',
     parameters: { mechanism: MECHANISM },
     answers: { 200: { description: 'With the defaults of the installed tier.', schema: 'MechanismInfo' } },
-    errors: ['HS-1102'],
+    errors: [codes.unknownMechanism],
   },
   validateConfiguration: {
     method: 'POST',
@@ -73,7 +74,7 @@ export const CATALOGUE = {
     body: { schema: 'ConfigurationToValidate', example: { config: { electionTimeoutMs: 500 }, nodes: 5 } },
     guards: ['tier'],
     answers: { 200: { description: 'Also for one that would be refused.', schema: 'Validation' } },
-    errors: ['HS-1102'],
+    errors: [codes.unknownMechanism],
   },
   compareMechanisms: {
     method: 'GET',
@@ -86,7 +87,7 @@ export const CATALOGUE = {
       nodes: query('Size of the cluster; default: the smallest that all can do.', whole(1), 5),
     },
     answers: { 200: { description: 'With measured costs.', schema: 'Comparison' } },
-    errors: ['HS-1102'],
+    errors: [codes.unknownMechanism],
   },
   recommendMechanism: {
     method: 'GET',
@@ -113,6 +114,6 @@ export const CATALOGUE = {
       tier: query('The tier at hand.', { type: 'string', maxLength: 40 }, 'pro'),
     },
     answers: { 200: { description: 'The best first, with reasons.', schema: 'Recommendation' } },
-    errors: ['HS-1101'],
+    errors: [codes.unknownTier],
   },
 } as const satisfies Readonly<Record<string, Operation>>;

@@ -1,3 +1,4 @@
+import { codes } from '@hypersync/base';
 import type { Operation } from '../operation.ts';
 
 const EVENTS = {
@@ -15,7 +16,7 @@ export const CLUSTER = {
     summary: 'What this node knows of itself and its cluster',
     role: 'read',
     answers: { 200: { description: 'Also where the mechanism does not run: `fault` says why.', schema: 'Cluster' } },
-    errors: ['HS-2311', 'HS-2020'],
+    errors: [codes.nodeNotReady, codes.nodeNotRunning],
   },
   getMechanismInUse: {
     method: 'GET',
@@ -24,7 +25,7 @@ export const CLUSTER = {
     summary: 'The current mechanism',
     role: 'read',
     answers: { 200: { description: 'With its whole configuration.', schema: 'CurrentMechanism' } },
-    errors: ['HS-2311', 'HS-2020'],
+    errors: [codes.nodeNotReady, codes.nodeNotRunning],
   },
   selectMechanism: {
     method: 'PUT',
@@ -38,7 +39,14 @@ export const CLUSTER = {
     idempotent: 'node',
     guards: ['tier', 'resources'],
     answers: { 200: { description: 'Selected.', schema: 'Selected' } },
-    errors: ['HS-2308', 'HS-2015', 'HS-2020', 'HS-2027', 'HS-2056', 'HS-2311'],
+    errors: [
+      codes.migrationRequired,
+      codes.invalidMechanismConfig,
+      codes.nodeNotRunning,
+      codes.storageFailed,
+      codes.memberCannotSign,
+      codes.nodeNotReady,
+    ],
   },
   listMembers: {
     method: 'GET',
@@ -47,7 +55,7 @@ export const CLUSTER = {
     summary: 'Who takes part',
     role: 'read',
     answers: { 200: { description: 'With what this node sees of each.', schema: 'Members' } },
-    errors: ['HS-2311', 'HS-2020'],
+    errors: [codes.nodeNotReady, codes.nodeNotRunning],
   },
   getLeader: {
     method: 'GET',
@@ -56,7 +64,7 @@ export const CLUSTER = {
     summary: 'Who leads',
     role: 'read',
     answers: { 200: { description: 'As the mechanism of this node says.', schema: 'Leader' } },
-    errors: ['HS-2311', 'HS-2020'],
+    errors: [codes.nodeNotReady, codes.nodeNotRunning],
   },
   getActivity: {
     method: 'GET',
@@ -65,7 +73,7 @@ export const CLUSTER = {
     summary: 'Decisions and latency of the last five minutes, second by second',
     role: 'read',
     answers: { 200: { description: 'Quiet seconds included.', schema: 'Activity' } },
-    errors: ['HS-2311'],
+    errors: [codes.nodeNotReady],
   },
   listEvents: {
     method: 'GET',
@@ -84,7 +92,7 @@ export const CLUSTER = {
       },
     },
     answers: { 200: EVENTS },
-    errors: ['HS-2311', 'HS-2305'],
+    errors: [codes.nodeNotReady, codes.rateLimited],
   },
   getMigration: {
     method: 'GET',
@@ -93,7 +101,7 @@ export const CLUSTER = {
     summary: 'How far a migration is',
     role: 'read',
     answers: { 200: { description: 'As this node sees it.', schema: 'Migration' } },
-    errors: ['HS-2311', 'HS-2020'],
+    errors: [codes.nodeNotReady, codes.nodeNotRunning],
   },
   planMigration: {
     method: 'POST',
@@ -105,7 +113,14 @@ export const CLUSTER = {
     body: { schema: 'MigrationTarget', example: { mechanism: 'paxos' } },
     guards: ['tier', 'resources'],
     answers: { 200: { description: 'Also for one that cannot be.', schema: 'MigrationPlan' } },
-    errors: ['HS-1102', 'HS-2311', 'HS-2020', 'HS-2021', 'HS-2052', 'HS-2054'],
+    errors: [
+      codes.unknownMechanism,
+      codes.nodeNotReady,
+      codes.nodeNotRunning,
+      codes.clusterStopped,
+      codes.nodeNotInCluster,
+      codes.migrationSuperseded,
+    ],
   },
   cancelMigration: {
     method: 'POST',
@@ -115,7 +130,7 @@ export const CLUSTER = {
     description: 'Possible while the members are being asked; once the epoch ends, the way back is another migration.',
     role: 'admin',
     answers: { 200: { description: 'Whether there was one to give up.', schema: 'Cancelled' } },
-    errors: ['HS-2311', 'HS-2020', 'HS-2027'],
+    errors: [codes.nodeNotReady, codes.nodeNotRunning, codes.storageFailed],
   },
   startMigration: {
     method: 'POST',
@@ -130,20 +145,20 @@ export const CLUSTER = {
     guards: ['tier', 'resources'],
     answers: { 200: { description: 'The cluster goes on in this epoch.', schema: 'Migrated' } },
     errors: [
-      'HS-1102',
-      'HS-2015',
-      'HS-2017',
-      'HS-2018',
-      'HS-2020',
-      'HS-2021',
-      'HS-2027',
-      'HS-2052',
-      'HS-2053',
-      'HS-2054',
-      'HS-2055',
-      'HS-2057',
-      'HS-2311',
-      'HS-2315',
+      codes.unknownMechanism,
+      codes.invalidMechanismConfig,
+      codes.requestTimeout,
+      codes.operationRejected,
+      codes.nodeNotRunning,
+      codes.clusterStopped,
+      codes.storageFailed,
+      codes.nodeNotInCluster,
+      codes.migrationNotPossible,
+      codes.migrationSuperseded,
+      codes.migrationNeedsConsent,
+      codes.migrationCancelled,
+      codes.nodeNotReady,
+      codes.staleEpoch,
     ],
   },
 } as const satisfies Readonly<Record<string, Operation>>;

@@ -1,7 +1,16 @@
-import { LIMITS } from '@hypersync/base';
+import { codes, LIMITS } from '@hypersync/base';
 import type { Operation } from '../operation.ts';
 
-const CALL_ERRORS = ['HS-1008', 'HS-2017', 'HS-2018', 'HS-2019', 'HS-2020', 'HS-2021', 'HS-2052', 'HS-2311'] as const;
+const CALL_ERRORS = [
+  codes.limitExceeded,
+  codes.requestTimeout,
+  codes.operationRejected,
+  codes.unsupportedOperation,
+  codes.nodeNotRunning,
+  codes.clusterStopped,
+  codes.nodeNotInCluster,
+  codes.nodeNotReady,
+] as const;
 
 /** What the cluster holds. */
 export const DATA = {
@@ -16,7 +25,7 @@ export const DATA = {
     body: { schema: 'Proposal', example: { key: 'color', value: 'blue' } },
     idempotent: 'cluster',
     answers: { 200: { description: 'Decided.', schema: 'Committed' } },
-    errors: [...CALL_ERRORS, 'HS-2058', 'HS-2060'],
+    errors: [...CALL_ERRORS, codes.writeOutcomeUnknown, codes.stateFull],
   },
   read: {
     method: 'GET',
@@ -55,7 +64,7 @@ export const DATA = {
     description: 'A line of JSON for each key; the last line counts and digests all before it.',
     role: 'admin',
     answers: { 200: { description: 'No older than the request.', schema: null, type: 'application/x-ndjson' } },
-    errors: [...CALL_ERRORS, 'HS-2027'],
+    errors: [...CALL_ERRORS, codes.storageFailed],
   },
   watchDecisions: {
     method: 'GET',
@@ -74,6 +83,6 @@ export const DATA = {
       },
     },
     answers: { 200: { description: 'As this node delivers them.', schema: null, stream: 'Decision' } },
-    errors: ['HS-2311', 'HS-2305', 'HS-2020'],
+    errors: [codes.nodeNotReady, codes.rateLimited, codes.nodeNotRunning],
   },
 } as const satisfies Readonly<Record<string, Operation>>;

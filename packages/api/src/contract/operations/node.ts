@@ -1,3 +1,4 @@
+import { codes } from '@hypersync/base';
 import type { Operation } from '../operation.ts';
 
 const plain = (type: string, description: string) => ({ 200: { description, schema: null, type } }) as const;
@@ -27,7 +28,7 @@ export const NODE = {
     summary: 'Whether the node has started',
     role: null,
     answers: { 200: { description: 'It has.', schema: 'Health' } },
-    errors: ['HS-2311'],
+    errors: [codes.nodeNotReady],
   },
   readyz: {
     method: 'GET',
@@ -36,7 +37,7 @@ export const NODE = {
     summary: 'Whether requests should be sent here',
     role: null,
     answers: { 200: { description: 'They should.', schema: 'Health' } },
-    errors: ['HS-2311'],
+    errors: [codes.nodeNotReady],
   },
   leaderz: {
     method: 'GET',
@@ -45,7 +46,7 @@ export const NODE = {
     summary: 'Whether this node leads: for balancers that send writes to the leader',
     role: null,
     answers: { 200: { description: 'It does.', schema: 'Health' } },
-    errors: ['HS-2311'],
+    errors: [codes.nodeNotReady],
   },
   getMetrics: {
     method: 'GET',
@@ -62,7 +63,12 @@ export const NODE = {
     summary: 'What a code means: where the type of a problem leads',
     role: null,
     parameters: {
-      code: { in: 'path', description: 'HS-nnnn.', schema: { type: 'string', maxLength: 16 }, example: 'HS-2017' },
+      code: {
+        in: 'path',
+        description: 'HS-nnnn.',
+        schema: { type: 'string', maxLength: 16 },
+        example: codes.requestTimeout,
+      },
     },
     answers: { 200: { description: 'Why it happens, and what to do.', schema: 'ErrorInfo' } },
   },

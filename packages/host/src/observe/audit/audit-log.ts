@@ -1,4 +1,4 @@
-import { canonicalJsonBytes, HyperSyncError, LIMITS, sha256Hex, toUtf8, type JsonValue } from '@hypersync/base';
+import { canonicalJsonBytes, codes, HyperSyncError, LIMITS, sha256Hex, toUtf8, type JsonValue } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { NodeEvent } from '../../node/node-event.ts';
 import type { LogFile, LogFiles } from '../../storage/log-files.ts';
@@ -135,7 +135,7 @@ export class AuditLog {
     const isTaken = this.#append(act);
     await this.#writing;
     if (this.#problem !== null) throw this.#problem;
-    if (!isTaken) throw new HyperSyncError('HS-2027', `Too many entries wait for ${this.#place.path}.`);
+    if (!isTaken) throw new HyperSyncError(codes.storageFailed, `Too many entries wait for ${this.#place.path}.`);
   }
 
   /** For what has happened already: nobody waits for the disk. */

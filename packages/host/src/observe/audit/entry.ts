@@ -1,4 +1,13 @@
-import { canonicalJson, HyperSyncError, LIMITS, parseJson, sha256Hex, toUtf8, type JsonValue } from '@hypersync/base';
+import {
+  canonicalJson,
+  codes,
+  HyperSyncError,
+  LIMITS,
+  parseJson,
+  sha256Hex,
+  toUtf8,
+  type JsonValue,
+} from '@hypersync/base';
 
 /** One line of the audit log. */
 export interface AuditEntry {
@@ -32,11 +41,13 @@ export function readEntry(line: Uint8Array, source: string): AuditEntry {
   try {
     entry = parseJson(line, { maxBytes: LIMITS.auditLineBytes, maxDepth: 8, source }) as unknown as AuditEntry;
   } catch (cause) {
-    throw new HyperSyncError('HS-2081', `${source} is no entry: ${(cause as Error).message}`, { cause });
+    throw new HyperSyncError(codes.auditLogModified, `${source} is no entry: ${(cause as Error).message}`, { cause });
   }
   const { hash, ...rest } = Object(entry) as AuditEntry;
   if (hash === hashOf(rest)) return entry;
-  throw new HyperSyncError('HS-2081', `${source} was changed: its hash is another.`, { details: { source } });
+  throw new HyperSyncError(codes.auditLogModified, `${source} was changed: its hash is another.`, {
+    details: { source },
+  });
 }
 
 function hashOf(entry: Omit<AuditEntry, 'hash'>): string {

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { HyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { LogFiles } from '../../storage/log-files.ts';
 import { storageError } from '../../storage/storage-error.ts';
 import { readEntry, type AuditEntry } from './entry.ts';
@@ -38,15 +38,21 @@ export async function linesOf(
     bytes = await files.read(path, LIMITS.auditFileBytes + LIMITS.auditLineBytes);
   } catch (thrown) {
     if ((thrown as NodeJS.ErrnoException).code === 'EFBIG')
-      throw new HyperSyncError('HS-2081', `${path} is larger than any file of an audit log.`, { cause: thrown });
+      throw new HyperSyncError(codes.auditLogModified, `${path} is larger than any file of an audit log.`, {
+        cause: thrown,
+      });
     throw storageError(thrown, `Reading ${path}`);
   }
   // Of a write that a power cut tore, a later part may be there without an earlier one: then there are zeros between.
   const hole = bytes.indexOf(0);
   if (hole >= 0 && bytes.length - hole > WRITE_BYTES + LIMITS.auditLineBytes)
-    throw new HyperSyncError('HS-2081', `${path} has lost what was at byte ${hole}, long before its end.`, {
-      hint: 'Check the disk. Move the folder audit aside and keep it; the node then begins a new log.',
-    });
+    throw new HyperSyncError(
+      codes.auditLogModified,
+      `${path} has lost what was at byte ${hole}, long before its end.`,
+      {
+        hint: 'Check the disk. Move the folder audit aside and keep it; the node then begins a new log.',
+      },
+    );
   if (hole >= 0) bytes = bytes.subarray(0, hole);
   const lines: Uint8Array[] = [];
   let start = 0;

@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { LogFiles } from '../../storage/log-files.ts';
 import { nodeLogFiles } from '../../storage/node-log-files.ts';
 import type { AuditHead } from './audit-log.ts';
@@ -43,7 +43,10 @@ export async function verifyAudit(
       const source = `${path}:${i + 1}`;
       const entry = readEntry(line, source);
       if (i === 0 && path !== auditFile(directory, entry.number))
-        throw new HyperSyncError('HS-2081', `${path} begins with entry ${entry.number}: those before it were removed.`);
+        throw new HyperSyncError(
+          codes.auditLogModified,
+          `${path} begins with entry ${entry.number}: those before it were removed.`,
+        );
       if (found.entries === 0) head = { number: entry.number - 1, hash: firstBefore(entry, source) };
       follow(head, entry, source);
       head = { number: entry.number, hash: entry.hash };
@@ -59,7 +62,7 @@ export async function verifyAudit(
   }
   if (!met)
     throw new HyperSyncError(
-      'HS-2081',
+      codes.auditLogModified,
       `${directory} has no entry ${known?.number} with the hash that was written down.`,
     );
   return { ...found, head, events };
@@ -68,13 +71,17 @@ export async function verifyAudit(
 /** The first entry of all has nothing before it; where older files were archived, the first one here names their last. */
 function firstBefore({ number, previous }: AuditEntry, source: string): string {
   if (number > 1 || previous === NOTHING_BEFORE) return previous;
-  throw new HyperSyncError('HS-2081', `${source} is the first entry, and names one before it.`);
+  throw new HyperSyncError(codes.auditLogModified, `${source} is the first entry, and names one before it.`);
 }
 
 function follow(head: AuditHead, { number, previous }: AuditEntry, source: string): void {
   if (number === head.number + 1 && previous === head.hash) return;
   const what = number === head.number + 1 ? 'does not follow the entry before it' : `follows entry ${head.number}`;
-  throw new HyperSyncError('HS-2081', `${source}, entry ${number}, ${what}: something was changed, removed or added.`, {
-    details: { source, number },
-  });
+  throw new HyperSyncError(
+    codes.auditLogModified,
+    `${source}, entry ${number}, ${what}: something was changed, removed or added.`,
+    {
+      details: { source, number },
+    },
+  );
 }

@@ -1,4 +1,4 @@
-import { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { ConvergentOp } from '@hypersync/interface';
 import type { ExploreOptions } from '../explore.ts';
 import { ApproximatePromises } from './approximate.ts';
@@ -26,7 +26,10 @@ export function promisesOf({ plugin, operations, space, config = {}, nodes }: Ex
       );
     case 'approximate':
       if (space === undefined)
-        throw new HyperSyncError('HS-2104', 'approximate agreement is judged in a space: give one to the explorer');
+        throw new HyperSyncError(
+          codes.invalidSimulationOptions,
+          'approximate agreement is judged in a space: give one to the explorer',
+        );
       return new ApproximatePromises(space(config, nodes), nodes);
   }
 }
