@@ -1,7 +1,7 @@
 // `npm run quickstart`: the project's main job once, with the real programs as real processes and nothing but this checkout.
 // `-- --keep` leaves registry and installation for play.
 import { join } from 'node:path';
-import { freePort } from '../packages/network/src/free-port.ts';
+import { freePort } from '../packages/network/src/primitives/free-port.ts';
 import { flipOneBit, json, makeChain, mustEnd, StepFailed, type Chain } from './quickstart/chain.ts';
 import { freshPlace, keepRegistry, PLACE, stopKeptRegistry } from './quickstart/place.ts';
 import { realCluster } from './quickstart/processes.ts';

@@ -1,6 +1,6 @@
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
-import { freePort } from '../../packages/network/src/free-port.ts';
+import { freePort } from '../../packages/network/src/primitives/free-port.ts';
 import { json, mustEnd, type Chain } from './chain.ts';
 import { PLACE } from './place.ts';
 import { startServer } from './programs.ts';

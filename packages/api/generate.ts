@@ -9,4 +9,4 @@ const write = (name: string, text: string): void => writeFileSync(new URL(name, 
 
 write('openapi.json', `${JSON.stringify(openApi31(), null, 2)}\n`);
 write('openapi-3.0.json', `${JSON.stringify(openApi30(), null, 2)}\n`);
-write('src/dashboard-files.ts', buildDashboard());
+write('src/generated/dashboard-files.ts', buildDashboard());

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer, Socket, type Server } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
-import { freePort } from '../../packages/network/src/free-port.ts';
+import { freePort } from '../../packages/network/src/primitives/free-port.ts';
 
 export const LOOPBACK = '127.0.0.1';
 /** Under way in one direction; with more the sender has to wait, as for a window of TCP. */

@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { CHECKOUT, startServer, type Finished } from '../../deployment/quickstart/programs.ts';
-import { freePort } from '../../packages/network/src/free-port.ts';
+import { freePort } from '../../packages/network/src/primitives/free-port.ts';
 import { removeTree } from '../e2e/shared.ts';
 import { stockTools, type Tools } from './tools.ts';
 

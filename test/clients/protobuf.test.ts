@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { generatedCode } from './protobuf.ts';
 
-it('the code generated from the .proto files is that of their present text', () => {
-  const made = generatedCode();
-  expect(made.size).toBe(2);
-  for (const [path, text] of made)
+it('the code generated from the .proto files is up to date', () => {
+  const generated = generatedCode();
+  expect(generated.size).toBe(2);
+  for (const [path, text] of generated)
     expect(readFileSync(path, 'utf8') === text, `run node test/clients/protobuf.ts for ${path}`).toBe(true);
 });

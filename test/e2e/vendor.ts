@@ -9,7 +9,7 @@ import { systemClock } from '@hypersync/base';
 import { loadCatalog } from '@hypersync/manifest';
 import { issueCertificates } from '@hypersync/network';
 import { secretOf } from '@hypersync/registry-client';
-import { freePort } from '../../packages/network/src/free-port.ts';
+import { freePort } from '../../packages/network/src/primitives/free-port.ts';
 import { publish } from '../../packages/publisher/src/publish.ts';
 import { openWorkspace } from '../../packages/publisher/src/workspace.ts';
 import { madeOnce, removeTree } from './shared.ts';

@@ -5,8 +5,9 @@ import { copyFileSync, cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { discover, type DiscoveredPeer } from '../../../packages/network/src/discovery.ts';
-import { kubernetesSource } from '../../../packages/network/src/kubernetes-source.ts';
+import { discover } from '../../../packages/network/src/discovery/discovery.ts';
+import type { DiscoveredPeer } from '../../../packages/network/src/discovery/source.ts';
+import { kubernetesSource } from '../../../packages/network/src/discovery/kubernetes.ts';
 import { CHART, isInstalled, ROOM } from '../programs.ts';
 import { ControlPlane, eventually } from './control-plane.ts';
 

@@ -6,7 +6,7 @@ import type { Catalog } from '@hypersync/manifest';
 import type { ClientToken, Refusal } from '@hypersync/network';
 import type { FastifyInstance } from 'fastify';
 import type { Selection, Surroundings } from './call.ts';
-import { Doorkeeper } from './doorkeeper.ts';
+import { Doorkeeper } from './auth.ts';
 import { safeListenAddress } from './listen.ts';
 import { createServer, secureContext } from './server.ts';
 import { Streams } from './streams.ts';

@@ -1,7 +1,7 @@
 import { sha256Hex, toUtf8 } from '@hypersync/base';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { gzipSync } from 'node:zlib';
-import { DASHBOARD_FILES } from './dashboard-files.ts';
+import { DASHBOARD_FILES } from './generated/dashboard-files.ts';
 
 const TYPES: Readonly<Record<string, string>> = {
   html: 'text/html',

@@ -6,7 +6,7 @@ import { Plain, type Call, type Handler, type Surroundings } from './call.ts';
 import { Checks } from './contract/checks.ts';
 import type { Operation } from './contract/operation.ts';
 import { OPERATIONS, type OperationId } from './contract/operations/index.ts';
-import type { Doorkeeper } from './doorkeeper.ts';
+import type { Doorkeeper } from './auth.ts';
 import { guard } from './guards.ts';
 import { Repetitions } from './idempotency.ts';
 import type { ApiLogger, TlsTexts } from './open-api.ts';

@@ -23,5 +23,5 @@ it.each([
 });
 
 it('the dashboard that is served is the one in `src/dashboard` (run `npm run docs`)', () => {
-  expect(committed('src/dashboard-files.ts')).toBe(buildDashboard());
+  expect(committed('src/generated/dashboard-files.ts')).toBe(buildDashboard());
 });

@@ -2,7 +2,7 @@ import type { Selection } from '@hypersync/api';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { checkNodes, demandKeys, judgeConfig, type Host } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/manifest';
-import { hasEpochs } from './data-folder.ts';
+import { hasEpochs } from './data-directory.ts';
 
 /**
  * Refuses a mechanism that would keep this node from starting; the plugin itself judges its configuration. Throws HS-2012 to HS-2016,

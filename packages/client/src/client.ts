@@ -27,8 +27,8 @@ import {
   type ProposeRequest,
 } from '@hypersync/network';
 import { FollowLeader, sendsOn } from './follow-leader.ts';
-import { SeveralNodes } from './several-nodes.ts';
-import { SteadyWatch, type WatchNews } from './steady-watch.ts';
+import { SeveralNodes } from './byzantine-connection.ts';
+import { SteadyWatch, type WatchNews } from './resumable-watch.ts';
 import { bytesOf, comparisonOf, Value, type Writable } from './value.ts';
 
 export type ConnectOptions = ClientOptions & {

@@ -2,7 +2,7 @@
 import { Client, type ConnectOptions } from './client.ts';
 
 export { Client, type ConnectOptions, type Found, type WriteOptions, type Written } from './client.ts';
-export type { WatchNews } from './steady-watch.ts';
+export type { WatchNews } from './resumable-watch.ts';
 export { HyperSyncError, isHyperSyncError } from '@hypersync/base';
 export type { Place } from '@hypersync/network';
 export type { Position, ReadLevel, SessionToken } from '@hypersync/interface';

@@ -5,7 +5,7 @@ import { createNode, type NewNode, type Node } from '@hypersync/host';
 import { afterAll, expect, it } from 'vitest';
 import { handMadeHost } from '../../host/test/hand-made.ts';
 import { realMechanism } from '../../host/test/real.ts';
-import { freePort } from '../../network/src/free-port.ts';
+import { freePort } from '../../network/src/primitives/free-port.ts';
 import { Sum } from '../src/embedded-sum/sum.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'hypersync sum '));

@@ -1,33 +1,37 @@
 /** @file Authenticated messages between the members of a cluster, and the service that clients talk to. */
-export type { Greeting, PeerAddress, PeerState, Transport, TransportHandlers } from './transport.ts';
-export { MemoryNetwork } from './memory-network.ts';
-export { openTransport, type GrpcTransport, type TransportOptions } from './open-transport.ts';
-export { freePort } from './free-port.ts';
-export { issueCertificates, type IssuedCertificates, type KeyPair } from './certificates.ts';
-export { Refusals, type Refusal } from './refusals.ts';
-export { listenAddress } from './address.ts';
-export { memberTlsOptions, type ClientCredentials, type Credentials } from './credentials.ts';
-export type { TransportTime } from './time.ts';
-export type { DiscoverySource } from './discovery.ts';
-export { podApi, type KubernetesApi } from './kubernetes-source.ts';
-export { openClientService, type ClientService, type ClientServiceOptions } from './client-service.ts';
-export type { ClientHandler, ClientLimits } from './client-session.ts';
-export { certifiedClient, holderOf, type ClientToken } from './client-access.ts';
-export { connectClient, type ClientConnection, type ClientOptions, type NodeConnection } from './client-connection.ts';
-export { ROLES } from './client-messages.ts';
+export type { Greeting, PeerAddress, PeerState, Transport, TransportHandlers } from './peer/transport.ts';
+export { MemoryNetwork } from './peer/memory-network.ts';
+export { openTransport, type GrpcTransport, type TransportOptions } from './peer/open-transport.ts';
+export { freePort } from './primitives/free-port.ts';
+export { issueCertificates, type IssuedCertificates, type KeyPair } from './tls/certificates.ts';
+export { Refusals, type Refusal } from './primitives/refusals.ts';
+export { listenAddress } from './primitives/address.ts';
+export { memberTlsOptions, type ClientCredentials, type Credentials } from './tls/credentials.ts';
+export type { TransportTime } from './primitives/time.ts';
+export type { DiscoverySource } from './discovery/discovery.ts';
+export { podApi, type KubernetesApi } from './discovery/kubernetes.ts';
+export { openClientService, type ClientService, type ClientServiceOptions } from './rpc-server/service.ts';
+export type { ClientHandler, ClientLimits } from './rpc-server/session.ts';
+export { certifiedClient, holderOf, type ClientToken } from './rpc-server/auth.ts';
+export {
+  connectClient,
+  type ClientConnection,
+  type ClientOptions,
+  type NodeConnection,
+} from './rpc-client/connection.ts';
+export { ROLES } from './tls/identity.ts';
 export type {
-  ClientIdentity,
   ClientNews,
   CommittedAnswer,
   Place,
   ProposalKind,
   ProposeRequest,
   ReadRequest,
-  Role,
   ValuesAnswer,
-} from './client-messages.ts';
-export { SessionPool } from './session-pool.ts';
-export { decodeWrite, demandKey, encodeWrite, type KeyWrite } from './key-write.ts';
-export { Deadline, within, type Waiter } from './within.ts';
-export { OpenCalls } from './open-calls.ts';
-export { Places } from './places.ts';
+} from './rpc/messages.ts';
+export type { ClientIdentity, Role } from './tls/identity.ts';
+export { SessionPool } from './rpc-client/session-pool.ts';
+export { decodeWrite, demandKey, encodeWrite, type KeyWrite } from './rpc/key-write.ts';
+export { Deadline, within, type Waiter } from './primitives/deadline.ts';
+export { OpenCalls } from './primitives/pending-calls.ts';
+export { Places } from './grpc/connection-limiter.ts';

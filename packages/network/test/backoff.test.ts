@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { retryDelay } from '../src/backoff.ts';
+import { retryDelay } from '../src/primitives/backoff.ts';
 
 it('a retry comes at any moment up to a bound that doubles, so that those who lost the same peer do not come back together', () => {
   const drawn = (byte: number) => ({ bytes: (count: number) => new Uint8Array(count).fill(byte) });

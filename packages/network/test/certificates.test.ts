@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { fixedClock } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
 import { issueCertificates } from '../src/index.ts';
-import { nodeOf } from '../src/identity.ts';
+import { nodeOf } from '../src/tls/identity.ts';
 
 describe('issueCertificates', () => {
   it('issues to each node its id, hosts and addresses, signed by the authority', () => {

@@ -2,7 +2,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { dial } from '../src/grpc-dialer.ts';
+import { dial } from '../src/grpc/dialer.ts';
 
 describe.each([
   ['with TLS', {}],

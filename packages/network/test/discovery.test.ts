@@ -6,9 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { HyperSyncError } from '@hypersync/base';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { discover, type DiscoveredPeer, type Discovery, type DiscoverySource } from '../src/discovery.ts';
-import type { Names } from '../src/dns-source.ts';
-import { kubernetesSource, podApi } from '../src/kubernetes-source.ts';
+import { discover, type Discovery, type DiscoverySource } from '../src/discovery/discovery.ts';
+import type { DiscoveredPeer } from '../src/discovery/source.ts';
+import type { Names } from '../src/discovery/dns.ts';
+import { kubernetesSource, podApi } from '../src/discovery/kubernetes.ts';
 import { eventually, testCertificates } from './members.ts';
 
 const found: (readonly DiscoveredPeer[])[] = [];

@@ -1,10 +1,11 @@
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { encodeFrame, readFrame, type Beat, type Part } from '../src/frame.ts';
-import { Inbox } from '../src/inbox.ts';
-import { FRAME_PAYLOAD, Outbox } from '../src/outbox.ts';
-import { FrameSchema, PartSchema } from './peer_pb.ts';
+import { encodeFrame, readFrame, type Beat, type Part } from '../src/peer/frame.ts';
+import { Inbox } from '../src/peer/inbox.ts';
+import { Outbox } from '../src/peer/outbox.ts';
+import { FRAME_PAYLOAD } from '../src/grpc/frame-writer.ts';
+import { FrameSchema, PartSchema } from './generated/peer_pb.ts';
 
 /** What the hand-written reader makes of a frame; null where it is none. */
 function read(bytes: Uint8Array): { parts: Part[]; beat: Beat } | null {

@@ -3,12 +3,12 @@ import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { ErrorCode } from '@hypersync/base';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { memberTlsOptions, tlsOptions } from '../src/credentials.ts';
-import { encodeFrame, PART_OVERHEAD, readFrame, type Part } from '../src/frame.ts';
-import { dial, type Dialled } from '../src/grpc-dialer.ts';
-import { listen } from '../src/grpc-listener.ts';
+import { memberTlsOptions, tlsOptions } from '../src/tls/credentials.ts';
+import { encodeFrame, PART_OVERHEAD, readFrame, type Part } from '../src/peer/frame.ts';
+import { dial, type Dialled } from '../src/grpc/dialer.ts';
+import { listen } from '../src/grpc/listener.ts';
 import { issueCertificates } from '../src/index.ts';
-import { FRAME_PAYLOAD } from '../src/outbox.ts';
+import { FRAME_PAYLOAD } from '../src/grpc/frame-writer.ts';
 import { allConnected, credentialsOf, eventually, openMember, testAuthority, type Member } from './members.ts';
 
 const LIMITS = { queueBytes: 200_000, messageBytes: 100_000, connections: 20 };

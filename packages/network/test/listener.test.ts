@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { expect, it, onTestFinished } from 'vitest';
-import { tlsOptions } from '../src/credentials.ts';
-import { listen } from '../src/grpc-listener.ts';
+import { tlsOptions } from '../src/tls/credentials.ts';
+import { listen } from '../src/grpc/listener.ts';
 import { freePort } from '../src/index.ts';
 import { credentialsOf } from './members.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Outbox } from '../src/outbox.ts';
+import { Outbox } from '../src/peer/outbox.ts';
 
 it('a backlog of small messages does not keep the memory that each was part of', () => {
   const outbox = new Outbox(1 << 20);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { PhiAccrual } from '../src/phi-accrual.ts';
+import { PhiAccrual } from '../src/peer/phi-accrual.ts';
 
 /** The tail of the normal distribution by Simpson's rule: the paper's definition, computed another way. */
 function phiByIntegration(silence: number, mean: number, deviation: number): number {

@@ -3,8 +3,8 @@ import { connect } from 'node:tls';
 import { SUSPECT_PHI } from '@hypersync/interface';
 import { afterEach, expect, it } from 'vitest';
 import { issueCertificates, openTransport, type PeerState } from '../src/index.ts';
-import { WINDOW } from '../src/grpc-dialer.ts';
-import { systemTime, type TransportTime } from '../src/time.ts';
+import { WINDOW } from '../src/grpc/dialer.ts';
+import { systemTime, type TransportTime } from '../src/primitives/time.ts';
 import {
   allConnected,
   credentialsOf,

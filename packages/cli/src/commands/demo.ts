@@ -10,7 +10,7 @@ import { clusterFiles } from '../cluster-files.ts';
 import { aborted, whole, type Context } from '../context.ts';
 import { withInstallation } from '../installation.ts';
 import { table } from '../report.ts';
-import { usualMechanism } from '../usual-mechanism.ts';
+import { usualMechanism } from '../default-mechanism.ts';
 import { writeFiles } from './certs.ts';
 
 export interface DemoFlags {

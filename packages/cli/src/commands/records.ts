@@ -1,6 +1,6 @@
 import { verifyAudit } from '@hypersync/host';
 import { absolute, wrongUsage, type Context } from '../context.ts';
-import { dataDirOf } from '../data-folder.ts';
+import { dataDirOf } from '../data-directory.ts';
 import { ownNode } from '../endpoints.ts';
 
 export interface RecordFlags {

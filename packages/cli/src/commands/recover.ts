@@ -3,7 +3,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { recoverNode } from '@hypersync/host';
 import { foundersOf, offerOf, readConfiguration, type ConfigurationFlags } from '../configuration.ts';
 import { wrongUsage, type Context } from '../context.ts';
-import { dataDirOf, hasEpochs } from '../data-folder.ts';
+import { dataDirOf, hasEpochs } from '../data-directory.ts';
 import { withInstallation } from '../installation.ts';
 
 export interface RecoverFlags extends ConfigurationFlags {

@@ -17,7 +17,7 @@ import { checkMechanism } from '../check-mechanism.ts';
 import { checkStart } from '../check-start.ts';
 import { foundersOf, offerOf, readConfiguration, readCredentials, type ConfigurationFlags } from '../configuration.ts';
 import { aborted, type Context } from '../context.ts';
-import { dataDirOf } from '../data-folder.ts';
+import { dataDirOf } from '../data-directory.ts';
 import type { Environment } from '../environment.ts';
 import { openEventLog } from '../event-log.ts';
 import { withInstallation } from '../installation.ts';

@@ -3,7 +3,7 @@ import type { NodeConfiguration } from '@hypersync/manifest';
 import { checkMechanism } from '../check-mechanism.ts';
 import { findConfiguration, offerOf, offerOfVendor, readConfiguration } from '../configuration.ts';
 import { wrongUsage, type Context } from '../context.ts';
-import { dataDirOf } from '../data-folder.ts';
+import { dataDirOf } from '../data-directory.ts';
 import { withInstallation } from '../installation.ts';
 import { configuredSelection } from '../selection.ts';
 

@@ -1,0 +1,94 @@
+import { promises as dns } from 'node:dns';
+import { codes, errorFrom, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
+import { retryDelay } from '../primitives/backoff.ts';
+import { dnsSource, type Names } from './dns.ts';
+import { kubernetesSource, type KubernetesApi } from './kubernetes.ts';
+import { systemTime, type TransportTime } from '../primitives/time.ts';
+import type { DiscoveredPeer, PeerSource } from './source.ts';
+
+/** Where the addresses of members can be looked up. */
+export type DiscoverySource =
+  /** Every address (A, AAAA) of a name, all with this port. They come without ids. */
+  | { readonly kind: 'dns'; readonly name: string; readonly port: number }
+  /** SRV records, such as `_peers._tcp.hypersync.default.svc.cluster.local`; the first label of a target is the id. */
+  | { readonly kind: 'srv'; readonly name: string }
+  /** The pods behind a headless service; a pod's host name, or else its name, is the id. `port` is the port's name. */
+  | { readonly kind: 'kubernetes'; readonly service: string; readonly port: string; readonly api: KubernetesApi };
+
+export interface DiscoveryHandlers {
+  /** All of them, sorted by address: once at the beginning and again after each change. */
+  readonly found: (peers: readonly DiscoveredPeer[]) => void;
+  /** HS-2209, once for as long as it is the same. The last list stays as it was; it is tried again by itself. */
+  readonly failed: (error: HyperSyncError) => void;
+}
+
+export interface Discovery {
+  /** Somebody has to be reached: time to ask a source again that does not tell changes by itself. */
+  miss(): void;
+  stop(): void;
+}
+
+/** Follows a source until it is stopped. */
+export function discover(
+  source: DiscoverySource,
+  handlers: DiscoveryHandlers,
+  seams: { readonly time?: TransportTime; readonly random?: Random; readonly names?: Names } = {},
+): Discovery {
+  const { time = systemTime, random = systemRandom, names = dns } = seams;
+  const stop = new AbortController();
+  let wakeUp = (): void => {};
+  const pause = (ms: number): Promise<void> =>
+    new Promise((resolve) => {
+      if (stop.signal.aborted) return resolve();
+      const cancel = time.wake(time.monotonic() + ms * 1000, resolve);
+      wakeUp = () => {
+        cancel();
+        resolve();
+      };
+    });
+  let missing = Promise.withResolvers<void>();
+  const missed = async (): Promise<void> => {
+    await missing.promise;
+    missing = Promise.withResolvers();
+  };
+  const asked =
+    source.kind === 'kubernetes' ? kubernetesSource(source, pause) : dnsSource(source, names, pause, missed);
+  void follow(asked, handlers, stop.signal, (failures) => pause(retryDelay(failures, random)));
+  return {
+    miss: () => missing.resolve(),
+    stop() {
+      stop.abort();
+      wakeUp();
+      missing.resolve();
+    },
+  };
+}
+
+async function follow(
+  source: PeerSource,
+  { found, failed }: DiscoveryHandlers,
+  signal: AbortSignal,
+  backOff: (failures: number) => Promise<void>,
+): Promise<void> {
+  let known: string | null = null;
+  let told: string | null = null;
+  for (let failures = 0; !signal.aborted;) {
+    try {
+      const peers = inOrder(await source.list(signal));
+      if (signal.aborted) return;
+      if (known !== JSON.stringify(peers)) found(peers);
+      [known, told, failures] = [JSON.stringify(peers), null, 0];
+      await source.change(signal);
+    } catch (error) {
+      if (signal.aborted) return;
+      const message = `Members cannot be looked up: ${errorFrom(error).message}`;
+      if (message !== told) failed(new HyperSyncError(codes.discoveryFailed, message, { cause: error }));
+      told = message;
+      await backOff(failures++);
+    }
+  }
+}
+
+function inOrder(peers: readonly DiscoveredPeer[]): readonly DiscoveredPeer[] {
+  return [...peers].sort((a, b) => (a.address < b.address ? -1 : 1));
+}

@@ -1,0 +1,38 @@
+import type { LookupAddress, SrvRecord } from 'node:dns';
+import { formatAddress } from '../primitives/address.ts';
+import type { PeerSource } from './source.ts';
+
+/** What is used of `node:dns`. */
+export interface Names {
+  /** The system's resolver: it knows search domains and the hosts file. */
+  lookup(name: string, options: { readonly all: true }): Promise<LookupAddress[]>;
+  resolveSrv(name: string): Promise<SrvRecord[]>;
+}
+
+/** Between two questions, however many are missed. */
+const SPACING_MS = 1000;
+
+export function dnsSource(
+  source:
+    | { readonly kind: 'dns'; readonly name: string; readonly port: number }
+    | { readonly kind: 'srv'; readonly name: string },
+  names: Names,
+  pause: (ms: number) => Promise<void>,
+  missed: () => Promise<void>,
+): PeerSource {
+  return {
+    async list() {
+      if (source.kind === 'dns') {
+        const found = await names.lookup(source.name, { all: true });
+        return found.map(({ address }) => ({ id: null, address: formatAddress({ host: address, port: source.port }) }));
+      }
+      const records = await names.resolveSrv(source.name);
+      return records.map(({ name, port }) => ({
+        id: name.split('.')[0] ?? null,
+        address: formatAddress({ host: name, port }),
+      }));
+    },
+    /** Names tell no changes: they are asked when a member has to be reached, and not while all are connected. */
+    change: () => pause(SPACING_MS).then(missed),
+  };
+}

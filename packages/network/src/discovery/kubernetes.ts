@@ -1,0 +1,150 @@
+import { readFile } from 'node:fs/promises';
+import type { IncomingMessage } from 'node:http';
+import { get } from 'node:https';
+import { join } from 'node:path';
+import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
+import { formatAddress } from '../primitives/address.ts';
+import type { DiscoveredPeer, PeerSource } from './source.ts';
+import { systemTime, type TransportTime } from '../primitives/time.ts';
+
+export interface KubernetesApi {
+  /** `https://host:port`. */
+  readonly address: string;
+  /** Holds `token`, `ca.crt` and `namespace`, as every pod has them. Read again at each request: tokens are renewed. */
+  readonly account: string;
+}
+
+/** The API as a pod finds it; null outside of Kubernetes. */
+export function podApi(environment: Readonly<Record<string, string | undefined>>): KubernetesApi | null {
+  const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = environment;
+  if (host === undefined || port === undefined) return null;
+  const address = `https://${formatAddress({ host, port: Number(port) })}`;
+  return { address, account: '/var/run/secrets/kubernetes.io/serviceaccount' };
+}
+
+/** What is used of discovery.k8s.io/v1; a list that is empty may be null. */
+interface EndpointSlice {
+  readonly endpoints?:
+    | null
+    | readonly {
+        readonly addresses?: readonly string[];
+        readonly hostname?: string;
+        readonly targetRef?: { readonly name?: string };
+      }[];
+  readonly ports?: null | readonly { readonly name?: string; readonly port?: number }[];
+}
+
+/** A rolling update is many changes at once. */
+const SETTLE_MS = 500;
+const ANSWER_MS = 10_000;
+/** The API is asked to end a watch then: only so is one noticed whose connection died without a word. */
+const WATCH_SECONDS = 60;
+/** Where lists are answered and watches are not. The caller backs off only while lists fail. */
+const POLL_MS = 5000;
+
+/**
+ * The EndpointSlices of a service, by list and watch; needs the right to `list` and `watch` them. Pods that are not ready
+ * count: they become ready by finding each other.
+ */
+export function kubernetesSource(
+  { service, port, api }: { readonly service: string; readonly port: string; readonly api: KubernetesApi },
+  pause: (ms: number) => Promise<void>,
+  time: TransportTime = systemTime,
+): PeerSource {
+  let version = '';
+  let isPolling = false;
+  const ask = async (query: string, signal: AbortSignal): Promise<IncomingMessage> => {
+    const file = (name: string): Promise<string> => readFile(join(api.account, name), 'utf8');
+    const [token, ca, namespace] = await Promise.all([file('token'), file('ca.crt'), file('namespace')]);
+    const selector = encodeURIComponent(`kubernetes.io/service-name=${service}`);
+    const path = `/apis/discovery.k8s.io/v1/namespaces/${namespace.trim()}/endpointslices?labelSelector=${selector}${query}`;
+    const headers = { authorization: `Bearer ${token.trim()}` };
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      get(new URL(path, api.address), { ca, headers, signal }, resolve).once('error', reject);
+    });
+    if (response.statusCode === 200) return response;
+    response.destroy();
+    throw new HyperSyncError(
+      codes.discoveryFailed,
+      `${api.address} answered ${response.statusCode} for the slices of ${service}`,
+    );
+  };
+  return {
+    async list(signal) {
+      const bytes = await withTimeLimit(ANSWER_MS, { signal, time }, async (limited) =>
+        readAll(await ask('', limited)),
+      );
+      const limits = { maxBytes: LIMITS.discoveryBytes, maxDepth: 32, source: api.address };
+      const { metadata, items = [] } = parseJson(bytes, limits) as {
+        readonly metadata?: { readonly resourceVersion?: string };
+        readonly items?: readonly EndpointSlice[];
+      };
+      version = metadata?.resourceVersion ?? '';
+      return peersOf(items, port);
+    },
+    /** The watch is a door bell: whatever it says, and when it ends, the list is read again. */
+    async change(signal) {
+      const query = `&watch=true&timeoutSeconds=${WATCH_SECONDS}&resourceVersion=${encodeURIComponent(version)}`;
+      try {
+        await withTimeLimit(WATCH_SECONDS * 1000 + ANSWER_MS, { signal, time }, async (limited) => {
+          const response = await ask(query, limited);
+          await new Promise<void>((resolve) => response.once('data', () => resolve()).once('close', resolve));
+          response.destroy();
+        });
+        isPolling = false;
+      } catch (error) {
+        if (!isPolling || signal.aborted) {
+          isPolling = true;
+          throw error;
+        }
+      }
+      await pause(isPolling ? POLL_MS : SETTLE_MS);
+    },
+  };
+}
+
+/** Has `body` end when `signal` aborts or the time is over. Throws HS-2209 then, unless it ended without a complaint. */
+async function withTimeLimit<T>(
+  ms: number,
+  { signal, time }: { readonly signal: AbortSignal; readonly time: TransportTime },
+  body: (limited: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const late = new AbortController();
+  const cancel = time.wake(time.monotonic() + ms * 1000, () => late.abort());
+  try {
+    return await body(AbortSignal.any([signal, late.signal]));
+  } catch (cause) {
+    if (!late.signal.aborted) throw cause;
+    throw new HyperSyncError(codes.discoveryFailed, `the API did not answer within ${ms / 1000} s`, { cause });
+  } finally {
+    cancel();
+  }
+}
+
+/** A pod with two families of addresses is in two slices, and counts once. */
+function peersOf(slices: readonly EndpointSlice[], wanted: string): DiscoveredPeer[] {
+  const peers = new Map<string, DiscoveredPeer>();
+  for (const { endpoints, ports } of slices) {
+    const port = ports?.find(({ name }) => name === wanted)?.port;
+    for (const { addresses = [], hostname, targetRef } of endpoints ?? []) {
+      const [host] = addresses;
+      if (host === undefined || port === undefined) continue;
+      const id = hostname ?? targetRef?.name ?? null;
+      const address = formatAddress({ host, port });
+      if (!peers.has(id ?? address)) peers.set(id ?? address, { id, address });
+    }
+  }
+  return [...peers.values()];
+}
+
+async function readAll(response: IncomingMessage): Promise<Uint8Array> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    size += chunk.length;
+    if (size > LIMITS.discoveryBytes)
+      throw new HyperSyncError(codes.limitExceeded, 'The list of addresses is too long.');
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}

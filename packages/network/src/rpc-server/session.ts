@@ -1,0 +1,262 @@
+import { codes, errorFrom, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
+import { BatchWriter } from '../rpc/batch-writer.ts';
+import { demandRole } from './auth.ts';
+import {
+  decodeRequests,
+  encodeAnswer,
+  newsOutcome,
+  proposeRequest,
+  readRequest,
+  rejectedOutcome,
+  watchedFrom,
+} from '../rpc/codec.ts';
+import {
+  ANSWER_BYTES,
+  type ClientNews,
+  type CommittedAnswer,
+  type Place,
+  type ProposeRequest,
+  type ReadRequest,
+  type ValuesAnswer,
+} from '../rpc/messages.ts';
+import type { ClientIdentity, Role } from '../tls/identity.ts';
+import type { Reader, Share, ShareLimits } from './quota.ts';
+import type { Request, Watch } from '../generated/client_pb.ts';
+import { plainView } from '../grpc/frame-writer.ts';
+import type { Call } from '../grpc/listener.ts';
+import { encodeCommitted, encodeValues } from '../rpc/fast-codec.ts';
+import type { TokenBucket } from '../primitives/token-bucket.ts';
+
+/**
+ * The node behind the service. What it throws is told to the client with code and message; whether the same may succeed
+ * later follows from the code, or from `details.retryable`.
+ */
+export interface ClientHandler {
+  propose(request: ProposeRequest, client: ClientIdentity): Promise<CommittedAnswer>;
+  read(request: ReadRequest, client: ClientIdentity): Promise<ValuesAnswer>;
+  /** From decision `from` on, as far as there still are; null: from now on. `return` must end a `next` that waits. */
+  watch(from: Place | null, client: ClientIdentity): AsyncIterable<ClientNews>;
+  status(client: ClientIdentity): Promise<JsonValue>;
+  admin(command: string, body: JsonValue, client: ClientIdentity): Promise<JsonValue>;
+}
+
+/** What one client may have open on all of its connections, and do. */
+export interface ClientLimits extends ShareLimits {
+  readonly proposalsPerSecond: number;
+}
+
+export interface SessionParts {
+  readonly handler: ClientHandler;
+  readonly client: ClientIdentity;
+  readonly share: Share;
+  readonly proposals: TokenBucket;
+  /** Ends the connection at once. */
+  readonly hangUp: () => void;
+  /** The client broke the protocol (HS-2207), wanted more than its role allows (HS-2211), or does not read (HS-2212). */
+  readonly refused: (
+    code: typeof codes.protocolViolation | typeof codes.clientForbidden | typeof codes.inFlightLimitReached,
+    what: string,
+  ) => void;
+}
+
+const NOTHING_TO_END = (): void => {};
+/** After so many requests the node has a turn for other things, such as its heartbeats. */
+const IN_A_ROW = 1024;
+
+/** One stream of one client: any number of open requests, answered as they are done. */
+export class ClientSession implements Reader {
+  readonly #parts: SessionParts;
+  readonly #call: Call;
+  readonly #writer: BatchWriter;
+  #inARow = 0;
+  /** Open requests, and what ends those that are watches. */
+  readonly #open = new Map<number, () => void>();
+  #idle: (() => void) | null = null;
+  /** Nobody is there to be answered. */
+  #over = false;
+  readonly #closed: Promise<void>;
+
+  constructor(call: Call, parts: SessionParts) {
+    this.#parts = parts;
+    this.#call = call;
+    this.#writer = new BatchWriter(call);
+    call.on('data', (frame: Buffer) => this.#read(frame));
+    call.once('end', () => this.#writer.end());
+    this.#closed = new Promise((resolve) => call.once('close', resolve));
+    void this.#closed.then(() => {
+      this.#over = true;
+      this.#writer.abandon();
+      parts.share.gone(this);
+      for (const stop of this.#open.values()) stop();
+    });
+  }
+
+  get unread(): number {
+    return this.#over ? 0 : this.#writer.size;
+  }
+
+  sendAway(): void {
+    this.#refuse(codes.inFlightLimitReached, 'does not read its answers');
+  }
+
+  /** Ends watches, takes nothing new, and closes the stream when all that is open is answered. Resolves when it is closed. */
+  async end(): Promise<void> {
+    const idle = new Promise<void>((resolve) => (this.#idle = resolve));
+    for (const stop of this.#open.values()) stop();
+    if (this.#open.size > 0) await idle;
+    this.#writer.end();
+    await this.#closed;
+  }
+
+  #read(frame: Buffer): void {
+    let requests: readonly Request[];
+    try {
+      requests = decodeRequests(plainView(frame));
+    } catch {
+      return this.#refuse(codes.protocolViolation, 'sent bytes that are no requests');
+    }
+    this.#take(requests, frame.length / requests.length);
+  }
+
+  #take(requests: readonly Request[], bytes: number): void {
+    for (const [at, request] of requests.entries()) {
+      if (this.#over) return;
+      if (this.#inARow++ === IN_A_ROW) return this.#takeLater(requests.slice(at), bytes);
+      const open = this.#open.get(request.id);
+      if (request.ask.case === 'unwatch') open?.();
+      else if (open === undefined) this.#serve(request, bytes);
+      else return this.#refuse(codes.protocolViolation, 'gave two requests one number');
+    }
+  }
+
+  #takeLater(requests: readonly Request[], bytes: number): void {
+    this.#call.pause();
+    setImmediate(() => {
+      this.#inARow = 0;
+      // Frames come again only after this turn, and not if it pauses again.
+      this.#call.resume();
+      this.#take(requests, bytes);
+    });
+  }
+
+  /** No async functions on the way of a proposal: each would keep a frame, and the request in it, while thousands wait. */
+  #serve(request: Request, bytes: number): void {
+    const { id } = request;
+    const { client, share } = this.#parts;
+    if (!share.open(bytes)) {
+      const why = `${client.name} may have no more open, or all clients together may not`;
+      return this.#answer(id, rejection(id, tooMuch(why)));
+    }
+    this.#open.set(id, NOTHING_TO_END);
+    try {
+      this.#ask(request, bytes);
+    } catch (thrown) {
+      this.#close(id, bytes, rejection(id, thrown));
+    }
+  }
+
+  #ask({ id, ask }: Request, bytes: number): void {
+    const { handler, client, proposals } = this.#parts;
+    if (this.#idle !== null) throw new HyperSyncError(codes.connectionLost, 'The node is stopping.');
+    switch (ask.case) {
+      case 'propose':
+        this.#demand('write');
+        if (!proposals.take()) throw tooMuch(`${client.name} proposes too often`);
+        return this.#tell(id, bytes, handler.propose(proposeRequest(ask.value), client), encodeCommitted);
+      case 'read':
+        return this.#tell(id, bytes, handler.read(readRequest(ask.value), client), encodeValues);
+      case 'watch':
+        return this.#tell(id, bytes, this.#watch(id, ask.value), () => null);
+      case 'status':
+        return this.#tell(id, bytes, handler.status(client), json);
+      case 'admin': {
+        this.#demand('admin');
+        const { command, body } = ask.value;
+        const limits = { maxBytes: LIMITS.configBytes, maxDepth: 32, source: command };
+        return this.#tell(id, bytes, handler.admin(command, parseJson(toUtf8(body), limits), client), json);
+      }
+      case 'unwatch':
+      case undefined:
+        throw new HyperSyncError(
+          codes.protocolViolation,
+          'This node does not know the request; the client may be newer.',
+        );
+    }
+  }
+
+  #tell<T>(id: number, bytes: number, result: Promise<T>, encode: (id: number, result: T) => Uint8Array | null): void {
+    result.then(
+      (value) => this.#close(id, bytes, orRejection(encode, id, value)),
+      (thrown: unknown) => this.#close(id, bytes, rejection(id, thrown)),
+    );
+  }
+
+  /** With its last answer; a watch that the client has ended has none. */
+  #close(id: number, bytes: number, answer: Uint8Array | null): void {
+    if (answer !== null) this.#answer(id, answer);
+    this.#open.delete(id);
+    this.#parts.share.close(bytes);
+    if (this.#open.size === 0) this.#idle?.();
+  }
+
+  /** Throws HS-2211. */
+  #demand(role: Role): void {
+    try {
+      demandRole(this.#parts.client, role);
+    } catch (thrown) {
+      this.#parts.refused(codes.clientForbidden, errorFrom(thrown).message);
+      throw thrown;
+    }
+  }
+
+  /** Reads on only while the client does. */
+  async #watch(id: number, request: Watch): Promise<void> {
+    const { handler, client } = this.#parts;
+    const news = handler.watch(watchedFrom(request), client)[Symbol.asyncIterator]();
+    let stopped = false;
+    this.#open.set(id, () => {
+      stopped = true;
+      void news.return?.();
+    });
+    for (let next = await news.next(); next.done !== true; next = await news.next()) {
+      this.#answer(id, encodeAnswer(id, newsOutcome(next.value)));
+      await this.#writer.room();
+    }
+    if (stopped && this.#idle === null) return;
+    throw new HyperSyncError(codes.connectionLost, 'The watch ended with its node.');
+  }
+
+  #answer(id: number, answer: Uint8Array): void {
+    if (this.#over) return;
+    // It would end the connection, with everything else that is open on it, as often as it is asked for.
+    this.#writer.add(answer.length <= ANSWER_BYTES ? answer : rejection(id, tooLarge(answer)));
+    this.#parts.share.grown(this);
+  }
+
+  #refuse(code: typeof codes.protocolViolation | typeof codes.inFlightLimitReached, what: string): void {
+    if (this.#over) return;
+    this.#over = true;
+    this.#parts.refused(code, `${this.#parts.client.name} ${what}`);
+    this.#parts.hangUp();
+  }
+}
+
+function orRejection<T>(
+  encode: (id: number, result: T) => Uint8Array | null,
+  id: number,
+  result: T,
+): Uint8Array | null {
+  try {
+    return encode(id, result);
+  } catch (thrown) {
+    return rejection(id, thrown);
+  }
+}
+
+const tooMuch = (what: string): HyperSyncError =>
+  new HyperSyncError(codes.inFlightLimitReached, `Too much at once: ${what}.`);
+const tooLarge = ({ length }: Uint8Array): HyperSyncError =>
+  new HyperSyncError(codes.limitExceeded, `The answer has ${length} bytes, more than ${ANSWER_BYTES}.`);
+const rejection = (id: number, thrown: unknown): Uint8Array => encodeAnswer(id, rejectedOutcome(thrown));
+const json = (id: number, value: JsonValue): Uint8Array =>
+  encodeAnswer(id, { case: 'json', value: JSON.stringify(value) });

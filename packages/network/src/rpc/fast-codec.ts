@@ -1,0 +1,84 @@
+/**
+ * @file `Propose`, `Read` and their answers of client.proto, written by hand: the library takes new memory for each message, which costs more than
+ * deciding it. Reading them stays with the library. A test holds these against generated code. Each result is a view that holds until
+ * the next call.
+ */
+import { BorderWriter } from '@hypersync/interface';
+import type { CommittedAnswer, ProposeRequest, ReadRequest, ValuesAnswer } from './messages.ts';
+
+/** Its numbers, and its bytes and texts after their length, are protobuf's. */
+const newWriter = (): BorderWriter => new BorderWriter(Number.MAX_SAFE_INTEGER);
+const [fields, item] = [newWriter(), newWriter()];
+
+const [VARINT, DELIMITED] = [0, 2];
+/** Fields of a `Request`, and of its `Answer` alike. */
+const [PROPOSE, READ] = [2, 3];
+
+/** As a `Requests` of one. Throws RangeError for a lone surrogate, and for numbers that are no counts. */
+export function encodeProposal(id: number, request: ProposeRequest): Uint8Array {
+  const { session, kind, key, value, expected, seen, repeats = 0, after } = request;
+  fields.reset();
+  count(fields, 1, session?.id ?? 0);
+  count(fields, 2, session?.sequence ?? 0);
+  if (kind !== undefined) text(fields, 3, kind);
+  if (key !== undefined) text(fields, 4, key);
+  if (value.length > 0) bytes(fields, 5, value);
+  if (expected !== undefined) bytes(fields, 6, expected);
+  if (seen !== undefined) text(fields, 7, JSON.stringify(seen));
+  count(fields, 8, repeats);
+  if (after !== undefined) text(fields, 9, JSON.stringify(after));
+  return listOfOne(id, PROPOSE);
+}
+
+/** As an `Answers` of one. */
+export function encodeCommitted(id: number, { position, result, certificate, node }: CommittedAnswer): Uint8Array {
+  fields.reset();
+  text(fields, 1, JSON.stringify(position));
+  if (result !== null) bytes(fields, 2, result);
+  if (certificate.length > 0) bytes(fields, 3, certificate);
+  text(fields, 4, node);
+  return listOfOne(id, PROPOSE);
+}
+
+/** As `encodeProposal`. */
+export function encodeRead(id: number, { key, level = '', after }: ReadRequest): Uint8Array {
+  fields.reset();
+  if (key !== '') text(fields, 1, key);
+  if (level !== '') text(fields, 2, level);
+  if (after !== undefined) text(fields, 3, JSON.stringify(after));
+  return listOfOne(id, READ);
+}
+
+export function encodeValues(id: number, { position, values, node }: ValuesAnswer): Uint8Array {
+  fields.reset();
+  text(fields, 1, JSON.stringify(position));
+  for (const value of values) bytes(fields, 2, value);
+  text(fields, 3, node);
+  return listOfOne(id, READ);
+}
+
+/** Around `fields`. */
+function listOfOne(id: number, field: number): Uint8Array {
+  item.reset();
+  count(item, 1, id);
+  bytes(item, field, fields.written());
+  fields.reset();
+  bytes(fields, 1, item.written());
+  return fields.written();
+}
+
+function count(writer: BorderWriter, field: number, value: number): void {
+  if (value === 0) return;
+  writer.byte((field << 3) | VARINT);
+  writer.uint(value);
+}
+
+function text(writer: BorderWriter, field: number, value: string): void {
+  writer.byte((field << 3) | DELIMITED);
+  writer.text(value);
+}
+
+function bytes(writer: BorderWriter, field: number, value: Uint8Array): void {
+  writer.byte((field << 3) | DELIMITED);
+  writer.bytes(value);
+}

@@ -1,0 +1,110 @@
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { afterEach, expect, it, onTestFinished } from 'vitest';
+import { freePort } from '../src/primitives/free-port.ts';
+import type { DiscoverySource } from '../src/index.ts';
+import { systemTime } from '../src/primitives/time.ts';
+import { Whereabouts } from '../src/peer/address-book.ts';
+import { allConnected, eventually, openMember, type Member } from './members.ts';
+
+const open = new Set<Member>();
+afterEach(async () => {
+  await Promise.all([...open].map(close));
+});
+
+/** What `members.example` is said to be: addresses of the loopback network, which has more than one. */
+let answer: readonly string[] = [];
+const names = {
+  lookup: () => Promise.resolve(answer.map((address) => ({ address, family: 4 }))),
+  resolveSrv: () => Promise.reject(new Error('not asked')),
+};
+/** Nobody waits for longer than a moment. */
+const time = {
+  ...systemTime,
+  wake: (at: number, callback: () => void) => systemTime.wake(Math.min(at, systemTime.monotonic() + 20_000), callback),
+};
+
+const PEERS = ['n1', 'n2', 'n3'].map((id) => ({ id, address: '' }));
+
+async function member(self: string, host: string, port = 0): Promise<Member> {
+  const source: DiscoverySource = { kind: 'dns', name: 'members.example', port };
+  const failed = (): void => {};
+  const discovery = port === 0 ? {} : { discovery: { source, failed }, names, time };
+  const opened = await openMember(self, { listen: `${host}:${port}`, ...discovery });
+  open.add(opened);
+  opened.transport.connect(PEERS);
+  return opened;
+}
+
+async function close(one: Member): Promise<void> {
+  open.delete(one);
+  await one.transport.close({ drainMs: 0 });
+}
+
+it('finds out who is at which address, and again when somebody moves', async () => {
+  const port = await freePort();
+  answer = ['127.0.0.3', '127.0.0.1', '127.0.0.2'];
+  const [n1, n2, n3] = [
+    await member('n1', '127.0.0.1', port),
+    await member('n2', '127.0.0.2', port),
+    await member('n3', '127.0.0.3', port),
+  ];
+  await eventually(() => expect([n1, n2, n3].map(allConnected)).toEqual([true, true, true]));
+  await close(n3);
+  answer = ['127.0.0.1', '127.0.0.2', '127.0.0.4'];
+  const moved = await member('n3', '127.0.0.4', port);
+  await eventually(() => expect([n1, n2, moved].map(allConnected)).toEqual([true, true, true]));
+});
+
+it('finds two that have changed places', async () => {
+  const port = await freePort();
+  answer = ['127.0.0.1', '127.0.0.2', '127.0.0.3'];
+  const n1 = await member('n1', '127.0.0.1', port);
+  const before = [await member('n2', '127.0.0.2', port), await member('n3', '127.0.0.3', port)];
+  await eventually(() => expect(allConnected(n1)).toBe(true));
+  await Promise.all(before.map(close));
+  const after = [await member('n2', '127.0.0.3', port), await member('n3', '127.0.0.2', port)];
+  await eventually(() => expect([n1, ...after].map(allConnected)).toEqual([true, true, true]));
+});
+
+it('looks for a member that has moved where nobody else was met', () => {
+  const whereabouts = new Whereabouts({ bytes: () => Uint8Array.of(255, 3) });
+  const nameless = (...addresses: string[]) => addresses.map((address) => ({ id: null, address }));
+  whereabouts.found(nameless('a:1', 'b:1', 'c:1'));
+  for (const id of ['a', 'b', 'c']) whereabouts.met(id, `${id}:1`);
+  expect(whereabouts.of({ id: 'c', address: 'c:1' })).toBe('c:1');
+  whereabouts.found(nameless('a:1', 'b:1', 'd:1'));
+  expect(whereabouts.of({ id: 'c', address: 'c:1' })).toBe('d:1');
+});
+
+it('does not wait at the silent address that a member has left', async () => {
+  const port = await freePort();
+  const left = createServer((socket) => socket.resume().on('error', () => {})).listen(port, '127.0.0.2');
+  onTestFinished(() => void left.close());
+  const source: DiscoverySource = { kind: 'dns', name: 'members.example', port };
+  answer = ['127.0.0.2'];
+  // Without heartbeats an attempt is never given up for its age.
+  const options = { discovery: { source, failed: () => {} }, names, heartbeatInterval: 3_600_000 };
+  const n1 = await openMember('n1', { listen: `127.0.0.1:${port}`, ...options });
+  open.add(n1);
+  n1.transport.connect([{ id: 'n2', address: `127.0.0.2:${port}` }]);
+  await once(left, 'connection');
+  answer = ['127.0.0.1', '127.0.0.3'];
+  await member('n2', '127.0.0.3', port);
+  await eventually(() => expect(allConnected(n1)).toBe(true));
+});
+
+it('doubts where a member is only when it was not met there for some attempts', () => {
+  const whereabouts = new Whereabouts({ bytes: () => Uint8Array.of(0, 0) });
+  whereabouts.found([{ id: null, address: 'new:1' }]);
+  const attempts = (): string[] => Array.from({ length: 9 }, () => whereabouts.of({ id: 'a', address: 'old:1' }));
+  expect(attempts().indexOf('old:1')).toBe(8);
+  whereabouts.met('a', 'new:1');
+  expect(attempts().indexOf('old:1')).toBe(8);
+});
+
+it('says of whom nothing is known', async () => {
+  const n1 = await member('n1', '127.0.0.1');
+  const problems = n1.transport.peers().map(({ problem }) => problem);
+  expect(problems).toEqual(['Nobody has said yet where n2 is.', 'Nobody has said yet where n3 is.']);
+});

@@ -1,0 +1,39 @@
+import { expect, it } from 'vitest';
+import { Share } from '../src/rpc-server/quota.ts';
+
+const LIMITS = { requests: 10, requestBytes: 10, answerBytes: 10 };
+
+it('all clients together have a bound, too, at which the one goes that has read least', () => {
+  const whole = new Share(LIMITS);
+  const away: string[] = [];
+  const readers = ['a', 'b', 'c'].map((name) => {
+    const share = new Share(LIMITS, whole);
+    const reader = { unread: 0, sendAway: () => (away.push(name), (reader.unread = 0)) };
+    const grow = (unread: number): void => {
+      reader.unread = unread;
+      share.grown(reader);
+    };
+    return { reader, share, grow };
+  });
+  const [a, b, c] = readers as [(typeof readers)[0], (typeof readers)[0], (typeof readers)[0]];
+  a.grow(3);
+  b.grow(6);
+  expect(away).toEqual([]);
+  c.grow(2);
+  expect(away).toEqual(['b']);
+  b.share.gone(b.reader);
+  // What was read meanwhile is not held against anybody.
+  a.reader.unread = 0;
+  c.grow(10);
+  expect(away).toEqual(['b']);
+  a.grow(1);
+  expect(away).toEqual(['b', 'c']);
+});
+
+it('what finds no room with all clients is not held against its own', () => {
+  const whole = new Share({ ...LIMITS, requests: 1 });
+  const [one, other] = [new Share(LIMITS, whole), new Share({ ...LIMITS, requests: 1 }, whole)];
+  expect([one.open(1), other.open(1)]).toEqual([true, false]);
+  one.close(1);
+  expect(other.open(1)).toBe(true);
+});
