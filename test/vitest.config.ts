@@ -61,7 +61,7 @@ export default defineConfig({
       exclude: [
         '**/main.ts',
         '**/worker.ts',
-        'packages/host/src/prelude/**',
+        'packages/host/src/sandbox/prelude/**',
         '**/*-validators.mjs',
         '**/compile-validators.ts',
         // Figures and examples are run as programs; the dashboard runs in a browser.

@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 import { LIMITS } from '@hypersync/base';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { EventStream } from '../../host/src/event-stream.ts';
+import { EventStream } from '../../host/src/primitives/event-stream.ts';
 import type { Api } from '../src/index.ts';
 import { Streams } from '../src/streams.ts';
 import { ask, startRunning, type Running } from './running.ts';

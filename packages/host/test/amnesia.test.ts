@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
-import type { Host } from '../src/host.ts';
-import { decodePeerMessage, PEER_CHANNEL } from '../src/node/peer-messages.ts';
+import type { Host } from '../src/plugins/host.ts';
+import { decodePeerMessage, PEER_CHANNEL } from '../src/epoch/peer-messages.ts';
 import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';
 import { troubledNodes } from './troubled-nodes.ts';

@@ -1,10 +1,10 @@
 import { HyperSyncError } from '@hypersync/base';
 import type { Guarantee, Outcome } from '@hypersync/interface';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { ask, type Question } from '../src/ask.ts';
-import { News } from '../src/news.ts';
-import type { TicketHolder } from '../src/node-driver.ts';
-import type { EpochMember } from '../src/node/epoch-member.ts';
+import { ask, type Question } from '../src/requests/retry.ts';
+import { News } from '../src/primitives/notifier.ts';
+import type { TicketHolder } from '../src/driver/node-driver.ts';
+import type { EpochMember } from '../src/epoch/epoch-member.ts';
 import { KeyValue } from '../src/state/key-value.ts';
 import { ReplicatedState } from '../src/state/replicated-state.ts';
 

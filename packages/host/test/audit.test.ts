@@ -1,9 +1,9 @@
 import { HyperSyncError } from '@hypersync/base';
 import type { Decision } from '@hypersync/interface';
 import { describe, expect, it, vi } from 'vitest';
-import { openAuditLog, type AuditLog } from '../src/observe/audit/audit-log.ts';
-import { verifyAudit } from '../src/observe/audit/verify-audit.ts';
-import { systemTime } from '../src/time.ts';
+import { openAuditLog, type AuditLog } from '../src/audit/audit-log.ts';
+import { verifyAudit } from '../src/audit/verify-audit.ts';
+import { systemTime } from '../src/primitives/time.ts';
 import { FakeFiles } from './storage-fake.ts';
 
 const directory = '/audit';

@@ -1,10 +1,10 @@
 import { toUtf8 } from '@hypersync/base';
 import type { Outcome } from '@hypersync/interface';
 import { expect, it, vi } from 'vitest';
-import { News } from '../src/news.ts';
-import type { TicketHolder } from '../src/node-driver.ts';
-import { bringState } from '../src/node/bring-state.ts';
-import type { EpochMember } from '../src/node/epoch-member.ts';
+import { News } from '../src/primitives/notifier.ts';
+import type { TicketHolder } from '../src/driver/node-driver.ts';
+import { bringState } from '../src/lifecycle/bring-state.ts';
+import type { EpochMember } from '../src/epoch/epoch-member.ts';
 import { KeyValue } from '../src/state/key-value.ts';
 import { ReplicatedState } from '../src/state/replicated-state.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { giveBack } from '../src/buffer-memory.ts';
+import { giveBack } from '../src/primitives/buffer-memory.ts';
 
 it('gives back memory that is all one owner’s, and none that is shared with others', () => {
   const [own, shared] = [new Uint8Array(8), new Uint8Array(8)];

@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
-import type { RuntimeParts } from '../src/plugin-worker.ts';
+import type { RuntimeParts } from '../src/sandbox/plugin-worker.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
@@ -32,8 +32,8 @@ let parts: Promise<RuntimeParts> | undefined;
 /** Worker and prelude as text, bundled once per test file. */
 export function runtimeParts(): Promise<RuntimeParts> {
   parts ??= Promise.all([
-    bundle('packages/host/src/worker.ts', { platform: 'node' }),
-    bundle('packages/host/src/prelude/index.ts'),
+    bundle('packages/host/src/sandbox/worker.ts', { platform: 'node' }),
+    bundle('packages/host/src/sandbox/prelude/index.ts'),
   ]).then(([worker, prelude]) => ({ worker, prelude }));
   return parts;
 }

@@ -1,8 +1,8 @@
 import { sha512Hex } from '@hypersync/base';
 import { describe, expect, it, vi } from 'vitest';
-import { CatchUp, type CatchUpOptions, type OwnEpoch } from '../src/node/catch-up.ts';
-import { memoryLives } from '../src/node/lives.ts';
-import type { PeerMessage } from '../src/node/peer-messages.ts';
+import { CatchUp, type CatchUpOptions, type OwnEpoch } from '../src/lifecycle/catch-up.ts';
+import { memoryLives } from '../src/datadir/storage-ids.ts';
+import type { PeerMessage } from '../src/epoch/peer-messages.ts';
 
 const members = ['a', 'b', 'c', 'd'].map((id) => ({ id, weight: 1 }));
 const faults = { model: 'byzantine', safety: { numerator: 1, denominator: 3 } } as never;

@@ -2,7 +2,7 @@ import { fromUtf8, toUtf8 } from '@hypersync/base';
 import { connect, type Client, type ConnectOptions } from '@hypersync/client';
 import { openClientService, type ClientHandler } from '@hypersync/network';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { clientHandler } from '../src/client-handler.ts';
+import { clientHandler } from '../src/service/client-handler.ts';
 import type { Node } from '../src/node/node.ts';
 import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';

@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { toUtf8 } from '@hypersync/base';
-import type { Cluster } from '../src/cluster.ts';
-import type { NodeEvent } from '../src/node/node-event.ts';
-import type { Lagged } from '../src/event-stream.ts';
-import { startCluster, type ClusterOptions } from '../src/start-cluster.ts';
+import type { Cluster } from '../src/embedded/cluster.ts';
+import type { NodeEvent } from '../src/epoch/node-event.ts';
+import type { Lagged } from '../src/primitives/event-stream.ts';
+import { startCluster, type ClusterOptions } from '../src/embedded/start-cluster.ts';
 import { handMadeHost, SEQUENCER } from './hand-made.ts';
 import { sequencerSource } from './sequencer.ts';
 

@@ -1,6 +1,6 @@
 import { loadCatalog, effectiveConfig } from '@hypersync/manifest';
 import { expect, it } from 'vitest';
-import { selfTest } from '../src/self-test.ts';
+import { selfTest } from '../src/embedded/self-test.ts';
 import { handMadeHost, type HandMade } from './hand-made.ts';
 import { realMechanism } from './real.ts';
 

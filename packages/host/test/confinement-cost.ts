@@ -1,5 +1,5 @@
 import { issueCertificates } from '@hypersync/network';
-import type { CreateNodeOptions } from '../src/node/create-node.ts';
+import type { CreateNodeOptions } from '../src/create-node.ts';
 import type { Node } from '../src/node/node.ts';
 import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';

@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
-import { claimForMachine, durableStorage } from '../src/node/durable-storage.ts';
-import type { Entrance } from '../src/node/epoch.ts';
+import { claimForMachine, durableStorage } from '../src/datadir/durable-storage.ts';
+import type { Entrance } from '../src/epoch/epoch.ts';
 import type { StateMachine } from '../src/state/state-machine.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'hypersync data '));

@@ -8,7 +8,7 @@ import {
   type PluginLimits,
   type Realm,
   type RuntimeParts,
-} from '../src/plugin-worker.ts';
+} from '../src/sandbox/plugin-worker.ts';
 import { runtimeParts } from './bundle.ts';
 import { ESCAPES } from './escape-corpus.ts';
 

@@ -1,7 +1,7 @@
 import { connect } from '@hypersync/client';
 import { openClientService } from '@hypersync/network';
 import { expect, it } from 'vitest';
-import { clientHandler } from '../src/client-handler.ts';
+import { clientHandler } from '../src/service/client-handler.ts';
 import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';
 import { startNodes } from './running-nodes.ts';

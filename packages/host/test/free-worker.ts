@@ -2,10 +2,10 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { SourceTextModule } from 'node:vm';
 import { BorderWriter, type MechanismPlugin } from '@hypersync/interface';
-import { MAX_REPLY_BYTES, REPLY } from '../src/border.ts';
-import { Desk } from '../src/prelude/desk.ts';
-import { serveCalls } from '../src/serve-calls.ts';
-import type { WorkerSetup } from '../src/worker-protocol.ts';
+import { MAX_REPLY_BYTES, REPLY } from '../src/sandbox/abi.ts';
+import { Desk } from '../src/sandbox/prelude/dispatcher.ts';
+import { serveCalls } from '../src/sandbox/serve-calls.ts';
+import type { WorkerSetup } from '../src/sandbox/worker-protocol.ts';
 
 const desks = new Map<number, Desk>();
 const writer = new BorderWriter(MAX_REPLY_BYTES, 64 * 1024);

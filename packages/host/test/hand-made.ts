@@ -1,7 +1,7 @@
 import { sha512Hex, toUtf8, type JsonValue } from '@hypersync/base';
 import type { MechanismFacts, PluginEntry, TierManifest } from '@hypersync/manifest';
 import type { VerifiedPlugin } from '@hypersync/store';
-import { admitGeneration, type Host } from '../src/host.ts';
+import { admitGeneration, type Host } from '../src/plugins/host.ts';
 import { runtimeParts } from './bundle.ts';
 import { SEQUENCER_DESCRIPTOR, sequencerSource } from './sequencer.ts';
 

@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { BorderWriter, decodeEffects, encodeInit, encodeInputs, noEffects, type Input } from '@hypersync/interface';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { Hatch } from '../src/hatch.ts';
-import { DEFAULT_LIMITS, PluginWorker, type PluginLimits } from '../src/plugin-worker.ts';
+import { Hatch } from '../src/sandbox/shared-memory-channel.ts';
+import { DEFAULT_LIMITS, PluginWorker, type PluginLimits } from '../src/sandbox/plugin-worker.ts';
 import { runtimeParts } from './bundle.ts';
 
 describe('a hatch', () => {
@@ -19,7 +19,11 @@ describe('a hatch', () => {
 
   const open = async () => {
     const [hatch, gate] = [new Hatch(), new Int32Array(new SharedArrayBuffer(4))];
-    const workerData = { url: `${import.meta.dirname}/../src/hatch.ts`, memory: hatch.memory, gate };
+    const workerData = {
+      url: `${import.meta.dirname}/../src/sandbox/shared-memory-channel.ts`,
+      memory: hatch.memory,
+      gate,
+    };
     const worker = new Worker(SERVER, { eval: true, execArgv: [], workerData });
     onTestFinished(async () => void (await worker.terminate()));
     await expect.poll(() => hatch.ask(call, 20_000)).toEqual(Uint8Array.of(9, 9));

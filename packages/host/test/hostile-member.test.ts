@@ -1,10 +1,10 @@
 import { sha512Hex, toUtf8 } from '@hypersync/base';
 import { openTransport, type GrpcTransport } from '@hypersync/network';
 import { beforeAll, describe, expect, it } from 'vitest';
-import type { Host } from '../src/host.ts';
-import { encodeBeginning, encodeEpoch, type Epoch } from '../src/node/epoch.ts';
+import type { Host } from '../src/plugins/host.ts';
+import { encodeBeginning, encodeEpoch, type Epoch } from '../src/epoch/epoch.ts';
 import type { Node } from '../src/node/node.ts';
-import { decodePeerMessage, encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../src/node/peer-messages.ts';
+import { decodePeerMessage, encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../src/epoch/peer-messages.ts';
 import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';
 import { startNodes, type RunningNodes } from './running-nodes.ts';

@@ -1,7 +1,7 @@
 /** @file Evaluates a module that imports, without the text check before it, and reports what the module saw. */
 import vm from 'node:vm';
 import { parentPort } from 'node:worker_threads';
-import { evaluate } from '../src/confinement.ts';
+import { evaluate } from '../src/sandbox/vm-context.ts';
 
 const context = vm.createContext(vm.constants.DONT_CONTEXTIFY, { codeGeneration: { strings: false, wasm: false } });
 const evaluated = evaluate(

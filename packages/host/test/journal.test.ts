@@ -2,8 +2,8 @@ import { LIMITS } from '@hypersync/base';
 import type { Sealed } from '@hypersync/interface';
 import type { Place } from '@hypersync/network';
 import { describe, expect, it } from 'vitest';
-import type { NodeEvent } from '../src/node/node-event.ts';
-import { Journal, type JournalReader } from '../src/observe/journal.ts';
+import type { NodeEvent } from '../src/epoch/node-event.ts';
+import { Journal, type JournalReader } from '../src/telemetry/watch-buffer.ts';
 
 const node = 'n1';
 const at = (epoch: number, index: number): Place => ({ epoch, index });

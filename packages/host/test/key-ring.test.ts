@@ -1,6 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { expect, it } from 'vitest';
-import { isRecognised, keyRingFrom, publicKeyOf } from '../src/key-ring.ts';
+import { isRecognised, keyRingFrom, publicKeyOf } from '../src/driver/key-ring.ts';
 
 it('a member is recognised by the public key of its signing key, and by no other', async () => {
   const [own, other] = [generateKeyPairSync('ed25519').privateKey, generateKeyPairSync('ed25519').privateKey];

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fromUtf8 } from '@hypersync/base';
 import { freePort } from '@hypersync/network';
 import { expect, it, onTestFinished } from 'vitest';
-import { createNode } from '../src/node/create-node.ts';
+import { createNode } from '../src/create-node.ts';
 import type { Node } from '../src/node/node.ts';
 import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';

@@ -1,7 +1,7 @@
 import type { StoreOp } from '@hypersync/interface';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { LiveImage } from '../src/storage/live-image.ts';
+import { LiveImage } from '../src/storage/wal/memtable.ts';
 import { applyTo, groupOf, sorted } from './storage-life.ts';
 
 const keyOf = (number: number): string => String(number).padStart(2, '0');

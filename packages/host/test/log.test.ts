@@ -1,7 +1,7 @@
 import { HyperSyncError } from '@hypersync/base';
 import { expect, it } from 'vitest';
-import type { NodeEvent } from '../src/node/node-event.ts';
-import { logEvents, openLog } from '../src/observe/log.ts';
+import type { NodeEvent } from '../src/epoch/node-event.ts';
+import { logEvents, openLog } from '../src/telemetry/log.ts';
 
 const node = 'n1';
 const peer = { id: 'n2', address: '', phi: 0, suspected: false, roundTrip: null, queued: 0, dropped: 0 };

@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { issueCertificates } from '@hypersync/network';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Host } from '../src/host.ts';
-import { Metrics } from '../src/observe/metrics.ts';
+import type { Host } from '../src/plugins/host.ts';
+import { Metrics } from '../src/metrics/metrics.ts';
 import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';
 import { startNodes, type RunningNodes } from './running-nodes.ts';

@@ -1,6 +1,6 @@
 import type { Member } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
-import { askersOf, canGoOn } from '../src/node/moves.ts';
+import { askersOf, canGoOn } from '../src/migration/compatibility.ts';
 import { reportOf } from '../src/node/report.ts';
 import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';

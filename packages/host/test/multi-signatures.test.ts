@@ -1,7 +1,7 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { MultiSignatureManager, WeightedVotingSystem } from '@hypersync/governance';
-import { multiSignatureDriver, type MultiSignatureDriver } from '../src/multi-signatures.ts';
+import { multiSignatureDriver, type MultiSignatureDriver } from '../src/driver/multi-signatures.ts';
 
 const IDS = ['a', 'b', 'c', 'd'];
 const HASH = new Uint8Array(32).fill(7);

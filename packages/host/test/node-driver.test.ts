@@ -10,11 +10,11 @@ import {
 } from '@hypersync/interface';
 import { HyperSyncError } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
-import type { KeyRing } from '../src/key-ring.ts';
-import { MemoryDisk } from '../src/memory-disk.ts';
-import { NodeDriver, outcomeOf } from '../src/node-driver.ts';
-import type { Realm } from '../src/plugin-worker.ts';
-import type { Time } from '../src/time.ts';
+import type { KeyRing } from '../src/driver/key-ring.ts';
+import { MemoryDisk } from '../src/storage/memory-disk.ts';
+import { NodeDriver, outcomeOf } from '../src/driver/node-driver.ts';
+import type { Realm } from '../src/sandbox/plugin-worker.ts';
+import type { Time } from '../src/primitives/time.ts';
 
 type Answer = Partial<Effects> & { deadline?: number | null };
 

@@ -1,6 +1,6 @@
 import { loadCatalog } from '@hypersync/manifest';
 import { expect, it } from 'vitest';
-import { checkGrowth, checkNodes, type NodeLimits } from '../src/node-limits.ts';
+import { checkGrowth, checkNodes, type NodeLimits } from '../src/plugins/node-limits.ts';
 import { SEQUENCER, verifiedPlugin } from './hand-made.ts';
 
 const DAY = 86_400_000;

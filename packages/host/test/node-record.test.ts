@@ -1,9 +1,9 @@
 import { HyperSyncError } from '@hypersync/base';
 import type { Decision } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
-import { Latencies } from '../src/observe/latencies.ts';
-import { NodeRecord } from '../src/observe/node-record.ts';
-import type { Time } from '../src/time.ts';
+import { Latencies } from '../src/telemetry/latencies.ts';
+import { NodeRecord } from '../src/telemetry/node-stats.ts';
+import type { Time } from '../src/primitives/time.ts';
 
 function heldTime(): Time & { seconds: number } {
   const time = {

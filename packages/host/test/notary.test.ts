@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { fromHex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { createKeyRing } from '../src/key-ring.ts';
-import { epochStatement, Notary, type Begun, type EpochCertificate } from '../src/node/notary.ts';
-import type { PeerMessage } from '../src/node/peer-messages.ts';
+import { createKeyRing } from '../src/driver/key-ring.ts';
+import { epochStatement, Notary, type Begun, type EpochCertificate } from '../src/epoch/certifier.ts';
+import type { PeerMessage } from '../src/epoch/peer-messages.ts';
 
 const NODES = ['a', 'b', 'c', 'd'];
 const PLUGIN = new Uint8Array([1, 2, 3]);

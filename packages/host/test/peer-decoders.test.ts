@@ -1,8 +1,8 @@
 import { isHyperSyncError } from '@hypersync/base';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { decodeBeginning, encodeBeginning, type Beginning } from '../src/node/epoch.ts';
-import { decodePeerMessage, encodePeerMessage, type PeerMessage } from '../src/node/peer-messages.ts';
+import { decodeBeginning, encodeBeginning, type Beginning } from '../src/epoch/epoch.ts';
+import { decodePeerMessage, encodePeerMessage, type PeerMessage } from '../src/epoch/peer-messages.ts';
 
 const text = fc.string({ maxLength: 20, unit: 'grapheme' });
 const bytes = fc.uint8Array({ maxLength: 100 });

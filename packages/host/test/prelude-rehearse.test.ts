@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { MechanismPlugin } from '@hypersync/interface';
 import { effectiveConfig, loadCatalog } from '@hypersync/manifest';
-import { Desk } from '../src/prelude/desk.ts';
-import { rehearse } from '../src/prelude/rehearse.ts';
+import { Desk } from '../src/sandbox/prelude/dispatcher.ts';
+import { rehearse } from '../src/sandbox/prelude/warm-up.ts';
 import { realMechanism } from './real.ts';
 
 const catalog = loadCatalog();

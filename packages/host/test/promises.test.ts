@@ -1,7 +1,7 @@
 import { toUtf8 } from '@hypersync/base';
 import { noEffects, type Decision, type Effects, type Input, type Status } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
-import { Promises, type Decided } from '../src/replay/promises.ts';
+import { Promises, type Decided } from '../src/replay/invariants.ts';
 
 const propose = (ticket: number): Input => ({
   t: 'propose',

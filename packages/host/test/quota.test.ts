@@ -1,7 +1,7 @@
 import { encodeWrite } from '@hypersync/network';
 import { expect, it, onTestFinished } from 'vitest';
 import { hostWith } from '../../api/test/running.ts';
-import { startCluster } from '../src/start-cluster.ts';
+import { startCluster } from '../src/embedded/start-cluster.ts';
 import { KeyValue } from '../src/state/key-value.ts';
 
 const value = new Uint8Array(300_000);

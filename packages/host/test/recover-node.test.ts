@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '@hypersync/network';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { Host } from '../src/host.ts';
-import { createNode, type CreateNodeOptions, type NewNode } from '../src/node/create-node.ts';
-import { lockDataFolder } from '../src/node/durable-storage.ts';
+import type { Host } from '../src/plugins/host.ts';
+import { createNode, type CreateNodeOptions, type NewNode } from '../src/create-node.ts';
+import { lockDataFolder } from '../src/datadir/durable-storage.ts';
 import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';
 

@@ -1,9 +1,9 @@
 import type { ErrorCode } from '@hypersync/base';
 import type { Refusal } from '@hypersync/network';
 import { expect, it } from 'vitest';
-import type { ToldEvent } from '../src/observe/event-texts.ts';
-import { reportRefusals } from '../src/observe/refusal-reports.ts';
-import { systemTime } from '../src/time.ts';
+import type { ToldEvent } from '../src/telemetry/event-texts.ts';
+import { reportRefusals } from '../src/telemetry/refusal-reports.ts';
+import { systemTime } from '../src/primitives/time.ts';
 
 it('tells of any number of refusals once a minute, and at the end', () => {
   let now = 0;

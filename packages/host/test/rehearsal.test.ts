@@ -1,10 +1,10 @@
 import { beforeEach, expect, it } from 'vitest';
 import { BorderWriter, encodeProblems } from '@hypersync/interface';
-import type { AdmittedPlugin } from '../src/admit-plugin.ts';
-import { MemoryDisk } from '../src/memory-disk.ts';
-import type { Epoch } from '../src/node/epoch.ts';
-import { Rehearsal } from '../src/node/rehearsal.ts';
-import type { Realm } from '../src/plugin-worker.ts';
+import type { AdmittedPlugin } from '../src/plugins/admission.ts';
+import { MemoryDisk } from '../src/storage/memory-disk.ts';
+import type { Epoch } from '../src/epoch/epoch.ts';
+import { Rehearsal } from '../src/lifecycle/preload.ts';
+import type { Realm } from '../src/sandbox/plugin-worker.ts';
 
 const [raft, paxos] = [{ id: 'raft' }, { id: 'paxos' }] as unknown as [AdmittedPlugin, AdmittedPlugin];
 const epoch = (number: number): Epoch => ({ number, mechanism: 'raft', config: {}, members: [] });

@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '@hypersync/network';
-import type { Host } from '../src/host.ts';
-import { publicKeyOf } from '../src/key-ring.ts';
-import { createNode, type CreateNodeOptions } from '../src/node/create-node.ts';
+import type { Host } from '../src/plugins/host.ts';
+import { publicKeyOf } from '../src/driver/key-ring.ts';
+import { createNode, type CreateNodeOptions } from '../src/create-node.ts';
 import type { Node } from '../src/node/node.ts';
 
 /** Nodes of one cluster with a real network (plain text, loopback) and real disks. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { SnapshotSchedule } from '../src/node/snapshot-schedule.ts';
+import { SnapshotSchedule } from '../src/epoch/snapshot-schedule.ts';
 
 /** The indices at which members take snapshots of so many bytes, out of so many decisions. */
 function taken(members: readonly SnapshotSchedule[], decisions: number, value: Uint8Array, snapshot: Uint8Array) {

@@ -1,8 +1,8 @@
 import { connect } from '@hypersync/client';
 import { openClientService } from '@hypersync/network';
 import { describe, expect, it } from 'vitest';
-import { clientHandler } from '../src/client-handler.ts';
-import { Solitude } from '../src/solitude.ts';
+import { clientHandler } from '../src/service/client-handler.ts';
+import { Solitude } from '../src/service/quorum-watchdog.ts';
 import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';
 import { startNodes } from './running-nodes.ts';

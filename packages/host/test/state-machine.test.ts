@@ -1,8 +1,8 @@
 import { HyperSyncError, seededRandom, toUtf8 } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
-import { EventStream } from '../src/event-stream.ts';
+import { EventStream } from '../src/primitives/event-stream.ts';
 import { SessionPool } from '@hypersync/network';
-import { startCluster } from '../src/start-cluster.ts';
+import { startCluster } from '../src/embedded/start-cluster.ts';
 import { encodeWrite } from '@hypersync/network';
 import { CHANGED, KeyValue, UNCHANGED } from '../src/state/key-value.ts';
 import { ReplicatedState } from '../src/state/replicated-state.ts';

@@ -1,6 +1,6 @@
 // A process that writes until it is killed: batch after batch in the folder it is given; prints the number of each that was
 // promised.
-import { openDisk } from '../src/storage/open-disk.ts';
+import { openDisk } from '../src/storage/wal/open-disk.ts';
 
 const disk = await openDisk({ directory: process.argv[2] ?? '', segmentBytes: 64 * 1024 });
 let number = disk.image().size;

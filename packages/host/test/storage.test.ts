@@ -10,10 +10,10 @@ import { memoryLockFiles } from '@hypersync/testkit';
 import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { readDurable, writeDurably } from '../src/storage/durable-file.ts';
-import { writeImage } from '../src/storage/image-file.ts';
-import { LiveImage } from '../src/storage/live-image.ts';
+import { writeImage } from '../src/storage/wal/checkpoint.ts';
+import { LiveImage } from '../src/storage/wal/memtable.ts';
 import type { LogFile } from '../src/storage/log-files.ts';
-import { openDisk } from '../src/storage/open-disk.ts';
+import { openDisk } from '../src/storage/wal/open-disk.ts';
 import { FakeFiles } from './storage-fake.ts';
 import { applyTo, groupOf, sorted } from './storage-life.ts';
 

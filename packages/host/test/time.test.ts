@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { Alarm, systemTime } from '../src/time.ts';
+import { Alarm, systemTime } from '../src/primitives/time.ts';
 
 afterEach(() => vi.restoreAllMocks());
 

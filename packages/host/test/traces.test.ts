@@ -4,8 +4,8 @@ import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { HyperSyncError } from '@hypersync/base';
 import { afterEach, expect, it } from 'vitest';
-import { Traces } from '../src/observe/traces.ts';
-import { systemTime } from '../src/time.ts';
+import { Traces } from '../src/telemetry/traces.ts';
+import { systemTime } from '../src/primitives/time.ts';
 
 interface Span {
   readonly traceId: string;

@@ -1,16 +1,16 @@
 import { systemRandom } from '@hypersync/base';
 import { MemoryNetwork } from '@hypersync/network';
-import { EventStream } from '../src/event-stream.ts';
-import type { Host } from '../src/host.ts';
-import { createKeyRing } from '../src/key-ring.ts';
-import { News } from '../src/news.ts';
-import type { NodeParts } from '../src/node/node-parts.ts';
-import { memoryStorage } from '../src/node/node-storage.ts';
+import { EventStream } from '../src/primitives/event-stream.ts';
+import type { Host } from '../src/plugins/host.ts';
+import { createKeyRing } from '../src/driver/key-ring.ts';
+import { News } from '../src/primitives/notifier.ts';
+import type { NodeParts } from '../src/lifecycle/deps.ts';
+import { memoryStorage } from '../src/datadir/node-storage.ts';
 import { Node } from '../src/node/node.ts';
-import { DEFAULT_LIMITS } from '../src/plugin-worker.ts';
-import { realmSource } from '../src/realms.ts';
+import { DEFAULT_LIMITS } from '../src/sandbox/plugin-worker.ts';
+import { realmSource } from '../src/plugins/realms.ts';
 import { KeyValue } from '../src/state/key-value.ts';
-import { systemTime } from '../src/time.ts';
+import { systemTime } from '../src/primitives/time.ts';
 
 /** n1, n2 and n3 in this process, healing as nodes of their own do; `trouble` changes what a node takes from its surroundings. */
 export async function troubledNodes(

@@ -2,14 +2,14 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { AdaptiveQuorumManager } from '@hypersync/governance';
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
-import { ask, DEFAULT_PATIENCE } from '../ask.ts';
-import { plainConfig } from '../check-config.ts';
-import type { EventStream, Lagged } from '../event-stream.ts';
-import type { News } from '../news.ts';
-import { NodeRecord } from '../observe/node-record.ts';
-import { observedParts } from '../observe/observed-parts.ts';
-import type { Traces } from '../observe/traces.ts';
-import type { Proposal } from '../operations.ts';
+import { ask, DEFAULT_PATIENCE } from '../requests/retry.ts';
+import { plainConfig } from '../plugins/config.ts';
+import type { EventStream, Lagged } from '../primitives/event-stream.ts';
+import type { News } from '../primitives/notifier.ts';
+import { NodeRecord } from '../telemetry/node-stats.ts';
+import { observedParts } from './instrument.ts';
+import type { Traces } from '../telemetry/traces.ts';
+import type { Proposal } from '../state/operations.ts';
 import type { SavedState } from '../state/saved-state.ts';
 import { SessionPool } from '@hypersync/network';
 import {
@@ -22,16 +22,16 @@ import {
   type ProposeOptions,
   type ReadAnswer,
   type ReadOptions,
-} from './calls.ts';
-import type { Convicted } from './convictions.ts';
-import type { EpochMember } from './epoch-member.ts';
-import type { Epoch } from './epoch.ts';
-import { Epochs } from './epochs.ts';
-import type { NodeParts } from './node-parts.ts';
-import { Migration, type Presence } from './migration.ts';
-import type { NodeEvent } from './node-event.ts';
-import { endsWithAll } from './moves.ts';
-import type { EpochCertificate } from './notary.ts';
+} from '../requests/calls.ts';
+import type { Convicted } from '../epoch/convictions.ts';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { Epoch } from '../epoch/epoch.ts';
+import { Epochs } from '../lifecycle/epoch-manager.ts';
+import type { NodeParts } from '../lifecycle/deps.ts';
+import { Migration, type Presence } from '../migration/coordinator.ts';
+import type { NodeEvent } from '../epoch/node-event.ts';
+import { endsWithAll } from '../migration/compatibility.ts';
+import type { EpochCertificate } from '../epoch/certifier.ts';
 
 /** One node of a cluster, through its epochs. Made by `createNode`, and by `startCluster` for clusters in one process. */
 export class Node {

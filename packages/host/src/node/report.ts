@@ -1,7 +1,7 @@
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
-import type { MigrationPhase } from './migration.ts';
-import { canGoOn } from './moves.ts';
+import type { MigrationPhase } from '../migration/coordinator.ts';
+import { canGoOn } from '../migration/compatibility.ts';
 import type { Node } from './node.ts';
 
 export interface MemberReport {

@@ -10,11 +10,17 @@ import {
   type Micros,
   type StepReply,
 } from '@hypersync/interface';
-import { DEFAULT_LIMITS, PluginWorker, type PluginLimits, type Realm, type RuntimeParts } from '../plugin-worker.ts';
-import { Promises, type Decided } from './promises.ts';
+import {
+  DEFAULT_LIMITS,
+  PluginWorker,
+  type PluginLimits,
+  type Realm,
+  type RuntimeParts,
+} from '../sandbox/plugin-worker.ts';
+import { Promises, type Decided } from './invariants.ts';
 import { readRecord, type RecordedCall } from './read-record.ts';
 import { nodeRecordFiles, type RecordReader } from './record-files.ts';
-import { tellInput, tellReply, type DescribeMessage } from './tell.ts';
+import { tellInput, tellReply, type DescribeMessage } from './execution-trace.ts';
 
 export interface ReplayOptions {
   /** As `recordRealm` was given it. */

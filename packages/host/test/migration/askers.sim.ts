@@ -1,6 +1,6 @@
 import { fromUtf8 } from '@hypersync/base';
 import { expect, it } from 'vitest';
-import { askersOf } from '../../src/node/moves.ts';
+import { askersOf } from '../../src/migration/compatibility.ts';
 import type { Node } from '../../src/node/node.ts';
 import { inWorld } from './world.ts';
 

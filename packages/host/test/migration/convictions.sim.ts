@@ -1,7 +1,7 @@
 import type { NodeId } from '@hypersync/interface';
 import { ATTACKERS, type AttackerName } from '@hypersync/testkit/consensus';
 import { describe, expect, it } from 'vitest';
-import { tellEvent } from '../../src/observe/event-texts.ts';
+import { tellEvent } from '../../src/telemetry/event-texts.ts';
 import { inWorld, type World } from './world.ts';
 
 const MECHANISMS = ['simple-bft', 'pbft', 'tendermint', 'hotstuff', 'proof-of-stake'];

@@ -1,5 +1,5 @@
 import type { NodeId } from '@hypersync/interface';
-import type { NodeEvent } from '../../src/node/node-event.ts';
+import type { NodeEvent } from '../../src/epoch/node-event.ts';
 
 /** What must hold at every member, and between them. */
 export class Judge {

@@ -1,11 +1,11 @@
 import { hash } from 'node:crypto';
 import { concatBytes, HyperSyncError, toUtf8 } from '@hypersync/base';
 import { BorderWriter, type MechanismPlugin, type NodeId } from '@hypersync/interface';
-import { OPERATIONS } from '../../src/border.ts';
-import type { KeyRing } from '../../src/key-ring.ts';
-import { memoryStorage, type NodeStorage } from '../../src/node/node-storage.ts';
-import type { Realm } from '../../src/plugin-worker.ts';
-import { Desk } from '../../src/prelude/desk.ts';
+import { OPERATIONS } from '../../src/sandbox/abi.ts';
+import type { KeyRing } from '../../src/driver/key-ring.ts';
+import { memoryStorage, type NodeStorage } from '../../src/datadir/node-storage.ts';
+import type { Realm } from '../../src/sandbox/plugin-worker.ts';
+import { Desk } from '../../src/sandbox/prelude/dispatcher.ts';
 import type { Disk } from '../../src/storage/disk.ts';
 import type { Simulation } from './simulation.ts';
 

@@ -1,6 +1,6 @@
 import type { MechanismPlugin } from '@hypersync/interface';
 import { effectiveConfig, loadCatalog } from '@hypersync/manifest';
-import type { Host } from '../../src/host.ts';
+import type { Host } from '../../src/plugins/host.ts';
 import { handMadeHost, type HandMade } from '../hand-made.ts';
 import { realMechanism } from '../real.ts';
 

@@ -1,4 +1,4 @@
-import { judgeMove } from '../../src/node/moves.ts';
+import { judgeMove } from '../../src/migration/compatibility.ts';
 import type { Node } from '../../src/node/node.ts';
 import { MECHANISMS } from './mechanisms.ts';
 import { IN_TIME_MS } from './promises.ts';

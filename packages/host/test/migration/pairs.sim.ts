@@ -1,8 +1,8 @@
 import { effectiveConfig, loadCatalog } from '@hypersync/manifest';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Cluster } from '../../src/cluster.ts';
-import type { Host } from '../../src/host.ts';
-import { startCluster } from '../../src/start-cluster.ts';
+import type { Cluster } from '../../src/embedded/cluster.ts';
+import type { Host } from '../../src/plugins/host.ts';
+import { startCluster } from '../../src/embedded/start-cluster.ts';
 import { handMadeHost, type HandMade } from '../hand-made.ts';
 import { realMechanism } from '../real.ts';
 

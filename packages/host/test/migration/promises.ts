@@ -1,6 +1,6 @@
 import { sha512Hex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { encodeBeginning } from '../../src/node/epoch.ts';
+import { encodeBeginning } from '../../src/epoch/epoch.ts';
 import type { Ledger } from './command-ledger.ts';
 import type { World } from './world.ts';
 

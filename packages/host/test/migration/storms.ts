@@ -1,8 +1,8 @@
 import { Prng } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
-import type { Epoch } from '../../src/node/epoch.ts';
-import type { MigrationTarget } from '../../src/node/migration.ts';
-import { askersOf, judgeMove } from '../../src/node/moves.ts';
+import type { Epoch } from '../../src/epoch/epoch.ts';
+import type { MigrationTarget } from '../../src/migration/coordinator.ts';
+import { askersOf, judgeMove } from '../../src/migration/compatibility.ts';
 import { Ledger } from './command-ledger.ts';
 import { Load } from './load.ts';
 import { demandLastEpochOnly, demandOneHistory, demandSameBeginnings, IN_TIME_MS } from './promises.ts';

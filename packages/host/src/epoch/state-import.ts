@@ -1,0 +1,53 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+import {
+  BorderWriter,
+  decodeImageReply,
+  encodeInherit,
+  type Descriptor,
+  type DurableImage,
+  type Inheritance,
+  type KeyedValues,
+  type MechanismInit,
+} from '@hypersync/interface';
+import type { Realm } from '../sandbox/plugin-worker.ts';
+import type { EpochMember } from './epoch-member.ts';
+import type { Epoch } from './epoch.ts';
+import { endsWithAll } from '../migration/compatibility.ts';
+
+/** Whether the mechanism itself keeps what was written; else the application does, or there is only a point. */
+export function holdsState({ guarantee }: Descriptor): boolean {
+  return guarantee !== 'total-order' && guarantee !== 'approximate';
+}
+
+/** The durable image with which a member begins an epoch; null where the mechanism cannot take that over. */
+export async function imageFrom(
+  realm: Realm,
+  inheritance: Inheritance,
+  init: MechanismInit,
+): Promise<DurableImage | null> {
+  const writer = new BorderWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
+  encodeInherit(writer, { inheritance, init });
+  return decodeImageReply(await realm.call('inherit', writer.written()));
+}
+
+/**
+ * What the next mechanism would have to hold from its first moment; null where that is nothing, or the same mechanism goes on as it was.
+ * Registers are handed on by their members' word, in the next epoch.
+ */
+export async function estateFor(
+  member: EpochMember,
+  next: Epoch,
+  to: Descriptor,
+): Promise<readonly KeyedValues[] | null> {
+  const { descriptor, beginning, state } = member;
+  if (!holdsState(to)) return null;
+  if (descriptor.guarantee === 'total-order') return state.machine.entries?.() ?? [];
+  const goesOn = descriptor.id === to.id && JSON.stringify(next.config) === JSON.stringify(beginning.epoch.config);
+  return endsWithAll(descriptor) && !goesOn ? (await member.holdings()).entries : null;
+}
+
+export function tooMuchFor(mechanism: string): HyperSyncError {
+  return new HyperSyncError(codes.migrationNotPossible, `${mechanism} cannot take over what the cluster holds.`, {
+    hint: 'There is more of it than its configuration allows, or a key that it does not have.',
+  });
+}

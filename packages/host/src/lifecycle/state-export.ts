@@ -1,0 +1,57 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { DurableImage, KeyedValues, Sealed } from '@hypersync/interface';
+import { MemoryDisk } from '../storage/memory-disk.ts';
+import { KeyValue } from '../state/key-value.ts';
+import { ReplicatedState } from '../state/replicated-state.ts';
+import { entriesOf } from './state-transfer.ts';
+import { EpochMember, type MemberParts } from '../epoch/epoch-member.ts';
+import { encodeEpoch, type Beginning } from '../epoch/epoch.ts';
+
+const PATIENCE_MS = 10_000;
+
+/** What one member has heard of, and how far that is. */
+export interface Holdings extends Pick<Sealed, 'position'> {
+  readonly entries: readonly KeyedValues[];
+}
+
+/**
+ * For mechanisms whose members end an epoch with what each had heard. A twin of the member begins with a copy of its log, hears that all
+ * others are gone for good, and ends the epoch alone; the epoch itself goes on. Throws HS-2009 to HS-2011, HS-2017.
+ */
+export async function holdingsOf(
+  self: string,
+  beginning: Beginning,
+  image: DurableImage,
+  { plugin, keys, time, seed, openRealm }: Pick<MemberParts, 'plugin' | 'keys' | 'time' | 'seed' | 'openRealm'>,
+): Promise<Holdings> {
+  const { promise: ended, resolve, reject } = Promise.withResolvers<Sealed>();
+  // It may fail before anybody waits for it.
+  ended.catch(() => {});
+  const nothing = (): void => {};
+  const events = { decided: nothing, membership: nothing, evidence: nothing, status: nothing, stepped: nothing };
+  const twin = new EpochMember(self, beginning, new ReplicatedState(new KeyValue()), {
+    plugin,
+    keys,
+    time,
+    seed,
+    openRealm,
+    openDisk: async () => new MemoryDisk(image),
+    send: nothing,
+    events: { ...events, sealed: resolve, failed: reject },
+  });
+  const late = new HyperSyncError(codes.requestTimeout, `A copy of ${self} did not say in time what it holds.`);
+  const timer = setTimeout(() => reject(late), PATIENCE_MS);
+  try {
+    await twin.load();
+    await twin.run();
+    const { number, members } = beginning.epoch;
+    const next = { ...beginning.epoch, number: number + 1, members: members.filter(({ id }) => id === self) };
+    const others = members.map(({ id }) => id).filter((id) => id !== self);
+    void twin.driver.seal({ nextEpoch: next.number, metadata: encodeEpoch(next) }, others);
+    const { position, state } = await ended;
+    return { position, entries: await entriesOf(twin, state) };
+  } finally {
+    clearTimeout(timer);
+    await twin.end(new HyperSyncError(codes.clusterStopped, 'The copy has said what it holds.'));
+  }
+}

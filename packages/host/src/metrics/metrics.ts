@@ -1,0 +1,96 @@
+import type { Metric } from '@hypersync/governance';
+import type * as Prometheus from '@prometheus-io/client';
+import type { Host } from '../plugins/host.ts';
+import type { Node } from '../node/node.ts';
+import { reportOf } from '../node/report.ts';
+import type { AuditLog } from '../audit/audit-log.ts';
+import { clusterMetrics } from './cluster-metrics.ts';
+import type { Family, Sample } from './family.ts';
+import { installationMetrics } from './installation-metrics.ts';
+import { Oversight } from './governance-metrics.ts';
+
+export interface MetricsOptions {
+  readonly host: Host;
+  /** Name (`peers`, `api`) to PEM: asked each time, since certificates are renewed. */
+  readonly certificates?: () => Readonly<Record<string, string>>;
+  readonly audit?: AuditLog;
+}
+
+/** Everything that Prometheus asks of a node. Nothing is computed while nobody asks. */
+export class Metrics {
+  readonly #options: MetricsOptions;
+  /** The process itself; what it measures over time begins with the first question. */
+  #process: Promise<Prometheus.Registry> | null = null;
+  #oversight: { readonly node: Node; readonly of: Oversight } | null = null;
+
+  constructor(options: MetricsOptions) {
+    this.#options = options;
+  }
+
+  /** In the text format of Prometheus (`text/plain; version=0.0.4`). `node`: null while it starts. */
+  async text(node: Node | null): Promise<string> {
+    this.#process ??= processMetrics();
+    const fixed = await this.#process;
+    const { Registry } = await import('@prometheus-io/client');
+    const registry = new Registry();
+    for (const family of await this.#families(node)) registry.registerMetric(asMetric(family));
+    return `${await fixed.metrics()}\n${await registry.metrics()}`;
+  }
+
+  async #families(node: Node | null): Promise<readonly Family[]> {
+    const { host, certificates, audit = null } = this.#options;
+    const installation = installationMetrics(host, certificates?.() ?? {}, audit);
+    if (node === null || !node.isMember) return installation;
+    return [...installation, ...clusterMetrics(node, await reportOf(node)), ...this.#governance(node)];
+  }
+
+  /** Where members may lie. */
+  #governance(node: Node): readonly Family[] {
+    if (node.descriptor.faults.model !== 'byzantine') return [];
+    if (this.#oversight?.node !== node) this.#oversight = { node, of: new Oversight(node) };
+    return this.#oversight.of.metrics().map(familyOf);
+  }
+}
+
+/** Of the library's own: gauges that call themselves totals, and names with a type in them. */
+const AGAINST_CONVENTION = [
+  'active_handles_total',
+  'active_requests_total',
+  'active_resources_total',
+  'eventloop_utilization_histogram',
+  'eventloop_utilization_summary',
+];
+
+async function processMetrics(): Promise<Prometheus.Registry> {
+  const { collectDefaultMetrics, Registry } = await import('@prometheus-io/client');
+  const register = new Registry();
+  collectDefaultMetrics({ register, prefix: 'hypersync_', eventLoopUtilizationTimeout: 1000 });
+  for (const name of AGAINST_CONVENTION) register.removeSingleMetric(`hypersync_nodejs_${name}`);
+  return register;
+}
+
+function familyOf({ name, type, help, value }: Metric): Family {
+  return { name, type, help, samples: [{ labels: {}, value }] };
+}
+
+/** The library's registry formats whatever has this shape. */
+function asMetric(family: Family): Prometheus.Metric {
+  const { name, help, type, samples } = family;
+  const values = samples.flatMap((sample) => valuesOf(name, sample));
+  return { name, help, type, get: async () => ({ name, help, type, values }) } as unknown as Prometheus.Metric;
+}
+
+function valuesOf(name: string, { labels, value }: Sample): readonly object[] {
+  if (typeof value === 'number') return [{ labels, value }];
+  const bucket = (le: number | string, count: number): object => ({
+    metricName: `${name}_bucket`,
+    labels: { ...labels, le },
+    value: count,
+  });
+  return [
+    ...value.buckets.map(({ atMost, count }) => bucket(atMost, count)),
+    bucket('+Inf', value.count),
+    { metricName: `${name}_sum`, labels, value: value.sum },
+    { metricName: `${name}_count`, labels, value: value.count },
+  ];
+}

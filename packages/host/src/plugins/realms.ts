@@ -1,0 +1,71 @@
+import { availableParallelism } from 'node:os';
+import type { HyperSyncError } from '@hypersync/base';
+import { checkModule, type AdmittedPlugin } from './admission.ts';
+import { PluginWorker, type PluginLimits, type Realm, type RuntimeParts } from '../sandbox/plugin-worker.ts';
+
+/** Where confined realms come from. */
+export interface RealmSource {
+  /** Evaluates the plugin in a fresh realm. Throws HS-2007 to HS-2011. */
+  open(this: void, plugin: AdmittedPlugin): Promise<Realm>;
+  /** Ends whatever is still open. */
+  end(reason: HyperSyncError): Promise<void>;
+  /** How many to open at once. */
+  readonly atOnce: number;
+}
+
+/** `per-node`: a worker for each realm, so that a fault ends one. `shared`: one for all, which starts sooner. */
+export function realmSource(parts: RuntimeParts, limits: PluginLimits, workers: 'per-node' | 'shared'): RealmSource {
+  if (workers === 'shared') return sharedWorker(() => new PluginWorker(parts, limits));
+  const open = new Set<PluginWorker>();
+  const end = async (worker: PluginWorker, reason: HyperSyncError): Promise<void> => {
+    open.delete(worker);
+    await worker.terminate(reason);
+  };
+  return {
+    atOnce: Math.max(2, availableParallelism()),
+    end: async (reason) => void (await Promise.all([...open].map((worker) => end(worker, reason)))),
+    async open(plugin) {
+      const worker = new PluginWorker(parts, limits);
+      open.add(worker);
+      try {
+        const realm = await load(worker, plugin);
+        return { call: realm.call, release: (reason) => end(worker, reason) };
+      } catch (error) {
+        await end(worker, error as HyperSyncError);
+        throw error;
+      }
+    },
+  };
+}
+
+async function load(worker: PluginWorker, plugin: AdmittedPlugin): Promise<Realm> {
+  const realm = await worker.open(plugin.id, plugin.module);
+  await checkModule(plugin, realm);
+  return realm;
+}
+
+/** One worker for as long as any realm in it is in use; a new one when it has ended. */
+function sharedWorker(start: () => PluginWorker): RealmSource {
+  let worker: PluginWorker | null = null;
+  let users = 0;
+  return {
+    atOnce: 1,
+    end: async (reason) => worker?.terminate(reason),
+    async open(plugin) {
+      if (worker === null || worker.ended !== null) {
+        worker = start();
+        users = 0;
+      }
+      const mine = worker;
+      users++;
+      const realm = await load(mine, plugin);
+      return {
+        call: realm.call,
+        release: async (reason) => {
+          await realm.release(reason);
+          if (mine === worker && --users === 0) await mine.terminate(reason);
+        },
+      };
+    },
+  };
+}

@@ -1,0 +1,60 @@
+import { wantsClock, type DurableImage, type NodeId } from '@hypersync/interface';
+import type { MemoryNetwork } from '@hypersync/network';
+import type { AdmittedPlugin } from '../plugins/admission.ts';
+import { createKeyRing } from '../driver/key-ring.ts';
+import { MemoryDisk } from '../storage/memory-disk.ts';
+import { NodeDriver } from '../driver/node-driver.ts';
+import type { Realm } from '../sandbox/plugin-worker.ts';
+import { systemTime } from '../primitives/time.ts';
+import type { Epoch } from '../epoch/epoch.ts';
+import { sendToMembers } from '../lifecycle/send-to-members.ts';
+
+export interface StandInOptions {
+  readonly self: NodeId;
+  readonly epoch: Epoch;
+  readonly plugin: AdmittedPlugin;
+  readonly realm: Realm;
+  /** The survivor's. */
+  readonly image: DurableImage;
+  readonly network: MemoryNetwork;
+  readonly failed: (error: Error) => void;
+}
+
+const ignore = (): void => {};
+
+/**
+ * A lost member as if it had known exactly what a survivor knows: its mechanism alone, in memory, not started yet. It has no application, and so
+ * never makes a snapshot that could replace the survivor's state.
+ */
+export function standIn({ self, epoch, plugin, realm, image, network, failed }: StandInOptions): NodeDriver {
+  const { number, members, config } = epoch;
+  const transport = network.open(self, {
+    message: (from, channel, bytes, lane) => {
+      if (channel === number) driver.receive(from, bytes, lane);
+    },
+    suspicion: ignore,
+    changed: ignore,
+  });
+  transport.connect(members.filter(({ id }) => id !== self));
+  const seed = members.findIndex(({ id }) => id === self);
+  const driver = new NodeDriver({
+    realm,
+    init: { self, members, epoch: number, seed, now: systemTime.monotonic(), config, applied: 0 },
+    tellsTime: wantsClock(plugin.descriptor),
+    disk: new MemoryDisk(image),
+    keys: createKeyRing([self]),
+    time: systemTime,
+    port: {
+      send: (to, bytes, lane) => sendToMembers(transport, epoch, to, bytes, lane),
+      deliver: ignore,
+      install: ignore,
+      evidence: ignore,
+      sealed: ignore,
+      status: ignore,
+      stepped: ignore,
+      membership: ignore,
+      failed,
+    },
+  });
+  return driver;
+}

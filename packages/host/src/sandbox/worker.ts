@@ -1,0 +1,58 @@
+/** @file Entry of a worker thread: realms in, calls through, replies out. Trusted; imports nothing but Node and its own room. */
+import { parentPort, workerData } from 'node:worker_threads';
+import { getHeapStatistics, queryObjects } from 'node:v8';
+import { Confinement } from './vm-context.ts';
+import { serveCalls, type WorkerDuties } from './serve-calls.ts';
+import { WORKER_EXIT, type WorkerReply, type WorkerSetup } from './worker-protocol.ts';
+
+// The reason may be the plugin's, and looking at it (an inspect hook, a getter) would run its code in this realm.
+process.on('unhandledRejection', () => process.exit(WORKER_EXIT.surfaced));
+process.on('uncaughtException', () => process.exit(WORKER_EXIT.surfaced));
+
+const setup = workerData as WorkerSetup;
+const realms = new Map<number, Confinement>();
+const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
+serveCalls(parentPort!, setup.hatch, {
+  call: ({ slot, operation, bytes }) => withinMemory(realms.get(slot)?.call(operation, bytes) ?? null),
+  manage: (request) => withinMemory(manage(request)),
+});
+
+function withinMemory<T>(reply: T): T {
+  if (holdsTooMuch()) process.exit(WORKER_EXIT.memory);
+  return reply;
+}
+
+/** What nobody has collected yet is not held: large snapshots leave several copies behind. */
+function holdsTooMuch(): boolean {
+  const isOver = (): boolean => getHeapStatistics().external_memory > setup.externalBytes;
+  if (!isOver()) return false;
+  // Counting objects begins with collecting all that are not used.
+  queryObjects(Confinement, { format: 'count' });
+  return isOver();
+}
+
+function manage(request: Parameters<WorkerDuties['manage']>[0]): WorkerReply {
+  const { id, slot } = request;
+  switch (request.t) {
+    case 'open': {
+      const opened = open(request.plugin);
+      if (opened.problem !== null) return { t: 'refused', id, problem: opened.problem, said: opened.said };
+      realms.set(slot, opened.confinement);
+      return { t: 'done', id };
+    }
+    case 'close':
+      realms.delete(slot);
+      return { t: 'done', id };
+  }
+}
+
+function open(plugin: Uint8Array): ReturnType<typeof Confinement.open> {
+  let text: string;
+  try {
+    text = utf8.decode(plugin);
+  } catch {
+    return { problem: 'not-a-module', said: '' };
+  }
+  return Confinement.open(setup.prelude, text);
+}

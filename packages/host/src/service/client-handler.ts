@@ -1,0 +1,111 @@
+import { codes, HyperSyncError, type JsonValue } from '@hypersync/base';
+import type { NodeId, Op } from '@hypersync/interface';
+import type { ClientHandler, ClientNews, CommittedAnswer, Place, ProposeRequest } from '@hypersync/network';
+import type { PlainConfig } from '../plugins/config.ts';
+import type { Committed, ReadAnswer, ReadOptions } from '../requests/calls.ts';
+import type { Node } from '../node/node.ts';
+import { reportOf } from '../node/report.ts';
+import type { AuditLog } from '../audit/audit-log.ts';
+import { migrateFor } from './migrate-for.ts';
+import type { Watched } from '../telemetry/watch-buffer.ts';
+import { tellEvent } from '../telemetry/event-texts.ts';
+import { proposed, type Proposal } from '../state/operations.ts';
+import { Solitude } from './quorum-watchdog.ts';
+import { watchNode } from './watch-node.ts';
+
+/** What clients of a node may ask of it, for `openClientService`. `audit` holds what administrators do. */
+export function clientHandler(node: Node, audit: AuditLog | null = null): ClientHandler {
+  const solitude = new Solitude(node);
+  return {
+    propose(request) {
+      const call = solitude.call(committedAnswer);
+      node.proposeFor(call, proposalOf(request), request);
+      return call.answer;
+    },
+    read(request) {
+      const call = solitude.call(asItIs);
+      // Whether there is such a level, the mechanism of the moment says.
+      node.readFor(call, request.key, request as ReadOptions);
+      return call.answer;
+    },
+    watch: (from) => newsOf(node, from),
+    status: async () => plain({ ...(await reportOf(node)), forwardsTo: forwardsTo(node) }),
+    admin: (command, body, { name: by }) => administer(node, command, body, { by, audit }),
+  };
+}
+
+/** Whom a client had better ask. Where members may lie, leaders take turns, and the client has chosen whom it believes. */
+function forwardsTo({ id, leader, descriptor }: Node): NodeId | null {
+  return descriptor.faults.model === 'crash' && leader !== id ? leader : null;
+}
+
+function committedAnswer({ position, answer, certificate, node }: Committed): CommittedAnswer {
+  return { position, result: answer, certificate, node };
+}
+
+const asItIs = (answer: ReadAnswer): ReadAnswer => answer;
+
+function proposalOf({ key, value, kind, expected, seen }: ProposeRequest): Proposal {
+  if (kind === 'publish') return { kind, value };
+  if (kind === 'input') return Buffer.from(value).toString();
+  if (key === undefined) return value;
+  if (kind === 'mutate') return { kind, key, value } satisfies Op;
+  if (kind === 'delete') return { key, value: null };
+  if (kind === 'compare') return { key, value, expected: expected ?? null };
+  if (kind === 'compare-delete') return { key, value: null, expected: expected ?? null };
+  return seen === undefined ? { key, value } : { key, value, seen };
+}
+
+/** By hand: a generator that waits cannot be ended from outside. */
+function newsOf(node: Node, from: Place | null): AsyncIterableIterator<ClientNews> {
+  const watched = watchNode(node, from);
+  const told = ({ done, value }: IteratorResult<Watched>): IteratorResult<ClientNews> =>
+    done === true ? { done, value: undefined } : { done: false, value: newsFrom(node, value) };
+  return {
+    [Symbol.asyncIterator]() {
+      return this;
+    },
+    next: async () => told(await watched.next()),
+    return: async () => told(await watched.return()),
+  };
+}
+
+function newsFrom(node: Node, event: Watched): ClientNews {
+  if (event.type === 'bearing') return event;
+  if (event.type !== 'decision') return { type: 'event', event: plain(tellEvent(event)) };
+  const { position, proposer, certificate } = event.decision;
+  const said = proposed(node.descriptor, event.decision);
+  return { type: 'decision', position, proposer, certificate, applied: event.applied, ...said };
+}
+
+interface MigrationBody {
+  readonly mechanism?: string;
+  readonly config?: PlainConfig;
+  readonly allowWeaker?: boolean;
+}
+
+async function administer(
+  node: Node,
+  command: string,
+  body: JsonValue,
+  administrator: Parameters<typeof migrateFor>[0],
+): Promise<JsonValue> {
+  const { mechanism, config, allowWeaker = false } = (body ?? {}) as MigrationBody;
+  if ((command !== 'migrate' && command !== 'plan') || typeof mechanism !== 'string') {
+    throw new HyperSyncError(
+      codes.invalidConfiguration,
+      `There is no order ${JSON.stringify(command.slice(0, 40))} of this form.`,
+      {
+        hint: 'Orders are plan and migrate, each with { "mechanism": "<id>" }.',
+      },
+    );
+  }
+  const target = { mechanism, ...(config === undefined ? {} : { config }) };
+  if (command === 'plan') return plain(await node.migration.plan(target));
+  return plain(await migrateFor(administrator, node, target, { allowWeaker }));
+}
+
+/** As JSON has it: absent where a value is undefined, null where a number is infinite. */
+function plain(value: unknown): JsonValue {
+  return JSON.parse(JSON.stringify(value)) as JsonValue;
+}

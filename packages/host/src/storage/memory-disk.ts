@@ -1,0 +1,61 @@
+import type { DurableImage, Persist, StoreOp, Token } from '@hypersync/interface';
+import type { Disk } from './disk.ts';
+
+/** A node's storage in memory, with the promises of `Disk` and no more: what was not flushed is lost with the node. */
+export class MemoryDisk implements Disk {
+  readonly #image = new Map<string, Uint8Array>();
+  #pending: Persist[] = [];
+  #newest: Token = 0;
+  #durable: Token = 0;
+
+  /** `image`: what was durable before. */
+  constructor(image: DurableImage = new Map()) {
+    for (const [key, value] of image) this.#image.set(key, Buffer.from(value));
+  }
+
+  get durable(): Token {
+    return this.#durable;
+  }
+
+  get newest(): Token {
+    return this.#newest;
+  }
+
+  write(batch: Persist): void {
+    if (batch.token <= this.#newest) throw new RangeError(`persist token ${batch.token} after ${this.#newest}`);
+    this.#newest = batch.token;
+    this.#pending.push(batch);
+  }
+
+  /** A turn later, as a disk would: whatever was written meanwhile goes with it. */
+  async flush(): Promise<readonly Token[]> {
+    await new Promise((resolve) => setImmediate(resolve));
+    const last = this.#pending.findLastIndex((batch) => batch.sync);
+    const tokens: Token[] = [];
+    for (const batch of this.#pending.splice(0, last + 1)) {
+      for (const write of batch.writes) this.#apply(write);
+      this.#durable = batch.token;
+      if (batch.sync) tokens.push(batch.token);
+    }
+    return tokens;
+  }
+
+  /** Ends an incarnation as a crash would: what was not flushed never was, and tokens start anew. */
+  async close(): Promise<void> {
+    this.#pending = [];
+    this.#newest = 0;
+    this.#durable = 0;
+  }
+
+  image(): DurableImage {
+    const keys = [...this.#image.keys()].sort();
+    return new Map(keys.map((key) => [key, this.#image.get(key) ?? new Uint8Array()]));
+  }
+
+  #apply(write: StoreOp): void {
+    // A copy: what a mechanism sent lies in the buffer of its whole reply, which would be kept with it.
+    if (write.op === 'put') this.#image.set(write.key, Buffer.from(write.value));
+    else if (write.op === 'delete') this.#image.delete(write.key);
+    else for (const key of this.#image.keys()) if (key >= write.from && key < write.to) this.#image.delete(key);
+  }
+}

@@ -1,0 +1,43 @@
+import type { NodeId } from '@hypersync/interface';
+import type { NodeEvent } from '../epoch/node-event.ts';
+import { tellEvent } from './event-texts.ts';
+
+/** Where a program tells what it does; pino's shape. */
+export interface Log {
+  debug(facts: object, message: string): void;
+  info(facts: object, message: string): void;
+  warn(facts: object, message: string): void;
+  error(facts: object, message: string): void;
+}
+
+export const LOG_LEVELS = ['debug', 'info', 'warn', 'error'] as const;
+export type LogLevel = (typeof LOG_LEVELS)[number];
+
+/** One JSON object a line: `time`, `level`, `node`, `event` (stable: programs compare it), facts, `msg`. */
+export async function openLog(options: {
+  readonly node: NodeId;
+  readonly level?: LogLevel;
+  readonly out: { write(line: string): unknown };
+}): Promise<Log> {
+  const { pino, stdTimeFunctions } = await import('pino');
+  const { node, level = 'info', out } = options;
+  const log: Log = pino(
+    {
+      level,
+      base: { node },
+      timestamp: stdTimeFunctions.isoTime,
+      formatters: { level: (label) => ({ level: label }) },
+    },
+    { write: (line: string) => void out.write(line) },
+  );
+  return log;
+}
+
+/** For `createNode`: every event but decisions, which the audit log keeps. */
+export function logEvents(log: Log): (event: NodeEvent) => void {
+  return (event) => {
+    if (event.type === 'decision') return;
+    const { id, level, text, facts } = tellEvent(event);
+    log[level]({ event: id, ...facts }, text);
+  };
+}

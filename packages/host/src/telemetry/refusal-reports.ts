@@ -1,0 +1,46 @@
+import type { ErrorCode, JsonValue } from '@hypersync/base';
+import type { Refusal } from '@hypersync/network';
+import { systemTime, type Time } from '../primitives/time.ts';
+import type { ToldEvent } from './event-texts.ts';
+
+const PERIOD_MICROS = 60_000_000;
+
+/** A listener's own count of those whom it did not let in, or sent away. */
+export type RefusalCounts = () => ReadonlyMap<ErrorCode, Refusal>;
+
+/**
+ * Tells who was refused: once a minute at most for each listener, with all numbers since the last time, so that nobody fills a log
+ * by knocking. Returns what ends it, after a last look.
+ */
+export function reportRefusals(
+  listeners: Readonly<Record<string, RefusalCounts>>,
+  tell: (event: ToldEvent) => void,
+  time: Time = systemTime,
+): () => void {
+  const told = new Map<string, number>();
+  const look = (): void => {
+    for (const [listener, counts] of Object.entries(listeners)) {
+      const facts: Record<string, JsonValue> = {};
+      for (const [code, { count, last, from }] of counts()) {
+        const since = count - (told.get(`${listener} ${code}`) ?? 0);
+        told.set(`${listener} ${code}`, count);
+        if (since > 0) facts[code] = { count: since, last, from };
+      }
+      if (Object.keys(facts).length > 0) tell(eventOf(listener, facts));
+    }
+  };
+  let cancel = (): void => {};
+  const wait = (): void => {
+    cancel = time.wake(time.monotonic() + PERIOD_MICROS, () => (look(), wait()));
+  };
+  wait();
+  return () => {
+    cancel();
+    look();
+  };
+}
+
+function eventOf(listener: string, facts: ToldEvent['facts']): ToldEvent {
+  const codes = Object.keys(facts).join(', ');
+  return { id: `${listener}.refused`, level: 'warn', text: `Refused at the door for ${listener}: ${codes}`, facts };
+}
