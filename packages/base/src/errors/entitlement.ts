@@ -1,77 +1,80 @@
 import type { ErrorTable } from './entry.ts';
 
-/** HS-13xx: the room entitlement. */
+/** HS-13xx: licenses. */
 export const ENTITLEMENT_ERRORS = {
   'HS-1301': {
-    title: 'Not entitled',
-    cause: 'The license does not cover the tier that was asked for, or a license is needed and none was given.',
-    hint: 'Pass --license FILE with a license for that tier, or choose a tier that yours covers.',
+    title: 'License does not cover this tier',
+    cause: 'The requested tier requires a license, and either none was given or the license is for a lower tier.',
+    hint: 'Pass --license FILE with a license for that tier, or choose a tier that your license covers.',
     exit: 77,
     http: 403,
   },
   'HS-1302': {
-    title: 'License not valid yet',
-    cause: 'The license begins in the future, by this machine’s clock.',
-    hint: 'Check the clock of this machine; if it is right, wait until the date named in the message.',
+    title: 'License is not valid yet',
+    cause: 'According to the system clock, the start date of the license is in the future.',
+    hint: 'Check the system clock. If it is correct, wait until the date given in the message.',
     exit: 77,
     http: 401,
   },
   'HS-1303': {
-    title: 'License expired',
+    title: 'License has expired',
     cause:
-      'The license and its grace period are over. What runs goes on running; new installs and upgrades need a new license.',
-    hint: 'Ask your vendor for a renewed license and pass it with --license FILE. Rollback, validate and verify still work.',
+      'The license and its grace period have ended. Running nodes are not affected, but installations and upgrades require a new license.',
+    hint: 'Ask your vendor for a renewed license and pass it with --license FILE. The rollback, validate and verify commands still work.',
     exit: 77,
     http: 401,
   },
   'HS-1304': {
-    title: 'Clock suspect',
-    cause: 'This machine’s clock stands before a time that the vendor already signed, so dates cannot be judged.',
-    hint: 'Set the clock (NTP) and run the command again. Running mechanisms are not affected.',
+    title: 'System clock is behind',
+    cause:
+      'The system clock is earlier than a time that the vendor has already signed, so the license dates cannot be checked.',
+    hint: 'Correct the system clock (for example with NTP) and run the command again. Running nodes are not affected.',
     exit: 77,
     http: 401,
   },
   'HS-1305': {
-    title: 'License in its grace period',
+    title: 'License is in its grace period',
     cause:
-      'The license expired a short time ago. Upgrades still work; enlarging a cluster or a first installation does not.',
-    hint: 'Ask your vendor for a renewed license before the date named in the message.',
+      'The license expired recently. During the grace period you can upgrade, but you cannot grow a cluster or do a first installation.',
+    hint: 'Ask your vendor for a renewed license before the date given in the message.',
     exit: 77,
     http: 403,
   },
   'HS-1306': {
-    title: 'License is not genuine',
+    title: 'Invalid license',
     cause:
-      'The token is malformed, signed by a key that the vendor does not publish, for another audience, or altered.',
+      'The license token is malformed, was modified, has the wrong audience, or is signed by a key that the vendor does not publish.',
     hint: 'Use the license file exactly as your vendor sent it.',
     exit: 77,
     http: 401,
   },
   'HS-1307': {
-    title: 'License revoked',
-    cause: 'The vendor withdrew this license by its serial number.',
-    hint: 'Ask your vendor for another license; what runs goes on running.',
+    title: 'License is revoked',
+    cause: 'The vendor has revoked the serial number of this license.',
+    hint: 'Ask your vendor for a new license. Running nodes are not affected.',
     exit: 77,
     http: 401,
   },
   'HS-1308': {
-    title: 'License terms are impossible',
-    cause: 'A license was to be issued with an empty customer, a date order that cannot hold or a number out of range.',
+    title: 'Invalid license terms',
+    cause:
+      'The license cannot be issued because the customer is empty, the dates are out of order, or a number is out of range.',
     hint: 'Correct the term named in the message.',
     exit: 64,
     http: 400,
   },
   'HS-1309': {
-    title: 'License keys are malformed',
-    cause: 'The signed list of license keys does not have the form that this version understands.',
-    hint: 'Update this program; if it is current, report the vendor’s release as broken.',
+    title: 'Malformed license key list',
+    cause: 'The signed list of license keys is not in a format that this version supports.',
+    hint: 'Update this program. If it is up to date, report the broken release to the vendor.',
     exit: 80,
     http: 500,
   },
   'HS-1310': {
-    title: 'License superseded',
-    cause: 'This installation has used a later license of the same customer, so an earlier one counts no more here.',
-    hint: 'Pass the newest license that your vendor sent you. Rollback, validate and verify still work.',
+    title: 'License is superseded',
+    cause:
+      'This installation has already used a newer license of the same customer, so it no longer accepts the older one.',
+    hint: 'Pass your newest license with --license FILE. The rollback, validate and verify commands still work.',
     exit: 77,
     http: 403,
   },

@@ -1,34 +1,36 @@
-/** Exit codes of every program: sysexits where one fits, then ours (documented in the generated table). */
+/** Exit codes shared by all programs. Codes 64 to 78 follow sysexits.h; 80 to 83 are specific to HyperSync. */
 export const EXIT_CODES = {
-  0: 'ok',
+  0: 'success',
   1: 'unexpected error',
   2: 'changes pending (plan --detailed-exitcode)',
-  64: 'wrong usage',
-  65: 'bad manifest or data',
-  69: 'registry or peer unavailable',
-  70: 'bug in this program',
-  73: 'no space, or cannot create',
-  75: 'try again (locked by another process)',
-  77: 'not entitled',
-  78: 'bad configuration',
-  80: 'signature or trust failure',
-  81: 'yanked',
-  82: 'part of the fleet failed',
-  83: 'no quorum',
+  64: 'invalid usage',
+  65: 'invalid manifest or data',
+  69: 'registry or peer unreachable',
+  70: 'internal error',
+  73: 'disk full, or cannot create a file or socket',
+  75: 'temporary failure, such as a held lock; try again',
+  77: 'permission denied, or no valid license',
+  78: 'invalid configuration',
+  80: 'signature or integrity check failed',
+  81: 'version yanked by the vendor',
+  82: 'failed on some hosts',
+  83: 'no quorum, or timed out',
   130: 'interrupted',
 } as const;
 
 export type ExitCode = keyof typeof EXIT_CODES;
 
-/** One row of the error table; the page of a code is generated from it. */
+/** One entry of the error table. The reference page of each code is generated from its entry. */
 export interface ErrorEntry {
-  /** Short name of the situation, sentence case, no full stop. */
+  /** Short name of the condition, in sentence case and without a full stop. */
   readonly title: string;
-  /** Why it happens, for a person who has never seen it. */
+  /** Why the error occurs, written for a reader who has never seen it. */
   readonly cause: string;
-  /** What to do next. */
+  /** The default remedy. It should name a command or setting. */
   readonly hint: string;
+  /** Exit code of a program that fails with this error. */
   readonly exit: ExitCode;
+  /** HTTP status of a response that reports this error. */
   readonly http: number;
 }
 

@@ -1,56 +1,55 @@
 import type { ErrorTable } from './entry.ts';
 
-/** HS-11xx: the room manifest. */
+/** HS-11xx: manifests and schema validation. */
 export const MANIFEST_ERRORS = {
   'HS-1101': {
     title: 'Unknown tier',
-    cause:
-      'The name is none of the seven tiers; case, spaces, hyphens and underscores do not matter, everything else does.',
+    cause: 'The name does not match any of the seven tiers. Case, spaces, hyphens and underscores are ignored.',
     hint: 'Use one of: CORE, Basic, PRO, Advanced, QM Venture, QM Campaign, QM Imperium.',
     exit: 64,
     http: 400,
   },
   'HS-1102': {
     title: 'Unknown mechanism',
-    cause: 'The name is the id of none of the fourteen mechanisms.',
-    hint: 'Run hypersync list to see the ids, for example raft or simple-bft.',
+    cause: 'The name does not match the ID of any of the fourteen mechanisms.',
+    hint: 'Run hypersync list to see the IDs, for example raft or simple-bft.',
     exit: 64,
     http: 404,
   },
   'HS-1103': {
-    title: 'Document does not obey its schema',
+    title: 'Document does not match its schema',
     cause: 'A required key is missing, a key is unknown, or a value has the wrong type or is out of range.',
-    hint: 'Correct the place that the message names; the schema of the document is in schemas/.',
+    hint: 'Correct the field named in the message. The JSON Schema of the document is in schemas/.',
     exit: 65,
     http: 422,
   },
   'HS-1104': {
     title: 'Malformed YAML',
     cause:
-      'The text is not YAML, uses a key twice, or uses what is not accepted from outside: aliases, tags, several documents.',
-    hint: 'Correct the line that the message names; write the value out where an alias stood.',
+      'The text is not valid YAML, contains a duplicate key, or uses an unsupported feature: aliases, tags or multiple documents.',
+    hint: 'Correct the line given in the message. Replace any alias with its value.',
     exit: 65,
     http: 400,
   },
   'HS-1105': {
-    title: 'Lock file was edited',
+    title: 'Lock file was modified',
     cause:
-      'A lock file has exactly one valid form (canonical JSON); these bytes have another, so something other than hyper-install wrote them.',
-    hint: 'Run hyper-install verify to see the damage, then hyper-install apply or rollback to make a sound generation.',
+      'hyper-install writes lock files as canonical JSON. This one is not canonical, so something else has modified it.',
+    hint: 'Run hyper-install verify to see what changed, then hyper-install apply or hyper-install rollback to get an intact generation.',
     exit: 80,
     http: 422,
   },
   'HS-1106': {
-    title: 'Manifests contradict each other',
-    cause: 'Every file is well-formed, but together they break a rule of manifests/validation-rules.yaml.',
-    hint: 'Correct the file that the message names; the rule says why it exists.',
+    title: 'Manifests are inconsistent',
+    cause: 'Each file is valid on its own, but together they violate a rule in manifests/validation-rules.yaml.',
+    hint: 'Correct the file named in the message, which also gives the reason for the rule.',
     exit: 65,
     http: 422,
   },
   'HS-1107': {
-    title: 'Manifest missing or out of place',
-    cause: 'The folder of manifests lacks a file that must be there, or holds one that nothing refers to.',
-    hint: 'Restore the missing file, or remove the one that is too much; names are the ids of tiers and mechanisms.',
+    title: 'Missing or unexpected manifest file',
+    cause: 'The manifests directory lacks a required file, or contains a file that matches no tier or mechanism.',
+    hint: 'Restore the missing file or remove the extra one. Files are named after tier and mechanism IDs.',
     exit: 65,
     http: 422,
   },

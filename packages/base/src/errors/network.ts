@@ -1,116 +1,121 @@
 import type { ErrorTable } from './entry.ts';
 
-/** HS-22xx: the room network. */
+/** HS-22xx: peer and client connections. */
 export const NETWORK_ERRORS = {
   'HS-2201': {
-    title: 'Address cannot be used',
+    title: 'Invalid or unavailable address',
     cause:
-      'The text is no host:port, another program listens there, the port needs more rights, or the address is not of this machine.',
-    hint: 'Choose another address, or stop the other program.',
+      'The address is not in host:port form or does not belong to this machine, or the port is in use or requires privileges.',
+    hint: 'Choose another address, or stop the process that uses the port.',
     exit: 73,
     http: 500,
   },
   'HS-2202': {
-    title: 'Credentials cannot be used',
+    title: 'Invalid TLS credentials',
     cause:
-      'The certificate, its key or the authority is no PEM, they do not belong together, or the certificate was issued to another node.',
-    hint: 'Issue certificates for the nodes of this cluster with hypersync certs, or correct the paths.',
+      'The certificate, private key or CA is not valid PEM, they do not match each other, or the certificate was issued to a different node.',
+    hint: 'Correct the file paths, or issue certificates for this cluster with hypersync certs.',
     exit: 78,
     http: 500,
   },
   'HS-2203': {
-    title: 'Plain text refused',
-    cause: 'Without TLS nobody knows who speaks, so it is allowed between programs on one machine only.',
-    hint: 'Use certificates, or an address of the loopback interface.',
+    title: 'Plaintext connection is not allowed',
+    cause: 'Connections without TLS are unauthenticated, so they are allowed only on the loopback interface.',
+    hint: 'Configure TLS with certificates from hypersync certs, or use a loopback address.',
     exit: 78,
     http: 500,
   },
   'HS-2204': {
-    title: 'Peer is of another cluster',
-    cause: 'Both have certificates of the same authority, but they were started with different clusters in mind.',
-    hint: 'Correct the address of the peer, or give both the same genesis.',
+    title: 'Peer belongs to a different cluster',
+    cause: 'Both nodes have certificates from the same CA, but they were bootstrapped as different clusters.',
+    hint: "Correct the peer's address, or start both nodes with the same initial cluster configuration.",
     exit: 78,
     http: 409,
   },
   'HS-2205': {
-    title: 'Not a member',
-    cause: 'The certificate is good, but the cluster has no such member, or this member has not heard of it yet.',
-    hint: 'Add the node to the cluster; it is tried again by itself.',
+    title: 'Peer is not a member',
+    cause:
+      "The peer's certificate is valid, but it is not a member of the cluster, or this node has not yet learned that it was added.",
+    hint: 'Add the node with hypersync members add. The connection is retried automatically.',
     exit: 77,
     http: 403,
   },
   'HS-2206': {
-    title: 'Peer is not who it should be',
-    cause: 'The certificate names another node than the address or the message does, or none.',
-    hint: 'Correct the address of the peer, or issue a certificate for it; if both are right, somebody pretends.',
+    title: 'Peer identity mismatch',
+    cause:
+      "The peer's certificate names no node, or a different node than the one expected at that address or claimed in the message.",
+    hint: "Correct the peer's address, or issue it a certificate with hypersync certs. If both are correct, someone is impersonating the peer.",
     exit: 80,
     http: 403,
   },
   'HS-2207': {
-    title: 'Peer broke the protocol',
-    cause: 'What came is no frame, is larger than allowed, or was not the peer’s to send. The connection was closed.',
-    hint: 'Look whether both run releases that belong together; if they do, the peer is faulty or hostile.',
+    title: 'Protocol violation',
+    cause:
+      'The other side sent a malformed or oversized message, or one that it is not allowed to send. The connection was closed.',
+    hint: 'Check that both sides run compatible releases. If they do, the other side is faulty or malicious.',
     exit: 65,
     http: 400,
   },
   'HS-2208': {
-    title: 'Connection refused before it began',
+    title: 'Handshake failed',
     cause:
-      'The other side showed no certificate of this cluster’s authority, speaks an older TLS than 1.3, or there are too many connections.',
-    hint: 'Issue a certificate for it with hypersync certs. The log and the audit log say how often this happens, and where the last one came from.',
+      "The other side has no certificate from this cluster's CA or does not support TLS 1.3, or the connection limit was reached.",
+    hint: 'Issue it a certificate with hypersync certs. The log and the audit log show how often this happens and the most recent source address.',
     exit: 80,
     http: 403,
   },
   'HS-2209': {
-    title: 'Members cannot be looked up',
-    cause: 'The source of addresses (DNS or Kubernetes) did not answer, refused, or answered something else.',
-    hint: 'Nothing is lost: the last known addresses stay, and it is tried again. Check the name and, in Kubernetes, the rights of the service account.',
+    title: 'Peer discovery failed',
+    cause:
+      'The discovery source (DNS or Kubernetes) did not respond, denied the request, or returned an invalid response.',
+    hint: 'The node keeps the last known addresses and retries. Check the discovery setting and, on Kubernetes, the permissions of the service account.',
     exit: 69,
     http: 503,
   },
   'HS-2210': {
-    title: 'Client not let in',
+    title: 'Client is not authenticated',
     cause:
-      'The client showed neither a certificate of the cluster’s authority nor a token that this node knows, or one that was taken back.',
-    hint: 'Give --token-file, or --cert and --key: an administrator adds tokens to api_tokens_file, and makes certificates with hypersync certs --clients name=role.',
+      "The client presented neither a certificate from the cluster's CA nor a token that this node accepts, or its credentials were revoked.",
+    hint: 'Pass --token-file, or --cert and --key. An administrator adds tokens to api_tokens_file and issues certificates with hypersync certs --clients name=role.',
     exit: 77,
     http: 401,
   },
   'HS-2211': {
-    title: 'Role does not allow this',
-    cause: 'Clients may read, write (and read), or administer (and write); this one asked for more than its role.',
-    hint: 'Use credentials with the role that the message names.',
+    title: 'Permission denied',
+    cause:
+      "The client's role does not allow this request. The roles are read, write and admin, and each includes the previous ones.",
+    hint: 'Use credentials that have the role named in the message.',
     exit: 77,
     http: 403,
   },
   'HS-2212': {
-    title: 'Too much at once',
+    title: 'In-flight limit reached',
     cause:
-      'The client has more open requests or bytes, on all its connections, or proposes more per second, than one may; or all clients together have; or it read a watch too slowly.',
-    hint: 'Wait for answers before asking more; a watch can begin again where it ended.',
+      'One client, or all clients together, exceeded the limit on in-flight requests, in-flight bytes or proposals per second, or a client consumed a watch too slowly.',
+    hint: 'Wait for replies before sending more requests. A watch can resume from where it ended.',
     exit: 75,
     http: 429,
   },
   'HS-2213': {
-    title: 'Connection to the cluster lost',
+    title: 'Connection to the cluster was lost',
     cause:
-      'No node could be reached, or the connection ended while requests were open. What was proposed may have taken effect.',
-    hint: 'Try again. With one order of all operations a repetition under the same session and sequence takes effect once; elsewhere read before you write again.',
+      'Every node was unreachable, or the connection closed while requests were in flight. Those writes may have taken effect.',
+    hint: 'Try again. With total order, a retry with the same session and sequence number is applied only once. With other mechanisms, read before you write again.',
     exit: 69,
     http: 503,
   },
   'HS-2214': {
-    title: 'Traces do not arrive',
-    cause: 'The collector at traces_endpoint did not answer, or refused what it was sent.',
-    hint: 'The node works on without. Check the address: OTLP over HTTP, usually port 4318 and the path /v1/traces.',
+    title: 'Trace export failed',
+    cause: 'The collector at traces_endpoint did not respond or rejected the traces.',
+    hint: 'The node keeps running. Check traces_endpoint: it must accept OTLP over HTTP, usually on port 4318 at /v1/traces.',
     exit: 69,
     http: 503,
   },
   'HS-2215': {
-    title: 'Nodes answer differently',
+    title: 'Replies from nodes do not match',
     cause:
-      'A client that was told how many nodes may lie asked all of them, and no answer came often enough to be believed.',
-    hint: 'While others write the same key, try again. It needs a mechanism with one order of all operations, and no more faulty nodes than it was told.',
+      'A client configured to tolerate f Byzantine nodes queried every node and did not receive f + 1 matching replies.',
+    hint: 'Retry if other clients are writing the same key. This mode requires a total order mechanism and at most f faulty nodes.',
     exit: 83,
     http: 503,
   },

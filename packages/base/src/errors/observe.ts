@@ -1,12 +1,12 @@
 import type { ErrorTable } from './entry.ts';
 
-/** HS-208x: the room host, where it observes a node. */
+/** HS-208x: the audit log. */
 export const OBSERVE_ERRORS = {
   'HS-2081': {
-    title: 'Audit log was changed',
+    title: 'Audit log was modified',
     cause:
-      'Each entry holds the hash of the one before. An entry was changed, removed or added, or the end that was written down elsewhere is missing.',
-    hint: 'Keep the files as they are, find out who could write there, and compare with the audit logs of the other members.',
+      'The hash chain of the audit log is broken because an entry was changed, removed or inserted, or the head that you recorded elsewhere is missing.',
+    hint: 'Preserve the files, find out who had write access, and compare the log with those of the other members.',
     exit: 80,
     http: 500,
   },

@@ -17,7 +17,7 @@ import { TRUST_ERRORS } from './trust.ts';
 
 export { EXIT_CODES, type ErrorEntry, type ExitCode } from './entry.ts';
 
-/** Every code of the project, one range of a hundred per room. A code, once released, is never given another meaning. */
+/** All error codes, in ranges of one hundred per package. A released code never changes its meaning. */
 export const ERRORS = {
   ...BASE_ERRORS,
   ...MANIFEST_ERRORS,
@@ -38,7 +38,7 @@ export const ERRORS = {
 
 export type ErrorCode = keyof typeof ERRORS;
 
-/** Looks a code up that came from outside (a user, a log); null when there is none. */
+/** Looks up an untrusted code, such as one from a user or a log. Returns null if it is unknown. */
 export function describeError(code: string): ErrorEntry | null {
   return Object.hasOwn(ERRORS, code) ? ERRORS[code as ErrorCode] : null;
 }
