@@ -22,7 +22,7 @@ export type { Second } from './telemetry/activity.ts';
 export { tellEvent, type ToldEvent } from './telemetry/event-texts.ts';
 export { LOG_LEVELS, logEvents, openLog, type Log, type LogLevel } from './telemetry/log.ts';
 export { demandKeys } from './driver/key-ring.ts';
-export { judgeConfig } from './plugins/judge-config.ts';
+export { judgeConfig } from './plugins/config.ts';
 export { checkNodes, type NodeLimits } from './plugins/node-limits.ts';
 export { Metrics, type MetricsOptions } from './metrics/metrics.ts';
 export { openAuditLog, type AuditedAct, type AuditHead, type AuditLog } from './audit/audit-log.ts';
@@ -35,7 +35,7 @@ export { snapshotLines, SnapshotReader, type SavedState, type SnapshotHead } fro
 export type { StateMachine } from './state/state-machine.ts';
 export type { Place } from '@hypersync/network';
 export type { Watched } from './telemetry/watch-buffer.ts';
-export { watchNode } from './service/watch-node.ts';
+export { watchNode } from './service/client-handler.ts';
 export type { Lagged } from './primitives/event-stream.ts';
 export { DEFAULT_KEY, proposed, type KeyedValue, type Proposal } from './state/operations.ts';
 export { multiSignatureDriver, type MultiSignatureDriver } from './driver/multi-signatures.ts';

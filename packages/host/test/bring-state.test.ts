@@ -3,7 +3,7 @@ import type { Outcome } from '@hypersync/interface';
 import { expect, it, vi } from 'vitest';
 import { News } from '../src/primitives/notifier.ts';
 import type { TicketHolder } from '../src/driver/node-driver.ts';
-import { bringState } from '../src/lifecycle/bring-state.ts';
+import { bringState } from '../src/lifecycle/state-transfer.ts';
 import type { EpochMember } from '../src/epoch/epoch-member.ts';
 import { KeyValue } from '../src/state/key-value.ts';
 import { ReplicatedState } from '../src/state/replicated-state.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { EarlyMessages } from '../src/lifecycle/early-messages.ts';
+import { EarlyMessages } from '../src/lifecycle/peer-router.ts';
 
 it('keeps only so much of each sender, and hands it out once', () => {
   const early = new EarlyMessages();

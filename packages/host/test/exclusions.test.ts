@@ -1,6 +1,6 @@
 import type { PeerState } from '@hypersync/network';
 import { expect, it } from 'vitest';
-import { isDisowned } from '../src/lifecycle/exclusions.ts';
+import { isDisowned } from '../src/lifecycle/peers.ts';
 
 const members = ['a', 'b', 'c', 'd'].map((id) => ({ id, address: '', weight: 1, publicKey: '' }));
 const epoch = { number: 1, mechanism: 'raft', config: {}, members };

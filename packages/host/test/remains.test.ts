@@ -5,7 +5,7 @@ import { freePort } from '@hypersync/network';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { Host } from '../src/plugins/host.ts';
 import { createNode } from '../src/create-node.ts';
-import { isRefusal } from '../src/lifecycle/exclusions.ts';
+import { isRefusal } from '../src/lifecycle/peers.ts';
 import { durableStorage } from '../src/datadir/durable-storage.ts';
 import type { Node } from '../src/node/node.ts';
 import { refound, salvage } from '../src/recovery/salvage.ts';

@@ -1,10 +1,10 @@
 import { canonicalJsonBytes, codes, HyperSyncError, LIMITS, sha256Hex, toUtf8, type JsonValue } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { NodeEvent } from '../epoch/node-event.ts';
+import { systemTime, type Time } from '../primitives/time.ts';
 import type { LogFile, LogFiles } from '../storage/log-files.ts';
 import { nodeLogFiles } from '../storage/node-log-files.ts';
 import { storageError } from '../storage/storage-error.ts';
-import { systemTime, type Time } from '../primitives/time.ts';
 import { tellEvent } from '../telemetry/event-texts.ts';
 import { DecisionDigest } from './decision-digest.ts';
 import { NOTHING_BEFORE, sealEntry, type AuditEntry } from './entry.ts';

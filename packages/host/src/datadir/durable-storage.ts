@@ -4,18 +4,18 @@ import { join } from 'node:path';
 import { codes, HyperSyncError, LIMITS, systemRandom, type Random } from '@hypersync/base';
 import { BorderReader, BorderWriter, encodeEntries, readEntries, type NodeId } from '@hypersync/interface';
 import { nodeLockFiles } from '@hypersync/store';
+import { decodeBeginning, encodeBeginning, type Entrance } from '../epoch/epoch.ts';
 import { KeyValue } from '../state/key-value.ts';
 import type { StateMachine } from '../state/state-machine.ts';
-import { readDurable, writeDurably } from '../storage/durable-file.ts';
 import type { Disk } from '../storage/disk.ts';
-import { parseFileName } from '../storage/wal/log-format.ts';
+import { readDurable, writeDurably } from '../storage/durable-file.ts';
 import { nodeLogFiles } from '../storage/node-log-files.ts';
+import { storageError } from '../storage/storage-error.ts';
+import { parseFileName } from '../storage/wal/log-format.ts';
 import { openDisk } from '../storage/wal/open-disk.ts';
 import type { Recovery } from '../storage/wal/recover.ts';
-import { storageError } from '../storage/storage-error.ts';
-import { decodeBeginning, encodeBeginning, type Entrance } from '../epoch/epoch.ts';
-import { durableLives, type Lives } from './storage-ids.ts';
 import type { NodeStorage } from './node-storage.ts';
+import { durableLives, type Lives } from './storage-ids.ts';
 
 const KEPT = 'before-recovery';
 

@@ -1,6 +1,6 @@
-import { MemoryDisk } from '../storage/memory-disk.ts';
-import type { Disk } from '../storage/disk.ts';
 import type { Entrance } from '../epoch/epoch.ts';
+import type { Disk } from '../storage/disk.ts';
+import { MemoryDisk } from '../storage/memory-disk.ts';
 import { memoryLives, type Lives } from './storage-ids.ts';
 
 /** What a node keeps: how each epoch began for it, and each epoch's disk. */

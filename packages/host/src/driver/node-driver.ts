@@ -31,11 +31,11 @@ import {
 } from '@hypersync/interface';
 import { OpenCalls } from '@hypersync/network';
 import { giveBack } from '../primitives/buffer-memory.ts';
-import { InboxQuota } from './inbox-quota.ts';
-import type { KeyRing } from './key-ring.ts';
+import { Alarm, endOfTurn, type Time } from '../primitives/time.ts';
 import type { Realm } from '../sandbox/plugin-worker.ts';
 import type { Disk } from '../storage/disk.ts';
-import { Alarm, endOfTurn, type Time } from '../primitives/time.ts';
+import { InboxQuota } from './inbox-quota.ts';
+import type { KeyRing } from './key-ring.ts';
 
 /** What a node tells its surroundings. Called in the order in which the driver's duties demand it. */
 export interface NodePort {

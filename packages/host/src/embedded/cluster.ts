@@ -1,16 +1,16 @@
 import { codes, HyperSyncError, isHyperSyncError, type Random } from '@hypersync/base';
 import type { Descriptor, NodeId, ReadLevel, Status } from '@hypersync/interface';
-import { DEFAULT_TIMEOUT_MS } from '../requests/retry.ts';
+import { SessionPool } from '@hypersync/network';
+import type { NodeEvent } from '../epoch/node-event.ts';
+import { askersOf } from '../migration/compatibility.ts';
+import type { MigrationPlan, MigrationTarget } from '../migration/coordinator.ts';
+import type { Node } from '../node/node.ts';
 import type { EventStream, Lagged } from '../primitives/event-stream.ts';
 import type { News } from '../primitives/notifier.ts';
-import type { MigrationPlan, MigrationTarget } from '../migration/coordinator.ts';
-import { askersOf } from '../migration/compatibility.ts';
 import type { CallOptions, Committed, ReadAnswer } from '../requests/calls.ts';
-import type { Node } from '../node/node.ts';
-import type { NodeEvent } from '../epoch/node-event.ts';
-import type { Proposal } from '../state/operations.ts';
-import { SessionPool } from '@hypersync/network';
+import { DEFAULT_TIMEOUT_MS } from '../requests/retry.ts';
 import type { KeyValue } from '../state/key-value.ts';
+import type { Proposal } from '../state/operations.ts';
 
 export interface ClusterCallOptions extends CallOptions {
   /** The node to ask; default: the leader where there is one, else any in turn. */

@@ -1,8 +1,8 @@
 /** What a self-test asks of a cluster, by class: to agree on a few values in the way its descriptor promises. */
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Decision, NodeId } from '@hypersync/interface';
-import type { Cluster } from './cluster.ts';
 import { DEFAULT_KEY, readCoordinates } from '../state/operations.ts';
+import type { Cluster } from './cluster.ts';
 
 const VALUES = 3;
 

@@ -1,8 +1,8 @@
-import { codes, ERRORS, errorFrom, HyperSyncError, type ErrorCode } from '@hypersync/base';
+import { codes, errorFrom, ERRORS, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import type { Guarantee } from '@hypersync/interface';
-import { agree } from './self-test-checks.ts';
-import type { Cluster } from './cluster.ts';
 import type { Host } from '../plugins/host.ts';
+import type { Cluster } from './cluster.ts';
+import { agree } from './self-test-checks.ts';
 import { startCluster } from './start-cluster.ts';
 
 export interface MechanismResult {

@@ -1,22 +1,22 @@
 import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { MemoryNetwork } from '@hypersync/network';
-import { checkConfig, plainConfig } from '../plugins/config.ts';
-import { Cluster } from './cluster.ts';
-import { EventStream } from '../primitives/event-stream.ts';
-import type { Host } from '../plugins/host.ts';
-import { createKeyRing } from '../driver/key-ring.ts';
-import { News } from '../primitives/notifier.ts';
-import { checkNodes } from '../plugins/node-limits.ts';
-import type { ClusterMember, Epoch } from '../epoch/epoch.ts';
-import type { NodeParts } from '../lifecycle/deps.ts';
-import type { NodeEvent } from '../epoch/node-event.ts';
 import { memoryStorage } from '../datadir/node-storage.ts';
+import { createKeyRing } from '../driver/key-ring.ts';
+import type { ClusterMember, Epoch } from '../epoch/epoch.ts';
+import type { NodeEvent } from '../epoch/node-event.ts';
+import type { NodeParts } from '../lifecycle/deps.ts';
 import { Node } from '../node/node.ts';
-import { DEFAULT_LIMITS, type PluginLimits } from '../sandbox/plugin-worker.ts';
+import { checkConfig, plainConfig } from '../plugins/config.ts';
+import type { Host } from '../plugins/host.ts';
+import { checkNodes } from '../plugins/node-limits.ts';
 import { realmSource } from '../plugins/realms.ts';
-import { KeyValue } from '../state/key-value.ts';
+import { EventStream } from '../primitives/event-stream.ts';
+import { News } from '../primitives/notifier.ts';
 import { systemTime, type Time } from '../primitives/time.ts';
+import { DEFAULT_LIMITS, type PluginLimits } from '../sandbox/plugin-worker.ts';
+import { KeyValue } from '../state/key-value.ts';
+import { Cluster } from './cluster.ts';
 
 export interface ClusterOptions {
   readonly host: Host;

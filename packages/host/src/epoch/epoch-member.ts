@@ -13,18 +13,17 @@ import {
   type Sealed,
   type Status,
 } from '@hypersync/interface';
-import type { AdmittedPlugin } from '../plugins/admission.ts';
 import type { KeyRing } from '../driver/key-ring.ts';
 import { NodeDriver, type NodePort } from '../driver/node-driver.ts';
-import { DEFAULT_KEY, readCoordinates } from '../state/operations.ts';
+import type { AdmittedPlugin } from '../plugins/admission.ts';
+import type { Time } from '../primitives/time.ts';
 import type { Realm } from '../sandbox/plugin-worker.ts';
+import { DEFAULT_KEY, readCoordinates } from '../state/operations.ts';
 import type { ReplicatedState } from '../state/replicated-state.ts';
 import type { Disk } from '../storage/disk.ts';
-import type { Time } from '../primitives/time.ts';
 import type { Beginning } from './epoch.ts';
-import { holdsState, imageFrom } from './state-import.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
-import { holdingsOf, type Holdings } from '../lifecycle/state-export.ts';
+import { holdsState, imageFrom } from './state-import.ts';
 
 export type RealmRecorder = (realm: Realm, plugin: AdmittedPlugin, epoch: number) => Promise<Realm>;
 
@@ -71,14 +70,13 @@ export class EpochMember {
    * what clients were answered.
    */
   readonly remembersSince: number;
-  readonly #parts: MemberParts;
+  readonly deps: MemberParts;
   #driver: NodeDriver | null = null;
   #realm: Realm | null = null;
   #disk: Disk | null = null;
   #lastOutput: Uint8Array | null = null;
   #sealed = false;
   #retired: HyperSyncError | null = null;
-  #telling: Promise<Holdings> | null = null;
   /** By index of their decisions, the latest ones. */
   readonly #certificates = new Map<number, Uint8Array>();
   readonly #schedule: SnapshotSchedule;
@@ -88,7 +86,7 @@ export class EpochMember {
     this.self = self;
     this.beginning = beginning;
     this.state = state;
-    this.#parts = parts;
+    this.deps = parts;
     const { members, number } = beginning.epoch;
     const remembersAll = number === 1 || beginning.carried.kind === 'application';
     this.remembersSince = remembersAll ? (parts.remembersSince ?? Number.NEGATIVE_INFINITY) : performance.now();
@@ -109,7 +107,7 @@ export class EpochMember {
   }
 
   get descriptor(): Descriptor {
-    return this.#parts.plugin.descriptor;
+    return this.deps.plugin.descriptor;
   }
 
   /** Approximate agreement: the point agreed on last, as people write it, for the next epoch. */
@@ -135,7 +133,7 @@ export class EpochMember {
 
   /** Between `load` and `run` the node can receive, so that nobody's first message is lost. */
   async load(): Promise<void> {
-    const { plugin, keys, time, openRealm, openDisk, record } = this.#parts;
+    const { plugin, keys, time, openRealm, openDisk, record } = this.deps;
     const { number } = this.beginning.epoch;
     this.#realm = await openRealm(plugin);
     if (record !== undefined) this.#realm = await record(this.#realm, plugin, number);
@@ -182,15 +180,10 @@ export class EpochMember {
     return this.#retired !== null;
   }
 
-  /** What this member has heard of, as of what is durable. Who asks while somebody else is being told is told the same. */
-  async holdings(): Promise<Holdings> {
+  /** The epoch's disk, once loaded. */
+  get disk(): Disk {
     if (this.#disk === null) throw new HyperSyncError(codes.nodeNotRunning, `${this.self} has not started.`);
-    this.#telling ??= holdingsOf(this.self, this.beginning, this.#disk.image(), this.#parts);
-    try {
-      return await this.#telling;
-    } finally {
-      this.#telling = null;
-    }
+    return this.#disk;
   }
 
   async end(reason: HyperSyncError): Promise<void> {
@@ -208,8 +201,8 @@ export class EpochMember {
       self: this.self,
       members: members.map(({ id, weight }) => ({ id, weight })),
       epoch: number,
-      seed: this.#parts.seed(),
-      now: this.#parts.time.monotonic(),
+      seed: this.deps.seed(),
+      now: this.deps.time.monotonic(),
       config,
       applied: this.state.applied,
     };
@@ -222,7 +215,7 @@ export class EpochMember {
     const { number } = this.beginning.epoch;
     const image = await imageFrom(this.realm, carried, init);
     if (image === null) {
-      const { id } = this.#parts.plugin;
+      const { id } = this.deps.plugin;
       throw new HyperSyncError(
         codes.invalidEpoch,
         `${id} cannot begin epoch ${number} with what the epoch before left.`,
@@ -233,11 +226,11 @@ export class EpochMember {
     await disk.flush();
     // The mechanism counts its tokens from 1: this was an incarnation of its own.
     await disk.close();
-    this.#disk = await this.#parts.openDisk(number);
+    this.#disk = await this.deps.openDisk(number);
   }
 
   #port(): NodePort {
-    const { events, send } = this.#parts;
+    const { events, send } = this.deps;
     return {
       send,
       deliver: (decision) => {

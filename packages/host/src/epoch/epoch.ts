@@ -1,5 +1,4 @@
 import { canonicalJsonBytes, codes, HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
-import type { PlainConfig } from '../plugins/config.ts';
 import {
   BorderReader,
   BorderWriter,
@@ -8,6 +7,7 @@ import {
   type KeyedValues,
   type NodeId,
 } from '@hypersync/interface';
+import type { PlainConfig } from '../plugins/config.ts';
 import { readConvictions, writeConvictions, type Convicted } from './convictions.ts';
 
 /** Who takes part, and how the others reach and recognise them. */

@@ -1,8 +1,8 @@
 import type { HyperSyncError } from '@hypersync/base';
 import type { Decision, Membership, Misbehaviour, NodeId, Sealed } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
-import type { Convicted } from './convictions.ts';
 import type { EpochCertificate } from './certifier.ts';
+import type { Convicted } from './convictions.ts';
 
 /** What happens on a node. Every node tells for itself: a decision appears once on each that delivers it. */
 export type NodeEvent =

@@ -6,13 +6,9 @@ import {
   type Descriptor,
   type DurableImage,
   type Inheritance,
-  type KeyedValues,
   type MechanismInit,
 } from '@hypersync/interface';
 import type { Realm } from '../sandbox/plugin-worker.ts';
-import type { EpochMember } from './epoch-member.ts';
-import type { Epoch } from './epoch.ts';
-import { endsWithAll } from '../migration/compatibility.ts';
 
 /** Whether the mechanism itself keeps what was written; else the application does, or there is only a point. */
 export function holdsState({ guarantee }: Descriptor): boolean {
@@ -28,22 +24,6 @@ export async function imageFrom(
   const writer = new BorderWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
   encodeInherit(writer, { inheritance, init });
   return decodeImageReply(await realm.call('inherit', writer.written()));
-}
-
-/**
- * What the next mechanism would have to hold from its first moment; null where that is nothing, or the same mechanism goes on as it was.
- * Registers are handed on by their members' word, in the next epoch.
- */
-export async function estateFor(
-  member: EpochMember,
-  next: Epoch,
-  to: Descriptor,
-): Promise<readonly KeyedValues[] | null> {
-  const { descriptor, beginning, state } = member;
-  if (!holdsState(to)) return null;
-  if (descriptor.guarantee === 'total-order') return state.machine.entries?.() ?? [];
-  const goesOn = descriptor.id === to.id && JSON.stringify(next.config) === JSON.stringify(beginning.epoch.config);
-  return endsWithAll(descriptor) && !goesOn ? (await member.holdings()).entries : null;
 }
 
 export function tooMuchFor(mechanism: string): HyperSyncError {

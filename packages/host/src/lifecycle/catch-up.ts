@@ -1,11 +1,14 @@
-import { concatBytes, LIMITS, sha512Hex } from '@hypersync/base';
+import { concatBytes, errorFrom, LIMITS, sha512Hex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { Greeting } from '@hypersync/network';
-import { isHonest, type Electorate } from '../epoch/fault-model.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
-import { encodeBeginning, encodeEpoch, type Epoch } from '../epoch/epoch.ts';
 import type { Lives } from '../datadir/storage-ids.ts';
+import { decodeBeginning, encodeBeginning, encodeEpoch, type Beginning, type Epoch } from '../epoch/epoch.ts';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import { isHonest, type Electorate } from '../epoch/fault-model.ts';
+import type { NodeEvent } from '../epoch/node-event.ts';
 import { encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../epoch/peer-messages.ts';
+import type { NodeParts } from './deps.ts';
+import type { Rehearsal } from './preload.ts';
 
 type Life = Extract<PeerMessage, { t: 'life' }>;
 
@@ -304,5 +307,37 @@ export class CatchUp {
   #blame({ source, digest }: Fetch): void {
     this.#useless.add(source);
     this.#ask(digest);
+  }
+}
+
+/**
+ * The beginning of an epoch as a peer tells it, once this node could work with it: what is durable is gone into after every restart. Null
+ * for anything else, which is told to `emit`.
+ */
+export async function offeredBeginning(
+  from: NodeId,
+  bytes: Uint8Array,
+  { self, plugin, admit }: Pick<NodeParts, 'self' | 'plugin' | 'admit'>,
+  rehearsal: Pick<Rehearsal, 'check'>,
+  emit: (event: NodeEvent) => void,
+): Promise<Beginning | null> {
+  let beginning: Beginning;
+  try {
+    beginning = decodeBeginning(bytes, `What ${from} sent`);
+  } catch {
+    const report = { culprit: from, kind: 'no-beginning', provable: false, proof: new Uint8Array() };
+    emit({ type: 'evidence', node: self, report });
+    return null;
+  }
+  const { epoch } = beginning;
+  // Nothing runs here of an epoch without this node.
+  if (!epoch.members.some(({ id }) => id === self)) return beginning;
+  try {
+    admit(epoch, null);
+    await rehearsal.check(plugin(epoch.mechanism), epoch);
+    return beginning;
+  } catch (thrown) {
+    emit({ type: 'node-failed', node: self, error: errorFrom(thrown) });
+    return null;
   }
 }

@@ -1,19 +1,19 @@
 import type { Random } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { Transport, TransportHandlers } from '@hypersync/network';
-import type { AdmittedPlugin } from '../plugins/admission.ts';
-import type { Patience } from '../requests/retry.ts';
+import type { NodeStorage } from '../datadir/node-storage.ts';
 import type { KeyRing } from '../driver/key-ring.ts';
-import type { Traces } from '../telemetry/traces.ts';
+import type { Beginning, ClusterMember, Epoch } from '../epoch/epoch.ts';
+import type { RealmRecorder } from '../epoch/epoch-member.ts';
+import type { NodeEvent } from '../epoch/node-event.ts';
+import type { MigrationMessage } from '../epoch/peer-messages.ts';
+import type { AdmittedPlugin } from '../plugins/admission.ts';
+import type { News } from '../primitives/notifier.ts';
+import type { Time } from '../primitives/time.ts';
+import type { Patience } from '../requests/retry.ts';
 import type { Realm } from '../sandbox/plugin-worker.ts';
 import type { StateMachine } from '../state/state-machine.ts';
-import type { Time } from '../primitives/time.ts';
-import type { RealmRecorder } from '../epoch/epoch-member.ts';
-import type { Beginning, ClusterMember, Epoch } from '../epoch/epoch.ts';
-import type { NodeEvent } from '../epoch/node-event.ts';
-import type { NodeStorage } from '../datadir/node-storage.ts';
-import type { MigrationMessage } from '../epoch/peer-messages.ts';
-import type { News } from '../primitives/notifier.ts';
+import type { Traces } from '../telemetry/traces.ts';
 
 /** Everything that a node takes from its surroundings. */
 export interface NodeParts {

@@ -1,26 +1,30 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { Lane, NodeId, Sealed } from '@hypersync/interface';
 import type { PeerState, Transport, TransportHandlers } from '@hypersync/network';
-import { orElse } from '../primitives/or-else.ts';
-import { bringState } from './bring-state.ts';
-import { entranceTo, stateAt } from './state-transfer.ts';
-import { CatchUp, GRACE_MS, ownEpoch, type OwnEpoch } from './catch-up.ts';
-import { contactsOf } from './peers.ts';
-import { EarlyMessages } from './early-messages.ts';
-import { EpochMember, type MemberEvents } from '../epoch/epoch-member.ts';
-import { type Beginning, type ClusterMember, type Entrance, type Epoch } from '../epoch/epoch.ts';
-import { EpochReports } from './epoch-reports.ts';
-import { Healer } from '../primitives/restart-backoff.ts';
-import { DISOWNED_MS, forgotten, isDisowned, isRefusal, noMemberSince } from './exclusions.ts';
-import { LastEpoch } from './last-epoch.ts';
-import type { EpochsEvents, NodeParts } from './deps.ts';
 import { Notary } from '../epoch/certifier.ts';
-import { offeredBeginning } from './offered-beginning.ts';
-import { Rehearsal } from './preload.ts';
-import { rehearse } from './preflight.ts';
-import { stabilityOf } from './stability.ts';
-import { sendToMembers } from './send-to-members.ts';
+import type { Beginning, ClusterMember, Entrance, Epoch } from '../epoch/epoch.ts';
+import { EpochMember, type MemberEvents } from '../epoch/epoch-member.ts';
 import { decodePeerMessage, encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../epoch/peer-messages.ts';
+import { orElse } from '../primitives/or-else.ts';
+import { Healer } from '../primitives/restart-backoff.ts';
+import { CatchUp, GRACE_MS, offeredBeginning, ownEpoch, type OwnEpoch } from './catch-up.ts';
+import type { EpochsEvents, NodeParts } from './deps.ts';
+import { EpochReports } from './epoch-reports.ts';
+import { LastEpoch } from './last-epoch.ts';
+import { EarlyMessages } from './peer-router.ts';
+import {
+  contactsOf,
+  DISOWNED_MS,
+  forgotten,
+  isDisowned,
+  isRefusal,
+  noMemberSince,
+  sendToMembers,
+  stabilityOf,
+} from './peers.ts';
+import { rehearse } from './preflight.ts';
+import { Rehearsal } from './preload.ts';
+import { bringState, entranceTo, stateAt } from './state-transfer.ts';
 
 /** Leads a node from epoch to epoch: one mechanism at a time, the last one kept while a peer may need it. */
 export class Epochs {

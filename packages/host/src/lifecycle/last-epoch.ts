@@ -1,6 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { EpochMember } from '../epoch/epoch-member.ts';
 import type { NodeStorage } from '../datadir/node-storage.ts';
+import type { EpochMember } from '../epoch/epoch-member.ts';
 
 /** What a node keeps of the epochs before its present one: their folders, and the last one's mechanism while a peer may need it. */
 export class LastEpoch {

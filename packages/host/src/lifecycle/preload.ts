@@ -1,11 +1,11 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { BorderWriter, encodeInit, type Inheritance, type KeyedValues, type MechanismInit } from '@hypersync/interface';
+import type { Epoch } from '../epoch/epoch.ts';
+import { imageFrom, tooMuchFor } from '../epoch/state-import.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import { checkConfig } from '../plugins/config.ts';
 import type { Realm } from '../sandbox/plugin-worker.ts';
 import type { Disk } from '../storage/disk.ts';
-import type { Epoch } from '../epoch/epoch.ts';
-import { imageFrom, tooMuchFor } from '../epoch/state-import.ts';
 
 /** What was made ready for an epoch that does not come is given up after so long. */
 const KEPT_MS = 60_000;

@@ -1,11 +1,11 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { DurableImage, KeyedValues, Sealed } from '@hypersync/interface';
-import { MemoryDisk } from '../storage/memory-disk.ts';
+import { encodeEpoch, type Beginning } from '../epoch/epoch.ts';
+import { EpochMember, type MemberParts } from '../epoch/epoch-member.ts';
 import { KeyValue } from '../state/key-value.ts';
 import { ReplicatedState } from '../state/replicated-state.ts';
+import { MemoryDisk } from '../storage/memory-disk.ts';
 import { entriesOf } from './state-transfer.ts';
-import { EpochMember, type MemberParts } from '../epoch/epoch-member.ts';
-import { encodeEpoch, type Beginning } from '../epoch/epoch.ts';
 
 const PATIENCE_MS = 10_000;
 
@@ -14,11 +14,25 @@ export interface Holdings extends Pick<Sealed, 'position'> {
   readonly entries: readonly KeyedValues[];
 }
 
+const exportsInFlight = new WeakMap<EpochMember, Promise<Holdings>>();
+
+/** Exports the member's durable state. Concurrent callers share one export. */
+export async function exportState(member: EpochMember): Promise<Holdings> {
+  const { self, beginning, disk, deps } = member;
+  const pending = exportsInFlight.get(member) ?? holdingsOf(self, beginning, disk.image(), deps);
+  exportsInFlight.set(member, pending);
+  try {
+    return await pending;
+  } finally {
+    exportsInFlight.delete(member);
+  }
+}
+
 /**
  * For mechanisms whose members end an epoch with what each had heard. A twin of the member begins with a copy of its log, hears that all
  * others are gone for good, and ends the epoch alone; the epoch itself goes on. Throws HS-2009 to HS-2011, HS-2017.
  */
-export async function holdingsOf(
+async function holdingsOf(
   self: string,
   beginning: Beginning,
   image: DurableImage,

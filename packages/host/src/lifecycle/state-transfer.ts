@@ -1,12 +1,16 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { decodeEntriesReply, type Descriptor, type KeyedValues, type Sealed } from '@hypersync/interface';
+import { outcomeOf } from '../driver/node-driver.ts';
+import { convictedIn } from '../epoch/convictions.ts';
+import { decodeEpoch, type Beginning, type Carried, type Entrance, type Epoch } from '../epoch/epoch.ts';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import { endsAlike } from '../epoch/fault-model.ts';
+import { holdsState } from '../epoch/state-import.ts';
+import type { News } from '../primitives/notifier.ts';
+import { offerOf } from '../state/awaited-state.ts';
 import { DEFAULT_KEY } from '../state/operations.ts';
 import { ReplicatedState } from '../state/replicated-state.ts';
 import type { StateMachine } from '../state/state-machine.ts';
-import { convictedIn } from '../epoch/convictions.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
-import { decodeEpoch, type Beginning, type Carried, type Entrance, type Epoch } from '../epoch/epoch.ts';
-import { holdsState } from '../epoch/state-import.ts';
 import type { NodeParts } from './deps.ts';
 import type { Rehearsal } from './preload.ts';
 
@@ -54,14 +58,6 @@ export function stateAt({ epoch, carried }: Beginning, machine: StateMachine): R
   return state;
 }
 
-/**
- * Whether all members end an epoch with the same state. Registers: writes that were never acknowledged may be known to some
- * only. Approximate agreement: outputs are close, not equal.
- */
-export function endsAlike({ guarantee }: Descriptor): boolean {
-  return guarantee !== 'register' && guarantee !== 'approximate';
-}
-
 /** Throws HS-2053 for an application whose state another kind of mechanism cannot take over, or give back. */
 export function checkForm(machine: StateMachine, from: Descriptor, to: Descriptor): void {
   const [ordered, orders] = [from, to].map(({ guarantee }) => guarantee === 'total-order');
@@ -104,5 +100,42 @@ function readPoint(value: Uint8Array): readonly number[] | null {
     return Array.isArray(point) && point.length > 0 && point.every(Number.isFinite) ? (point as number[]) : null;
   } catch {
     return null;
+  }
+}
+
+const RETRY_MS = 50;
+/** Of a part of the offered state, unless the mechanism is configured to take less. */
+const PART_BYTES = 256 * 1024;
+const LEAST_BYTES = 64;
+
+/** Gives a new epoch what the last one left here, where its own protocol must settle it. Ends when that is done or `over`. */
+export async function bringState(
+  member: EpochMember,
+  offer: readonly KeyedValues[] | null,
+  options: { readonly session: number; readonly news: News; readonly over: () => boolean },
+): Promise<void> {
+  const { carried } = member.beginning;
+  if (member.descriptor.guarantee === 'approximate') {
+    const reading = firstReading(carried.kind === 'keyed' ? carried.entries : (offer ?? []));
+    if (reading !== null)
+      await outcomeOf((holder) => member.driver.propose(holder, { kind: 'input', value: reading }, 0, 0));
+    return;
+  }
+  // It was not there when the epoch ended. An empty offer would be the quickest of all.
+  if (offer === null) return;
+  let { session } = options;
+  let partBytes = PART_BYTES;
+  let parts = offerOf(offer, partBytes);
+  for (let sequence = 1; sequence <= parts.length;) {
+    if (member.state.complete || options.over()) return;
+    const op = { kind: 'append', value: parts[sequence - 1]! } as const;
+    const outcome = await outcomeOf((holder) => member.driver.propose(holder, op, session, sequence));
+    if (outcome.kind === 'committed') sequence++;
+    else if (outcome.kind === 'rejected' && outcome.reason === 'too-large' && partBytes > LEAST_BYTES) {
+      // Once more from the beginning, as another offer.
+      partBytes /= 2;
+      parts = offerOf(offer, partBytes);
+      [session, sequence] = [session + 1, 1];
+    } else await options.news.next(RETRY_MS);
   }
 }

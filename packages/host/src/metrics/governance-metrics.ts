@@ -1,6 +1,6 @@
 import { WeightedVotingSystem, WHOLE, type Metric } from '@hypersync/governance';
+import { stabilityOf } from '../lifecycle/peers.ts';
 import type { Node } from '../node/node.ts';
-import { stabilityOf } from '../lifecycle/stability.ts';
 import type { Latencies } from '../telemetry/latencies.ts';
 import type { Noted } from '../telemetry/node-stats.ts';
 

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
-import type { Host } from '../plugins/host.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
+import type { Host } from '../plugins/host.ts';
 import { each, info, single, type Family } from './family.ts';
 
 /** What is installed, who vouched for it, and what expires. `certificates`: name to PEM. */

@@ -1,13 +1,13 @@
 import type { Metric } from '@hypersync/governance';
-import type * as Prometheus from '@prometheus-io/client';
-import type { Host } from '../plugins/host.ts';
+import type { AuditLog } from '../audit/audit-log.ts';
 import type { Node } from '../node/node.ts';
 import { reportOf } from '../node/report.ts';
-import type { AuditLog } from '../audit/audit-log.ts';
+import type { Host } from '../plugins/host.ts';
 import { clusterMetrics } from './cluster-metrics.ts';
 import type { Family, Sample } from './family.ts';
-import { installationMetrics } from './installation-metrics.ts';
 import { Oversight } from './governance-metrics.ts';
+import { installationMetrics } from './installation-metrics.ts';
+import type * as Prometheus from '@prometheus-io/client';
 
 export interface MetricsOptions {
   readonly host: Host;

@@ -1,7 +1,6 @@
 import type { Descriptor, Guarantee, Member } from '@hypersync/interface';
+import { endsAlike, faultyStores } from '../epoch/fault-model.ts';
 import type { PlainConfig } from '../plugins/config.ts';
-import { endsAlike } from '../lifecycle/state-transfer.ts';
-import { faultyStores } from '../epoch/fault-model.ts';
 
 /**
  * Whether a cluster can go on from one mechanism to another. `direct`: it promises as much as before. `consent`: something is
@@ -27,11 +26,6 @@ const LOST: Readonly<Record<Exclude<Guarantee, 'approximate'>, string>> = {
   causal: 'effects that never show before their causes',
   convergent: 'replicated data types',
 };
-
-/** Whether an epoch ends only once every member has said where it stopped, or was given up. */
-export function endsWithAll({ guarantee }: Descriptor): boolean {
-  return guarantee === 'causal' || guarantee === 'convergent';
-}
 
 /**
  * How many members have to be asked to end an epoch, at least. Where members may lie, no host believes another that an operator wants

@@ -1,13 +1,12 @@
 import { canonicalJson, codes, HyperSyncError, isHyperSyncError, type JsonValue } from '@hypersync/base';
 import type { Descriptor, Member, NodeId } from '@hypersync/interface';
-import type { News } from '../primitives/notifier.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
-import { endsAlike } from '../lifecycle/state-transfer.ts';
 import { readmitted, tellConviction } from '../epoch/convictions.ts';
 import { decodeEpoch, encodeEpoch, type Epoch } from '../epoch/epoch.ts';
-import { faultyStores, isHonest } from '../epoch/fault-model.ts';
-import { askersOf, canGoOn, endsWithAll, judgeMove, type Move } from './compatibility.ts';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import { endsAlike, endsWithAll, faultyStores, isHonest } from '../epoch/fault-model.ts';
 import type { MigrationMessage, PeerMessage } from '../epoch/peer-messages.ts';
+import type { News } from '../primitives/notifier.ts';
+import { askersOf, canGoOn, judgeMove, type Move } from './compatibility.ts';
 
 /** What the cluster is to go on with. */
 export interface MigrationTarget {

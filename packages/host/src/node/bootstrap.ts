@@ -1,12 +1,12 @@
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import type { Host } from '../plugins/host.ts';
 import { demandKeys, publicKeyOf } from '../driver/key-ring.ts';
-import { checkGrowth, checkNodes } from '../plugins/node-limits.ts';
-import { systemTime } from '../primitives/time.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { NodeParts } from '../lifecycle/deps.ts';
+import type { Host } from '../plugins/host.ts';
+import { checkGrowth, checkNodes } from '../plugins/node-limits.ts';
+import { systemTime } from '../primitives/time.ts';
 
 /** A member as this node's configuration has it. */
 export interface PeerOptions {

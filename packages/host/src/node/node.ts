@@ -1,17 +1,20 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { AdaptiveQuorumManager } from '@hypersync/governance';
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
-import type { PeerState } from '@hypersync/network';
-import { ask, DEFAULT_PATIENCE } from '../requests/retry.ts';
+import { SessionPool, type PeerState } from '@hypersync/network';
+import type { EpochCertificate } from '../epoch/certifier.ts';
+import type { Convicted } from '../epoch/convictions.ts';
+import type { Epoch } from '../epoch/epoch.ts';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import { endsWithAll } from '../epoch/fault-model.ts';
+import type { NodeEvent } from '../epoch/node-event.ts';
+import type { NodeParts } from '../lifecycle/deps.ts';
+import { Epochs } from '../lifecycle/epoch-manager.ts';
+import { exportState } from '../lifecycle/state-export.ts';
+import { Migration, type Presence } from '../migration/coordinator.ts';
 import { plainConfig } from '../plugins/config.ts';
 import type { EventStream, Lagged } from '../primitives/event-stream.ts';
 import type { News } from '../primitives/notifier.ts';
-import { NodeRecord } from '../telemetry/node-stats.ts';
-import { observedParts } from './instrument.ts';
-import type { Traces } from '../telemetry/traces.ts';
-import type { Proposal } from '../state/operations.ts';
-import type { SavedState } from '../state/saved-state.ts';
-import { SessionPool } from '@hypersync/network';
 import {
   Proposing,
   Reading,
@@ -23,15 +26,12 @@ import {
   type ReadAnswer,
   type ReadOptions,
 } from '../requests/calls.ts';
-import type { Convicted } from '../epoch/convictions.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
-import type { Epoch } from '../epoch/epoch.ts';
-import { Epochs } from '../lifecycle/epoch-manager.ts';
-import type { NodeParts } from '../lifecycle/deps.ts';
-import { Migration, type Presence } from '../migration/coordinator.ts';
-import type { NodeEvent } from '../epoch/node-event.ts';
-import { endsWithAll } from '../migration/compatibility.ts';
-import type { EpochCertificate } from '../epoch/certifier.ts';
+import { ask, DEFAULT_PATIENCE } from '../requests/retry.ts';
+import type { Proposal } from '../state/operations.ts';
+import type { SavedState } from '../state/saved-state.ts';
+import { NodeRecord } from '../telemetry/node-stats.ts';
+import type { Traces } from '../telemetry/traces.ts';
+import { observedParts } from './instrument.ts';
 
 /** One node of a cluster, through its epochs. Made by `createNode`, and by `startCluster` for clusters in one process. */
 export class Node {
@@ -211,7 +211,7 @@ export class Node {
    */
   async entries(options: CallOptions = {}): Promise<SavedState> {
     const mechanism = this.descriptor.id;
-    if (endsWithAll(this.descriptor)) return { mechanism, ...(await this.member.holdings()) };
+    if (endsWithAll(this.descriptor)) return { mechanism, ...(await exportState(this.member)) };
     await this.read('', options);
     const { descriptor, beginning, state } = this.member;
     const entries = descriptor.guarantee === 'total-order' ? state.machine.entries?.() : undefined;

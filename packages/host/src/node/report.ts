@@ -1,7 +1,7 @@
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
-import type { MigrationPhase } from '../migration/coordinator.ts';
 import { canGoOn } from '../migration/compatibility.ts';
+import type { MigrationPhase } from '../migration/coordinator.ts';
 import type { Node } from './node.ts';
 
 export interface MemberReport {

@@ -2,9 +2,9 @@ import { codes, fromUtf8, HyperSyncError, isHyperSyncError, systemClock } from '
 import type { MechanismFacts, TierManifest } from '@hypersync/manifest';
 import { loadGeneration, nodeFileSystem, openStore, type FileSystem, type VerifiedGeneration } from '@hypersync/store';
 import type { TrustAnchor } from '@hypersync/trust';
+import type { RuntimeParts } from '../sandbox/plugin-worker.ts';
 import { admitPlugin, type AdmittedPlugin } from './admission.ts';
 import { readNodeLimits, type NodeLimits } from './node-limits.ts';
-import type { RuntimeParts } from '../sandbox/plugin-worker.ts';
 
 /** A generation whose every plugin may be loaded. */
 export interface Host {

@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import type { HyperSyncError } from '@hypersync/base';
-import { checkModule, type AdmittedPlugin } from './admission.ts';
 import { PluginWorker, type PluginLimits, type Realm, type RuntimeParts } from '../sandbox/plugin-worker.ts';
+import { checkModule, type AdmittedPlugin } from './admission.ts';
 
 /** Where confined realms come from. */
 export interface RealmSource {

@@ -1,13 +1,13 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, HyperSyncError, type Random } from '@hypersync/base';
-import type { Host } from '../plugins/host.ts';
 import { openAuditLog } from '../audit/audit-log.ts';
-import { KeyValue } from '../state/key-value.ts';
-import type { StateMachine } from '../state/state-machine.ts';
 import { keepEpochs, lockDataFolder, moveKeptEpochs } from '../datadir/durable-storage.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import { admission, membersOf, type Founders } from '../node/bootstrap.ts';
+import type { Host } from '../plugins/host.ts';
+import { KeyValue } from '../state/key-value.ts';
+import type { StateMachine } from '../state/state-machine.ts';
 import { refound, salvage } from './salvage.ts';
 
 /** The member that is left; `peers` are the other members from now on. */

@@ -1,22 +1,22 @@
 import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import type { Descriptor, DurableImage, NodeId } from '@hypersync/interface';
 import { MemoryNetwork } from '@hypersync/network';
-import { EventStream } from '../primitives/event-stream.ts';
-import type { Host } from '../plugins/host.ts';
-import { createKeyRing } from '../driver/key-ring.ts';
-import { MemoryDisk } from '../storage/memory-disk.ts';
-import { News } from '../primitives/notifier.ts';
-import type { NodeDriver } from '../driver/node-driver.ts';
-import { DEFAULT_LIMITS } from '../sandbox/plugin-worker.ts';
-import { realmSource, type RealmSource } from '../plugins/realms.ts';
-import { KeyValue } from '../state/key-value.ts';
-import type { StateMachine } from '../state/state-machine.ts';
-import { systemTime } from '../primitives/time.ts';
 import { claimForMachine, durableStorage } from '../datadir/durable-storage.ts';
+import { memoryStorage } from '../datadir/node-storage.ts';
+import { createKeyRing } from '../driver/key-ring.ts';
+import type { NodeDriver } from '../driver/node-driver.ts';
 import type { Beginning, Entrance, Epoch } from '../epoch/epoch.ts';
 import { canGoOn } from '../migration/compatibility.ts';
-import { memoryStorage } from '../datadir/node-storage.ts';
 import { Node } from '../node/node.ts';
+import type { Host } from '../plugins/host.ts';
+import { realmSource, type RealmSource } from '../plugins/realms.ts';
+import { EventStream } from '../primitives/event-stream.ts';
+import { News } from '../primitives/notifier.ts';
+import { systemTime } from '../primitives/time.ts';
+import { DEFAULT_LIMITS } from '../sandbox/plugin-worker.ts';
+import { KeyValue } from '../state/key-value.ts';
+import type { StateMachine } from '../state/state-machine.ts';
+import { MemoryDisk } from '../storage/memory-disk.ts';
 import { standIn } from './simulated-member.ts';
 
 /** More epochs than a survivor can have missed: members follow whoever is in a later one, and would give up all that they wrote since. */

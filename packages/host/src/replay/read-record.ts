@@ -1,5 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import { partsIn, type RecordReader, type RecordPart } from './record-files.ts';
+import { partsIn, type RecordPart, type RecordReader } from './record-files.ts';
 import { decodeChunks, decodeRecordHead, readEntries, type RecordEntry, type RecordHead } from './record-format.ts';
 
 /** A call as it was recorded. Numbers that are missing in a row of them are calls that the ring has forgotten. */

@@ -1,8 +1,8 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { Host } from '../plugins/host.ts';
 import type { RealmRecorder } from '../epoch/epoch-member.ts';
+import type { Host } from '../plugins/host.ts';
 import { readRecord } from './read-record.ts';
 import { nodeRecordFiles, partsIn, type EpochRecord } from './record-files.ts';
 import type { RecordHead } from './record-format.ts';

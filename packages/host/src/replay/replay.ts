@@ -17,10 +17,10 @@ import {
   type Realm,
   type RuntimeParts,
 } from '../sandbox/plugin-worker.ts';
+import { tellInput, tellReply, type DescribeMessage } from './execution-trace.ts';
 import { Promises, type Decided } from './invariants.ts';
 import { readRecord, type RecordedCall } from './read-record.ts';
 import { nodeRecordFiles, type RecordReader } from './record-files.ts';
-import { tellInput, tellReply, type DescribeMessage } from './execution-trace.ts';
 
 export interface ReplayOptions {
   /** As `recordRealm` was given it. */

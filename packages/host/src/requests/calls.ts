@@ -1,20 +1,20 @@
 /** @file A proposal and a read at one node, from the call to what its caller is told. */
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import {
   afterIn,
   type NodeId,
+  type Op,
   type Outcome,
   type Position,
   type ReadLevel,
   type SessionToken,
   type VersionVector,
 } from '@hypersync/interface';
-import type { Answer, Question, Respondent } from './retry.ts';
 import type { TicketHolder } from '../driver/node-driver.ts';
-import type { NodeRecord } from '../telemetry/node-stats.ts';
-import { readable, toLevel, toOp, type Proposal } from '../state/operations.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { demandRoom } from './quota.ts';
+import { readable, toLevel, toOp, type Proposal } from '../state/operations.ts';
+import type { NodeRecord } from '../telemetry/node-stats.ts';
+import type { Answer, Question, Respondent } from './retry.ts';
 
 export interface CallOptions {
   /** For all attempts together, milliseconds; default 10,000, or what the node was created with. */
@@ -188,4 +188,20 @@ function odd({ self: node }: EpochMember, { what }: Question, { kind }: Answer):
   return new HyperSyncError(codes.pluginViolatedInterface, `${node} answered a ${what} with "${kind}".`, {
     details: { node },
   });
+}
+
+/** The rest is for writes that are on their way, and for what clients were answered. */
+const SHARE = 3 / 4;
+
+/**
+ * Of a state that no snapshot can carry the log is kept whole, until memory ends on all members alike. So, as with etcd's quota, a write that
+ * adds to a full state is not proposed. Throws HS-2060.
+ */
+export function demandRoom({ state, beginning }: EpochMember, op: Op): void {
+  if (op.kind !== 'append') return;
+  const quota = Math.floor(SHARE * Number(beginning.epoch.config['maxSnapshotBytes'] ?? LIMITS.beginningBytes));
+  if (state.machine.outgrows?.(op.value, quota) === true)
+    throw new HyperSyncError(codes.stateFull, `The state may have ${quota} bytes, and would have more.`, {
+      details: { quota },
+    });
 }

@@ -1,9 +1,9 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { Outcome } from '@hypersync/interface';
 import { Deadline, type Waiter } from '@hypersync/network';
-import type { News } from '../primitives/notifier.ts';
 import type { TicketHolder } from '../driver/node-driver.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { News } from '../primitives/notifier.ts';
 
 export const DEFAULT_TIMEOUT_MS = 10_000;
 

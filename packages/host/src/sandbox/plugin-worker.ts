@@ -2,8 +2,8 @@ import { Worker } from 'node:worker_threads';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { BorderReader } from '@hypersync/interface';
 import { OPERATIONS, REPLY, type Operation } from './abi.ts';
-import type { LoadProblem } from './vm-context.ts';
 import { Hatch } from './shared-memory-channel.ts';
+import type { LoadProblem } from './vm-context.ts';
 import { WORKER_EXIT, type WorkerReply, type WorkerRequest, type WorkerSetup } from './worker-protocol.ts';
 
 /** What the trusted side of a runtime consists of. Verified with the plugins where it comes from a generation. */

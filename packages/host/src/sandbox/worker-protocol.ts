@@ -1,5 +1,5 @@
-import type { LoadProblem } from './vm-context.ts';
 import type { HatchCall } from './shared-memory-channel.ts';
+import type { LoadProblem } from './vm-context.ts';
 
 /** Given to a worker when it starts. */
 export interface WorkerSetup {

@@ -1,8 +1,8 @@
 /** @file Entry of a worker thread: realms in, calls through, replies out. Trusted; imports nothing but Node and its own room. */
-import { parentPort, workerData } from 'node:worker_threads';
 import { getHeapStatistics, queryObjects } from 'node:v8';
-import { Confinement } from './vm-context.ts';
+import { parentPort, workerData } from 'node:worker_threads';
 import { serveCalls, type WorkerDuties } from './serve-calls.ts';
+import { Confinement } from './vm-context.ts';
 import { WORKER_EXIT, type WorkerReply, type WorkerSetup } from './worker-protocol.ts';
 
 // The reason may be the plugin's, and looking at it (an inspect hook, a getter) would run its code in this realm.

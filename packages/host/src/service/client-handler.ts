@@ -1,17 +1,16 @@
 import { codes, HyperSyncError, type JsonValue } from '@hypersync/base';
 import type { NodeId, Op } from '@hypersync/interface';
 import type { ClientHandler, ClientNews, CommittedAnswer, Place, ProposeRequest } from '@hypersync/network';
-import type { PlainConfig } from '../plugins/config.ts';
-import type { Committed, ReadAnswer, ReadOptions } from '../requests/calls.ts';
+import type { AuditLog } from '../audit/audit-log.ts';
 import type { Node } from '../node/node.ts';
 import { reportOf } from '../node/report.ts';
-import type { AuditLog } from '../audit/audit-log.ts';
-import { migrateFor } from './migrate-for.ts';
-import type { Watched } from '../telemetry/watch-buffer.ts';
-import { tellEvent } from '../telemetry/event-texts.ts';
+import type { PlainConfig } from '../plugins/config.ts';
+import type { Committed, ReadAnswer, ReadOptions } from '../requests/calls.ts';
 import { proposed, type Proposal } from '../state/operations.ts';
+import { tellEvent } from '../telemetry/event-texts.ts';
+import type { JournalReader, Watched } from '../telemetry/watch-buffer.ts';
+import { migrateFor } from './migrate-for.ts';
 import { Solitude } from './quorum-watchdog.ts';
-import { watchNode } from './watch-node.ts';
 
 /** What clients of a node may ask of it, for `openClientService`. `audit` holds what administrators do. */
 export function clientHandler(node: Node, audit: AuditLog | null = null): ClientHandler {
@@ -108,4 +107,14 @@ async function administer(
 /** As JSON has it: absent where a value is undefined, null where a number is infinite. */
 function plain(value: unknown): JsonValue {
   return JSON.parse(JSON.stringify(value)) as JsonValue;
+}
+
+/**
+ * Decisions from one on, as far as this node keeps them (total order), or from now on, and what else happens from now on. First comes a
+ * bearing, and another one wherever decisions are missing. Ends with the node. Throws HS-2020 before it is a member.
+ */
+export function watchNode({ descriptor, epoch, member, record }: Node, from: Place | null): JournalReader {
+  const ordered = descriptor.guarantee === 'total-order';
+  const present = { epoch: epoch.number, index: ordered ? member.state.applied + 1 : 1 };
+  return record.journal.read(from, present, ordered);
 }

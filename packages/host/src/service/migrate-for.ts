@@ -1,7 +1,7 @@
 import { errorFrom } from '@hypersync/base';
+import type { AuditLog } from '../audit/audit-log.ts';
 import type { MigrationPlan, MigrationTarget } from '../migration/coordinator.ts';
 import type { Node } from '../node/node.ts';
-import type { AuditLog } from '../audit/audit-log.ts';
 
 /**
  * `Migration.start` for an administrator: who asked for what is durable before it begins, and how it ended is written after it. Throws

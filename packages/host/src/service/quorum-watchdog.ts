@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { Caller } from '../requests/calls.ts';
 import type { Node } from '../node/node.ts';
 import { systemTime, type Time } from '../primitives/time.ts';
+import type { Caller } from '../requests/calls.ts';
 
 const LOOK_MS = 250;
 /** Longer than an election takes. */

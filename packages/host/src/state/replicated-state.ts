@@ -1,6 +1,6 @@
 import { BorderReader, BorderWriter, type Decision } from '@hypersync/interface';
-import { Answers, type Answer } from './dedup-table.ts';
 import { AwaitedState, isOffer } from './awaited-state.ts';
+import { Answers, type Answer } from './dedup-table.ts';
 import { UNCHANGED } from './key-value.ts';
 import type { StateMachine } from './state-machine.ts';
 

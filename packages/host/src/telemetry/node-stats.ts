@@ -1,13 +1,13 @@
 import { codes, isHyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { EventStream, type Lagged } from '../primitives/event-stream.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
+import { EventStream, type Lagged } from '../primitives/event-stream.ts';
 import type { Time } from '../primitives/time.ts';
 import { Activity, type Second } from './activity.ts';
 import { Contradictions } from './contradictions.ts';
-import { Journal } from './watch-buffer.ts';
 import { Latencies } from './latencies.ts';
 import { Signatures } from './signatures.ts';
+import { Journal } from './watch-buffer.ts';
 
 /** An event that is no decision, with the number and time that it has wherever it is shown. */
 export interface Noted {

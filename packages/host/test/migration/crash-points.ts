@@ -1,5 +1,5 @@
+import { endsWithAll } from '../../src/epoch/fault-model.ts';
 import type { NodeId } from '@hypersync/interface';
-import { endsWithAll } from '../../src/migration/compatibility.ts';
 import { Ledger } from './command-ledger.ts';
 import { demandLastEpochOnly, demandOneHistory, demandSameBeginnings, IN_TIME_MS } from './promises.ts';
 import type { Conditions } from './simulation.ts';

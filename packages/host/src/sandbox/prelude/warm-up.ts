@@ -12,7 +12,11 @@ import {
   type NodeId,
 } from '@hypersync/interface';
 import { OPERATIONS } from '../abi.ts';
-import type { Desk } from './dispatcher.ts';
+
+/** The part of the dispatcher that a warm-up calls. */
+interface CallTarget {
+  ask(operation: number, bytes: Uint8Array): (writer: BorderWriter) => void;
+}
 
 /** As many members as any mechanism needs. */
 const MEMBERS = 4;
@@ -33,7 +37,7 @@ const SIGNATURE = new Uint8Array(64).fill(1);
  * is slow, and clients would wait for it: it was most of the pause of a migration. Signatures are taken for good. Returns how many proposals were
  * answered; none without an order of all operations.
  */
-export function rehearse(descriptor: Descriptor, init: MechanismInit, open: () => Desk): number {
+export function rehearse(descriptor: Descriptor, init: MechanismInit, open: () => CallTarget): number {
   if (descriptor.guarantee !== 'total-order') return 0;
   const troupe = new Troupe(wantsClock(descriptor), { ...init, members: init.members.slice(0, MEMBERS) }, open);
   while (troupe.answered < PROPOSALS && troupe.steps < MOST_STEPS) if (!troupe.step()) break;
@@ -41,7 +45,7 @@ export function rehearse(descriptor: Descriptor, init: MechanismInit, open: () =
 }
 
 class Troupe {
-  readonly #desks = new Map<NodeId, Desk>();
+  readonly #desks = new Map<NodeId, CallTarget>();
   readonly #deadlines = new Map<NodeId, number | null>();
   #waiting: (readonly [NodeId, Input])[] = [];
   readonly #writer = new BorderWriter(1024 * 1024, 64 * 1024);
@@ -51,7 +55,7 @@ class Troupe {
   steps = 0;
   answered = 0;
 
-  constructor(tellsTime: boolean, init: MechanismInit, open: () => Desk) {
+  constructor(tellsTime: boolean, init: MechanismInit, open: () => CallTarget) {
     this.#tellsTime = tellsTime;
     this.#now = init.now;
     for (const { id } of init.members) this.#desks.set(id, open());

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { BorderWriter } from '@hypersync/interface';
-import type { LiveImage } from './memtable.ts';
-import { parseFileName } from './log-format.ts';
-import { createFile, type LogOptions } from './log.ts';
 import { frame, SECTOR } from '../record.ts';
+import { createFile, type LogOptions } from './log.ts';
+import { parseFileName } from './log-format.ts';
+import type { LiveImage } from './memtable.ts';
 import { WriteGatherer } from './write-group.ts';
 
 /** Refused while the log is still there, which says the same. */

@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import type { Random } from '@hypersync/base';
 import { createWhole } from '../durable-file.ts';
 import type { LogFile, LogFiles } from '../log-files.ts';
+import { frame, SECTOR } from '../record.ts';
 import { encodeHead, fileName, type FileHead } from './log-format.ts';
 import type { Recovered, Segment } from './recover.ts';
-import { frame, SECTOR } from '../record.ts';
 
 /** One write of zeros; and the largest record whose memory is kept for the next. */
 const CHUNK_BYTES = 1024 * 1024;

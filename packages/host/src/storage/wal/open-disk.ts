@@ -3,13 +3,13 @@ import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/bas
 import type { DurableImage, Persist, Token } from '@hypersync/interface';
 import { nodeLockFiles, type LockFiles } from '@hypersync/store';
 import type { Disk } from '../disk.ts';
-import { writeImage } from './checkpoint.ts';
-import { LiveImage } from './memtable.ts';
 import type { LogFiles } from '../log-files.ts';
-import { Log, type LogOptions } from './log.ts';
 import { nodeLogFiles } from '../node-log-files.ts';
-import { recover, type Recovery } from './recover.ts';
 import { storageError } from '../storage-error.ts';
+import { writeImage } from './checkpoint.ts';
+import { Log, type LogOptions } from './log.ts';
+import { LiveImage } from './memtable.ts';
+import { recover, type Recovery } from './recover.ts';
 import { WriteGatherer } from './write-group.ts';
 
 export interface DiskOptions {

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { BorderReader } from '@hypersync/interface';
-import type { LiveImage } from './memtable.ts';
 import type { LogFiles } from '../log-files.ts';
-import { fileName, parseFileName, readHead, type FileKind } from './log-format.ts';
 import { hasHeader, readRecord, SECTOR } from '../record.ts';
 import { damaged } from '../storage-error.ts';
+import { fileName, parseFileName, readHead, type FileKind } from './log-format.ts';
+import type { LiveImage } from './memtable.ts';
 import { readGroup } from './write-group.ts';
 
 /** What Node reads at once; no file of ours gets near it. */
