@@ -1,17 +1,16 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
-import type { Lane, NodeId, Sealed } from '@hypersync/interface';
+import type { NodeId, Sealed } from '@hypersync/interface';
 import type { PeerState, Transport, TransportHandlers } from '@hypersync/network';
 import { Notary } from '../epoch/certifier.ts';
 import type { Beginning, ClusterMember, Entrance, Epoch } from '../epoch/epoch.ts';
 import { EpochMember, type MemberEvents } from '../epoch/epoch-member.ts';
-import { decodePeerMessage, encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../epoch/peer-messages.ts';
+import { encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../epoch/peer-messages.ts';
 import { orElse } from '../primitives/or-else.ts';
-import { Healer } from '../primitives/restart-backoff.ts';
 import { CatchUp, GRACE_MS, offeredBeginning, ownEpoch, type OwnEpoch } from './catch-up.ts';
 import type { EpochsEvents, NodeParts } from './deps.ts';
 import { EpochReports } from './epoch-reports.ts';
 import { LastEpoch } from './last-epoch.ts';
-import { EarlyMessages } from './peer-router.ts';
+import { PeerRouter } from './peer-router.ts';
 import {
   contactsOf,
   DISOWNED_MS,
@@ -25,6 +24,7 @@ import {
 import { rehearse } from './preflight.ts';
 import { Rehearsal } from './preload.ts';
 import { bringState, entranceTo, stateAt } from './state-transfer.ts';
+import { Supervisor } from './supervisor.ts';
 
 /** Leads a node from epoch to epoch: one mechanism at a time, the last one kept while a peer may need it. */
 export class Epochs {
@@ -33,10 +33,8 @@ export class Epochs {
   readonly #reports: EpochReports;
   readonly #rehearsal: Rehearsal;
   readonly #last: LastEpoch;
-  readonly #early = new EarlyMessages();
-  readonly #healer = new Healer();
-  /** Tries again to enter an epoch. */
-  readonly #doorman = new Healer();
+  readonly #router: PeerRouter;
+  readonly #supervisor: Supervisor;
   /** Has the members sign how each epoch began. */
   readonly notary: Notary;
   #transport: Transport | null = null;
@@ -44,15 +42,12 @@ export class Epochs {
   #catchUp: CatchUp | null = null;
   #offer: Entrance['offer'] = null;
   #invited: readonly ClusterMember[] = [];
-  #becameAt = 0;
   /** The latest epoch that was entered, or tried to: the application's state is its own from then on. */
   #begun = 0;
   #entering = false;
   #excluded: HyperSyncError | null = null;
   /** The exclusion that was only concluded from others' silence and refusals. */
   #disowned: HyperSyncError | null = null;
-  /** Changes run one after the other. */
-  #change: Promise<void> = Promise.resolve();
   #ended: HyperSyncError | null = null;
 
   constructor(parts: NodeParts, events: EpochsEvents) {
@@ -70,6 +65,20 @@ export class Epochs {
       stability: () => stabilityOf(this.peers),
       certified: (certificate) => events.emit({ type: 'certificate', node: parts.self, certificate }),
     });
+    this.#router = new PeerRouter({
+      current: () => this.#member,
+      previous: () => this.#last.member,
+      catchUp: () => this.#catchUp,
+      certifier: this.notary,
+      reports: this.#reports,
+      migration: events.peerMessage,
+      epochAnnounced: () => this.#letPreviousGoSoon(),
+    });
+    this.#supervisor = new Supervisor({
+      isCurrent: (member) => member === this.#member,
+      restart: () => this.restart(),
+      restartFailed: (member, error) => this.#onFailure(member, error),
+    });
   }
 
   /** Goes on in the epoch that this node was in last, founds the cluster's first, or waits to be let in. */
@@ -81,7 +90,7 @@ export class Epochs {
     this.#offer = entrance?.offer ?? null;
     const member = entrance === null ? null : await this.#load(entrance.beginning);
     const handlers: TransportHandlers = {
-      message: (from, channel, bytes, lane) => this.#receive(from, channel, bytes, lane),
+      message: (from, channel, bytes, lane) => this.#router.receive(from, channel, bytes, lane),
       suspicion: (peer, phi) => {
         this.#member?.driver.suspect(peer, phi);
         this.#events.news.tell();
@@ -166,8 +175,7 @@ export class Epochs {
   async end(reason: HyperSyncError, drainMs: number): Promise<void> {
     if (this.#ended !== null) return;
     this.#ended = reason;
-    for (const trying of [this.#healer, this.#doorman]) trying.stop();
-    await this.#change;
+    await this.#supervisor.stop();
     await Promise.all([this.#member?.end(reason), this.#last.member?.end(reason), this.#rehearsal.drop()]);
     await this.#transport?.close({ drainMs });
   }
@@ -209,29 +217,6 @@ export class Epochs {
       stepped: () => news.tell(),
       failed: (error) => this.#onFailure(member(), error),
     };
-  }
-
-  #receive(from: NodeId, channel: number, bytes: Uint8Array, lane: Lane): void {
-    if (channel === PEER_CHANNEL) return this.#onPeerMessage(from, bytes);
-    if (this.#catchUp !== null && this.#catchUp.doubtOf(from) !== null) return;
-    const member = [this.#member, this.#last.member].find((one) => one?.beginning.epoch.number === channel);
-    member?.receive(from, bytes, lane);
-    if (channel - 1 === this.#member?.beginning.epoch.number) this.#early.keep(from, channel, bytes, lane);
-    // Whoever is in another epoch is told where this one is, unless it may still come by itself.
-    const late = performance.now() - this.#becameAt > GRACE_MS;
-    if (member == null || (member === this.#last.member && late)) this.#catchUp?.meet(from);
-  }
-
-  #onPeerMessage(from: NodeId, bytes: Uint8Array): void {
-    const message = decodePeerMessage(bytes);
-    if (message === null) return;
-    if (message.t === 'prepare' || message.t === 'ready' || message.t === 'over')
-      return this.#events.peerMessage(from, message);
-    if (message.t === 'vouch') return this.notary.receive(from, message);
-    this.#catchUp?.receive(from, message);
-    const doubt = message.t === 'life' ? this.#catchUp?.doubtOf(from) : null;
-    if (doubt != null) this.#reports.doubt(doubt, from);
-    if (message.t === 'at') this.#letPreviousGoSoon();
   }
 
   /** When all members are here. Not at once: who is no member any more learns it in the last epoch. */
@@ -295,12 +280,11 @@ export class Epochs {
     this.#excluded = null;
     this.#reports.begin();
     this.#member = member;
-    this.#becameAt = performance.now();
     this.#connect();
     this.#follow(own);
     this.#letPreviousGoSoon();
     this.#tellAll();
-    for (const message of this.#early.take()) this.#receive(...message);
+    this.#router.epochEntered();
     this.#events.emit({ type: 'epoch', node: self, epoch, mechanism, convictions: member.beginning.convictions });
     const { module } = plugin(mechanism);
     const { record, digest: beginning } = own;
@@ -350,13 +334,14 @@ export class Epochs {
     const failed = (thrown: unknown): void => {
       this.#fail(errorFrom(thrown));
       // The epoch before is over: without this one there is none. A full disk has room again, some time.
-      if (!this.#parts.heals) this.#catchUp?.missed();
-      else if (this.#ended === null) this.#doorman.after(async () => this.#enter(find));
+      if (this.#parts.heals) this.#supervisor.scheduleTransition(() => this.#enter(find));
+      else this.#catchUp?.missed();
     };
-    this.#change = this.#change
-      .then(change)
-      .catch(failed)
-      .finally(() => (this.#entering = false));
+    this.#supervisor.enqueue(() =>
+      change()
+        .catch(failed)
+        .finally(() => (this.#entering = false)),
+    );
   }
 
   #forgot(epoch: number): void {
@@ -384,17 +369,10 @@ export class Epochs {
     if (member !== this.#member) return;
     this.#fail(error);
     this.#tellAll();
-    if (!this.#parts.heals || this.#ended !== null) return;
-    // Never while the next epoch is being entered, or after the end.
-    this.#healer.after(async () => void (this.#change = this.#change.then(() => this.#heal(member))));
+    if (this.#parts.heals) this.#supervisor.scheduleRestart(member);
   }
 
   readonly #chance = (): number => new DataView(this.#parts.random.bytes(4).buffer).getUint32(0);
-
-  async #heal(member: EpochMember): Promise<void> {
-    if (member !== this.#member || this.#ended !== null || member.isRetired) return;
-    await this.restart().catch((thrown: unknown) => this.#onFailure(member, errorFrom(thrown)));
-  }
 
   #fail(error: HyperSyncError): void {
     this.#events.emit({ type: 'node-failed', node: this.#parts.self, error });

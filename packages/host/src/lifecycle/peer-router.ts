@@ -1,4 +1,71 @@
 import type { Lane, NodeId } from '@hypersync/interface';
+import type { Notary } from '../epoch/certifier.ts';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import { decodePeerMessage, PEER_CHANNEL, type MigrationMessage } from '../epoch/peer-messages.ts';
+import { GRACE_MS, type CatchUp } from './catch-up.ts';
+import type { EpochReports } from './epoch-reports.ts';
+
+/** The recipients of incoming messages. Those that change with the epoch are looked up for each message. */
+export interface PeerRoutes {
+  /** This node's member in the current epoch. */
+  readonly current: () => EpochMember | null;
+  /** Its member in the previous epoch, while that is still running for slower peers. */
+  readonly previous: () => EpochMember | null;
+  readonly catchUp: () => CatchUp | null;
+  readonly certifier: Pick<Notary, 'receive'>;
+  readonly reports: Pick<EpochReports, 'doubt'>;
+  readonly migration: (from: NodeId, message: MigrationMessage) => void;
+  /** Called after a peer has announced which epoch it is in. */
+  readonly epochAnnounced: () => void;
+}
+
+/**
+ * Routes messages from peers by transport channel. Channel 0 carries the host's own control messages; every other
+ * channel carries the mechanism messages of the epoch with that number.
+ */
+export class PeerRouter {
+  readonly #routes: PeerRoutes;
+  readonly #early = new EarlyMessages();
+  #enteredAt = 0;
+
+  constructor(routes: PeerRoutes) {
+    this.#routes = routes;
+  }
+
+  /** Call when the node has entered an epoch. Delivers the messages for that epoch that arrived early. */
+  epochEntered(): void {
+    this.#enteredAt = performance.now();
+    for (const message of this.#early.take()) this.receive(...message);
+  }
+
+  receive(from: NodeId, channel: number, bytes: Uint8Array, lane: Lane): void {
+    if (channel === PEER_CHANNEL) return this.#receiveControl(from, bytes);
+    const catchUp = this.#routes.catchUp();
+    if (catchUp !== null && catchUp.doubtOf(from) !== null) return;
+    const current = this.#routes.current();
+    const previous = this.#routes.previous();
+    const member = [current, previous].find((one) => one?.beginning.epoch.number === channel);
+    member?.receive(from, bytes, lane);
+    if (channel - 1 === current?.beginning.epoch.number) this.#early.keep(from, channel, bytes, lane);
+    // Announce our epoch to a peer that is in another one. A peer in the previous epoch first gets a grace period, in
+    // which it may finish that epoch by itself.
+    const graceExpired = performance.now() - this.#enteredAt > GRACE_MS;
+    if (member == null || (member === previous && graceExpired)) catchUp?.meet(from);
+  }
+
+  #receiveControl(from: NodeId, bytes: Uint8Array): void {
+    const message = decodePeerMessage(bytes);
+    if (message === null) return;
+    const { migration, certifier, reports, epochAnnounced } = this.#routes;
+    if (message.t === 'prepare' || message.t === 'ready' || message.t === 'over') return migration(from, message);
+    if (message.t === 'vouch') return certifier.receive(from, message);
+    const catchUp = this.#routes.catchUp();
+    catchUp?.receive(from, message);
+    const doubt = message.t === 'life' ? catchUp?.doubtOf(from) : null;
+    if (doubt != null) reports.doubt(doubt, from);
+    if (message.t === 'at') epochAnnounced();
+  }
+}
 
 /** Of one sender: what a mechanism says in its first moments, and no more. */
 const MOST_MESSAGES = 64;

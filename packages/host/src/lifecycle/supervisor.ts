@@ -1,0 +1,57 @@
+import { errorFrom, type HyperSyncError } from '@hypersync/base';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import { Healer } from '../primitives/restart-backoff.ts';
+
+export interface SupervisorOptions {
+  /** Whether this is the node's member in the current epoch. */
+  readonly isCurrent: (member: EpochMember) => boolean;
+  /** Restarts the current member's mechanism from its durable state. */
+  readonly restart: () => Promise<void>;
+  /** Called when `restart` fails. */
+  readonly restartFailed: (member: EpochMember, error: HyperSyncError) => void;
+}
+
+/**
+ * Serializes a node's epoch transitions and mechanism restarts, and retries both with exponential backoff. They share
+ * one queue, so a mechanism is never restarted while the node is switching to the next epoch.
+ */
+export class Supervisor {
+  readonly #options: SupervisorOptions;
+  readonly #restartBackoff = new Healer();
+  readonly #transitionBackoff = new Healer();
+  #queue: Promise<void> = Promise.resolve();
+  #stopped = false;
+
+  constructor(options: SupervisorOptions) {
+    this.#options = options;
+  }
+
+  /** Runs `task` after all tasks queued before it. The task must handle its own errors. */
+  enqueue(task: () => Promise<void>): void {
+    this.#queue = this.#queue.then(task);
+  }
+
+  /** Restarts a failed mechanism after a backoff, unless its member has been replaced or retired by then. */
+  scheduleRestart(member: EpochMember): void {
+    if (!this.#stopped) this.#restartBackoff.after(async () => this.enqueue(() => this.#restart(member)));
+  }
+
+  /** Calls `retry` after a backoff, to attempt a failed epoch transition again. */
+  scheduleTransition(retry: () => void): void {
+    if (!this.#stopped) this.#transitionBackoff.after(async () => retry());
+  }
+
+  /** Cancels the scheduled retries and resolves when the queued tasks have finished. */
+  stop(): Promise<void> {
+    this.#stopped = true;
+    this.#restartBackoff.stop();
+    this.#transitionBackoff.stop();
+    return this.#queue;
+  }
+
+  async #restart(member: EpochMember): Promise<void> {
+    const { isCurrent, restart, restartFailed } = this.#options;
+    if (!isCurrent(member) || this.#stopped || member.isRetired) return;
+    await restart().catch((thrown: unknown) => restartFailed(member, errorFrom(thrown)));
+  }
+}
