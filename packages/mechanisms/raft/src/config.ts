@@ -1,12 +1,12 @@
 import type { ConfigProblem } from '@hypersync/interface';
 
-/** The configuration as the protocol uses it; times in microseconds. */
+/** The validated configuration. Durations are in microseconds. */
 export interface Settings {
-  /** A follower that hears nothing for a random time in [T, 2T) asks for a pre-vote. */
+  /** T: a follower starts a pre-vote after hearing from no leader for a random time in [T, 2T). */
   readonly electionTimeout: number;
   readonly heartbeatInterval: number;
   readonly proposalTimeout: number;
-  /** 0: no leases. */
+  /** Duration of the leader lease; 0 disables leases. */
   readonly lease: number;
   readonly maxAppendBytes: number;
   readonly maxInflightAppends: number;
@@ -37,7 +37,7 @@ const RANGES: Readonly<Record<string, Range>> = {
     low: 10,
     high: 60_000,
     factor: 1000,
-    reason: 'must exceed a round trip and a synced write many times over; longer means slower recovery',
+    reason: 'the timeout must be many times a round trip plus an fsync; a longer one slows failover',
   },
   heartbeatIntervalMs: {
     setting: 'heartbeatInterval',
@@ -45,7 +45,7 @@ const RANGES: Readonly<Record<string, Range>> = {
     low: 1,
     high: 10_000,
     factor: 1000,
-    reason: 'the leader speaks this often when there is nothing else to say',
+    reason: 'an idle leader sends heartbeats at this interval',
   },
   proposalTimeoutMs: {
     setting: 'proposalTimeout',
@@ -53,7 +53,7 @@ const RANGES: Readonly<Record<string, Range>> = {
     low: 10,
     high: 600_000,
     factor: 1000,
-    reason: 'after it, a proposal without an answer ends as unknown, a read as no-quorum',
+    reason: 'after this time, a pending proposal ends as "unknown" and a pending read as "no-quorum"',
   },
   leaseMs: {
     setting: 'lease',
@@ -61,7 +61,8 @@ const RANGES: Readonly<Record<string, Range>> = {
     low: 0,
     high: 60_000,
     factor: 1000,
-    reason: 'reads under a lease need no round; after a crash of the leader, writes wait this long. 0 for no leases',
+    reason:
+      'a lease lets the leader serve reads locally, but writes wait this long after a leader crash; 0 disables leases',
   },
   maxAppendBytes: {
     setting: 'maxAppendBytes',
@@ -69,7 +70,7 @@ const RANGES: Readonly<Record<string, Range>> = {
     low: KIB,
     high: 2 * MIB,
     factor: 1,
-    reason: 'a batch of entries and one large entry must fit into a message of 4 MiB',
+    reason: 'a batch of entries plus one large entry must fit in a 4 MiB message',
   },
   maxInflightAppends: {
     setting: 'maxInflightAppends',
@@ -77,7 +78,7 @@ const RANGES: Readonly<Record<string, Range>> = {
     low: 1,
     high: 4096,
     factor: 1,
-    reason: 'batches sent to one follower before its first answer',
+    reason: 'this limits the unacknowledged batches per follower',
   },
   maxInflightBytes: {
     setting: 'maxInflightBytes',
@@ -85,7 +86,7 @@ const RANGES: Readonly<Record<string, Range>> = {
     low: KIB,
     high: 256 * MIB,
     factor: 1,
-    reason: 'bounds the memory that a slow follower holds up',
+    reason: 'this limits the unacknowledged bytes per follower',
   },
   maxUncommittedBytes: {
     setting: 'maxUncommittedBytes',
@@ -93,7 +94,7 @@ const RANGES: Readonly<Record<string, Range>> = {
     low: KIB,
     high: 1024 * MIB,
     factor: 1,
-    reason: 'beyond it the leader answers overloaded, so that its log cannot grow without a quorum',
+    reason: 'above this size, the leader rejects proposals as "overloaded", which bounds its log when it has no quorum',
   },
   maxPending: {
     setting: 'maxPending',
@@ -101,7 +102,8 @@ const RANGES: Readonly<Record<string, Range>> = {
     low: 1,
     high: 65_536,
     factor: 1,
-    reason: 'proposals (and, apart, reads) that one node keeps open; more are answered overloaded',
+    reason:
+      'this limits pending proposals, and separately pending reads, per node; further ones are rejected as "overloaded"',
   },
   snapshotChunkBytes: {
     setting: 'snapshotChunkBytes',
@@ -109,7 +111,7 @@ const RANGES: Readonly<Record<string, Range>> = {
     low: 16,
     high: 2 * MIB,
     factor: 1,
-    reason: 'a chunk must fit into a message of 4 MiB',
+    reason: 'a snapshot chunk must fit in a 4 MiB message',
   },
   maxSnapshotBytes: {
     setting: 'maxSnapshotBytes',
@@ -117,7 +119,7 @@ const RANGES: Readonly<Record<string, Range>> = {
     low: KIB,
     high: 1024 * MIB,
     factor: 1,
-    reason: 'a follower gathers a snapshot in memory before it installs it; of a larger state, the log is kept whole',
+    reason: 'a follower buffers a whole snapshot in memory; if the state is larger than this, the log is not compacted',
   },
   retainedBytes: {
     setting: 'retainedBytes',
@@ -125,37 +127,37 @@ const RANGES: Readonly<Record<string, Range>> = {
     low: 0,
     high: 256 * MIB,
     factor: 1,
-    reason: 'entries kept behind a snapshot, so that a follower slightly behind needs no snapshot',
+    reason: 'this much log is kept after compaction, so that a slightly lagging follower needs no snapshot',
   },
 };
 
 const RATIO = 5;
 
-/** Every key that is unknown, of the wrong type or out of range, and what does not fit together. */
+/** Returns a problem for each unknown, mistyped or out-of-range key, and for settings that conflict. */
 export function validateConfig(config: Readonly<Record<string, unknown>>, nodes: number): readonly ConfigProblem[] {
   const problems: ConfigProblem[] = [];
   for (const key of Object.keys(config)) {
     const range = Object.hasOwn(RANGES, key) ? RANGES[key] : undefined;
     if (range === undefined) {
-      problems.push({ key, allowed: Object.keys(RANGES).join(', '), reason: 'Raft has no such key' });
+      problems.push({ key, allowed: Object.keys(RANGES).join(', '), reason: 'Raft has no such setting' });
     } else if (!isWithin(config[key], range)) {
-      problems.push({ key, allowed: `a whole number from ${range.low} to ${range.high}`, reason: range.reason });
+      problems.push({ key, allowed: `an integer from ${range.low} to ${range.high}`, reason: range.reason });
     }
   }
   if (!Number.isInteger(nodes) || nodes < 1)
-    problems.push({ key: 'nodes', allowed: 'at least 1', reason: 'somebody has to vote' });
+    problems.push({ key: 'nodes', allowed: 'at least 1', reason: 'a cluster needs at least one voter' });
   if (problems.length > 0) return problems;
   const settings = readSettings(config);
   if (settings.electionTimeout < RATIO * settings.heartbeatInterval)
     problems.push({
       key: 'electionTimeoutMs',
       allowed: `at least ${RATIO} times heartbeatIntervalMs`,
-      reason: 'a few lost heartbeats must not start an election',
+      reason: 'a few lost heartbeats must not trigger an election',
     });
   return problems;
 }
 
-/** Defaults merged in, milliseconds turned into microseconds. The configuration has passed `validateConfig`. */
+/** Applies defaults and converts milliseconds to microseconds. `config` must have passed `validateConfig`. */
 export function readSettings(config: Readonly<Record<string, unknown>>): Settings {
   const settings: Partial<Record<keyof Settings, number>> = {};
   for (const [key, range] of Object.entries(RANGES)) {

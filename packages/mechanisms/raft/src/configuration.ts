@@ -2,8 +2,8 @@ import type { Member, Membership, NodeId } from '@hypersync/interface';
 import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
 
 /**
- * Who decides. While `outgoing` is not empty, a change is under way and nothing counts without a majority of both sides
- * (joint consensus, section 6 of the paper). Learners are given the log and counted nowhere.
+ * The cluster membership. While `outgoing` is non-empty, the configuration is joint, and elections and commits need a
+ * majority of both `voters` and `outgoing` (section 6 of the paper). Learners receive the log but do not vote.
  */
 export interface Configuration {
   readonly voters: readonly Member[];
@@ -31,14 +31,14 @@ export function hasId(members: readonly Member[], id: NodeId): boolean {
   return members.some((member) => member.id === id);
 }
 
-/** Everybody who is given the log, each once, in order of name. */
+/** Returns all voters and learners, deduplicated and sorted by ID. */
 export function everybody(c: Configuration): readonly NodeId[] {
   const ids = new Set([...c.voters, ...c.outgoing].map((member) => member.id));
   for (const id of c.learners) ids.add(id);
   return [...ids].sort();
 }
 
-/** Everybody who may vote, each once. */
+/** Returns the voters of both halves of the configuration, deduplicated. */
 export function electorate(c: Configuration): readonly NodeId[] {
   return isJoint(c)
     ? [...new Set([...c.voters, ...c.outgoing].map((member) => member.id))]
@@ -55,16 +55,16 @@ function isMajority(members: readonly Member[], has: (id: NodeId) => boolean): b
   return 2 * count > members.length;
 }
 
-/** The highest value that a quorum has reached. */
+/** Returns the highest value that a quorum has reached. */
 export function quorumValue(c: Configuration, valueOf: (id: NodeId) => number): number {
   const value = majorityValue(c.voters, valueOf);
   return isJoint(c) ? Math.min(value, majorityValue(c.outgoing, valueOf)) : value;
 }
 
-/** Filled and read in one go. */
+/** Scratch buffer of `majorityValue`, reused to avoid allocation. */
 const VALUES: number[] = [];
 
-/** The largest value that more than half have reached: few members, so by insertion. */
+/** Returns the highest value that a majority has reached. Uses insertion sort because there are few members. */
 function majorityValue(members: readonly Member[], valueOf: (id: NodeId) => number): number {
   for (let i = 0; i < members.length; i++) {
     const value = valueOf(members[i]!.id);
@@ -79,14 +79,14 @@ export function sameVoters(a: Configuration, b: Configuration): boolean {
   return a.voters.length === b.voters.length && a.voters.every(({ id }) => hasId(b.voters, id));
 }
 
-/** As the driver is told: in a joint phase both sides. */
+/** Converts to the form reported to the driver. A joint configuration lists the voters of both halves. */
 export function membershipOf(c: Configuration): Membership {
   const voters = [...c.voters, ...c.outgoing.filter(({ id }) => !hasId(c.voters, id))];
   const learners = c.learners.filter((id) => !hasId(voters, id));
   return { voters: voters.sort((a, b) => (a.id < b.id ? -1 : 1)), learners };
 }
 
-/** Null for what cannot be a cluster: nobody to vote, a name twice, a weight that is no positive integer. */
+/** Returns null for an invalid membership, such as one with no voters, a duplicate ID or an invalid weight. */
 export function fromMembership({ voters, learners }: Membership): Configuration | null {
   const ids = [...voters.map(({ id }) => id), ...learners];
   if (voters.length === 0 || ids.length > MAX_MEMBERS || new Set(ids).size !== ids.length) return null;
@@ -113,14 +113,14 @@ export function readConfiguration(reader: ByteReader): Configuration {
   return c;
 }
 
-/** The value of a `config` entry. */
+/** Encodes the value of a `config` entry. */
 export function encodeConfiguration(c: Configuration): Uint8Array {
   const writer = new ByteWriter(64);
   writeConfiguration(writer, c);
   return writer.finish();
 }
 
-/** Null when the bytes are no configuration. */
+/** Returns null if the bytes are not a valid configuration. */
 export function decodeConfiguration(bytes: Uint8Array): Configuration | null {
   const reader = new ByteReader(bytes);
   const c = readConfiguration(reader);

@@ -2,7 +2,7 @@ import type { PlainData, StateWriter } from '@hypersync/consensus-kit';
 import type { RaftNode } from './node.ts';
 import { cloneProgress } from './progress.ts';
 
-/** An independent copy, between steps. Entries, snapshots and bytes are never changed in place, so they are shared. */
+/** Deep-copies a node between steps. Entries, snapshots and byte arrays are immutable, so they are shared. */
 export function cloneNode(node: RaftNode): RaftNode {
   return {
     ...node,
@@ -24,7 +24,7 @@ export function cloneNode(node: RaftNode): RaftNode {
   };
 }
 
-/** Everything that may change what the node does next, in one canonical form. */
+/** Writes all state that can affect the node's behavior in canonical form, for `fingerprint()`. */
 export function writeNode(node: RaftNode, state: StateWriter): void {
   const { fx, rng, log, settings, sessions, ...rest } = node;
   fx.writeTo(state);

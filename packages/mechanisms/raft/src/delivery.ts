@@ -6,7 +6,7 @@ import { rejectSealed, requeueSuperseded, resolveCommitted } from './proposals.t
 
 const NOTHING = new Uint8Array(0);
 
-/** Hands over what is committed: a snapshot first if one came in, then every entry once, in order. */
+/** Delivers a newly received snapshot, if any, and then each committed entry once, in order. */
 export function deliver(node: RaftNode): void {
   if (node.installWanted) {
     node.fx.install({ index: node.snapshot.decision, state: node.snapshotState });
@@ -27,7 +27,7 @@ export function deliver(node: RaftNode): void {
   }
 }
 
-/** A retry of what was decided before is no decision: its ticket gets the first one's place (thesis 6.3). */
+/** Turns an entry into a decision. A client retry is deduplicated and resolves to the original's index (thesis 6.3). */
 function decide(node: RaftNode, entry: Entry): void {
   const { proposer, session, sequence, value } = entry;
   const earlier = node.sessions.find(session, sequence, node.decisions);
@@ -44,7 +44,7 @@ function decide(node: RaftNode, entry: Entry): void {
   node.fx.deliver({ position, proposer, session, sequence, key: '', value, certificate: NOTHING });
 }
 
-/** The stop sign is committed: no leader appends a value behind one, so this was the last decision. */
+/** Ends the epoch at a committed stop sign. No leader appends a value after one, so no decision can follow. */
 function seal(node: RaftNode, entry: Entry): void {
   node.sealedAt = node.delivered;
   resolveCommitted(node, entry, node.decisions);

@@ -10,7 +10,7 @@ import { endTransfer } from './transfer.ts';
 type Vote = Extract<Message, { type: 'vote' }>;
 type VoteReply = Extract<Message, { type: 'vote-reply' }>;
 
-/** Rules for servers, figure 2: a higher term makes everyone a follower in it. */
+/** Converts to follower, adopting `term` if it is higher (figure 2, rules for servers). */
 export function becomeFollower(node: RaftNode, term: number, leader: NodeId | null): void {
   if (term > node.term) setTerm(node, term, null);
   if (node.role === 'leader') {
@@ -33,8 +33,8 @@ export function becomeFollower(node: RaftNode, term: number, leader: NodeId | nu
 }
 
 /**
- * Does not wait out the time-out when the leader is as good as gone. Where it is not, the others still hear it and refuse, or it is heard
- * again before the timer fires.
+ * Shortens the election timer when the host's failure detector suspects the leader. A false suspicion is harmless:
+ * either the other nodes still hear the leader and deny the pre-vote, or this node hears it before the timer fires.
  */
 export function onLeaderSuspected(node: RaftNode, phi: number): void {
   if (phi < SUSPECT_PHI || node.role === 'leader') return;
@@ -43,7 +43,7 @@ export function onLeaderSuspected(node: RaftNode, phi: number): void {
   node.electionAt = Math.min(node.electionAt, node.now + wait);
 }
 
-/** The election timer fired. First ask whether an election could be won at all, without disturbing a leader (thesis 9.6). */
+/** Starts a pre-vote, which checks whether an election could be won without disrupting a leader (thesis 9.6). */
 export function startPreVote(node: RaftNode): void {
   node.role = 'pre-candidate';
   node.leader = null;
@@ -53,7 +53,11 @@ export function startPreVote(node: RaftNode): void {
   if (hasWon(node)) startElection(node, false, 0);
 }
 
-/** `transfer`: the leader wants it; `released`: and has given up its lease on entries up to here. */
+/**
+ * Increments the term and requests votes.
+ * @param transfer Whether the current leader requested this election.
+ * @param released Log index up to which that leader has released its lease.
+ */
 export function startElection(node: RaftNode, transfer: boolean, released: number): void {
   node.leader = null;
   node.released = released;
@@ -73,7 +77,7 @@ function voteRequest(node: RaftNode, pre: boolean, transfer: boolean): Vote {
   return { type: 'vote', pre, transfer, term, lastIndex: node.log.lastIndex, lastTerm: node.log.lastTerm };
 }
 
-/** A candidate's own vote counts once it is on disk. */
+/** Counts a candidate's own vote once it is durable. */
 export function onHardStateDurable(node: RaftNode): void {
   if (node.role !== 'candidate' || !isHardStateDurable(node)) return;
   node.votes.add(node.self);
@@ -85,8 +89,8 @@ function countVotes(node: RaftNode): void {
 }
 
 export function onVote(node: RaftNode, from: NodeId, m: Vote): void {
-  // Who hears a leader keeps to it: a node that was cut off, or removed, cannot depose it by coming back (section 6, thesis
-  // 4.2.3). But for the one whom that leader wants.
+  // Leader stickiness: ignore the request while a leader is active, so that a partitioned or removed node cannot depose
+  // it on reconnecting (section 6, thesis 4.2.3). Leadership transfers are exempt.
   if (!m.transfer && hearsLeader(node)) return;
   if (m.pre) {
     const granted = m.term > node.term && isUpToDate(node, m);
@@ -112,7 +116,7 @@ function hearsLeader(node: RaftNode): boolean {
   return node.leader !== null && heard !== null && node.now - heard < node.settings.electionTimeout;
 }
 
-/** Section 5.4.1: a later last term wins, then the longer log. */
+/** The election restriction (section 5.4.1): compares last terms first, then log lengths. */
 function isUpToDate(node: RaftNode, m: Vote): boolean {
   const { lastIndex, lastTerm } = node.log;
   return m.lastTerm > lastTerm || (m.lastTerm === lastTerm && m.lastIndex >= lastIndex);

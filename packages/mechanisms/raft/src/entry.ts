@@ -4,40 +4,45 @@ import { LIMITS } from '@hypersync/base';
 import { decodeConfiguration, MAX_ID } from './configuration.ts';
 
 /**
- * `noop` opens a leader's term (section 8 of the paper: only entries of its own term can be committed by counting) and
- * renews its lease; `append` is a client's value and the only kind that becomes a decision; `config` says who decides from
- * here on; `stop` ends the epoch.
+ * The type of a log entry.
+ * - `noop` starts a leader's term, because only entries of the current term are committed by counting replicas (section
+ *   8 of the paper). It also renews the lease.
+ * - `append` carries a client value. It is the only kind that becomes a decision.
+ * - `config` changes the membership.
+ * - `stop` ends the epoch.
  */
 export type EntryKind = 'noop' | 'append' | 'stop' | 'config';
 
 const KINDS: readonly EntryKind[] = ['noop', 'append', 'stop', 'config'];
 
-/** What is replicated. `proposer`, `boot` and `serial` name the proposal, so that its node finds its ticket again. */
+/** A log entry. `proposer`, `boot` and `serial` identify the proposal, so that its proposer can resolve the ticket. */
 export interface Entry {
   readonly term: number;
   readonly kind: EntryKind;
   readonly proposer: NodeId;
-  /** Incarnation of the proposer, counted durably from 1. */
+  /** The proposer's incarnation number: a durable count of its starts, from 1. */
   readonly boot: number;
   readonly serial: number;
   readonly session: number;
   readonly sequence: number;
   readonly value: Uint8Array;
-  /** The true time of its making lies within [earliest, latest], microseconds since 1970; 0 where no clock is known. */
+  /**
+   * The entry was created within [earliest, latest], in microseconds since the Unix epoch. Both are 0 without a clock.
+   */
   readonly earliest: number;
   readonly latest: number;
-  /** Its own encoding, from when somebody needed it: the same bytes go to the others, to the disk and into a pack. */
+  /** Cached encoding, shared by replication, persistence and packing. */
   encoded?: Uint8Array | undefined;
 }
 
-/** Who proposed it and what: all that the leader of the term does not add. */
+/** The fields of an entry that come from its proposer. The leader adds the rest. */
 export type EntryFields = Omit<Entry, 'term' | 'earliest' | 'latest' | 'encoded'>;
 
-/** A stop sign's metadata plus its epoch; also bounds every value of an entry. */
+/** Maximum size of an entry's value in bytes, including that of an encoded stop sign. */
 export const MAX_VALUE = LIMITS.proposalBytes;
-/** Far beyond any clock, and two of them still add up exactly. */
+/** Upper bound on timestamps. The sum of two is still an exact integer. */
 const MAX_TIME = 2 ** 52;
-/** What an entry weighs beside its value: on its way at most, and in memory until it is packed, measured. */
+/** Per-entry overhead in bytes: the maximum on the wire, and the measured size in memory before packing. */
 const SENT = 64;
 const HELD = 360;
 
@@ -49,7 +54,7 @@ export function memoryOfEntry(entry: Entry): number {
   return entry.value.length + HELD;
 }
 
-/** All are made here, so that they have one shape. */
+/** Creates an entry. Using one factory gives all entries the same V8 hidden class. */
 export function newEntry(term: number, fields: EntryFields, earliest: number, latest: number): Entry {
   const { kind, proposer, boot, serial, session, sequence, value } = fields;
   return { term, kind, proposer, boot, serial, session, sequence, value, earliest, latest, encoded: undefined };
@@ -88,7 +93,7 @@ export function readEntry(reader: ByteReader): Entry {
   const entry = newEntry(term, fields, earliest, earliest + reader.varint(MAX_TIME));
   if (entry.kind === 'config' && decodeConfiguration(entry.value) === null) reader.fail();
   if (entry.kind === 'stop' && decodeStopSign(entry.value) === null) reader.fail();
-  // there is one encoding per value, so what was read is what is written to disk
+  // The encoding is canonical, so the bytes just read can be written to disk unchanged.
   entry.encoded = reader.since(start);
   return entry;
 }
@@ -103,12 +108,12 @@ export function writeKind(writer: ByteWriter, kind: EntryKind): void {
   writer.u8(KINDS.indexOf(kind));
 }
 
-/** The value of a `stop` entry. */
+/** Encodes the value of a `stop` entry. */
 export function encodeStopSign(nextEpoch: number, metadata: Uint8Array): Uint8Array {
   return new ByteWriter(metadata.length + 8).varint(nextEpoch).raw(metadata).finish();
 }
 
-/** Null when the bytes are no stop sign. */
+/** Returns null if the bytes are not a valid stop sign. */
 export function decodeStopSign(
   value: Uint8Array,
 ): { readonly nextEpoch: number; readonly metadata: Uint8Array } | null {

@@ -3,10 +3,14 @@ import { becomeFollower } from './election.ts';
 import type { AppendMessage, Message } from './messages.ts';
 import { resetElectionTimer, send, type RaftNode } from './node.ts';
 
-/** Takes note of the leader of this term. False when the message is void: an old leader, or two leaders in one term. */
+/**
+ * Records contact with the leader of `term`. Returns false if the message must be ignored, because its term is stale or
+ * the term already has a different leader.
+ */
 export function hear(node: RaftNode, from: NodeId, term: number): boolean {
   if (term < node.term) {
-    // It may be a leader that we outran by an election which failed; our term makes it step down and start anew.
+    // A failed election may have raised our term above a live leader's. Replying with our term makes that leader step
+    // down, which forces a new election.
     send(node, from, { type: 'append-reply', term: node.term, ok: false, index: 0, hint: 0, hintTerm: 0 }, 'hard');
     return false;
   }
@@ -21,11 +25,11 @@ export function hear(node: RaftNode, from: NodeId, term: number): boolean {
   return true;
 }
 
-/** AppendEntries, figure 2. Answers only once the entries are on disk. */
+/** Handles AppendEntries (figure 2). The success reply is sent only after the entries are durable. */
 export function onAppend(node: RaftNode, from: NodeId, m: AppendMessage): void {
   const { log } = node;
   if (m.prevIndex < node.commit) {
-    // Old or repeated. What is committed here is in every later leader's log, so up to there we agree.
+    // Stale or duplicate request. Every later leader has our committed entries, so the logs match up to `commit`.
     replyAppended(node, from, node.commit);
     return;
   }
@@ -59,7 +63,7 @@ export function onHeartbeat(node: RaftNode, from: NodeId, m: Extract<Message, { 
   send(node, from, { type: 'heartbeat-reply', term: node.term, round: m.round }, 'hard');
 }
 
-/** `commit` never exceeds what the sender knows, or has just made, equal between the two logs. */
+/** Advances the commit index. `commit` must not exceed the index up to which this log matches the leader's. */
 export function learnCommit(node: RaftNode, commit: number): void {
   node.commit = Math.max(node.commit, Math.min(commit, node.log.lastIndex));
 }

@@ -4,25 +4,28 @@ import type { RaftNode } from './node.ts';
 import type { Entry } from './entry.ts';
 
 /**
- * Leases in the log (LeaseGuard: Davis, Demirbas et al., SIGMOD 2026). Every entry says when it was made. While the newest
- * committed one is surely younger than the lease, no other leader can have committed anything: a new leader commits
- * nothing of its own before the last entry it found is surely older than the lease. True time, with its known error, comes
- * in as `clock`; a node without a clock has no lease, and as a new leader waits by its own timer.
+ * @file Log-based leader leases (LeaseGuard: Davis, Demirbas et al., SIGMOD 2026).
  *
- * Who hands over gives its lease away, on all that is in its log by then and for good (`released`); the successor does not wait if
- * its log ends there. That holds however late it is told and whatever became of the hand-over: the old leader has a lease again only
- * when a later entry of its term is committed. Whoever is elected after that has this entry (leader completeness), and waits; and
- * once the successor is elected without it, it can no longer be committed.
+ * Every entry carries its creation time. A new leader commits nothing until the last entry it inherited is definitely
+ * older than the lease duration. So while the newest committed entry is definitely younger than that, no other leader
+ * can have committed anything. The `clock` input supplies wall-clock time with an error bound. A node without a clock
+ * holds no lease, and as a new leader it waits on its monotonic timer instead.
+ *
+ * In a leadership transfer, the old leader permanently releases its lease on all entries then in its log (`released`),
+ * and the successor skips the wait if its own log ends at that index. This is safe however late TimeoutNow arrives and
+ * even if the transfer is aborted, because the old leader regains a lease only by committing a later entry of its term.
+ * Any leader elected after that commit has the entry (leader completeness) and waits. If the successor is elected
+ * first, without the entry, the entry can no longer be committed.
  */
 
-/** What this leader must let run out before it commits; null when nothing. */
+/** Describes the previous lease, which must expire before a new leader commits. */
 export interface LeaseGuard {
-  /** The last entry found was made before this true time; 0 where it does not say. */
+  /** Upper bound on the wall-clock creation time of the last inherited entry; 0 if it has no timestamp. */
   readonly latest: number;
   /**
-   * Own monotonic time at which the lease has run out whatever the clocks say, so that one that is wrong cannot hold up all commits: what
-   * was found was made before this reign began, and who led then leads no longer, as it steps down within two election timeouts without a
-   * quorum. Both an eighth longer here, for the drift.
+   * Local monotonic time by which the previous lease has certainly expired, so that one wrong clock cannot block
+   * commits. By then all inherited entries are older than the lease, and the previous leader has stepped down, which it
+   * does within two election timeouts of losing its quorum. Both durations are extended by 1/8 for clock drift.
    */
   readonly until: Micros;
 }
@@ -36,7 +39,7 @@ function freshClock(node: RaftNode): RaftNode['clock'] {
   return node.clock !== null && node.clock.at === node.now ? node.clock : null;
 }
 
-/** At the start of a reign, before its first entry. */
+/** Sets up the wait for the previous lease. Call it on becoming leader, before appending the term's first entry. */
 export function guardAgainstOldLease(node: RaftNode): void {
   const { lease, electionTimeout } = node.settings;
   const last = node.log.lastIndex;
@@ -47,7 +50,7 @@ export function guardAgainstOldLease(node: RaftNode): void {
   node.leaseGuard = { latest: node.log.at(last)?.latest ?? 0, until: node.now + longest + Math.ceil(longest / 8) };
 }
 
-/** May entries of this reign become committed? */
+/** Returns whether the previous lease has expired, so that this leader may commit. */
 export function oldLeaseIsOver(node: RaftNode): boolean {
   const guard = node.leaseGuard;
   if (guard === null) return true;
@@ -58,7 +61,7 @@ export function oldLeaseIsOver(node: RaftNode): boolean {
   return true;
 }
 
-/** When it is worth looking again. */
+/** Returns the next time at which `oldLeaseIsOver` can become true. */
 export function guardDeadline(node: RaftNode): Micros {
   const guard = node.leaseGuard!;
   if (guard.latest === 0 || node.clock === null || node.clock.at !== node.now) return guard.until;
@@ -67,8 +70,9 @@ export function guardDeadline(node: RaftNode): Micros {
 }
 
 /**
- * The commit index may be read without asking anybody. Within its own reign, or before: a new leader may use the lease of
- * the one before it as long as nothing that it found is in doubt (the paper's limbo region, here for all keys at once).
+ * Returns whether the leader may serve a read at its commit index without contacting a quorum. A new leader may use its
+ * predecessor's lease if all inherited entries are known to be committed, that is, if the paper's limbo region is
+ * empty. The paper checks this per key; here it applies to all keys at once.
  */
 export function leaseHolds(node: RaftNode): boolean {
   const { lease } = node.settings;
@@ -77,15 +81,18 @@ export function leaseHolds(node: RaftNode): boolean {
   const newest = node.log.at(node.commit);
   if (newest === undefined || newest.earliest === 0) return false;
   if (newest.term !== node.term && node.commit !== node.firstOwn - 1) return false;
-  // From the future: a clock is wrong, and the lease would last until that time has come.
+  // A timestamp in the future means that a clock is wrong. Trusting it would extend the lease until that time.
   if (newest.earliest > clock.latest) return false;
   return clock.latest < newest.earliest + lease;
 }
 
-/** The application makes snapshots by its decisions, so where there are none, nothing takes these entries from the log. */
+/**
+ * Maximum number of lease renewals since the last snapshot. Only decisions trigger snapshots, so a read-only workload
+ * would otherwise grow the log without bound.
+ */
 const MAX_RENEWALS = 65_536;
 
-/** Somebody wants to read and the lease has run out: an entry without a value begins it anew. */
+/** Renews an expired lease by appending a no-op entry. Called when a lease read is waiting. */
 export function renewLease(node: RaftNode): void {
   const { settings, log, commit, snapshot, decidedAt } = node;
   const clock = freshClock(node);

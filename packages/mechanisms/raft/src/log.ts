@@ -4,7 +4,7 @@ import { decodeConfiguration, writeConfiguration, type Configuration } from './c
 import { encodeEntry, memoryOfEntry, sizeOfEntry, writeEntry, type Entry } from './entry.ts';
 import { isPackable, Pack, PACK_ENTRIES } from './pack.ts';
 
-/** A place in the log: everything up to and with `index`. */
+/** The index and term of a log entry, identifying the log prefix that ends with it. */
 export interface LogPoint {
   readonly index: number;
   readonly term: number;
@@ -17,7 +17,7 @@ export const LOG_PREFIX = 'log/';
 
 const DIGITS = 14;
 const LAST_TWO = Array.from({ length: 256 }, (_, i) => i.toString(16).padStart(2, '0'));
-/** Keys are made one after the other: all but the last two digits of the newest. */
+/** Cached key prefix (all but the last two hex digits). Keys are mostly generated in sequence. */
 let [high, start] = [-1, ''];
 
 export function logKey(index: number): string {
@@ -27,24 +27,24 @@ export function logKey(index: number): string {
 }
 
 /**
- * The replicated log in memory, and what of it is on disk: which entries still have to be written, which are written,
- * and up to where they are durable. Index 1 is the first entry; everything up to `base` has been compacted away.
+ * The in-memory replicated log. It also tracks which entries are unwritten, being written and durable. Indexes start at
+ * 1, and entries up to `base` have been compacted.
  */
 export class RaftLog {
   #base: LogPoint;
-  /** A pack stands in the place of each of its entries. */
+  /** A pack occupies the slot of every entry that it contains. */
   #entries: (Entry | Pack)[];
-  /** No entry beyond this index is packed. */
+  /** Entries after this index are not packed. */
   #packed = 0;
-  /** What the entries take in memory together. */
+  /** Total memory used by the entries, in bytes. */
   #bytes = 0;
-  /** The configuration as of `base` (its index may be earlier), then every one in the log: the last holds, committed or not. */
+  /** The configuration in effect at `base`, followed by each one in the log. The last is the current one. */
   #configurations: { readonly index: number; readonly configuration: Configuration }[];
-  /** Up to here the entries are part of some persist effect. */
+  /** Entries up to this index have been included in a persist effect. */
   #written: number;
-  /** On disk there may be entries from here on that are no longer ours; 0 for none. */
+  /** First index of the truncated suffix that must still be deleted from disk; 0 if none. */
   #eraseFrom = 0;
-  /** Everything on disk up to here is to be deleted; 0 for nothing. */
+  /** Last index of the compacted prefix that must still be deleted from disk; 0 if none. */
   #dropTo = 0;
   #durable: number;
   #flights: readonly { readonly token: Token; index: number }[] = NONE;
@@ -77,17 +77,17 @@ export class RaftLog {
     return this.#configurations.at(-1)!.configuration;
   }
 
-  /** Index of the entry that `configuration` comes from. */
+  /** Index of the entry that holds `configuration`. */
   get configurationIndex(): number {
     return this.#configurations.at(-1)!.index;
   }
 
-  /** The configuration as of `index`, which is not before `base`. */
+  /** Returns the configuration in effect at `index`, which must not precede `base`. */
   configurationAt(index: number): Configuration {
     return this.#configurations.findLast((one, i) => i === 0 || one.index <= index)!.configuration;
   }
 
-  /** Entries up to here survive a crash. */
+  /** Entries up to this index survive a crash. */
   get durableIndex(): number {
     return this.#durable;
   }
@@ -106,7 +106,7 @@ export class RaftLog {
     return held instanceof Pack ? held.memoryAt(index) : memoryOfEntry(held);
   }
 
-  /** Undefined where this log has no entry (any more). */
+  /** Returns undefined if `index` is past the end of the log or has been compacted. */
   termAt(index: number): number | undefined {
     return index === this.#base.index ? this.#base.term : this.#held(index)?.term;
   }
@@ -120,7 +120,7 @@ export class RaftLog {
     }
   }
 
-  /** Forgets `index` and all after it: a leader's log says otherwise. */
+  /** Removes the entries from `index` on, which conflict with the leader's log. */
   truncateFrom(index: number): void {
     for (let last = this.lastIndex; last >= index; last--) this.#bytes -= this.#memoryAt(last);
     this.#entries.length = index - this.#base.index - 1;
@@ -129,12 +129,13 @@ export class RaftLog {
       this.#eraseFrom = this.#eraseFrom === 0 ? index : Math.min(this.#eraseFrom, index);
       this.#written = index - 1;
     }
-    // What is durable later under these tokens is no longer this log (openraft cecb5de8).
+    // Writes still in flight contain the removed entries, so they must not mark the replacements as durable. openraft
+    // fixed the same bug in commit cecb5de8.
     this.#durable = Math.min(this.#durable, index - 1);
     for (const flight of this.#flights) flight.index = Math.min(flight.index, index - 1);
   }
 
-  /** Entries from `from` on, at least one if there is one, no more than `maxBytes` beyond it. */
+  /** Returns up to `maxBytes` of entries starting at `from`. The first entry is included whatever its size. */
   slice(from: number, maxBytes: number): readonly Entry[] {
     let entries: readonly Entry[] = NONE;
     for (let index = from, bytes = 0; index <= this.lastIndex; index++) {
@@ -146,7 +147,7 @@ export class RaftLog {
     return entries;
   }
 
-  /** Entries up to `index` are committed, and seldom read again. Nothing changes but how they are kept. */
+  /** Packs the committed entries up to `index`, which are rarely read again. Only their representation changes. */
   pack(index: number): void {
     this.#packed = Math.max(this.#packed, this.#base.index);
     for (; this.#packed + PACK_ENTRIES <= index; this.#packed += PACK_ENTRIES) {
@@ -158,16 +159,19 @@ export class RaftLog {
     }
   }
 
-  /** The largest index not after `index` whose term is not after `term`: where two logs may agree (thesis 3.5, etcd). */
+  /**
+   * Returns the highest index <= `index` whose term is <= `term`: the last index at which two logs can match (thesis
+   * 3.5, and as in etcd).
+   */
   lastNotAfter(index: number, term: number): number {
     let i = Math.min(index, this.lastIndex);
     while (i > this.#base.index && this.termAt(i)! > term) i--;
     return i;
   }
 
-  /** Drops entries up to and with `index`, but keeps the last of them up to `retainedBytes`. */
+  /** Discards the entries up to and including `index`, except for the newest `retainedBytes` of them. */
   compact(index: number, retainedBytes: number): void {
-    // Few entries are beyond `index` and few go; those that stay are not looked at.
+    // Scan only the entries after `index` and the discarded ones. Both are few compared with the retained entries.
     let beyond = 0;
     for (let newest = this.lastIndex; newest > index; newest--) beyond += this.#memoryAt(newest);
     let dropped = this.#base.index;
@@ -182,7 +186,7 @@ export class RaftLog {
     this.#written = Math.max(this.#written, base.index);
   }
 
-  /** Starts anew behind a snapshot. */
+  /** Discards the whole log and restarts it after an installed snapshot. */
   reset(base: LogPoint, configuration: Configuration): void {
     this.#base = base;
     this.#entries = [];
@@ -195,12 +199,12 @@ export class RaftLog {
     this.#flights = NONE;
   }
 
-  /** The disk lacks something of it, or has something that is gone. */
+  /** Whether there are entries to write to disk or to delete from it. */
   get isBehind(): boolean {
     return this.#written < this.lastIndex || this.#eraseFrom > 0 || this.#dropTo > 0;
   }
 
-  /** The writes that bring the disk up to date. `inFlight` names the persist effect that holds them. */
+  /** Returns the writes that bring the disk up to date. Pass the token of their persist effect to `inFlight`. */
   takeWrites(): readonly StoreOp[] {
     let writes: readonly StoreOp[] = NONE;
     if (this.#eraseFrom > 0)
@@ -212,14 +216,14 @@ export class RaftLog {
     for (let index = this.#written + 1; index <= this.lastIndex; index++) {
       const entry = this.at(index)!;
       writes = withOneMore(writes, { op: 'put', key: logKey(index), value: encodeEntry(entry) });
-      // Most followers have been sent it in this step, too; for the others it is encoded again.
+      // Most followers were sent this entry in the same step, so free its encoding. It is rebuilt for the others.
       if (!isPackable(entry)) entry.encoded = undefined;
     }
     this.#written = this.lastIndex;
     return writes;
   }
 
-  /** Everything taken so far is durable once `token` is. */
+  /** Records that all writes taken so far become durable with `token`. */
   inFlight(token: Token): void {
     this.#flights = withOneMore(this.#flights, { token, index: this.#written });
   }

@@ -20,14 +20,14 @@ import { enqueue, resolveCommitted, type Proposal } from './proposals.ts';
 import { appendOwn } from './replication.ts';
 import { beginTransfer, successor } from './transfer.ts';
 
-/** A change of members that this leader has taken on and not yet written: first the newcomers learn what there is. */
+/** A membership change that the leader has accepted but not yet appended, because new members must catch up first. */
 export interface Change {
   readonly target: Configuration;
   readonly fields: Omit<EntryFields, 'value'>;
-  /** As it was before newcomers were let in as learners. */
+  /** The configuration before the new members were added as learners. */
   readonly before: Configuration;
   readonly deadline: Micros;
-  /** Log index that every newcomer must hold; null while they are not let in. */
+  /** Log index that every new member must reach; null until they are added as learners. */
   goal: number | null;
 }
 
@@ -39,7 +39,7 @@ export function onReconfigure(node: RaftNode, input: Extract<Input<'total-order'
   enqueue(node, { ticket, kind: 'config', session: 0, sequence: 0, value: encodeConfiguration(target) });
 }
 
-/** One change at a time, and none behind a stop sign. */
+/** Returns whether a membership change may start. Only one can be in progress at a time. */
 export function mayChange(node: RaftNode): boolean {
   const { log } = node;
   return node.change === null && !isJoint(log.configuration) && log.configurationIndex <= node.commit;
@@ -52,8 +52,9 @@ export function beginChange(node: RaftNode, value: Uint8Array, fields: Omit<Entr
 }
 
 /**
- * Newcomers as learners until they have what was there when they came (thesis 4.2.1), then both sides together, then the
- * new side alone. Nothing before an entry of this term is committed (raft-dev 2015: an older configuration may come back).
+ * Advances a membership change: new members catch up as learners (thesis 4.2.1), then the leader appends the joint
+ * configuration, and then the final one. It first waits for an entry of its own term to commit, because otherwise an
+ * older configuration could resurface (raft-dev mailing list, 2015).
  */
 export function advanceChange(node: RaftNode): void {
   const { log, change } = node;
@@ -80,7 +81,10 @@ export function advanceChange(node: RaftNode): void {
   appendConfiguration(node, { ...target, outgoing }, fields);
 }
 
-/** The newcomers did not come: as before, if that can be said yet. The ticket ends by its own time-out. */
+/**
+ * Aborts a change whose new members did not catch up in time, and removes them as learners if the current configuration
+ * is committed. The request fails through its own timeout.
+ */
 function abandon(node: RaftNode, change: Change): void {
   node.change = null;
   const { configuration, configurationIndex } = node.log;
@@ -88,7 +92,7 @@ function abandon(node: RaftNode, change: Change): void {
     appendConfiguration(node, change.before, null);
 }
 
-/** A joint configuration is committed: any leader leads on to the new side alone, in the name of who asked. */
+/** Appends the final configuration after the joint one commits, attributed to the original proposer. */
 function finishJoint(node: RaftNode, entry: Entry | undefined): void {
   const { voters, learners } = node.log.configuration;
   appendConfiguration(node, stable(voters, learners), entry ?? null);
@@ -103,14 +107,15 @@ function appendConfiguration(node: RaftNode, configuration: Configuration, asked
   followConfiguration(node);
 }
 
-/** Whom a leader writes to. Those who leave are kept until the change is committed, so that they learn of it. */
+/** Starts replicating to new members. Departing members are kept until the change commits, so that they learn of it. */
 export function followConfiguration(node: RaftNode): void {
   for (const id of everybody(node.log.configuration))
     if (id !== node.self && !node.progress.has(id))
-      node.progress.set(id, newProgress(id, node.log.lastIndex - 1, node.now)); // the last entry is sent, and finds the place
+      // Probing starts with the last entry, which finds where the logs match.
+      node.progress.set(id, newProgress(id, node.log.lastIndex - 1, node.now));
 }
 
-/** A configuration is committed. */
+/** Handles a committed `config` entry. */
 export function onConfigurationCommitted(node: RaftNode, entry: Entry): void {
   const configuration = decodeConfiguration(entry.value)!;
   if (isJoint(configuration)) {
@@ -121,13 +126,13 @@ export function onConfigurationCommitted(node: RaftNode, entry: Entry): void {
   if (node.role !== 'leader') return;
   dropOutsiders(node, node.log.configuration);
   if (isVoter(node.log.configuration, node.self)) return;
-  // It leads, but is not in what it leads to (section 6): it hands over and goes.
+  // The leader is not a voter in the new configuration (section 6), so it transfers leadership or steps down.
   const next = successor(node);
   if (next !== null && node.transfer === null) beginTransfer(node, next, null);
   else if (next === null) becomeFollower(node, node.term, null);
 }
 
-/** The change is certain now; only its last entry is missing, which any leader will write. */
+/** Stops resending a change whose joint configuration has committed. Any leader will now complete it. */
 function keepWaiting(node: RaftNode, entry: Entry): void {
   if (entry.proposer !== node.self || entry.boot !== node.boot) return;
   const proposal: Proposal | undefined = node.proposals.get(entry.serial);
@@ -146,7 +151,7 @@ function dropOutsiders(node: RaftNode, configuration: Configuration): void {
   }
 }
 
-/** The driver connects to whom we count with. */
+/** Reports a changed configuration to the driver, which connects to its members. */
 export function announceMembers(node: RaftNode): void {
   const { configuration } = node.log;
   if (configuration === node.announced) return;

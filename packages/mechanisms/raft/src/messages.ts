@@ -2,12 +2,12 @@ import type { RejectReason } from '@hypersync/interface';
 import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
 import { MAX_VALUE, readEntry, readKind, writeEntry, writeKind, type Entry, type EntryKind } from './entry.ts';
 
-/** Every message carries the sender's term; the transport vouches for the sender. */
+/** A Raft message. Each carries the sender's term. The transport authenticates the sender. */
 export type Message =
   | {
       readonly type: 'vote';
       readonly pre: boolean;
-      /** The leader of the term before wants this candidate. */
+      /** Set if the previous term's leader requested this election (leadership transfer). */
       readonly transfer: boolean;
       readonly term: number;
       readonly lastIndex: number;
@@ -17,7 +17,7 @@ export type Message =
   | AppendMessage
   | AppendReply
   | { readonly type: 'heartbeat'; readonly term: number; readonly commit: number; readonly round: number }
-  /** Tells that entries are committed; wants no answer. */
+  /** Announces the commit index. It has no reply. */
   | { readonly type: 'commit'; readonly term: number; readonly commit: number }
   | { readonly type: 'heartbeat-reply'; readonly term: number; readonly round: number }
   | SnapshotChunk
@@ -37,7 +37,10 @@ export type Message =
       readonly id: number;
       readonly lease: boolean;
     }
-  /** Stand for election at once (thesis 3.10). `released`: the sender has given up its lease on entries up to here; 0: on none. */
+  /**
+   * TimeoutNow: start an election immediately (thesis 3.10). `released` is the index up to which the sender has
+   * released its lease, or 0.
+   */
   | { readonly type: 'timeout-now'; readonly term: number; readonly released: number }
   | {
       readonly type: 'read-reply';
@@ -56,7 +59,10 @@ export interface AppendMessage {
   readonly entries: readonly Entry[];
 }
 
-/** With `ok`, the logs match up to `index`. Without, `index` was refused and `hint` is where they may agree. */
+/**
+ * Reply to AppendEntries. If `ok`, the logs match up to `index`. Otherwise `index` is the rejected `prevIndex`, and
+ * `hint` is the last index at which the logs can match.
+ */
 export interface AppendReply {
   readonly type: 'append-reply';
   readonly term: number;
@@ -107,10 +113,10 @@ const TYPES = [
 
 const REASONS: readonly (RejectReason | null)[] = [null, 'overloaded', 'sealed'];
 const MAX_ENTRIES = 65_536;
-/** Terms and indices from peers stay far below 2^53, so that counting on from them is exact. */
+/** Upper bound on terms and indexes from peers. It is far below 2^53, so arithmetic on them stays exact. */
 const MAX_COUNT = 2 ** 48;
 
-/** Version of the encoding and epoch come first, so that a message of another epoch has no effect. */
+/** Wire format version. Each message starts with it and the epoch, so that messages of other epochs are ignored. */
 const VERSION = 1;
 
 export function encodeMessage(epoch: number, m: Message): Uint8Array {
@@ -170,7 +176,9 @@ function writeBody(w: ByteWriter, m: Message): void {
   }
 }
 
-/** Null for anything but exactly one message of this epoch. Bounded by the bytes given; never throws. */
+/**
+ * Returns null unless the bytes are exactly one message of `epoch`. Never throws; work is bounded by the input size.
+ */
 export function decodeMessage(epoch: number, bytes: Uint8Array): Message | null {
   const r = new ByteReader(bytes);
   if (r.u8() !== VERSION || r.varint() !== epoch) return null;
@@ -213,7 +221,7 @@ function readBody(r: ByteReader, type: Message['type'], term: number): Message {
   }
 }
 
-/** Terms never fall along a log, and none is above its leader's: what says otherwise was not sent by a Raft leader. */
+/** Reads AppendEntries. Fails if entry terms decrease or exceed the message's term, which no Raft leader sends. */
 function readAppend(r: ByteReader, term: number): AppendMessage {
   const prevIndex = r.varint();
   const prevTerm = r.varint();
@@ -264,13 +272,13 @@ function readReason(r: ByteReader): RejectReason | null {
   return reason ?? null;
 }
 
-/** One line for people; also for garbage and for other epochs. */
+/** Describes a message of any epoch in one human-readable line. Accepts malformed input. */
 export function describeMessage(bytes: Uint8Array): string {
   const r = new ByteReader(bytes);
   r.u8();
   const epoch = r.varint();
   const m = r.ok ? decodeMessage(epoch, bytes) : null;
-  if (m === null) return `raft: ${bytes.length} bytes that are no message`;
+  if (m === null) return `raft: malformed message of ${bytes.length} bytes`;
   const facts = Object.entries(m)
     .filter(([key]) => key !== 'type')
     .map(([key, value]) => `${key}=${describeValue(value)}`);

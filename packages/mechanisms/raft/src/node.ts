@@ -25,7 +25,10 @@ import type { HandOver, Transfer } from './transfer.ts';
 
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
-/** What must be on disk before a message may leave: nothing, this incarnation's number, term and vote, or everything. */
+/**
+ * What must be durable before a message is sent: nothing, the incarnation number (`boot`), also the term and vote
+ * (`hard`), or all writes so far.
+ */
 export type Gate = 'none' | 'boot' | 'hard' | 'all';
 
 interface Letter {
@@ -35,7 +38,7 @@ interface Letter {
   readonly gate: Gate;
 }
 
-/** The whole state of one Raft node. The other files of this room are the rules that change it. */
+/** The complete state of a Raft node. The other modules of this package are functions that update it. */
 export interface RaftNode {
   readonly self: NodeId;
   readonly epoch: Epoch;
@@ -53,67 +56,67 @@ export interface RaftNode {
 
   role: Role;
   leader: NodeId | null;
-  /** Highest log index known to be committed, and handed to the application. */
+  /** Highest log index known to be committed. `delivered` is the highest one passed to the application. */
   commit: number;
   delivered: number;
-  /** Count of decisions up to `delivered`: `append` entries that repeat no earlier one. */
+  /** Number of decisions up to `delivered`, that is, of `append` entries other than client retries. */
   decisions: number;
   /** Log index of each decision after the snapshot. */
   decidedAt: number[];
   sessions: Sessions;
-  /** The application's state of `snapshot`. */
+  /** The application state contained in `snapshot`. */
   snapshotState: Uint8Array;
-  /** It was last seen to be larger than `maxSnapshotBytes`, here or at the leader. */
+  /** Whether the last snapshot seen, taken locally or sent by the leader, exceeded `maxSnapshotBytes`. */
   stateTooLarge: boolean;
-  /** The last configuration that the driver was told of. */
+  /** The configuration last reported to the driver. */
   announced: Configuration;
-  /** Log index of the committed stop sign; 0 while the epoch goes on. */
+  /** Log index of the committed stop sign; 0 while the epoch is running. */
   sealedAt: number;
-  /** The application has to be given `snapshot` before the next decision. */
+  /** Whether the application must install `snapshot` before the next decision. */
   installWanted: boolean;
 
   electionAt: Micros;
-  /** When a leader of the current term was last heard; null for never. */
+  /** When the leader of the current term was last heard from; null if never. */
   leaderHeardAt: Micros | null;
   votes: Set<NodeId>;
 
   heartbeatAt: Micros;
-  /** While leading: when followers hear of commits that no append has told them of; infinite when they know all. */
+  /** Leader only: when to send commit notices that no append has carried; infinite if none are pending. */
   noticeAt: Micros;
   quorumCheckAt: Micros;
   progress: Map<NodeId, Progress>;
-  /** Confirmation rounds for reads: the last one started. */
+  /** Number of the latest ReadIndex heartbeat round. */
   round: number;
-  /** By origin, incarnation and number. */
+  /** Leader only: reads awaiting confirmation, keyed by origin, incarnation and read ID. */
   leaderReads: Map<string, LeaderRead>;
   seen: Map<NodeId, SeenForwards>;
   change: Change | null;
   transfer: Transfer | null;
   handOver: HandOver | null;
-  /** True time at `at`, as the driver knows it; null without a clock. */
+  /** Wall-clock bounds that the driver reported at monotonic time `at`; null without a clock. */
   clock: { readonly at: Micros; readonly earliest: number; readonly latest: number } | null;
   leaseGuard: LeaseGuard | null;
-  /** Leading or standing: entries up to this log index found no lease any more, for it was given away in a hand-over. */
+  /** Leader or candidate: entries up to this index grant no lease, because a leadership transfer released it. */
   released: number;
-  /** While leading: log index of the first entry of this reign. */
+  /** Leader only: index of the first entry of the current term. */
   firstOwn: number;
-  /** Bytes of entries beyond the commit index, while leading. */
+  /** Leader only: total size of the uncommitted entries, in bytes. */
   uncommittedBytes: number;
-  /** While leading: the log holds a stop sign, so no value may follow. */
+  /** Leader only: whether the log contains a stop sign, after which no value may be appended. */
   stopInLog: boolean;
 
   nextSerial: number;
-  /** By serial, which is also the order of their deadlines. */
+  /** Pending proposals by serial number, which is also deadline order. */
   proposals: Map<number, Proposal>;
-  /** Serials of those that a leader was sent and has not acknowledged. */
+  /** Serial numbers of forwarded proposals that the leader has not acknowledged. */
   unacked: Set<number>;
   nextRead: number;
   reads: Map<number, PendingRead>;
   resendAt: Micros;
   incoming: IncomingSnapshot | null;
-  /** Until then somebody may need the log after the snapshot that it was sent. */
+  /** Until this time, a follower may still need the entries after the snapshot that it was sent. */
   keepsLogUntil: Micros;
-  /** Messages from peers that were malformed or impossible. */
+  /** Number of peer messages dropped as malformed or as protocol violations. */
   dropped: number;
 
   hardDirty: boolean;
@@ -122,7 +125,7 @@ export interface RaftNode {
   hardToken: Token;
   bootToken: Token;
   lastToken: Token;
-  /** Messages of this step that wait for its persist effect. */
+  /** Messages of the current step, held until its persist effect has a token. */
   outbox: readonly Letter[];
 }
 
@@ -148,7 +151,7 @@ export function createNode(init: MechanismInit, image: DurableImage): RaftNode {
     decidedAt: [],
     announced: initial,
     ...freshVolatile(init.now),
-    // What was applied may lie beyond what this disk holds, so it proves nothing about entries of the log here.
+    // `init.applied` can be ahead of this node's log, so it does not show that any local entry is committed.
     commit: restored.snapshot.point.index,
     delivered: restored.snapshot.point.index,
     decisions: restored.snapshot.decision,
@@ -202,10 +205,13 @@ function freshVolatile(now: Micros) {
   };
 }
 
-/** Members of a new group begin at about the same time; whoever is late is asked again. */
+/**
+ * Election timeout of a new cluster's first voter. Members start at about the same time, and the pre-vote is repeated
+ * for late ones.
+ */
 const FIRST_WAIT: Micros = 30_000;
 
-/** Randomised in [T, 2T), so that one candidate is usually first (section 5.2 of the paper). */
+/** Randomizes the election timeout in [T, 2T), so that split votes are rare (section 5.2 of the paper). */
 export function resetElectionTimer(node: RaftNode): void {
   const { electionTimeout, heartbeatInterval } = node.settings;
   const wait = isFirstOfNewGroup(node)
@@ -214,7 +220,9 @@ export function resetElectionTimer(node: RaftNode): void {
   node.electionAt = node.now + wait;
 }
 
-/** Nobody can lead a group that has just begun, so one member need not wait until it has heard of nobody. */
+/**
+ * Returns whether this node is a new cluster's first voter. No leader exists yet, so it need not wait a full timeout.
+ */
 function isFirstOfNewGroup({ term, log, self }: RaftNode): boolean {
   return term === 0 && log.configuration.voters[0]?.id === self;
 }
@@ -233,14 +241,14 @@ export function send(node: RaftNode, to: Send['to'], message: Message, gate: Gat
   post(node, { to, bytes: encodeMessage(node.epoch, message), lane, gate });
 }
 
-/** To everybody whose vote may count. */
+/** Sends a message to all other voters. */
 export function sendToElectorate(node: RaftNode, message: Message, gate: Gate): void {
   const bytes = encodeMessage(node.epoch, message);
   for (const to of electorate(node.log.configuration))
     if (to !== node.self) post(node, { to, bytes, lane: 'control', gate });
 }
 
-/** One atomic, synced batch with everything that changed in this step; then the messages that were waiting for it. */
+/** Persists the step's changes as one atomic, fsynced batch, then emits its messages, each gated on its writes. */
 export function flush(node: RaftNode): void {
   persist(node);
   if (node.outbox.length === 0) return;

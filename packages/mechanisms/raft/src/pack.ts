@@ -1,9 +1,9 @@
 import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
 import { memoryOfEntry, readEntry, sizeOfEntry, writeEntry, type Entry } from './entry.ts';
 
-/** Few enough for simulated runs to fill some. */
+/** Entries per pack. It is small so that simulated runs fill some packs. */
 export const PACK_ENTRIES = 32;
-/** Larger values cost more to copy than to keep as they are. */
+/** Values above this size stay unpacked, because copying them costs more than packing saves. */
 const MOST_BYTES = 2048;
 
 export function isPackable(entry: Entry): boolean {
@@ -11,8 +11,8 @@ export function isPackable(entry: Entry): boolean {
 }
 
 /**
- * Delivered entries of one term, as bytes. They are kept only for followers that fall behind, by the ten thousand: as objects the collector
- * copies each of them twice, which was a quarter of all the work.
+ * A run of delivered entries of one term, stored in a single byte array. Tens of thousands of such entries are retained
+ * for lagging followers. As separate objects, the garbage collector would copy each of them twice.
  */
 export class Pack {
   readonly term: number;
@@ -34,17 +34,20 @@ export class Pack {
     this.#bytes = writer.finish();
   }
 
-  /** `first`: the log index of the first one. Null where they are of several terms, or large. */
+  /**
+   * Packs `entries`, or returns null if they span several terms or include a large value.
+   * @param first Log index of the first entry.
+   */
   static of(first: number, entries: readonly Entry[]): Pack | null {
     return entries[0]!.term === entries.at(-1)!.term && entries.every(isPackable) ? new Pack(first, entries) : null;
   }
 
-  /** By log index; made anew each time. */
+  /** Decodes the entry at a log index. Each call returns a new object. */
   at(index: number): Entry {
     return readEntry(new ByteReader(this.#bytes.subarray(this.#starts[index - this.#first])));
   }
 
-  /** `memoryOfEntry` of it. */
+  /** Returns `memoryOfEntry` for the entry at a log index. */
   memoryAt(index: number): number {
     return this.#memory[index - this.#first]!;
   }

@@ -3,36 +3,38 @@ import { withoutFirst } from '@hypersync/consensus-kit';
 import type { Snapshot } from './storage.ts';
 
 /**
- * What the leader knows about one follower. `probe`: the place where the logs agree is not known, one batch at a time.
- * `replicate`: batches are pipelined, `next` runs ahead of the answers. `snapshot`: the entries it needs are compacted.
+ * The leader's replication state for one follower. `mode` is one of:
+ * - `probe`: the index at which the logs match is unknown, so one batch is sent at a time.
+ * - `replicate`: batches are pipelined, and `next` runs ahead of the acknowledgements.
+ * - `snapshot`: the entries that the follower needs have been compacted.
  */
 export interface Progress {
   readonly peer: NodeId;
   mode: 'probe' | 'replicate' | 'snapshot';
-  /** Known to be equal to the leader's log, and durable, up to here. */
+  /** matchIndex: the follower's log is durable and matches the leader's up to this index. */
   match: number;
   next: number;
-  /** The one batch of `probe` mode is on its way. */
+  /** Whether the single batch of `probe` mode is in flight. */
   probed: boolean;
   inflight: readonly { readonly last: number; readonly bytes: number }[];
   inflightBytes: number;
   contactAt: Micros;
-  /** Last confirmation round that it answered in this term. */
+  /** Latest ReadIndex round that the follower acknowledged in this term. */
   round: number;
-  /** The commit index it was told last. */
+  /** The commit index last sent to the follower. */
   told: number;
-  /** It, or a client of its, waits to hear that this index is committed. */
+  /** Index whose commit the follower, or one of its clients, is waiting for. */
   awaits: number;
-  /** `match` at the last heartbeat: no change while something is in flight may mean that something was lost. */
+  /** `match` at the last heartbeat. If it has not moved while batches are in flight, one may have been lost. */
   matchAtTick: number;
   transfer: SnapshotTransfer | null;
 }
 
 export interface SnapshotTransfer {
   readonly snapshot: Snapshot;
-  /** Bytes that the follower has. */
+  /** Number of bytes that the follower has acknowledged. */
   acked: number;
-  /** When it was sent those that come next. */
+  /** When the current chunk was sent. */
   sentAt: Micros;
 }
 
@@ -54,7 +56,7 @@ export function newProgress(peer: NodeId, lastIndex: number, now: Micros): Progr
   };
 }
 
-/** The follower's log is known to match up to `index`. */
+/** Records that the follower's log matches up to `index`. */
 export function acknowledge(p: Progress, index: number): void {
   if (index < p.match) return;
   p.match = index;
@@ -73,7 +75,7 @@ export function acknowledge(p: Progress, index: number): void {
   p.inflight = withoutFirst(p.inflight, arrived);
 }
 
-/** Back to one batch at a time from `next` on. */
+/** Returns to `probe` mode, starting at `next`. */
 export function probeFrom(p: Progress, next: number): void {
   p.mode = 'probe';
   p.next = Math.max(next, p.match + 1);

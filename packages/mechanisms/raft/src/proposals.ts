@@ -6,7 +6,7 @@ import type { ForwardMessage, Message } from './messages.ts';
 import { send, type RaftNode } from './node.ts';
 import { appendOwn } from './replication.ts';
 
-/** A client's wish for which this node owes an outcome. */
+/** A client request that this node must still resolve. */
 export interface Proposal {
   readonly serial: number;
   readonly ticket: Ticket;
@@ -15,18 +15,21 @@ export interface Proposal {
   readonly sequence: number;
   readonly value: Uint8Array;
   readonly deadline: Micros;
-  /** The term whose leader was asked; 0 while there was none to ask, the largest integer once it is certain to be done. */
+  /**
+   * Term in which it was submitted to a leader: 0 if not yet submitted, `MAX_SAFE_INTEGER` once it is certain to
+   * commit.
+   */
   term: number;
-  /** When that leader was sent it last. */
+  /** When it was last forwarded to that leader. */
   sentAt: Micros;
 }
 
-/** What a leader has answered to one node's forwards in this term, so that a repeated one is not appended twice. */
+/** The leader's replies to one node's forwarded proposals in this term, kept so that a resent one is appended once. */
 export interface SeenForwards {
   readonly boot: number;
-  /** Serial to the reason of refusal, null for accepted. */
+  /** Maps a serial number to its rejection reason, or to null if it was accepted. */
   readonly answers: Map<number, RejectReason | null>;
-  /** Everything up to here is too old to be accepted. */
+  /** Serial numbers up to this one have been evicted and are ignored. */
   floor: number;
 }
 
@@ -67,7 +70,7 @@ export function enqueue(node: RaftNode, wish: Wish): void {
   place(node, proposal);
 }
 
-/** Into the own log, to the leader, or nowhere yet. */
+/** Appends a proposal if this node leads, forwards it if a leader is known, and otherwise leaves it queued. */
 function place(node: RaftNode, proposal: Proposal): void {
   if (node.role === 'leader') {
     if (node.transfer !== null) return;
@@ -85,14 +88,14 @@ function place(node: RaftNode, proposal: Proposal): void {
   }
 }
 
-/** A leader writes what it accepts into its log; a change of members in its own time. */
+/** Appends an accepted proposal to the leader's log. A membership change is appended later, by `advanceChange`. */
 function take(node: RaftNode, proposer: NodeId, boot: number, wish: Proposal | ForwardMessage): void {
   const { kind, serial, session, sequence, value } = wish;
   if (kind === 'config') beginChange(node, value, { kind, proposer, boot, serial, session, sequence });
   else appendOwn(node, { kind, proposer, boot, serial, session, sequence, value });
 }
 
-/** The incarnation's number must be durable first, or a later one could be taken for this. */
+/** Forwards a proposal to the leader once the incarnation number is durable. Otherwise a restart could reuse it. */
 function forward(node: RaftNode, proposal: Proposal): void {
   const { term, boot } = node;
   const { kind, serial, session, sequence, value } = proposal;
@@ -101,7 +104,7 @@ function forward(node: RaftNode, proposal: Proposal): void {
   send(node, node.leader!, message, 'boot', laneOf(value));
 }
 
-/** A leader is known (again): give it what had to wait. */
+/** Submits the queued proposals. Called when a leader becomes available. */
 export function placeQueued(node: RaftNode): void {
   for (const proposal of node.proposals.values()) if (proposal.term === 0) place(node, proposal);
 }
@@ -114,7 +117,7 @@ export function resendForwards(node: RaftNode): void {
   }
 }
 
-/** A large one, over a slow link; a small one costs nothing to repeat. */
+/** Returns whether a large proposal may still be in transit on a slow link. Small ones are cheap to resend. */
 function isOnItsWay({ now, settings }: RaftNode, { value, sentAt }: Proposal): boolean {
   return laneOf(value) === 'bulk' && now - sentAt < settings.electionTimeout;
 }
@@ -131,8 +134,8 @@ function refusalOf(node: RaftNode, wish: Pick<Proposal, 'kind' | 'value'>): Reje
 }
 
 /**
- * A follower's proposal for the leader of this term (those for other terms were dropped before). If this is not that
- * leader any more, silence: an earlier copy may have been accepted, so no refusal could be believed.
+ * Handles a proposal forwarded in the current term. A node that is no longer the leader does not reply: it may have
+ * accepted an earlier copy, so a rejection could be wrong.
  */
 export function onForward(node: RaftNode, from: NodeId, m: ForwardMessage): void {
   if (node.role !== 'leader' || node.transfer !== null) return;
@@ -186,7 +189,7 @@ function end(node: RaftNode, proposal: Proposal, reason: RejectReason): void {
   node.fx.reject(proposal.ticket, reason, node.leader);
 }
 
-/** An entry was committed; if it is ours, its ticket has its answer. */
+/** Resolves the ticket of a committed entry, if this node proposed it. */
 export function resolveCommitted(node: RaftNode, entry: Entry, index: number): void {
   if (entry.proposer !== node.self || entry.boot !== node.boot) return;
   const proposal = node.proposals.get(entry.serial);
@@ -197,8 +200,8 @@ export function resolveCommitted(node: RaftNode, entry: Entry, index: number): v
 }
 
 /**
- * An entry of a later term was committed. What was meant for an earlier term and is not before it can never be committed
- * (log matching, leader completeness), so it is safe to ask the new leader without risking it twice.
+ * Resubmits proposals from earlier terms after an entry of `committedTerm` commits. An earlier-term proposal that does
+ * not precede that entry can never commit (log matching, leader completeness), so this creates no duplicate.
  */
 export function requeueSuperseded(node: RaftNode, committedTerm: number): void {
   for (const proposal of node.proposals.values()) {
@@ -210,7 +213,7 @@ export function requeueSuperseded(node: RaftNode, committedTerm: number): void {
   }
 }
 
-/** A snapshot replaced entries that nobody here saw: whether ours were among them cannot be known. */
+/** Resolves as `unknown` the proposals that an installed snapshot may or may not include. */
 export function forgetCovered(node: RaftNode, term: number): void {
   for (const proposal of node.proposals.values()) {
     if (proposal.term === 0 || proposal.term > term) continue;
@@ -219,14 +222,14 @@ export function forgetCovered(node: RaftNode, term: number): void {
   }
 }
 
-/** The epoch is over; nothing that is not decided by now ever will be. */
+/** Rejects pending proposals at the end of the epoch, when they can no longer be decided. */
 export function rejectSealed(node: RaftNode): void {
   for (const proposal of node.proposals.values()) {
     if (proposal.term < Number.MAX_SAFE_INTEGER) end(node, proposal, 'sealed');
   }
 }
 
-/** Proposals are kept in the order of their deadlines. */
+/** Times out overdue proposals. They are stored in deadline order. */
 export function expireProposals(node: RaftNode): void {
   for (const proposal of node.proposals.values()) {
     if (proposal.deadline > node.now) return;

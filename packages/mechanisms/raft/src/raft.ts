@@ -43,7 +43,7 @@ import { advanceCommit, checkQuorum, heartbeat, onAppendReply, replicate } from 
 import { compact, onSnapshotChunk, onSnapshotReply } from './snapshots.ts';
 import { advanceTransfer, completeHandOver, onTimeoutNow, onTransfer } from './transfer.ts';
 
-/** One node of a Raft cluster (Ongaro, Ousterhout 2014). Inputs first, then what their time brings, then effects. */
+/** A Raft node (Ongaro and Ousterhout, 2014). Each step handles its inputs, fires due timers and emits effects. */
 export class Raft implements ConsensusMechanism<'total-order'> {
   readonly descriptor = descriptor;
   readonly #node: RaftNode;
@@ -119,17 +119,17 @@ export class Raft implements ConsensusMechanism<'total-order'> {
     return new Raft(cloneNode(this.#node));
   }
 
-  /** Term of the entry at a log index; undefined outside the log. For invariant checks (log matching). */
+  /** Returns the term at a log index, or undefined outside the log. Used to check the log matching invariant. */
   termAt(index: number): number | undefined {
     return this.#node.log.termAt(index);
   }
 
-  /** Whether it would answer a read without asking anybody, as of its last step. For invariant checks (leases are disjoint). */
+  /** Returns whether the node held a valid lease at its last step. Used to check that leases are disjoint. */
   mayReadAlone(): boolean {
     return this.#node.role === 'leader' && leaseHolds(this.#node);
   }
 
-  /** Value of the entry at a log index, for invariant checks. */
+  /** Returns the value at a log index. Used by invariant checks. */
   valueAt(index: number): Uint8Array | undefined {
     return this.#node.log.at(index)?.value;
   }
@@ -139,7 +139,7 @@ function deadlineOf(waiting: { readonly deadline: Micros } | null | undefined): 
   return waiting?.deadline ?? Number.POSITIVE_INFINITY;
 }
 
-/** Proposals and reads are kept in the order of their deadlines. */
+/** Returns the item with the earliest deadline. Proposals and reads are stored in deadline order. */
 function firstOf<T>(waiting: ReadonlyMap<number, T>): T | undefined {
   return waiting.size === 0 ? undefined : waiting.values().next().value;
 }
@@ -186,7 +186,7 @@ function handle(node: RaftNode, input: Input<'total-order'>): void {
 }
 
 function onMessage(node: RaftNode, from: NodeId, bytes: Uint8Array): void {
-  // Whoever the transport lets in: a node that is behind does not know yet who has joined.
+  // Accept any sender that the transport admits, because a lagging node may not know about new members yet.
   const message = from === node.self ? null : decodeMessage(node.epoch, bytes);
   if (message === null) node.dropped++;
   else if (message.type === 'vote') onVote(node, from, message);
@@ -269,7 +269,7 @@ function passTime(node: RaftNode): void {
   askAgain(node);
 }
 
-/** What follows from everything that happened: commits, answers, deliveries, and what is to be sent. */
+/** Finishes a step: advances the commit index, delivers entries, answers reads and replicates. */
 function settle(node: RaftNode): void {
   if (node.role === 'leader' && oldLeaseIsOver(node)) advanceCommit(node);
   deliver(node);
@@ -287,15 +287,15 @@ function settle(node: RaftNode): void {
   announceMembers(node);
 }
 
-/** Who may not stand only learns that nobody tells it anything any more. */
+/** Handles the election timeout on a node that may not campaign. */
 function forgetLeader(node: RaftNode): void {
   becomeFollower(node, node.term, null);
   resetElectionTimer(node);
 }
 
 /**
- * Learners, and who was removed or is not let in yet, never stand. But who has its removal only in its own log may be the one
- * whom the others need: until that is committed, it stands by the configuration before (thesis 4.2.2).
+ * Returns whether this node may start an election. Learners and non-members may not. A node whose removal is still
+ * uncommitted may, because it can be the only one with a log recent enough to win (thesis 4.2.2).
  */
 function mayStand({ role, log, commit, self }: RaftNode): boolean {
   if (role === 'leader') return false;
@@ -304,7 +304,7 @@ function mayStand({ role, log, commit, self }: RaftNode): boolean {
   return configurationIndex > commit && isVoter(log.configurationAt(configurationIndex - 1), self);
 }
 
-/** There is somebody to ask again. */
+/** Returns whether a forwarded proposal or read may have to be resent to the leader. */
 function isWaiting(node: RaftNode): boolean {
   return node.role !== 'leader' && node.leader !== null && (node.unacked.size > 0 || hasUnconfirmed(node));
 }

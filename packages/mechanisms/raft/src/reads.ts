@@ -5,23 +5,23 @@ import type { Message } from './messages.ts';
 import { send, type RaftNode } from './node.ts';
 import { awaitCommit, sendHeartbeats } from './replication.ts';
 
-/** A linearizable read of this node's client. */
+/** A linearizable or lease read from a client of this node. */
 export interface PendingRead {
   readonly ticket: Ticket;
   readonly deadline: Micros;
-  /** The leader may answer it under its lease, without a round. */
+  /** Whether the leader may serve it under its lease, without a heartbeat round. */
   readonly lease: boolean;
-  /** Log index that must be applied before the answer; null until a leader has confirmed one. */
+  /** The read index, which must be applied before replying; null until a leader has confirmed it. */
   index: number | null;
 }
 
-/** A read that this leader is confirming (ReadIndex, thesis 6.4). */
+/** A read that the leader is confirming with ReadIndex (thesis 6.4). */
 export interface LeaderRead {
   readonly origin: NodeId;
   readonly boot: number;
   readonly id: number;
   readonly lease: boolean;
-  /** The commit index when the read was taken in, and the round that proves that we led after that. */
+  /** The commit index recorded for the read, and the heartbeat round that confirms leadership after that point. */
   taken: { readonly index: number; readonly round: number } | null;
 }
 
@@ -47,7 +47,7 @@ export function onRead(node: RaftNode, input: Extract<Input<'total-order'>, { t:
   }
 }
 
-/** The application reads its own state once it has applied this position. */
+/** Resolves a read with a position. The application reads its own state after applying that position. */
 function answer(node: RaftNode, ticket: Ticket): void {
   const index = Math.max(node.decisions, node.applied);
   const position = { class: 'total-order', epoch: node.epoch, index } as const;
@@ -60,7 +60,7 @@ function ask(node: RaftNode, id: number, { lease }: PendingRead): void {
     send(node, node.leader, { type: 'read', term: node.term, boot: node.boot, id, lease }, 'boot');
 }
 
-/** Reads may be asked again, of anybody: each answer is as good as the first. */
+/** Resends unconfirmed reads to the current leader. This is safe because any confirmed read index is valid. */
 export function askAgain(node: RaftNode): void {
   for (const [id, read] of node.reads) if (read.index === null) ask(node, id, read);
 }
@@ -81,8 +81,9 @@ function take(node: RaftNode, origin: NodeId, boot: number, id: number, lease: b
 }
 
 /**
- * Gives new reads the commit index and starts a round of heartbeats to prove that nobody else leads. Only after an entry of
- * this term is committed: before, the commit index may be behind what an earlier leader answered for (thesis 6.4, step 1).
+ * Records the commit index for new reads and starts a heartbeat round to confirm leadership. It waits until an entry of
+ * this term is committed, because before that the commit index can trail a write that an earlier leader acknowledged
+ * (thesis 6.4, step 1).
  */
 export function startRound(node: RaftNode): void {
   readUnderLease(node);
@@ -99,7 +100,7 @@ export function startRound(node: RaftNode): void {
   sendHeartbeats(node);
 }
 
-/** Reads that need no round, as long as nobody else can have committed anything. */
+/** Serves lease reads without a heartbeat round while the lease is valid. */
 function readUnderLease(node: RaftNode): void {
   if (node.sealedAt > 0) return;
   const waiting = [...node.leaderReads].filter(([, read]) => read.lease && read.taken === null);
@@ -118,7 +119,10 @@ export function onHeartbeatReply(node: RaftNode, from: NodeId, m: Extract<Messag
   if (m.round <= node.round) p.round = Math.max(p.round, m.round);
 }
 
-/** Answers the reads whose round a quorum has answered. A sealed leader answers none: the next epoch may have written. */
+/**
+ * Replies to reads whose round a quorum has acknowledged. After the epoch is sealed, it rejects all reads, because the
+ * next epoch may have accepted writes.
+ */
 export function confirmReads(node: RaftNode): void {
   const roundOf = (id: NodeId): number => (id === node.self ? node.round : (node.progress.get(id)?.round ?? 0));
   const confirmed = quorumValue(node.log.configuration, roundOf);
@@ -152,7 +156,7 @@ function confirmed(node: RaftNode, id: number, index: number | null): void {
   node.fx.reject(read.ticket, 'sealed');
 }
 
-/** Resolves the reads whose index has been delivered here. */
+/** Resolves the reads whose read index has been delivered locally. */
 export function answerReads(node: RaftNode): void {
   for (const [id, read] of node.reads) {
     if (read.index === null || read.index > node.delivered) continue;
@@ -161,7 +165,7 @@ export function answerReads(node: RaftNode): void {
   }
 }
 
-/** Kept in the order of their deadlines. A read has no effect, so giving it up is always honest. */
+/** Rejects overdue reads, which is always safe because reads have no effect. They are stored in deadline order. */
 export function expireReads(node: RaftNode): void {
   for (const [id, read] of node.reads) {
     if (read.deadline > node.now) return;

@@ -11,10 +11,13 @@ import { placeQueued } from './proposals.ts';
 import { askAgain } from './reads.ts';
 import { keepLogFor, repeatChunk, startTransfer } from './snapshots.ts';
 
-/** Longer than a client takes for its next proposal, and short for whoever only watches. */
+/**
+ * How long a commit notice waits for an append to carry it. This exceeds a busy client's time between proposals, yet
+ * adds little delay for watchers.
+ */
 const NOTICE_DELAY: Micros = 5_000;
 
-/** Won: lead the term, and open it with an entry of its own so that older entries become committed (section 8). */
+/** Becomes leader and appends a no-op, so that entries from earlier terms get committed (section 8). */
 export function lead(node: RaftNode): void {
   node.role = 'leader';
   node.leader = node.self;
@@ -47,7 +50,7 @@ export function appendOwn(node: RaftNode, fields: EntryFields): void {
   if (entry.kind === 'stop') node.stopInLog = true;
 }
 
-/** A leader that no longer reaches a quorum steps down, so that its clients learn it (thesis 6.2). */
+/** CheckQuorum: steps down if no quorum responded within an election timeout, so that clients notice (thesis 6.2). */
 export function checkQuorum(node: RaftNode): void {
   node.quorumCheckAt = node.now + node.settings.electionTimeout;
   const since = node.now - node.settings.electionTimeout;
@@ -59,8 +62,8 @@ export function checkQuorum(node: RaftNode): void {
 }
 
 /**
- * Periodic: says who leads, and asks whoever answers nothing whether it has what it was sent. That it is sent again only when it says no:
- * a slow link has enough to carry.
+ * Sends periodic heartbeats, and probes stalled followers with an empty append. Entries are resent only if the follower
+ * rejects the probe, which avoids adding load to a slow link.
  */
 export function heartbeat(node: RaftNode): void {
   node.heartbeatAt = node.now + node.settings.heartbeatInterval;
@@ -73,7 +76,7 @@ export function heartbeat(node: RaftNode): void {
   }
 }
 
-/** The commit index is cut to what this follower is known to hold: its log may differ beyond. */
+/** Sends heartbeats. The commit index is capped at each follower's `match`, because its log may diverge after that. */
 export function sendHeartbeats(node: RaftNode): void {
   for (const p of node.progress.values()) {
     p.told = Math.min(p.match, node.commit);
@@ -82,8 +85,8 @@ export function sendHeartbeats(node: RaftNode): void {
 }
 
 /**
- * Sends every follower what it lacks, as far as its window allows. That a value is committed goes with the next append, which under load
- * comes at once; a message of its own is only for who waits for it, and for when no append comes.
+ * Sends each follower its missing entries, within its in-flight limits. The commit index normally travels with the next
+ * append. A separate commit notice is sent only if the follower is waiting for it or after `NOTICE_DELAY`.
  */
 export function replicate(node: RaftNode): void {
   let last: Sent | null = null;
@@ -102,7 +105,7 @@ export function replicate(node: RaftNode): void {
   else if (node.noticeAt === Number.POSITIVE_INFINITY) node.noticeAt = node.now + NOTICE_DELAY;
 }
 
-/** Whose client proposed a value waits for it; for a new term, new members and the end of the epoch all do. */
+/** Records which followers need a prompt commit notice: the proposer for a value, and all for any other entry. */
 export function noteWhoWaits(node: RaftNode, { kind, proposer }: Entry, index: number): void {
   if (kind !== 'append') for (const p of node.progress.values()) p.awaits = index;
   else if (proposer !== node.self) awaitCommit(node, proposer, index);
@@ -113,7 +116,7 @@ export function awaitCommit(node: RaftNode, peer: NodeId, index: number): void {
   if (p !== undefined) p.awaits = Math.max(p.awaits, index);
 }
 
-/** What the follower before was sent in this step, in which the log does not change: most often the next lacks the same. */
+/** The append last sent in this step. The next follower usually needs the same entries, so its encoding is reused. */
 interface Sent {
   readonly message: AppendMessage;
   readonly bytes: Uint8Array;
@@ -144,7 +147,7 @@ function pump(node: RaftNode, p: Progress, before: Sent | null): Sent | null {
   return last;
 }
 
-/** Leaders send before their own disk has the entries; only acknowledgements wait for disks (thesis 10.2.1). */
+/** Sends AppendEntries in parallel with the leader's own disk write. Only acknowledgements wait (thesis 10.2.1). */
 function sendAppend(node: RaftNode, p: Progress, entries: readonly Entry[], last: Sent | null): Sent | null {
   const prevIndex = p.next - 1;
   const prevTerm = node.log.termAt(prevIndex);
@@ -156,7 +159,7 @@ function sendAppend(node: RaftNode, p: Progress, entries: readonly Entry[], last
   p.told = Math.max(p.told, Math.min(p.match, commit));
   const message = { type: 'append', term: node.term, prevIndex, prevTerm, commit, entries } as const;
   const bytes = last !== null && isSame(last.message, message) ? last.bytes : encodeMessage(node.epoch, message);
-  // Also without entries: on the other lane it would overtake those that it follows, and be refused.
+  // Empty appends use the bulk lane too. On the control lane they would overtake earlier entries and be rejected.
   post(node, { to: p.peer, bytes, lane: 'bulk', gate: 'hard' });
   return { message, bytes };
 }
@@ -177,7 +180,7 @@ export function onAppendReply(node: RaftNode, from: NodeId, m: AppendReply): voi
     acknowledge(p, m.index);
     return;
   }
-  // What was refused lies behind what is known to match: an old answer.
+  // A rejection at or below `match` is stale.
   if (m.index <= p.match || p.mode === 'snapshot') return;
   if (p.mode === 'probe' && m.index !== p.next - 1) return;
   const agree = node.log.lastNotAfter(Math.min(m.hint, m.index - 1), m.hintTerm);
@@ -185,8 +188,8 @@ export function onAppendReply(node: RaftNode, from: NodeId, m: AppendReply): voi
 }
 
 /**
- * The highest index on a quorum of disks, if it is of this term: an older entry there may still be overwritten
- * (section 5.4.2, figure 8); with one of this term on top, all before it are committed too.
+ * Commits the highest index that is durable on a quorum, provided that its entry is from the current term. An earlier
+ * term's entry can still be overwritten (section 5.4.2, figure 8), so it is only committed indirectly.
  */
 export function advanceCommit(node: RaftNode): void {
   if (node.commit === node.log.lastIndex) return;

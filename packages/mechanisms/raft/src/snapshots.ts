@@ -7,7 +7,7 @@ import type { Progress, SnapshotTransfer } from './progress.ts';
 import { forgetCovered } from './proposals.ts';
 import { decodePayload, encodePayload, type Snapshot } from './storage.ts';
 
-/** A snapshot on its way in, gathered in memory. */
+/** A snapshot being received, buffered in memory. */
 export interface IncomingSnapshot {
   readonly from: NodeId;
   readonly term: number;
@@ -19,8 +19,8 @@ export interface IncomingSnapshot {
 }
 
 /**
- * The application's state up to decision `index` is `state`: the log before it may go (section 7). Not for a state that followers do not
- * take: whoever lacks what it stands for would lack it for ever.
+ * Snapshots `state`, the application state at decision `index`, and compacts the log (section 7). If the snapshot
+ * exceeds `maxSnapshotBytes`, the log is kept: followers would reject the snapshot and could never catch up.
  */
 export function compact(node: RaftNode, index: number, state: Uint8Array): void {
   if (index <= node.snapshot.decision || index > node.decisions) return;
@@ -32,7 +32,7 @@ export function compact(node: RaftNode, index: number, state: Uint8Array): void 
   if (node.stateTooLarge) return;
   node.decidedAt = node.decidedAt.slice(index - node.snapshot.decision);
   node.snapshot = { point, decision: index, payload };
-  // Where it stands in the payload: one of them is enough to hold.
+  // Use a view into the payload, so that the state is held in memory only once.
   node.snapshotState = payload.subarray(payload.length - state.length);
   node.snapshotDirty = true;
   const { retainedBytes, maxSnapshotBytes } = node.settings;
@@ -40,7 +40,7 @@ export function compact(node: RaftNode, index: number, state: Uint8Array): void 
   node.log.compact(point.index, isNeeded ? Math.max(retainedBytes, maxSnapshotBytes) : retainedBytes);
 }
 
-/** The entries that this follower needs are gone: it gets the state instead. */
+/** Starts sending a snapshot to a follower whose next entries have been compacted. */
 export function startTransfer(node: RaftNode, p: Progress): void {
   p.mode = 'snapshot';
   p.inflight = [];
@@ -49,35 +49,40 @@ export function startTransfer(node: RaftNode, p: Progress): void {
   sendChunk(node, p);
 }
 
-/** One that another follower has a part of, so that there is only one in memory beside the newest. */
+/** Prefers a snapshot that is already being sent, so that at most one is in memory besides the newest. */
 function snapshotToSend(node: RaftNode): Snapshot {
   for (const { transfer } of node.progress.values())
     if (transfer !== null && isWorthwhile(node, transfer)) return transfer.snapshot;
   return node.snapshot;
 }
 
-/** Begun, and the log here goes on where it ends. If not, a newer one serves the follower better. */
+/**
+ * Returns whether a transfer has started and the log still continues from its snapshot. If not, a newer one is better.
+ */
 function isWorthwhile({ log }: RaftNode, { snapshot, acked }: SnapshotTransfer): boolean {
   return acked > 0 && snapshot.point.index >= log.base.index;
 }
 
-/** The last chunk is lost, or still on its way over a slow link, which must not be given the same again and again. */
+/** Resends the current chunk after an election timeout. Resending sooner would flood a slow link with duplicates. */
 export function repeatChunk(node: RaftNode, p: Progress): void {
   if (node.now - p.transfer!.sentAt < node.settings.electionTimeout) return;
   if (isWorthwhile(node, p.transfer!)) sendChunk(node, p);
   else startTransfer(node, p);
 }
 
-/** Election timeouts that a follower has for the next chunk, and after the last one for the entries that were written meanwhile. */
+/**
+ * Number of election timeouts for which the log is retained for a follower that is receiving a snapshot, or the entries
+ * after it, and makes no progress.
+ */
 const PATIENCE = 10;
 
-/** Who has the state still needs what was written meanwhile: for as long as it gets on, however slowly. */
+/** Extends log retention while a follower that installed a snapshot keeps making progress, however slowly. */
 export function keepLogFor(node: RaftNode, p: Progress): void {
   if (node.now >= node.keepsLogUntil || p.match <= p.matchAtTick || p.match >= node.snapshot.point.index) return;
   node.keepsLogUntil = node.now + PATIENCE * node.settings.electionTimeout;
 }
 
-/** One chunk at a time. */
+/** Sends the next chunk. Only one is in flight at a time. */
 function sendChunk(node: RaftNode, p: Progress): void {
   const { electionTimeout } = node.settings;
   if (node.now - p.contactAt < electionTimeout) node.keepsLogUntil = node.now + PATIENCE * electionTimeout;
@@ -108,7 +113,7 @@ export function onSnapshotReply(node: RaftNode, from: NodeId, m: Extract<Message
 
 export function onSnapshotChunk(node: RaftNode, from: NodeId, m: SnapshotChunk): void {
   if (m.index <= node.commit) {
-    // Old: the log here is as new (mutant "snapshot over newer log").
+    // The snapshot is stale. Installing it would discard newer entries.
     node.incoming = null;
     replyAppended(node, from, node.commit);
     return;
@@ -153,7 +158,7 @@ function install(node: RaftNode, from: NodeId, m: SnapshotChunk, payload: Uint8A
     return;
   }
   if (node.log.termAt(m.index) === m.indexTerm) {
-    // The log holds all of it and perhaps more: it only had not been told that this much is committed.
+    // The log already contains the snapshot's entries, so only the commit index needs to advance.
     node.commit = m.index;
   } else {
     const point = { index: m.index, term: m.indexTerm };

@@ -4,20 +4,22 @@ import { MAX_ID, readConfiguration, writeConfiguration, type Configuration } fro
 import { readEntry, type Entry } from './entry.ts';
 import { LOG_PREFIX, logKey, ORIGIN, RaftLog, type LogPoint } from './log.ts';
 
-/** Term and vote must be on disk before anybody hears of them (figure 2 of the paper). */
+/** The term and vote, which must be durable before any message reveals them (figure 2 of the paper). */
 export interface HardState {
   readonly term: number;
   readonly votedFor: NodeId | null;
 }
 
-/** Everything up to a place of the log, and how many decisions that was. `payload` is what travels and lies on disk. */
+/**
+ * A snapshot of the log up to `point`, covering `decision` decisions. `payload` is its form on the wire and on disk.
+ */
 export interface Snapshot {
   readonly point: LogPoint;
   readonly decision: number;
   readonly payload: Uint8Array;
 }
 
-/** What a snapshot's payload holds: who decided, which retries are known, and the application's state. */
+/** A decoded snapshot payload: the membership, the client sessions for deduplication and the application state. */
 export interface SnapshotContent {
   readonly configuration: Configuration;
   readonly sessions: Sessions;
@@ -26,7 +28,7 @@ export interface SnapshotContent {
 
 export interface Restored {
   readonly hard: HardState;
-  /** Incarnations so far. */
+  /** Number of previous incarnations. */
   readonly boot: number;
   readonly snapshot: Snapshot;
   readonly content: SnapshotContent;
@@ -61,11 +63,11 @@ export function encodePayload(configuration: Configuration, sessions: Sessions, 
   const head = new ByteWriter(256);
   writeConfiguration(head, configuration);
   sessions.write(head, decision);
-  // Exactly as long as it has to be: a large state is copied again where the buffer grows.
+  // Allocate the exact size, because growing the buffer would copy a large state again.
   return new ByteWriter(head.length + state.length).raw(head.finish()).raw(state).finish();
 }
 
-/** Null for what no leader has sent. */
+/** Returns null if the payload is malformed. */
 export function decodePayload(payload: Uint8Array): SnapshotContent | null {
   const reader = new ByteReader(payload);
   const configuration = readConfiguration(reader);
@@ -83,8 +85,9 @@ function readPoint(reader: ByteReader): LogPoint {
 }
 
 /**
- * Reads an image back; `initial` is who decided when the epoch began. Throws RangeError for an image that this mechanism
- * cannot have written (a torn or foreign one): going on from it could forget a vote.
+ * Restores a node's persistent state.
+ * @param initial The configuration at the start of the epoch.
+ * @throws RangeError if the image is corrupt or belongs to another mechanism. Running from it could lose a vote.
  */
 export function restore(image: DurableImage, initial: Configuration): Restored {
   const hard = parse(image, 'hard', { term: 0, votedFor: null }, (reader): HardState => {
@@ -110,7 +113,7 @@ export function restore(image: DurableImage, initial: Configuration): Restored {
   const log = new RaftLog(base.point, base.configuration, restoreEntries(image, base.point));
   const { index } = snapshot.point;
   if (content === null || log.lastTerm > hard.term || index > log.lastIndex || base.point.index > index)
-    throw new RangeError('raft: log, snapshot and term of the durable image contradict each other');
+    throw new RangeError('raft: the stored log, snapshot and term are inconsistent');
   return { hard, boot, snapshot, content, log };
 }
 
@@ -119,7 +122,8 @@ function restoreEntries(image: DurableImage, base: LogPoint): Entry[] {
   for (const key of image.keys()) {
     if (!key.startsWith(LOG_PREFIX)) continue;
     const index = base.index + entries.length + 1;
-    if (key !== logKey(index)) throw new RangeError(`raft: the durable image has ${key} where entry ${index} must be`);
+    if (key !== logKey(index))
+      throw new RangeError(`raft: the stored log has key "${key}" where entry ${index} was expected`);
     entries.push(parse<Entry | null>(image, key, null, readEntry)!);
   }
   return entries;
@@ -130,6 +134,6 @@ function parse<T>(image: DurableImage, key: string, absent: T, read: (reader: By
   if (bytes === undefined) return absent;
   const reader = new ByteReader(bytes);
   const value = read(reader);
-  if (!reader.done()) throw new RangeError(`raft: ${key} of the durable image is damaged`);
+  if (!reader.done()) throw new RangeError(`raft: the stored record "${key}" is damaged`);
   return value;
 }

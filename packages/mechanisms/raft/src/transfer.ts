@@ -5,7 +5,10 @@ import type { Message } from './messages.ts';
 import { send, type RaftNode } from './node.ts';
 import { placeQueued } from './proposals.ts';
 
-/** A leader on its way out (thesis 3.10): it takes nothing new, brings its successor up to date and tells it to stand. */
+/**
+ * A leadership transfer in progress (thesis 3.10). The leader stops accepting proposals, brings the target up to date
+ * and sends it TimeoutNow. `told` is set once that message is sent.
+ */
 export interface Transfer {
   readonly ticket: Ticket | null;
   readonly to: NodeId;
@@ -13,7 +16,7 @@ export interface Transfer {
   told: boolean;
 }
 
-/** A hand-over that this node began and whose end it has not seen. */
+/** A transfer request that stays pending after this node stepped down, until a new leader is known. */
 export interface HandOver {
   readonly ticket: Ticket;
   readonly deadline: Micros;
@@ -34,7 +37,7 @@ export function beginTransfer(node: RaftNode, to: NodeId, ticket: Ticket | null)
   node.transfer = { ticket, to, deadline: node.now + node.settings.electionTimeout, told: false };
 }
 
-/** The voter whose log is the longest. */
+/** Returns the other voter with the highest match index, or null if there is none. */
 export function successor(node: RaftNode): NodeId | null {
   let best: NodeId | null = null;
   for (const { id } of node.log.configuration.voters) {
@@ -44,7 +47,7 @@ export function successor(node: RaftNode): NodeId | null {
   return best;
 }
 
-/** Once the successor has everything, it may stand. */
+/** Sends TimeoutNow once the target has the whole log, or aborts the transfer at its deadline. */
 export function advanceTransfer(node: RaftNode): void {
   const { transfer } = node;
   if (transfer === null) return;
@@ -58,18 +61,18 @@ export function advanceTransfer(node: RaftNode): void {
   }
   if (transfer.told || p.match < node.log.lastIndex) return;
   transfer.told = true;
-  // Older leaders' leases have run out if something of this term is committed; so giving up ours leaves none.
+  // If an entry of this term is committed, all earlier leases have expired, so releasing ours leaves none.
   if (node.log.termAt(node.commit) === node.term) node.released = node.log.lastIndex;
   send(node, transfer.to, { type: 'timeout-now', term: node.term, released: node.released }, 'hard');
 }
 
-/** The successor stands at once: the leader itself wants it, so nobody holds on to that leader. */
+/** Starts an election immediately. It skips the pre-vote and leader stickiness, because the leader requested it. */
 export function onTimeoutNow(node: RaftNode, m: Extract<Message, { type: 'timeout-now' }>): void {
   if (node.role === 'leader' || !hasId(node.log.configuration.voters, node.self)) return;
   startElection(node, true, m.released);
 }
 
-/** Leading has ended. Whether the hand-over worked is known when a leader is. */
+/** Ends the transfer on stepping down. Its outcome is reported once a new leader is known. */
 export function endTransfer(node: RaftNode): void {
   const { transfer } = node;
   node.transfer = null;

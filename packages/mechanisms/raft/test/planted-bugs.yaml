@@ -91,7 +91,7 @@
   file: src/transfer.ts
   anchor: "if (transfer.ticket !== null) node.fx.reject(transfer.ticket, 'no-quorum', node.self);"
   replacement: "node.released = 0; if (transfer.ticket !== null) node.fx.reject(transfer.ticket, 'no-quorum', node.self);"
-  story: A leader gives its hand-over up and reads under its lease again. Its successor was told that it need not wait, and has written (found here).
+  story: A leader gives its hand-over up and reads under its lease again. Its successor was told that it need not wait, and has written.
   run: { nodes: 3, config: { leaseMs: 900 }, latency: [5000, 20000], faults: { partition-symmetric: 16 } }
 - id: joint-needs-one-majority
   file: src/configuration.ts
@@ -141,7 +141,7 @@
   run: { check: observer }
 - id: garbage-cannot-be-described
   file: src/messages.ts
-  anchor: 'if (m === null) return `raft: ${bytes.length} bytes that are no message`;'
+  anchor: 'if (m === null) return `raft: malformed message of ${bytes.length} bytes`;'
   replacement: ''
   story: >-
     The line for the log is made of whatever came, message or not: the first bytes that are none end the process of everybody who
