@@ -32,14 +32,14 @@ export function hasId(members: readonly Member[], id: NodeId): boolean {
 }
 
 /** Returns all voters and learners, deduplicated and sorted by ID. */
-export function everybody(c: Configuration): readonly NodeId[] {
+export function allMembers(c: Configuration): readonly NodeId[] {
   const ids = new Set([...c.voters, ...c.outgoing].map((member) => member.id));
   for (const id of c.learners) ids.add(id);
   return [...ids].sort();
 }
 
 /** Returns the voters of both halves of the configuration, deduplicated. */
-export function electorate(c: Configuration): readonly NodeId[] {
+export function allVoters(c: Configuration): readonly NodeId[] {
   return isJoint(c)
     ? [...new Set([...c.voters, ...c.outgoing].map((member) => member.id))]
     : c.voters.map(({ id }) => id);

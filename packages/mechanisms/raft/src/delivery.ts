@@ -1,7 +1,7 @@
 import { decodeStopSign, sizeOfEntry, type Entry } from './entry.ts';
 import { onConfigurationCommitted } from './membership.ts';
 import type { RaftNode } from './node.ts';
-import { noteWhoWaits } from './replication.ts';
+import { markCommitWaiters } from './replication.ts';
 import { rejectSealed, requeueSuperseded, resolveCommitted } from './proposals.ts';
 
 const NOTHING = new Uint8Array(0);
@@ -18,7 +18,7 @@ export function deliver(node: RaftNode): void {
     node.delivered++;
     if (node.role === 'leader') {
       node.uncommittedBytes -= sizeOfEntry(entry);
-      noteWhoWaits(node, entry, node.delivered);
+      markCommitWaiters(node, entry, node.delivered);
     }
     if (entry.kind === 'append') decide(node, entry);
     if (entry.kind === 'config') onConfigurationCommitted(node, entry);

@@ -1,10 +1,10 @@
 import { SUSPECT_PHI, type NodeId } from '@hypersync/interface';
 import { isQuorum } from './configuration.ts';
-import { isHardStateDurable, resetElectionTimer, send, sendToElectorate, setTerm, type RaftNode } from './node.ts';
+import { isHardStateDurable, resetElectionTimer, send, sendToVoters, setTerm, type RaftNode } from './node.ts';
 import type { Message } from './messages.ts';
-import { placeQueued } from './proposals.ts';
-import { askAgain } from './reads.ts';
-import { lead } from './replication.ts';
+import { submitQueued } from './proposals.ts';
+import { resendReads } from './reads.ts';
+import { becomeLeader } from './replication.ts';
 import { endTransfer } from './transfer.ts';
 
 type Vote = Extract<Message, { type: 'vote' }>;
@@ -27,8 +27,8 @@ export function becomeFollower(node: RaftNode, term: number, leader: NodeId | nu
   node.leader = leader;
   node.votes.clear();
   if (leader !== null && leader !== known) {
-    placeQueued(node);
-    askAgain(node);
+    submitQueued(node);
+    resendReads(node);
   }
 }
 
@@ -49,7 +49,7 @@ export function startPreVote(node: RaftNode): void {
   node.leader = null;
   node.votes = new Set([node.self]);
   resetElectionTimer(node);
-  sendToElectorate(node, voteRequest(node, true, false), 'none');
+  sendToVoters(node, voteRequest(node, true, false), 'none');
   if (hasWon(node)) startElection(node, false, 0);
 }
 
@@ -65,7 +65,7 @@ export function startElection(node: RaftNode, transfer: boolean, released: numbe
   node.role = 'candidate';
   node.votes = new Set();
   resetElectionTimer(node);
-  sendToElectorate(node, voteRequest(node, false, transfer), 'hard');
+  sendToVoters(node, voteRequest(node, false, transfer), 'hard');
 }
 
 function hasWon(node: RaftNode): boolean {
@@ -85,7 +85,7 @@ export function onHardStateDurable(node: RaftNode): void {
 }
 
 function countVotes(node: RaftNode): void {
-  if (hasWon(node)) lead(node);
+  if (hasWon(node)) becomeLeader(node);
 }
 
 export function onVote(node: RaftNode, from: NodeId, m: Vote): void {

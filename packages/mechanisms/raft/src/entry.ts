@@ -43,15 +43,15 @@ export const MAX_VALUE = LIMITS.proposalBytes;
 /** Upper bound on timestamps. The sum of two is still an exact integer. */
 const MAX_TIME = 2 ** 52;
 /** Per-entry overhead in bytes: the maximum on the wire, and the measured size in memory before packing. */
-const SENT = 64;
-const HELD = 360;
+const WIRE_OVERHEAD = 64;
+const MEMORY_OVERHEAD = 360;
 
 export function sizeOfEntry(entry: Entry): number {
-  return entry.value.length + SENT;
+  return entry.value.length + WIRE_OVERHEAD;
 }
 
 export function memoryOfEntry(entry: Entry): number {
-  return entry.value.length + HELD;
+  return entry.value.length + MEMORY_OVERHEAD;
 }
 
 /** Creates an entry. Using one factory gives all entries the same V8 hidden class. */

@@ -7,7 +7,7 @@ import { resetElectionTimer, send, type RaftNode } from './node.ts';
  * Records contact with the leader of `term`. Returns false if the message must be ignored, because its term is stale or
  * the term already has a different leader.
  */
-export function hear(node: RaftNode, from: NodeId, term: number): boolean {
+export function acceptLeader(node: RaftNode, from: NodeId, term: number): boolean {
   if (term < node.term) {
     // A failed election may have raised our term above a live leader's. Replying with our term makes that leader step
     // down, which forces a new election.

@@ -12,7 +12,7 @@ export interface LogPoint {
 
 export const ORIGIN: LogPoint = { index: 0, term: 0 };
 
-const KEY_END = 'log0'; // '0' follows '/'
+const KEY_END = 'log0'; // '0' sorts directly after '/'
 export const LOG_PREFIX = 'log/';
 
 const DIGITS = 14;
@@ -47,7 +47,7 @@ export class RaftLog {
   /** Last index of the compacted prefix that must still be deleted from disk; 0 if none. */
   #dropTo = 0;
   #durable: number;
-  #flights: readonly { readonly token: Token; index: number }[] = NONE;
+  #pendingWrites: readonly { readonly token: Token; index: number }[] = NONE;
 
   constructor(base: LogPoint, configuration: Configuration, entries: readonly Entry[]) {
     this.#base = base;
@@ -132,7 +132,7 @@ export class RaftLog {
     // Writes still in flight contain the removed entries, so they must not mark the replacements as durable. openraft
     // fixed the same bug in commit cecb5de8.
     this.#durable = Math.min(this.#durable, index - 1);
-    for (const flight of this.#flights) flight.index = Math.min(flight.index, index - 1);
+    for (const write of this.#pendingWrites) write.index = Math.min(write.index, index - 1);
   }
 
   /** Returns up to `maxBytes` of entries starting at `from`. The first entry is included whatever its size. */
@@ -196,11 +196,11 @@ export class RaftLog {
     this.#eraseFrom = 1;
     this.#dropTo = 0;
     this.#durable = 0;
-    this.#flights = NONE;
+    this.#pendingWrites = NONE;
   }
 
   /** Whether there are entries to write to disk or to delete from it. */
-  get isBehind(): boolean {
+  get isDirty(): boolean {
     return this.#written < this.lastIndex || this.#eraseFrom > 0 || this.#dropTo > 0;
   }
 
@@ -225,15 +225,15 @@ export class RaftLog {
 
   /** Records that all writes taken so far become durable with `token`. */
   inFlight(token: Token): void {
-    this.#flights = withOneMore(this.#flights, { token, index: this.#written });
+    this.#pendingWrites = withOneMore(this.#pendingWrites, { token, index: this.#written });
   }
 
   durable(token: Token): void {
-    const flights = this.#flights;
-    let landed = 0;
-    while (landed < flights.length && flights[landed]!.token <= token)
-      this.#durable = Math.max(this.#durable, flights[landed++]!.index);
-    this.#flights = withoutFirst(flights, landed);
+    const pending = this.#pendingWrites;
+    let completed = 0;
+    while (completed < pending.length && pending[completed]!.token <= token)
+      this.#durable = Math.max(this.#durable, pending[completed++]!.index);
+    this.#pendingWrites = withoutFirst(pending, completed);
   }
 
   clone(): RaftLog {
@@ -246,7 +246,7 @@ export class RaftLog {
     copy.#eraseFrom = this.#eraseFrom;
     copy.#dropTo = this.#dropTo;
     copy.#durable = this.#durable;
-    copy.#flights = this.#flights.map((flight) => ({ ...flight }));
+    copy.#pendingWrites = this.#pendingWrites.map((write) => ({ ...write }));
     return copy;
   }
 
@@ -257,6 +257,6 @@ export class RaftLog {
       writeConfiguration(writer, one.configuration);
     });
     state.list(this.slice(this.#base.index + 1, Number.POSITIVE_INFINITY), writeEntry);
-    state.list(this.#flights, (writer, flight) => void writer.varint(flight.token).varint(flight.index));
+    state.list(this.#pendingWrites, (writer, write) => void writer.varint(write.token).varint(write.index));
   }
 }

@@ -2,7 +2,7 @@ import type { Input, Micros, NodeId } from '@hypersync/interface';
 import {
   decodeConfiguration,
   encodeConfiguration,
-  everybody,
+  allMembers,
   fromMembership,
   hasId,
   isJoint,
@@ -98,18 +98,18 @@ function finishJoint(node: RaftNode, entry: Entry | undefined): void {
   appendConfiguration(node, stable(voters, learners), entry ?? null);
 }
 
-type Asked = Pick<Entry, 'proposer' | 'boot' | 'serial'>;
+type Requester = Pick<Entry, 'proposer' | 'boot' | 'serial'>;
 
-function appendConfiguration(node: RaftNode, configuration: Configuration, asked: Asked | null): void {
-  const { proposer, boot, serial } = asked ?? { proposer: '', boot: 0, serial: 0 };
+function appendConfiguration(node: RaftNode, configuration: Configuration, requester: Requester | null): void {
+  const { proposer, boot, serial } = requester ?? { proposer: '', boot: 0, serial: 0 };
   const value = encodeConfiguration(configuration);
   appendOwn(node, { kind: 'config', proposer, boot, serial, session: 0, sequence: 0, value });
-  followConfiguration(node);
+  trackNewMembers(node);
 }
 
 /** Starts replicating to new members. Departing members are kept until the change commits, so that they learn of it. */
-export function followConfiguration(node: RaftNode): void {
-  for (const id of everybody(node.log.configuration))
+export function trackNewMembers(node: RaftNode): void {
+  for (const id of allMembers(node.log.configuration))
     if (id !== node.self && !node.progress.has(id))
       // Probing starts with the last entry, which finds where the logs match.
       node.progress.set(id, newProgress(id, node.log.lastIndex - 1, node.now));
@@ -124,7 +124,7 @@ export function onConfigurationCommitted(node: RaftNode, entry: Entry): void {
   }
   resolveCommitted(node, entry, node.decisions);
   if (node.role !== 'leader') return;
-  dropOutsiders(node, node.log.configuration);
+  untrackRemovedMembers(node, node.log.configuration);
   if (isVoter(node.log.configuration, node.self)) return;
   // The leader is not a voter in the new configuration (section 6), so it transfers leadership or steps down.
   const next = successor(node);
@@ -141,8 +141,8 @@ function keepWaiting(node: RaftNode, entry: Entry): void {
   node.unacked.delete(proposal.serial);
 }
 
-function dropOutsiders(node: RaftNode, configuration: Configuration): void {
-  const inside = new Set<NodeId>(everybody(configuration));
+function untrackRemovedMembers(node: RaftNode, configuration: Configuration): void {
+  const inside = new Set<NodeId>(allMembers(configuration));
   for (const [id, p] of node.progress) {
     if (inside.has(id)) continue;
     const commit = Math.min(node.commit, p.match);

@@ -11,7 +11,7 @@ import type {
 } from '@hypersync/interface';
 import { EffectsBuilder, NONE, Prng, withOneMore, type Sessions } from '@hypersync/consensus-kit';
 import { readSettings, type Settings } from './config.ts';
-import { electorate, stable, type Configuration } from './configuration.ts';
+import { allVoters, stable, type Configuration } from './configuration.ts';
 import type { LeaseGuard } from './lease.ts';
 import type { RaftLog } from './log.ts';
 import type { Change } from './membership.ts';
@@ -31,7 +31,7 @@ export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
  */
 export type Gate = 'none' | 'boot' | 'hard' | 'all';
 
-interface Letter {
+interface OutgoingMessage {
   readonly to: Send['to'];
   readonly bytes: Uint8Array;
   readonly lane: Lane;
@@ -126,7 +126,7 @@ export interface RaftNode {
   bootToken: Token;
   lastToken: Token;
   /** Messages of the current step, held until its persist effect has a token. */
-  outbox: readonly Letter[];
+  outbox: readonly OutgoingMessage[];
 }
 
 export function createNode(init: MechanismInit, image: DurableImage): RaftNode {
@@ -201,7 +201,7 @@ function freshVolatile(now: Micros) {
     hardToken: 0,
     bootToken: 0,
     lastToken: 0,
-    outbox: NONE as readonly Letter[],
+    outbox: NONE as readonly OutgoingMessage[],
   };
 }
 
@@ -209,13 +209,13 @@ function freshVolatile(now: Micros) {
  * Election timeout of a new cluster's first voter. Members start at about the same time, and the pre-vote is repeated
  * for late ones.
  */
-const FIRST_WAIT: Micros = 30_000;
+const BOOTSTRAP_ELECTION_TIMEOUT: Micros = 30_000;
 
 /** Randomizes the election timeout in [T, 2T), so that split votes are rare (section 5.2 of the paper). */
 export function resetElectionTimer(node: RaftNode): void {
   const { electionTimeout, heartbeatInterval } = node.settings;
   const wait = isFirstOfNewGroup(node)
-    ? Math.min(heartbeatInterval, FIRST_WAIT)
+    ? Math.min(heartbeatInterval, BOOTSTRAP_ELECTION_TIMEOUT)
     : electionTimeout + node.rng.nextInt(electionTimeout);
   node.electionAt = node.now + wait;
 }
@@ -233,19 +233,19 @@ export function setTerm(node: RaftNode, term: number, votedFor: NodeId | null): 
   node.hardDirty = true;
 }
 
-export function post(node: RaftNode, letter: Letter): void {
-  node.outbox = withOneMore(node.outbox, letter);
+export function enqueueMessage(node: RaftNode, message: OutgoingMessage): void {
+  node.outbox = withOneMore(node.outbox, message);
 }
 
 export function send(node: RaftNode, to: Send['to'], message: Message, gate: Gate, lane: Lane = 'control'): void {
-  post(node, { to, bytes: encodeMessage(node.epoch, message), lane, gate });
+  enqueueMessage(node, { to, bytes: encodeMessage(node.epoch, message), lane, gate });
 }
 
 /** Sends a message to all other voters. */
-export function sendToElectorate(node: RaftNode, message: Message, gate: Gate): void {
+export function sendToVoters(node: RaftNode, message: Message, gate: Gate): void {
   const bytes = encodeMessage(node.epoch, message);
-  for (const to of electorate(node.log.configuration))
-    if (to !== node.self) post(node, { to, bytes, lane: 'control', gate });
+  for (const to of allVoters(node.log.configuration))
+    if (to !== node.self) enqueueMessage(node, { to, bytes, lane: 'control', gate });
 }
 
 /** Persists the step's changes as one atomic, fsynced batch, then emits its messages, each gated on its writes. */
@@ -261,7 +261,7 @@ export function flush(node: RaftNode): void {
 
 function persist(node: RaftNode): void {
   const { log, bootDirty, hardDirty, snapshotDirty } = node;
-  if (!log.isBehind && !bootDirty && !hardDirty && !snapshotDirty) return;
+  if (!log.isDirty && !bootDirty && !hardDirty && !snapshotDirty) return;
   const writes: StoreOp[] = [];
   if (bootDirty) writes.push(putBoot(node.boot));
   if (hardDirty) writes.push(putHard(node));

@@ -4,10 +4,10 @@ import { memoryOfEntry, readEntry, sizeOfEntry, writeEntry, type Entry } from '.
 /** Entries per pack. It is small so that simulated runs fill some packs. */
 export const PACK_ENTRIES = 32;
 /** Values above this size stay unpacked, because copying them costs more than packing saves. */
-const MOST_BYTES = 2048;
+const MAX_PACKED_VALUE_BYTES = 2048;
 
 export function isPackable(entry: Entry): boolean {
-  return entry.value.length <= MOST_BYTES;
+  return entry.value.length <= MAX_PACKED_VALUE_BYTES;
 }
 
 /**

@@ -57,30 +57,30 @@ function isCount(value: number): boolean {
   return Number.isSafeInteger(value) && value >= 0;
 }
 
-type Wish = Pick<Proposal, 'ticket' | 'kind' | 'session' | 'sequence' | 'value'>;
+type ClientRequest = Pick<Proposal, 'ticket' | 'kind' | 'session' | 'sequence' | 'value'>;
 
-export function enqueue(node: RaftNode, wish: Wish): void {
-  if (node.sealedAt > 0) return node.fx.reject(wish.ticket, 'sealed');
-  if (node.proposals.size >= node.settings.maxPending) return node.fx.reject(wish.ticket, 'overloaded', node.leader);
+export function enqueue(node: RaftNode, request: ClientRequest): void {
+  if (node.sealedAt > 0) return node.fx.reject(request.ticket, 'sealed');
+  if (node.proposals.size >= node.settings.maxPending) return node.fx.reject(request.ticket, 'overloaded', node.leader);
   const serial = node.nextSerial++;
   const deadline = node.now + node.settings.proposalTimeout;
-  const { ticket, kind, session, sequence, value } = wish;
+  const { ticket, kind, session, sequence, value } = request;
   const proposal: Proposal = { ticket, kind, session, sequence, value, serial, deadline, term: 0, sentAt: 0 };
   node.proposals.set(serial, proposal);
-  place(node, proposal);
+  submit(node, proposal);
 }
 
 /** Appends a proposal if this node leads, forwards it if a leader is known, and otherwise leaves it queued. */
-function place(node: RaftNode, proposal: Proposal): void {
+function submit(node: RaftNode, proposal: Proposal): void {
   if (node.role === 'leader') {
     if (node.transfer !== null) return;
-    const refusal = refusalOf(node, proposal);
+    const refusal = rejectionReason(node, proposal);
     if (refusal !== null) {
       end(node, proposal, refusal);
       return;
     }
     proposal.term = node.term;
-    take(node, node.self, node.boot, proposal);
+    accept(node, node.self, node.boot, proposal);
   } else if (node.leader !== null) {
     proposal.term = node.term;
     node.unacked.add(proposal.serial);
@@ -89,8 +89,8 @@ function place(node: RaftNode, proposal: Proposal): void {
 }
 
 /** Appends an accepted proposal to the leader's log. A membership change is appended later, by `advanceChange`. */
-function take(node: RaftNode, proposer: NodeId, boot: number, wish: Proposal | ForwardMessage): void {
-  const { kind, serial, session, sequence, value } = wish;
+function accept(node: RaftNode, proposer: NodeId, boot: number, request: Proposal | ForwardMessage): void {
+  const { kind, serial, session, sequence, value } = request;
   if (kind === 'config') beginChange(node, value, { kind, proposer, boot, serial, session, sequence });
   else appendOwn(node, { kind, proposer, boot, serial, session, sequence, value });
 }
@@ -105,20 +105,20 @@ function forward(node: RaftNode, proposal: Proposal): void {
 }
 
 /** Submits the queued proposals. Called when a leader becomes available. */
-export function placeQueued(node: RaftNode): void {
-  for (const proposal of node.proposals.values()) if (proposal.term === 0) place(node, proposal);
+export function submitQueued(node: RaftNode): void {
+  for (const proposal of node.proposals.values()) if (proposal.term === 0) submit(node, proposal);
 }
 
 export function resendForwards(node: RaftNode): void {
   if (node.role === 'leader' || node.leader === null) return;
   for (const serial of node.unacked) {
     const proposal = node.proposals.get(serial)!;
-    if (proposal.term === node.term && !isOnItsWay(node, proposal)) forward(node, proposal);
+    if (proposal.term === node.term && !mayBeInTransit(node, proposal)) forward(node, proposal);
   }
 }
 
 /** Returns whether a large proposal may still be in transit on a slow link. Small ones are cheap to resend. */
-function isOnItsWay({ now, settings }: RaftNode, { value, sentAt }: Proposal): boolean {
+function mayBeInTransit({ now, settings }: RaftNode, { value, sentAt }: Proposal): boolean {
   return laneOf(value) === 'bulk' && now - sentAt < settings.electionTimeout;
 }
 
@@ -126,10 +126,10 @@ function laneOf(value: Uint8Array): Lane {
   return value.length > 1024 ? 'bulk' : 'control';
 }
 
-function refusalOf(node: RaftNode, wish: Pick<Proposal, 'kind' | 'value'>): RejectReason | null {
+function rejectionReason(node: RaftNode, request: Pick<Proposal, 'kind' | 'value'>): RejectReason | null {
   if (node.stopInLog) return 'sealed';
-  if (wish.kind === 'config') return mayChange(node) ? null : 'overloaded';
-  const bytes = node.uncommittedBytes + wish.value.length;
+  if (request.kind === 'config') return mayChange(node) ? null : 'overloaded';
+  const bytes = node.uncommittedBytes + request.value.length;
   return node.uncommittedBytes > 0 && bytes > node.settings.maxUncommittedBytes ? 'overloaded' : null;
 }
 
@@ -151,9 +151,9 @@ export function onForward(node: RaftNode, from: NodeId, m: ForwardMessage): void
   if (m.boot < seen.boot || m.serial <= seen.floor) return;
   let reason = seen.answers.get(m.serial);
   if (reason === undefined) {
-    reason = refusalOf(node, m);
+    reason = rejectionReason(node, m);
     remember(node, seen, m.serial, reason);
-    if (reason === null) take(node, from, m.boot, m);
+    if (reason === null) accept(node, from, m.boot, m);
   }
   const { boot, serial } = m;
   send(node, from, { type: 'forward-reply', term: node.term, boot, serial, reason }, 'none');
@@ -208,7 +208,7 @@ export function requeueSuperseded(node: RaftNode, committedTerm: number): void {
     if (proposal.term > 0 && proposal.term < committedTerm) {
       proposal.term = 0;
       node.unacked.delete(proposal.serial);
-      place(node, proposal);
+      submit(node, proposal);
     }
   }
 }

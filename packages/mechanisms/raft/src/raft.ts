@@ -20,7 +20,7 @@ import {
   onVoteReply,
   startPreVote,
 } from './election.ts';
-import { hear, learnCommit, onAppend, onHeartbeat } from './follower.ts';
+import { acceptLeader, learnCommit, onAppend, onHeartbeat } from './follower.ts';
 import { decodeMessage, type Message } from './messages.ts';
 import { cloneNode, writeNode } from './copy.ts';
 import { guardDeadline, leaseHolds, oldLeaseIsOver } from './lease.ts';
@@ -29,7 +29,7 @@ import { createNode, flush, resetElectionTimer, type RaftNode } from './node.ts'
 import { expireProposals, onForward, onForwardReply, onPropose, onStop, resendForwards } from './proposals.ts';
 import {
   answerReads,
-  askAgain,
+  resendReads,
   confirmReads,
   expireReads,
   hasUnconfirmed,
@@ -60,8 +60,8 @@ export class Raft implements ConsensusMechanism<'total-order'> {
     const node = this.#node;
     node.now = now;
     for (const input of inputs) handle(node, input);
-    passTime(node);
-    settle(node);
+    fireTimers(node);
+    advance(node);
     flush(node);
     node.log.pack(node.delivered);
     return node.fx.take();
@@ -71,7 +71,7 @@ export class Raft implements ConsensusMechanism<'total-order'> {
     const node = this.#node;
     const isLeader = node.role === 'leader';
     let due = isLeader ? Math.min(node.heartbeatAt, node.quorumCheckAt, node.noticeAt) : Number.POSITIVE_INFINITY;
-    if (!isLeader && (mayStand(node) || node.leader !== null)) due = node.electionAt;
+    if (!isLeader && (mayCampaign(node) || node.leader !== null)) due = node.electionAt;
     if (node.leaseGuard !== null) due = Math.min(due, guardDeadline(node));
     due = Math.min(due, deadlineOf(node.transfer), deadlineOf(node.handOver), deadlineOf(node.change));
     due = Math.min(due, deadlineOf(firstOf(node.proposals)), deadlineOf(firstOf(node.reads)));
@@ -125,7 +125,7 @@ export class Raft implements ConsensusMechanism<'total-order'> {
   }
 
   /** Returns whether the node held a valid lease at its last step. Used to check that leases are disjoint. */
-  mayReadAlone(): boolean {
+  holdsLease(): boolean {
     return this.#node.role === 'leader' && leaseHolds(this.#node);
   }
 
@@ -208,7 +208,7 @@ function isFromLeader(m: Message): m is FromLeader {
 }
 
 function fromLeader(node: RaftNode, from: NodeId, m: FromLeader): void {
-  if (!hear(node, from, m.term)) return;
+  if (!acceptLeader(node, from, m.term)) return;
   switch (m.type) {
     case 'append':
       onAppend(node, from, m);
@@ -254,11 +254,11 @@ function fromPeer(node: RaftNode, from: NodeId, m: FromPeer): void {
   }
 }
 
-function passTime(node: RaftNode): void {
+function fireTimers(node: RaftNode): void {
   if (node.role === 'leader' && node.now >= node.quorumCheckAt) checkQuorum(node);
   if (node.role === 'leader' && node.now >= node.heartbeatAt) heartbeat(node);
   if (node.role !== 'leader' && node.now >= node.electionAt) {
-    if (mayStand(node)) startPreVote(node);
+    if (mayCampaign(node)) startPreVote(node);
     else forgetLeader(node);
   }
   if (node.proposals.size > 0) expireProposals(node);
@@ -266,11 +266,11 @@ function passTime(node: RaftNode): void {
   if (node.now < node.resendAt) return;
   node.resendAt = node.now + 2 * node.settings.heartbeatInterval;
   resendForwards(node);
-  askAgain(node);
+  resendReads(node);
 }
 
 /** Finishes a step: advances the commit index, delivers entries, answers reads and replicates. */
-function settle(node: RaftNode): void {
+function advance(node: RaftNode): void {
   if (node.role === 'leader' && oldLeaseIsOver(node)) advanceCommit(node);
   deliver(node);
   if (node.role === 'leader') {
@@ -297,7 +297,7 @@ function forgetLeader(node: RaftNode): void {
  * Returns whether this node may start an election. Learners and non-members may not. A node whose removal is still
  * uncommitted may, because it can be the only one with a log recent enough to win (thesis 4.2.2).
  */
-function mayStand({ role, log, commit, self }: RaftNode): boolean {
+function mayCampaign({ role, log, commit, self }: RaftNode): boolean {
   if (role === 'leader') return false;
   if (isVoter(log.configuration, self)) return true;
   const { configurationIndex } = log;

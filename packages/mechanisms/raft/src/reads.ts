@@ -43,7 +43,7 @@ export function onRead(node: RaftNode, input: Extract<Input<'total-order'>, { t:
     const deadline = node.now + node.settings.proposalTimeout;
     const read = { ticket, deadline, lease: level === 'lease', index: null };
     node.reads.set(id, read);
-    ask(node, id, read);
+    requestReadIndex(node, id, read);
   }
 }
 
@@ -54,15 +54,15 @@ function answer(node: RaftNode, ticket: Ticket): void {
   node.fx.resolve(ticket, { kind: 'values', position, values: [] });
 }
 
-function ask(node: RaftNode, id: number, { lease }: PendingRead): void {
-  if (node.role === 'leader') take(node, node.self, node.boot, id, lease);
+function requestReadIndex(node: RaftNode, id: number, { lease }: PendingRead): void {
+  if (node.role === 'leader') registerRead(node, node.self, node.boot, id, lease);
   else if (node.leader !== null)
     send(node, node.leader, { type: 'read', term: node.term, boot: node.boot, id, lease }, 'boot');
 }
 
 /** Resends unconfirmed reads to the current leader. This is safe because any confirmed read index is valid. */
-export function askAgain(node: RaftNode): void {
-  for (const [id, read] of node.reads) if (read.index === null) ask(node, id, read);
+export function resendReads(node: RaftNode): void {
+  for (const [id, read] of node.reads) if (read.index === null) requestReadIndex(node, id, read);
 }
 
 export function hasUnconfirmed(node: RaftNode): boolean {
@@ -71,10 +71,10 @@ export function hasUnconfirmed(node: RaftNode): boolean {
 }
 
 export function onReadRequest(node: RaftNode, from: NodeId, m: Extract<Message, { type: 'read' }>): void {
-  if (node.role === 'leader') take(node, from, m.boot, m.id, m.lease);
+  if (node.role === 'leader') registerRead(node, from, m.boot, m.id, m.lease);
 }
 
-function take(node: RaftNode, origin: NodeId, boot: number, id: number, lease: boolean): void {
+function registerRead(node: RaftNode, origin: NodeId, boot: number, id: number, lease: boolean): void {
   const name = `${origin}/${boot}/${id}`;
   if (node.leaderReads.has(name) || node.leaderReads.size >= MAX_LEADER_READS) return;
   node.leaderReads.set(name, { origin, boot, id, lease, taken: null });

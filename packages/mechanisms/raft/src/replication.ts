@@ -1,15 +1,15 @@
 import type { Micros, NodeId } from '@hypersync/interface';
 import { withOneMore } from '@hypersync/consensus-kit';
 import { becomeFollower } from './election.ts';
-import { everybody, isQuorum, quorumValue } from './configuration.ts';
+import { allMembers, isQuorum, quorumValue } from './configuration.ts';
 import { newEntry, sizeOfEntry, type Entry, type EntryFields } from './entry.ts';
 import { guardAgainstOldLease, NOOP, stamp } from './lease.ts';
 import { encodeMessage, type AppendMessage, type AppendReply } from './messages.ts';
-import { post, resetElectionTimer, send, type RaftNode } from './node.ts';
+import { enqueueMessage, resetElectionTimer, send, type RaftNode } from './node.ts';
 import { acknowledge, newProgress, probeFrom, type Progress } from './progress.ts';
-import { placeQueued } from './proposals.ts';
-import { askAgain } from './reads.ts';
-import { keepLogFor, repeatChunk, startTransfer } from './snapshots.ts';
+import { submitQueued } from './proposals.ts';
+import { resendReads } from './reads.ts';
+import { keepLogFor, resendChunk, startTransfer } from './snapshots.ts';
 
 /**
  * How long a commit notice waits for an append to carry it. This exceeds a busy client's time between proposals, yet
@@ -18,13 +18,13 @@ import { keepLogFor, repeatChunk, startTransfer } from './snapshots.ts';
 const NOTICE_DELAY: Micros = 5_000;
 
 /** Becomes leader and appends a no-op, so that entries from earlier terms get committed (section 8). */
-export function lead(node: RaftNode): void {
+export function becomeLeader(node: RaftNode): void {
   node.role = 'leader';
   node.leader = node.self;
   node.votes.clear();
   node.seen.clear();
   node.leaderReads.clear();
-  const peers = everybody(node.log.configuration).filter((id) => id !== node.self);
+  const peers = allMembers(node.log.configuration).filter((id) => id !== node.self);
   node.progress = new Map(peers.map((peer) => [peer, newProgress(peer, node.log.lastIndex, node.now)]));
   guardAgainstOldLease(node);
   node.heartbeatAt = node.now;
@@ -38,8 +38,8 @@ export function lead(node: RaftNode): void {
     if (entry.kind === 'stop') node.stopInLog = true;
   }
   appendOwn(node, NOOP);
-  placeQueued(node);
-  askAgain(node);
+  submitQueued(node);
+  resendReads(node);
 }
 
 export function appendOwn(node: RaftNode, fields: EntryFields): void {
@@ -69,7 +69,7 @@ export function heartbeat(node: RaftNode): void {
   node.heartbeatAt = node.now + node.settings.heartbeatInterval;
   sendHeartbeats(node);
   for (const p of node.progress.values()) {
-    if (p.mode === 'snapshot') repeatChunk(node, p);
+    if (p.mode === 'snapshot') resendChunk(node, p);
     else if (p.match === p.matchAtTick && (p.probed || p.inflight.length > 0)) sendAppend(node, p, [], null);
     keepLogFor(node, p);
     p.matchAtTick = p.match;
@@ -93,7 +93,7 @@ export function replicate(node: RaftNode): void {
   const isDue = node.now >= node.noticeAt;
   let allKnow = true;
   for (const p of node.progress.values()) {
-    if (p.next <= node.log.lastIndex) last = pump(node, p, last);
+    if (p.next <= node.log.lastIndex) last = sendMissingEntries(node, p, last);
     const known = Math.min(p.match, node.commit);
     if (known <= p.told) continue;
     if (isDue || p.told < p.awaits) {
@@ -106,7 +106,7 @@ export function replicate(node: RaftNode): void {
 }
 
 /** Records which followers need a prompt commit notice: the proposer for a value, and all for any other entry. */
-export function noteWhoWaits(node: RaftNode, { kind, proposer }: Entry, index: number): void {
+export function markCommitWaiters(node: RaftNode, { kind, proposer }: Entry, index: number): void {
   if (kind !== 'append') for (const p of node.progress.values()) p.awaits = index;
   else if (proposer !== node.self) awaitCommit(node, proposer, index);
 }
@@ -122,7 +122,7 @@ interface Sent {
   readonly bytes: Uint8Array;
 }
 
-function pump(node: RaftNode, p: Progress, before: Sent | null): Sent | null {
+function sendMissingEntries(node: RaftNode, p: Progress, before: Sent | null): Sent | null {
   let last = before;
   const { maxAppendBytes, maxInflightAppends, maxInflightBytes } = node.settings;
   while (p.mode !== 'snapshot' && p.next <= node.log.lastIndex) {
@@ -160,7 +160,7 @@ function sendAppend(node: RaftNode, p: Progress, entries: readonly Entry[], last
   const message = { type: 'append', term: node.term, prevIndex, prevTerm, commit, entries } as const;
   const bytes = last !== null && isSame(last.message, message) ? last.bytes : encodeMessage(node.epoch, message);
   // Empty appends use the bulk lane too. On the control lane they would overtake earlier entries and be rejected.
-  post(node, { to: p.peer, bytes, lane: 'bulk', gate: 'hard' });
+  enqueueMessage(node, { to: p.peer, bytes, lane: 'bulk', gate: 'hard' });
   return { message, bytes };
 }
 

@@ -52,21 +52,21 @@ export function startTransfer(node: RaftNode, p: Progress): void {
 /** Prefers a snapshot that is already being sent, so that at most one is in memory besides the newest. */
 function snapshotToSend(node: RaftNode): Snapshot {
   for (const { transfer } of node.progress.values())
-    if (transfer !== null && isWorthwhile(node, transfer)) return transfer.snapshot;
+    if (transfer !== null && isResumable(node, transfer)) return transfer.snapshot;
   return node.snapshot;
 }
 
 /**
  * Returns whether a transfer has started and the log still continues from its snapshot. If not, a newer one is better.
  */
-function isWorthwhile({ log }: RaftNode, { snapshot, acked }: SnapshotTransfer): boolean {
+function isResumable({ log }: RaftNode, { snapshot, acked }: SnapshotTransfer): boolean {
   return acked > 0 && snapshot.point.index >= log.base.index;
 }
 
 /** Resends the current chunk after an election timeout. Resending sooner would flood a slow link with duplicates. */
-export function repeatChunk(node: RaftNode, p: Progress): void {
+export function resendChunk(node: RaftNode, p: Progress): void {
   if (node.now - p.transfer!.sentAt < node.settings.electionTimeout) return;
-  if (isWorthwhile(node, p.transfer!)) sendChunk(node, p);
+  if (isResumable(node, p.transfer!)) sendChunk(node, p);
   else startTransfer(node, p);
 }
 
@@ -74,18 +74,18 @@ export function repeatChunk(node: RaftNode, p: Progress): void {
  * Number of election timeouts for which the log is retained for a follower that is receiving a snapshot, or the entries
  * after it, and makes no progress.
  */
-const PATIENCE = 10;
+const RETENTION_TIMEOUTS = 10;
 
 /** Extends log retention while a follower that installed a snapshot keeps making progress, however slowly. */
 export function keepLogFor(node: RaftNode, p: Progress): void {
   if (node.now >= node.keepsLogUntil || p.match <= p.matchAtTick || p.match >= node.snapshot.point.index) return;
-  node.keepsLogUntil = node.now + PATIENCE * node.settings.electionTimeout;
+  node.keepsLogUntil = node.now + RETENTION_TIMEOUTS * node.settings.electionTimeout;
 }
 
 /** Sends the next chunk. Only one is in flight at a time. */
 function sendChunk(node: RaftNode, p: Progress): void {
   const { electionTimeout } = node.settings;
-  if (node.now - p.contactAt < electionTimeout) node.keepsLogUntil = node.now + PATIENCE * electionTimeout;
+  if (node.now - p.contactAt < electionTimeout) node.keepsLogUntil = node.now + RETENTION_TIMEOUTS * electionTimeout;
   p.transfer!.sentAt = node.now;
   const { snapshot, acked } = p.transfer!;
   const { index, term: indexTerm } = snapshot.point;

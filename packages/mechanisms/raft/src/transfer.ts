@@ -3,7 +3,7 @@ import { hasId, isVoter } from './configuration.ts';
 import { becomeFollower, startElection } from './election.ts';
 import type { Message } from './messages.ts';
 import { send, type RaftNode } from './node.ts';
-import { placeQueued } from './proposals.ts';
+import { submitQueued } from './proposals.ts';
 
 /**
  * A leadership transfer in progress (thesis 3.10). The leader stops accepting proposals, brings the target up to date
@@ -28,7 +28,7 @@ export function onTransfer(node: RaftNode, input: Extract<Input<'total-order'>, 
   if (node.role !== 'leader') return node.fx.reject(ticket, 'not-leader', node.leader);
   if (node.transfer !== null || node.handOver !== null) return node.fx.reject(ticket, 'overloaded', node.self);
   const to = input.to ?? successor(node);
-  if (to === node.self) return node.fx.resolve(ticket, { kind: 'committed', position: here(node) });
+  if (to === node.self) return node.fx.resolve(ticket, { kind: 'committed', position: currentPosition(node) });
   if (to === null || !hasId(node.log.configuration.voters, to)) return node.fx.reject(ticket, 'invalid');
   beginTransfer(node, to, ticket);
 }
@@ -55,7 +55,7 @@ export function advanceTransfer(node: RaftNode): void {
   if (node.now >= transfer.deadline || p === undefined) {
     node.transfer = null;
     if (transfer.ticket !== null) node.fx.reject(transfer.ticket, 'no-quorum', node.self);
-    if (isVoter(node.log.configuration, node.self)) placeQueued(node);
+    if (isVoter(node.log.configuration, node.self)) submitQueued(node);
     else becomeFollower(node, node.term, null);
     return;
   }
@@ -84,12 +84,12 @@ export function endTransfer(node: RaftNode): void {
 export function completeHandOver(node: RaftNode): void {
   const { handOver } = node;
   if (handOver === null) return;
-  if (node.leader !== null) node.fx.resolve(handOver.ticket, { kind: 'committed', position: here(node) });
+  if (node.leader !== null) node.fx.resolve(handOver.ticket, { kind: 'committed', position: currentPosition(node) });
   else if (node.now >= handOver.deadline) node.fx.resolve(handOver.ticket, { kind: 'unknown' });
   else return;
   node.handOver = null;
 }
 
-function here(node: RaftNode) {
+function currentPosition(node: RaftNode) {
   return { class: 'total-order', epoch: node.epoch, index: node.decisions } as const;
 }

@@ -148,7 +148,7 @@ export function leasesAreDisjoint(): Invariant {
       return (_nodes, changed) => {
         const commit = detail(changed, 'commit');
         highest = Math.max(highest, commit);
-        if (commit === highest || raftOf(changed)?.mayReadAlone() !== true) return null;
+        if (commit === highest || raftOf(changed)?.holdsLease() !== true) return null;
         return `${changed.id} would read as of ${commit} under its lease, and ${highest} is committed`;
       };
     },

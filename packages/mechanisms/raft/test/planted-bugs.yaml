@@ -46,7 +46,7 @@
   file: src/log.ts
   anchor: |-
     this.#durable = Math.min(this.#durable, index - 1);
-        for (const flight of this.#flights) flight.index = Math.min(flight.index, index - 1);
+        for (const write of this.#pendingWrites) write.index = Math.min(write.index, index - 1);
   replacement: this.#durable = Math.min(this.#durable, index - 1);
   story: A flush that was under way when the log was cut counts for the entries that took the old ones' place (openraft cecb5de8).
 - id: no-previous-entry-check
