@@ -7,7 +7,9 @@ import { placeQueued } from './proposals.ts';
 import { askAgain } from './reads.ts';
 import { startPull } from './transfer.ts';
 
-/** Phase 1b: from now on nothing lower. The log that is described here must be on disk before anybody relies on it. */
+/**
+ * Phase 1b: promises to ignore lower ballots. The reply waits until the promise and the log it describes are durable.
+ */
 export function onPrepare(node: PaxosNode, from: NodeId, ballot: Ballot): void {
   if (ballot.pid !== from || compareBallots(ballot, node.promise) < 0) {
     refuse(node, from, ballot);
@@ -23,7 +25,7 @@ export function onPrepare(node: PaxosNode, from: NodeId, ballot: Ballot): void {
   send(node, from, { type: 'promise', ballot, accepted, length: node.log.length, decided }, 'all');
 }
 
-/** True when the message comes from the leader of the promised ballot; an older leader is told what it missed. */
+/** Returns whether `from` leads the promised ballot, and follows it if so. The leader of a lower ballot gets a nack. */
 export function belongs(node: PaxosNode, from: NodeId, ballot: Ballot): boolean {
   if (ballot.pid !== from || !sameBallot(ballot, node.promise)) {
     refuse(node, from, ballot);
@@ -41,8 +43,8 @@ function follow(node: PaxosNode, ballot: Ballot): void {
 }
 
 /**
- * A full round of election after the promise, the leader elected here is still the lower ballot: whoever was promised is
- * gone, so the leader should raise its ballot to reach this acceptor again.
+ * Nacks a ballot lower than the promised one. If that lower ballot is still the elected leader a full election round
+ * after the promise, the promised leader has failed, so the nack asks the sender to raise its ballot.
  */
 function refuse(node: PaxosNode, to: NodeId, ballot: Ballot): void {
   if (compareBallots(ballot, node.promise) >= 0) {
@@ -54,7 +56,10 @@ function refuse(node: PaxosNode, to: NodeId, ballot: Ballot): void {
   send(node, to, { type: 'nack', ballot, promised: node.promise, raise }, 'acceptor');
 }
 
-/** The initial log of a ballot is accepted whole or not at all: half of one could hide what an earlier ballot decided. */
+/**
+ * Handles AcceptSync. A ballot's initial log is accepted atomically, because a partial one could hide entries that an
+ * earlier ballot decided.
+ */
 export function onSync(node: PaxosNode, from: NodeId, m: SyncMessage): void {
   const { length } = node.log;
   const inStep = sameBallot(node.accepted, m.ballot);
@@ -72,7 +77,7 @@ export function onSync(node: PaxosNode, from: NodeId, m: SyncMessage): void {
   startPull(node, { peer: from, ballot: m.ballot, from: start, to: m.to }, known);
 }
 
-/** Phase 2b. Within one ballot logs only grow, so what is here already is the same. */
+/** Phase 2b. Within a ballot, logs only grow, so entries that are already present are identical and are skipped. */
 export function onAccept(node: PaxosNode, from: NodeId, m: AcceptMessage): void {
   if (!sameBallot(node.accepted, m.ballot)) return;
   const { length } = node.log;

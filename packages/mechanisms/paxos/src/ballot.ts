@@ -1,13 +1,13 @@
 import type { NodeId } from '@hypersync/interface';
 import type { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
 
-/** Ballots are unique and totally ordered: by number, then by the node that may lead in it. */
+/** A ballot. Ballots are unique and totally ordered: by number `n`, then by the ID `pid` of the node that owns them. */
 export interface Ballot {
   readonly n: number;
   readonly pid: NodeId;
 }
 
-/** Below every ballot that anybody leads. */
+/** A ballot lower than every real one. */
 export const NO_BALLOT: Ballot = { n: 0, pid: '' };
 
 const MAX_NUMBER = 2 ** 48;

@@ -1,11 +1,11 @@
 import type { ConfigProblem } from '@hypersync/interface';
 
-/** The configuration as the protocol uses it; times in microseconds, quorums as numbers of members. */
+/** The validated configuration. Durations are in microseconds, and quorum sizes are member counts. */
 export interface Settings {
-  /** Members that must promise before a ballot may lead (Q1), and that must accept before an entry is decided (Q2). */
+  /** Promises needed to lead a ballot (Q1 in Flexible Paxos). `writeQuorum` is the accepts needed to decide (Q2). */
   readonly readQuorum: number;
   readonly writeQuorum: number;
-  /** One round of ballot leader election. */
+  /** Duration of one Ballot Leader Election round. */
   readonly electionTimeout: number;
   readonly heartbeatInterval: number;
   readonly proposalTimeout: number;
@@ -27,7 +27,7 @@ interface Range {
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
-/** Quorums of 0 are replaced by what makes them meet. */
+/** Marks an unset quorum size, which is derived from the cluster size so that the two quorums intersect. */
 const BY_SIZE = 0;
 
 const RANGES: Readonly<Record<string, Range>> = {
@@ -35,90 +35,93 @@ const RANGES: Readonly<Record<string, Range>> = {
     byDefault: BY_SIZE,
     low: 1,
     high: 1024,
-    reason: 'members that must promise before a ballot may lead; by default a majority, or what writeQuorum leaves',
+    reason:
+      'this many members must promise a ballot; the default is a majority, or the smallest size that intersects writeQuorum',
   },
   writeQuorum: {
     byDefault: BY_SIZE,
     low: 1,
     high: 1024,
-    reason: 'members that must accept an entry; by default a majority, or what readQuorum leaves',
+    reason:
+      'this many members must accept an entry; the default is a majority, or the smallest size that intersects readQuorum',
   },
   electionTimeoutMs: {
     byDefault: 500,
     low: 10,
     high: 60_000,
-    reason: 'one round of leader election: a failed leader is replaced within four of them',
+    reason: 'this is the length of an election round; a failed leader is replaced within four rounds',
   },
   heartbeatIntervalMs: {
     byDefault: 100,
     low: 1,
     high: 10_000,
-    reason: 'what got no answer is sent again this often; longer than a round trip and a synced write',
+    reason: 'unanswered messages are resent at this interval, which should exceed a round trip plus an fsync',
   },
   proposalTimeoutMs: {
     byDefault: 10_000,
     low: 10,
     high: 600_000,
-    reason: 'after it, a proposal without an answer ends as unknown, a read as no-quorum',
+    reason: 'after this time, a pending proposal ends as "unknown" and a pending read as "no-quorum"',
   },
   maxAcceptBytes: {
     byDefault: 256 * KIB,
     low: KIB,
     high: 2 * MIB,
-    reason: 'a batch of entries and one large entry must fit into a message of 4 MiB',
+    reason: 'a batch of entries plus one large entry must fit in a 4 MiB message',
   },
   maxInflightBytes: {
     byDefault: 8 * MIB,
     low: KIB,
     high: 256 * MIB,
-    reason: 'bounds what is sent to one follower before its answer',
+    reason: 'this limits the unacknowledged bytes per follower',
   },
   maxUndecidedBytes: {
     byDefault: 32 * MIB,
     low: KIB,
     high: 1024 * MIB,
-    reason: 'beyond it the leader answers overloaded, so that its log cannot grow without a quorum',
+    reason: 'above this size, the leader rejects proposals as "overloaded", which bounds its log when it has no quorum',
   },
   maxPending: {
     byDefault: 4096,
     low: 1,
     high: 65_536,
-    reason: 'proposals (and, apart, reads) that one node keeps open; more are answered overloaded',
+    reason:
+      'this limits pending proposals, and separately pending reads, per node; further ones are rejected as "overloaded"',
   },
   snapshotChunkBytes: {
     byDefault: 256 * KIB,
     low: 16,
     high: 2 * MIB,
-    reason: 'a chunk must fit into a message of 4 MiB',
+    reason: 'a snapshot chunk must fit in a 4 MiB message',
   },
   maxSnapshotBytes: {
     byDefault: 256 * MIB,
     low: KIB,
     high: 1024 * MIB,
-    reason: 'a member gathers a snapshot in memory before it installs it; of a larger state, the log is kept whole',
+    reason: 'a member buffers a whole snapshot in memory; if the state is larger than this, the log is not compacted',
   },
   retainedBytes: {
     byDefault: 4 * MIB,
     low: 0,
     high: 256 * MIB,
-    reason: 'entries kept behind a snapshot, so that a member slightly behind needs no snapshot',
+    reason: 'this much log is kept after compaction, so that a slightly lagging member needs no snapshot',
   },
 };
 
 const RATIO = 3;
 
-/** Every key that is unknown, of the wrong type or out of range, and quorums that need not meet. */
+/** Returns a problem for each unknown, mistyped or out-of-range key, and for conflicts such as disjoint quorums. */
 export function validateConfig(config: Readonly<Record<string, unknown>>, nodes: number): readonly ConfigProblem[] {
   const problems: ConfigProblem[] = [];
   for (const key of Object.keys(config)) {
     const range = Object.hasOwn(RANGES, key) ? RANGES[key] : undefined;
     if (range === undefined)
-      problems.push({ key, allowed: Object.keys(RANGES).join(', '), reason: 'Paxos has no such key' });
+      problems.push({ key, allowed: Object.keys(RANGES).join(', '), reason: 'Paxos has no such setting' });
     else if (!isWithin(config[key], range))
-      problems.push({ key, allowed: `a whole number from ${range.low} to ${range.high}`, reason: range.reason });
+      problems.push({ key, allowed: `an integer from ${range.low} to ${range.high}`, reason: range.reason });
   }
   if (!Number.isInteger(nodes) || nodes < 1)
-    problems.push({ key: 'nodes', allowed: 'at least 1', reason: 'somebody has to accept' });
+    problems.push({ key: 'nodes', allowed: 'at least 1', reason: 'a cluster needs at least one acceptor' });
   return problems.length > 0 ? problems : validateTogether(readSettings(config, nodes), nodes);
 }
 
@@ -132,18 +135,18 @@ function validateTogether(settings: Settings, nodes: number): readonly ConfigPro
     problems.push({
       key: 'readQuorum',
       allowed: `readQuorum + writeQuorum above ${nodes}`,
-      reason: 'a new leader must meet every quorum that decided something, or it forgets it (Flexible Paxos)',
+      reason: 'every read quorum must intersect every write quorum, or a new leader could lose decided entries',
     });
   if (settings.electionTimeout < RATIO * settings.heartbeatInterval)
     problems.push({
       key: 'electionTimeoutMs',
       allowed: `at least ${RATIO} times heartbeatIntervalMs`,
-      reason: 'a heartbeat that was lost must be repeated within the round',
+      reason: 'a lost heartbeat must be resent within the same election round',
     });
   return problems;
 }
 
-/** Defaults merged in, milliseconds turned into microseconds. The configuration has passed `validateConfig`. */
+/** Applies defaults and converts milliseconds to microseconds. `config` must have passed `validateConfig`. */
 export function readSettings(config: Readonly<Record<string, unknown>>, nodes: number): Settings {
   const value = (key: string): number => (config[key] as number | undefined) ?? RANGES[key]!.byDefault;
   const quorum = (key: string, other: string): number => {

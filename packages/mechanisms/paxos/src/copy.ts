@@ -2,7 +2,7 @@ import type { PlainData, StateWriter } from '@hypersync/consensus-kit';
 import type { Leading } from './leader.ts';
 import type { PaxosNode } from './node.ts';
 
-/** An independent copy, between steps. Entries, snapshots and bytes are never changed in place, so they are shared. */
+/** Deep-copies a node between steps. Entries, snapshots and byte arrays are immutable, so they are shared. */
 export function cloneNode(node: PaxosNode): PaxosNode {
   const { pull } = node;
   return {
@@ -36,7 +36,7 @@ function cloneLeading(leading: Leading): Leading {
   };
 }
 
-/** Everything that may change what the node does next, in one canonical form. */
+/** Writes all state that can affect the node's behavior in canonical form, for `fingerprint()`. */
 export function writeNode(node: PaxosNode, state: StateWriter): void {
   const { fx, log, sessions, settings, ...rest } = node;
   fx.writeTo(state);

@@ -3,7 +3,7 @@ import type { PaxosNode } from './node.ts';
 import { rejectSealed, requeueSuperseded, resolveDecided, resolveRetries } from './proposals.ts';
 import { decodePayload } from './storage.ts';
 
-/** Hands over what is decided: a snapshot first if one came in, then every entry once, in order. */
+/** Delivers a newly received snapshot, if any, and then each decided entry once, in order. */
 export function deliver(node: PaxosNode): void {
   if (node.installWanted) {
     node.fx.install({ index: node.snapshot.index, state: decodePayload(node.snapshot.payload)!.state });
@@ -34,7 +34,9 @@ function present(node: PaxosNode, entry: Entry, index: number): void {
   node.fx.deliver({ position, proposer, session, sequence, key: '', value, certificate: new Uint8Array(0) });
 }
 
-/** The stop-sign is decided. It is the last entry of every log that has it, so nothing is decided after it. */
+/**
+ * Ends the epoch at a decided stop sign. It is the last entry of every log that contains it, so no decision follows.
+ */
 function seal(node: PaxosNode, entry: Entry, index: number): void {
   node.sealedAt = index;
   const last = index - 1;
@@ -44,7 +46,9 @@ function seal(node: PaxosNode, entry: Entry, index: number): void {
   node.fx.seal({ sign: decodeStopSign(entry.value)!, position, state: new Uint8Array(0) });
 }
 
-/** Number of decisions that the application has been given, or had applied before. */
+/**
+ * Returns the number of decisions delivered to the application, including those it applied before this node started.
+ */
 export function decisionsOf(node: PaxosNode): number {
   const delivered = node.sealedAt > 0 ? node.sealedAt - 1 : node.delivered;
   return Math.max(delivered, node.applied);

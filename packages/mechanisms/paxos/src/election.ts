@@ -5,33 +5,33 @@ import type { ElectionMessage, NackMessage } from './messages.ts';
 import { send, type PaxosNode } from './node.ts';
 
 /**
- * Ballot Leader Election (figure 4 of the Omni-Paxos paper). Nobody votes: in rounds, everybody collects the ballots of
- * those that are alive; the highest ballot of a quorum-connected node leads. A node that sees enough others, but not the
- * leader, raises its own ballot above the leader's. That needs no quorum to agree on the failure, so one node that
- * reaches a quorum is enough.
+ * State of Ballot Leader Election (figure 4 of the Omni-Paxos paper). In each round, a node collects ballots from
+ * heartbeat replies and elects the highest ballot of a quorum-connected node. A quorum-connected node that does not
+ * hear the leader raises its own ballot above the leader's. No votes are needed, so one quorum-connected node is enough
+ * for progress.
  */
 export interface Election {
-  /** This node's own ballot. */
+  /** This node's ballot. */
   ballot: Ballot;
-  /** The highest ballot that was elected. */
+  /** The highest ballot elected so far. */
   leader: Ballot;
-  /** This node reached a quorum in its last complete round. */
+  /** Whether this node was quorum-connected in its last complete round. */
   connected: boolean;
-  /** False for a node that could not take over the log that a leader needs: it leaves leading to others until it has one. */
+  /** Whether this node is eligible to lead. False after it failed to fetch the log, until it next synchronizes. */
   fit: boolean;
-  /** Who answered in the last complete round. */
+  /** Peers that replied in the last complete round. */
   alive: readonly NodeId[];
   round: number;
   endsAt: Micros;
   replies: Map<NodeId, { readonly ballot: Ballot; readonly connected: boolean }>;
-  /** So many replies end the round before its time; null: none do. */
+  /** Number of replies that ends the round early; null if the round runs to its timeout. */
   enough: number | null;
-  /** Its leader was suspected, and asked again. */
+  /** Whether this round has already been shortened because the leader was suspected. */
   hurried: boolean;
 }
 
 export function initialElection(self: NodeId, promise: Ballot, now: Micros): Election {
-  // An incarnation does not know how far an earlier one came in its ballot, so it must never lead in it again.
+  // Never lead the same ballot after a restart: the previous incarnation may have sent entries that it did not persist.
   const n = promise.pid === self ? promise.n + 1 : 0;
   return {
     ballot: { n, pid: self },
@@ -51,7 +51,7 @@ export function endRound(node: PaxosNode): void {
   const { election } = node;
   [election.enough, election.hurried] = [null, false];
   if (election.round > 0) evaluate(node);
-  // Where nobody has led yet, a round is over as soon as everybody has answered.
+  // Until the first leader is elected, a round ends as soon as all peers have replied.
   if (sameBallot(election.leader, NO_BALLOT)) election.enough = node.peers.length;
   election.round++;
   election.replies = new Map();
@@ -80,15 +80,15 @@ function checkLeader(node: PaxosNode): void {
   else if (highest.pid === node.self && isOutbidByTheDead(node)) outbid(node, node.promise);
 }
 
-/** The leader is gone. Whoever else is there has just answered, and need not be waited for a whole round again. */
+/** Raises this node's ballot after the leader failed. The next round ends as soon as the same number of peers reply. */
 function succeed(election: Election): void {
   raiseAbove(election, election.leader);
   election.enough = election.replies.size;
 }
 
 /**
- * Does not wait out the round, and the next one, when the leader is as good as gone: gives it a quarter of a round to say that it is
- * not. Once in a round, so that connections which come and go do not prolong it.
+ * Shortens the round when the host's failure detector suspects the leader, giving it a quarter of a round to reply.
+ * This happens at most once per round, so that a flapping connection cannot keep extending the round.
  */
 export function onSuspicion(node: PaxosNode, suspect: NodeId, phi: number): void {
   const { election } = node;
@@ -100,14 +100,14 @@ export function onSuspicion(node: PaxosNode, suspect: NodeId, phi: number): void
 }
 
 /**
- * This node is the elected leader, but its acceptor has promised a higher ballot, so it stepped down; and whoever was
- * promised has not been seen for a full round, or its ballot would be the highest.
+ * Returns whether this node, although elected, stepped down for a higher ballot whose owner has since failed. If the
+ * owner had replied in the last full round, its ballot would have been elected.
  */
 function isOutbidByTheDead({ leading, election, promisedInRound }: PaxosNode): boolean {
   return leading === null && election.round >= promisedInRound + 2;
 }
 
-/** Leads in a ballot above one that stands in the way. */
+/** Starts leading a ballot higher than `ballot`. */
 function outbid(node: PaxosNode, ballot: Ballot): void {
   const { election } = node;
   raiseAbove(election, ballot);
@@ -131,7 +131,7 @@ function elect(node: PaxosNode, ballot: Ballot): void {
   }
 }
 
-/** Another ballot has taken over; what was learnt or gathered for the own one is void. */
+/** Stops leading and discards the state collected for this node's ballot. */
 export function stepDown(node: PaxosNode): void {
   if (node.leading === null) return;
   node.leading = null;
@@ -139,13 +139,16 @@ export function stepDown(node: PaxosNode): void {
   if (node.following?.pid === node.self) node.following = null;
 }
 
-/** This leader cannot have the log that it needs. The others find nobody at work in its ballot who may lead, and raise theirs. */
+/**
+ * Steps down because this node cannot fetch the log it needs. It stops advertising itself as quorum-connected, so the
+ * other nodes raise their ballots.
+ */
 export function giveWay(node: PaxosNode): void {
   node.election.fit = false;
   stepDown(node);
 }
 
-/** Lost heartbeats are repeated within the round, so that a lossy link does not look like a dead one. */
+/** Resends unanswered heartbeats within the round, so that a lossy link is not mistaken for a failed one. */
 export function repeatHeartbeats(node: PaxosNode): void {
   const { round, replies } = node.election;
   for (const peer of node.peers) if (!replies.has(peer)) send(node, peer, { type: 'heartbeat', round }, 'none');
@@ -163,9 +166,9 @@ export function onElectionMessage(node: PaxosNode, from: NodeId, m: ElectionMess
 }
 
 /**
- * Somebody promised a higher ballot whose leader is gone, and now regards this node as leader: only a ballot above that
- * promise can take it in. Without its `raise`, a higher promise means that another leader is at work, which must not be
- * disturbed (the chained scenario).
+ * Handles a nack. With `raise`, the acceptor promised a higher ballot whose leader has failed, and only a still higher
+ * ballot can win it back. Without `raise`, another leader is active and must not be disrupted (the paper's chained
+ * scenario).
  */
 export function onNack(node: PaxosNode, from: NodeId, m: NackMessage): void {
   const acceptance = acceptanceIn(node, from, m.ballot);

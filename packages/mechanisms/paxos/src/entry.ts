@@ -2,16 +2,16 @@ import type { NodeId, StopSign } from '@hypersync/interface';
 import { LIMITS } from '@hypersync/base';
 import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
 
-/** `append` is a client's value; `stop` is the stop-sign, which ends the epoch and is the last entry of its log. */
+/** `append` carries a client value. `stop` is the stop sign, which ends the epoch and is the last entry of its log. */
 export type EntryKind = 'append' | 'stop';
 
 const KINDS: readonly EntryKind[] = ['append', 'stop'];
 
-/** What is agreed upon. `proposer`, `boot` and `serial` name the proposal, so that its node finds its ticket again. */
+/** A log entry. `proposer`, `boot` and `serial` identify the proposal, so that its proposer can resolve the ticket. */
 export interface Entry {
   readonly kind: EntryKind;
   readonly proposer: NodeId;
-  /** Incarnation of the proposer, counted durably from 1. */
+  /** The proposer's incarnation number: a durable count of its starts, from 1. */
   readonly boot: number;
   readonly serial: number;
   readonly session: number;
@@ -19,7 +19,7 @@ export interface Entry {
   readonly value: Uint8Array;
 }
 
-/** What the retries of one client operation have in common. Session 0 has no retries. */
+/** Identifies a client operation across retries. Operations of session 0 are not deduplicated. */
 export type OperationName = Pick<Entry, 'session' | 'sequence'>;
 
 export function nameOf({ session, sequence }: OperationName): string {
@@ -28,7 +28,7 @@ export function nameOf({ session, sequence }: OperationName): string {
 
 export const MAX_VALUE = LIMITS.proposalBytes;
 export const MAX_ID = 64;
-/** What an entry weighs beside its value: on its way, and in memory, measured. */
+/** Per-entry overhead in bytes: on the wire, and as measured in memory. */
 const SENT = 48;
 const HELD = 330;
 
@@ -61,12 +61,12 @@ export function readEntry(reader: ByteReader): Entry {
   return entry;
 }
 
-/** The value of a `stop` entry. */
+/** Encodes the value of a `stop` entry. */
 export function encodeStopSign(sign: StopSign): Uint8Array {
   return new ByteWriter(sign.metadata.length + 8).varint(sign.nextEpoch).raw(sign.metadata).finish();
 }
 
-/** Null when the bytes are no stop-sign. */
+/** Returns null if the bytes are not a valid stop sign. */
 export function decodeStopSign(value: Uint8Array): StopSign | null {
   const reader = new ByteReader(value);
   const nextEpoch = reader.varint();

@@ -1,4 +1,4 @@
-/** @file Paxos as a plugin: Sequence Paxos with Ballot Leader Election, total order for crash faults and partial partitions. */
+/** @file Sequence Paxos with Ballot Leader Election: total order under crash faults and partial partitions. */
 import type { MechanismPlugin } from '@hypersync/interface';
 import { validateConfig } from './config.ts';
 import { descriptor } from './descriptor.ts';

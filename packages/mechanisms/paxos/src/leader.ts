@@ -7,42 +7,44 @@ import { placeQueued, type SeenForwards } from './proposals.ts';
 import { askAgain, type LeaderRead } from './reads.ts';
 import { keepLogFor, startPull } from './transfer.ts';
 
-/** What the leader of a ballot knows about one acceptor. */
+/** The leader's replication state for one acceptor. */
 export interface Acceptance {
-  /** `promise`: not promised yet. `sync`: being given the initial log. `accept`: in step, entries are pipelined. */
+  /**
+   * `promise`: awaiting its promise. `sync`: it is receiving the initial log. `accept`: entries are pipelined to it.
+   */
   mode: 'promise' | 'sync' | 'accept';
   sync: { readonly from: number; readonly to: number } | null;
-  /** Holds so much of this ballot's log on disk. */
+  /** Length of this ballot's log that the acceptor has made durable. */
   acked: number;
-  /** Entries up to here were sent. */
+  /** Entries up to this index have been sent. */
   sent: number;
   inflightBytes: number;
-  /** `acked` at the last tick: no change while something is in flight may mean that something was lost. */
+  /** `acked` at the last tick. If it has not moved while entries are in flight, some may have been lost. */
   ackedAtTick: number;
-  /** Length at which it last reported a gap, and when, so that one loss is repaired once. */
+  /** Position and time of the last resend after a reported gap, so that one loss causes only one resend. */
   rewound: { readonly length: number; readonly at: Micros } | null;
   told: number;
-  /** Last confirmation round that it answered in this ballot. */
+  /** Latest read confirmation round that the acceptor acknowledged in this ballot. */
   round: number;
 }
 
-/** A proposer at work in its ballot: first to learn what may be decided already (phase 1), then to add to it (phase 2). */
+/** The state of a leader in its ballot. It adopts a log in the prepare phase and extends it in the accept phase. */
 export interface Leading {
   readonly ballot: Ballot;
   phase: 'prepare' | 'accept';
   readonly promises: Map<NodeId, PromiseMessage>;
-  /** The log taken over: in which ballot it had been accepted, and its length. */
+  /** The adopted log: the ballot in which it was last accepted, and its length. */
   adopted: { readonly from: Ballot; readonly length: number };
   readonly acceptors: Map<NodeId, Acceptance>;
-  /** A write quorum has accepted the initial log: earlier ballots can decide nothing else any more. */
+  /** Whether a write quorum has accepted the initial log. After that, lower ballots can decide nothing outside it. */
   opened: boolean;
   round: number;
-  /** By origin, incarnation and number. */
+  /** Reads awaiting confirmation, keyed by origin, incarnation and read ID. */
   readonly reads: Map<string, LeaderRead>;
   readonly seen: Map<NodeId, SeenForwards>;
   undecidedBytes: number;
   stopInLog: boolean;
-  /** Client operations in the log beyond what was delivered here. With `sessions`: every operation that the log holds. */
+  /** Client operations in the log that are not yet delivered locally. `sessions` covers the delivered ones. */
   readonly undelivered: Set<string>;
 }
 
@@ -60,7 +62,7 @@ function newAcceptance(): Acceptance {
   };
 }
 
-/** Phase 1a. The own promise must be on disk before anybody hears of the ballot. */
+/** Phase 1a: starts leading `ballot`. Prepare is sent only after this node's own promise is durable. */
 export function lead(node: PaxosNode, ballot: Ballot): void {
   promiseTo(node, ballot);
   node.pull = null;
@@ -95,8 +97,8 @@ export function acceptanceIn(node: PaxosNode, from: NodeId, ballot: Ballot): Acc
 }
 
 /**
- * Phase 1b is complete once a read quorum has promised. Whatever was decided is held by one of them in the highest ballot
- * that any accepted, and in that ballot by the longest log (section 4.2): that log is taken over whole.
+ * Adopts a log once a read quorum has promised. Among the promises, the longest log of the highest accepted ballot
+ * contains every decided entry (section 4.2 of the paper).
  */
 export function tryAdopt(node: PaxosNode): void {
   const { leading } = node;
@@ -114,13 +116,13 @@ export function tryAdopt(node: PaxosNode): void {
   leading.adopted = { from: best.accepted, length: best.length };
   if (best.pid === node.self) adopt(node, leading);
   else {
-    // Entries beyond the decided ones agree only with logs of the same ballot.
+    // Undecided local entries can be kept only if both logs were accepted in the same ballot.
     const from = sameBallot(best.accepted, node.accepted) ? node.log.length : node.decided;
     startPull(node, { peer: best.pid, ballot: leading.ballot, from, to: best.length }, []);
   }
 }
 
-/** The initial log is complete: accept it in this ballot, and bring everybody who promised to the same. */
+/** Accepts the complete initial log in this ballot and starts synchronizing every acceptor that has promised. */
 export function adopt(node: PaxosNode, leading: Leading): void {
   node.accepted = leading.ballot;
   node.acceptorDirty = true;
@@ -138,7 +140,10 @@ export function adopt(node: PaxosNode, leading: Leading): void {
   askAgain(node);
 }
 
-/** Where this acceptor's log agrees with the initial one is known: up to its end in the same ballot, else as far as decided. */
+/**
+ * Starts synchronizing an acceptor from the index up to which its log is known to match: its end if it was accepted in
+ * this ballot or the adopted one, otherwise its decided index.
+ */
 function startSync(node: PaxosNode, peer: NodeId, acceptance: Acceptance, promise: PromiseMessage): void {
   const { ballot, adopted } = node.leading!;
   let from = Math.min(promise.decided, node.log.length);
@@ -149,7 +154,9 @@ function startSync(node: PaxosNode, peer: NodeId, acceptance: Acceptance, promis
   sendSync(node, peer, acceptance, true);
 }
 
-/** The first time with as many entries as fit, which is all there is in the usual case; the rest is fetched. */
+/**
+ * Sends AcceptSync. The first one carries as many entries as fit, usually all of them. The acceptor fetches the rest.
+ */
 function sendSync(node: PaxosNode, peer: NodeId, { sync }: Acceptance, first: boolean): void {
   const { from, to } = sync!;
   const { ballot } = node.leading!;
@@ -157,7 +164,7 @@ function sendSync(node: PaxosNode, peer: NodeId, { sync }: Acceptance, first: bo
   send(node, peer, { type: 'sync', ballot, from, to, entries }, 'acceptor', 'bulk');
 }
 
-/** Phase 2a for one more entry. */
+/** Phase 2a: appends one entry to the leader's log. */
 export function appendOwn(node: PaxosNode, entry: Entry): void {
   const leading = node.leading!;
   node.log.append([entry]);
@@ -171,8 +178,8 @@ function note(leading: Leading, entry: Entry): void {
 }
 
 /**
- * The operation is in this leader's log already: a retry is not appended a second time. Logs only ever come about by
- * taking one over whole and adding to it, so no log holds an operation twice, and the place in the log is the decision.
+ * Returns whether the operation is already in the leader's log, in which case a retry is not appended. Leaders only
+ * adopt whole logs and extend them, so no log contains an operation twice, and the log index equals the decision index.
  */
 export function holds(node: PaxosNode, leading: Leading, { session, sequence }: OperationName): boolean {
   if (session === 0) return false;
@@ -208,7 +215,7 @@ function rewind({ now, settings }: PaxosNode, acceptance: Acceptance): void {
   acceptance.inflightBytes = 0;
 }
 
-/** Phase 2b: an entry that a write quorum holds on disk in this ballot is decided, and all before it. */
+/** Decides the longest prefix that a write quorum has durably accepted in this ballot. */
 export function advanceDecided(node: PaxosNode): void {
   const { leading } = node;
   if (leading === null || leading.phase !== 'accept') return;
@@ -228,7 +235,7 @@ export function advanceDecided(node: PaxosNode): void {
   decide(node, accepted);
 }
 
-/** Sends every acceptor in step what it lacks, as far as its window allows, and what is decided. */
+/** Sends each synchronized acceptor its missing entries, within its in-flight limit, and the decided index. */
 export function replicate(node: PaxosNode): void {
   const { leading } = node;
   if (leading === null || leading.phase !== 'accept') return;
@@ -241,7 +248,7 @@ export function replicate(node: PaxosNode): void {
   }
 }
 
-/** What it lacks has been trimmed: it starts over from what it has, by way of a snapshot. */
+/** Resynchronizes an acceptor whose next entries have been trimmed. It will fetch a snapshot. */
 function resync(node: PaxosNode, peer: NodeId, acceptance: Acceptance): void {
   acceptance.mode = 'sync';
   acceptance.sync = { from: acceptance.acked, to: node.log.length };
@@ -254,7 +261,7 @@ function pump(node: PaxosNode, peer: NodeId, acceptance: Acceptance): void {
     sendAccept(node, peer, acceptance, node.log.slice(acceptance.sent, node.log.length, maxAcceptBytes));
 }
 
-/** Without entries it asks whether those before have come: on their lane, so that it does not overtake them. */
+/** Sends Accept. An empty one is a probe, and also uses the bulk lane so that it cannot overtake earlier entries. */
 function sendAccept(node: PaxosNode, peer: NodeId, acceptance: Acceptance, entries: readonly Entry[]): void {
   const { ballot } = node.leading!;
   const from = acceptance.sent;
@@ -273,8 +280,8 @@ function sendDecide(node: PaxosNode, leading: Leading, peer: NodeId, acceptance:
 }
 
 /**
- * Periodic: says who leads, and asks whoever answers nothing whether it has what it was sent. Entries are sent again only when it says
- * no: a slow link has enough to carry.
+ * Runs on every tick: resends unanswered Prepare and AcceptSync messages, announces the decided index and probes
+ * stalled acceptors. Entries are resent only if the acceptor reports a gap, which avoids adding load to a slow link.
  */
 export function repeat(node: PaxosNode): void {
   const { leading } = node;
@@ -292,14 +299,14 @@ export function repeat(node: PaxosNode): void {
   }
 }
 
-/** At work in its ballot, with a write quorum that is alive and has not gone over to a higher one. */
+/** Returns whether this node is in the accept phase with a live write quorum that still follows its ballot. */
 export function isServing({ leading, election, settings }: PaxosNode): boolean {
   if (leading === null || leading.phase !== 'accept') return false;
   const inStep = election.alive.filter((peer) => leading.acceptors.get(peer)?.mode === 'accept');
   return inStep.length + 1 >= settings.writeQuorum;
 }
 
-/** An acceptor has promised a higher ballot: it accepts nothing from this leader any more. */
+/** Stops replicating to an acceptor that has promised a higher ballot. */
 export function lose(acceptance: Acceptance): void {
   acceptance.mode = 'promise';
   acceptance.sync = null;

@@ -2,7 +2,7 @@ import type { StoreOp, Token } from '@hypersync/interface';
 import { ByteWriter, type StateWriter } from '@hypersync/consensus-kit';
 import { memoryOfEntry, sizeOfEntry, writeEntry, type Entry } from './entry.ts';
 
-const KEY_END = 'log0'; // '0' follows '/'
+const KEY_END = 'log0'; // '0' sorts directly after '/'
 export const LOG_PREFIX = 'log/';
 
 export function logKey(index: number): string {
@@ -10,17 +10,17 @@ export function logKey(index: number): string {
 }
 
 /**
- * The accepted sequence in memory, and what of it is on disk. Index 1 is the first entry; everything up to `base` has been
- * trimmed. In which ballot it was accepted is one fact about the whole sequence, kept beside it.
+ * The in-memory accepted sequence, with its persistence state. Indexes start at 1, and entries up to `base` have been
+ * trimmed. The accepted ballot applies to the whole sequence and is stored separately.
  */
 export class SequenceLog {
   #base: number;
   #entries: Entry[];
-  /** Up to here the entries are part of some persist effect. */
+  /** Entries up to this index have been included in a persist effect. */
   #written: number;
-  /** On disk there may be entries from here on that are no longer ours; 0 for none. */
+  /** First index of the truncated suffix that must still be deleted from disk; 0 if none. */
   #eraseFrom = 0;
-  /** Everything on disk up to here is to be deleted; 0 for nothing. */
+  /** Last index of the trimmed prefix that must still be deleted from disk; 0 if none. */
   #dropTo = 0;
   #durable: number;
   readonly #flights: { readonly token: Token; index: number }[] = [];
@@ -36,12 +36,12 @@ export class SequenceLog {
     return this.#base;
   }
 
-  /** Number of entries ever, trimmed ones included: the index of the last. */
+  /** Index of the last entry, which is the number of entries including trimmed ones. */
   get length(): number {
     return this.#base + this.#entries.length;
   }
 
-  /** Entries up to here survive a crash. */
+  /** Entries up to this index survive a crash. */
   get durableLength(): number {
     return this.#durable;
   }
@@ -54,7 +54,7 @@ export class SequenceLog {
     for (const entry of entries) this.#entries.push(entry);
   }
 
-  /** Keeps the first `length` entries: a higher ballot's log goes on differently. */
+  /** Keeps the first `length` entries. The rest conflict with a higher ballot's log. */
   truncate(length: number): void {
     if (length >= this.length) return;
     this.#entries.length = length - this.#base;
@@ -62,12 +62,12 @@ export class SequenceLog {
       this.#eraseFrom = this.#eraseFrom === 0 ? length + 1 : Math.min(this.#eraseFrom, length + 1);
       this.#written = length;
     }
-    // What becomes durable under earlier tokens is no longer this sequence.
+    // Writes still in flight contain the removed entries, so they must not mark the replacements as durable.
     this.#durable = Math.min(this.#durable, length);
     for (const flight of this.#flights) flight.index = Math.min(flight.index, length);
   }
 
-  /** Entries after `from` up to `to`, at least one if there is one, no more than `maxBytes` beyond it. */
+  /** Returns up to `maxBytes` of the entries in (`from`, `to`]. The first entry is included whatever its size. */
   slice(from: number, to: number, maxBytes: number): readonly Entry[] {
     const start = from - this.#base;
     const limit = Math.min(to - this.#base, this.#entries.length);
@@ -81,7 +81,7 @@ export class SequenceLog {
     return this.#entries.slice(start, end);
   }
 
-  /** Drops entries up to `index`, but keeps the last of them up to `retainedBytes` of memory. */
+  /** Discards the entries up to `index`, except for the newest `retainedBytes` of them. */
   trim(index: number, retainedBytes: number): void {
     let base = index;
     let bytes = 0;
@@ -96,7 +96,7 @@ export class SequenceLog {
     this.#written = Math.max(this.#written, base);
   }
 
-  /** Starts anew behind a snapshot. */
+  /** Discards the whole log and restarts it after an installed snapshot. */
   reset(base: number): void {
     this.#base = base;
     this.#entries = [];
@@ -107,7 +107,7 @@ export class SequenceLog {
     this.#flights.length = 0;
   }
 
-  /** The writes that bring the disk up to date. `inFlight` names the persist effect that holds them. */
+  /** Adds the writes that bring the disk up to date. Pass the token of their persist effect to `inFlight`. */
   takeWrites(writes: StoreOp[]): void {
     if (this.#eraseFrom > 0) writes.push({ op: 'delete-range', from: logKey(this.#eraseFrom), to: KEY_END });
     if (this.#dropTo > 0) writes.push({ op: 'delete-range', from: LOG_PREFIX, to: logKey(this.#dropTo + 1) });
@@ -122,7 +122,7 @@ export class SequenceLog {
     this.#written = this.length;
   }
 
-  /** Everything taken so far is durable once `token` is. */
+  /** Records that all writes taken so far become durable with `token`. */
   inFlight(token: Token): void {
     this.#flights.push({ token, index: this.#written });
   }

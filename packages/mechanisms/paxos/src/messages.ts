@@ -3,7 +3,7 @@ import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
 import { readBallot, writeBallot, type Ballot } from './ballot.ts';
 import { decodeStopSign, MAX_VALUE, readEntry, writeEntry, type Entry, type EntryKind } from './entry.ts';
 
-/** Messages of Sequence Paxos carry the ballot that they belong to. */
+/** A Ballot Leader Election message, or a Sequence Paxos message tagged with its ballot. */
 export type Message = ElectionMessage | BallotMessage;
 
 export type ElectionMessage =
@@ -40,7 +40,7 @@ export type BallotMessage =
       readonly index: number | null;
     };
 
-/** The sender's log: accepted in `accepted`, so long, decided so far. */
+/** Promise: describes the sender's log by its accepted ballot, its length and its decided index. */
 export interface PromiseMessage {
   readonly type: 'promise';
   readonly ballot: Ballot;
@@ -49,7 +49,10 @@ export interface PromiseMessage {
   readonly decided: number;
 }
 
-/** Replace everything after `from` by the leader's entries up to `to`, all at once; the first of them are here. */
+/**
+ * AcceptSync: atomically replace the log after `from` with the leader's entries up to `to`. `entries` is a prefix of
+ * those.
+ */
 export interface SyncMessage {
   readonly type: 'sync';
   readonly ballot: Ballot;
@@ -58,7 +61,7 @@ export interface SyncMessage {
   readonly entries: readonly Entry[];
 }
 
-/** Entries that follow the first `from` ones of this ballot's log. */
+/** Accept: the entries after index `from` of this ballot's log. */
 export interface AcceptMessage {
   readonly type: 'accept';
   readonly ballot: Ballot;
@@ -67,7 +70,10 @@ export interface AcceptMessage {
   readonly entries: readonly Entry[];
 }
 
-/** The sender holds, on disk, the first `length` entries of this ballot's log. `gap`: it lacks what comes before a batch. */
+/**
+ * Accepted: the first `length` entries of this ballot's log are durable. `gap` reports a batch that arrived out of
+ * order.
+ */
 export interface AcceptedMessage {
   readonly type: 'accepted';
   readonly ballot: Ballot;
@@ -75,7 +81,10 @@ export interface AcceptedMessage {
   readonly gap: boolean;
 }
 
-/** Entries up to `decided` are decided. `opened`: a write quorum has accepted the first `initial` entries in this ballot. */
+/**
+ * Decide: entries up to `decided` are decided. If `opened`, a write quorum has accepted this ballot's initial log,
+ * whose length is `initial`.
+ */
 export interface DecideMessage {
   readonly type: 'decide';
   readonly ballot: Ballot;
@@ -84,7 +93,10 @@ export interface DecideMessage {
   readonly opened: boolean;
 }
 
-/** The sender has promised `promised`. `raise`: it regards the receiver as leader and asks it for a higher ballot. */
+/**
+ * The sender has promised the higher ballot `promised`. With `raise`, it has elected the receiver and asks it to exceed
+ * that.
+ */
 export interface NackMessage {
   readonly type: 'nack';
   readonly ballot: Ballot;
@@ -92,7 +104,7 @@ export interface NackMessage {
   readonly raise: boolean;
 }
 
-/** Asks for entries after `from` up to `to`; `snapshot` and `offset` say how far a snapshot has come. */
+/** Requests the entries in (`from`, `to`]. `snapshot` and `offset` give the progress of a snapshot download, if any. */
 export interface FetchMessage {
   readonly type: 'fetch';
   readonly ballot: Ballot;
@@ -146,7 +158,7 @@ const TYPES = [
 const REASONS: readonly (RejectReason | null)[] = [null, 'overloaded', 'sealed'];
 const VERSION = 1;
 const MAX_ENTRIES = 65_536;
-/** Indices from peers stay far below 2^53, so that counting on from them is exact. */
+/** Upper bound on indexes from peers. It is far below 2^53, so arithmetic on them stays exact. */
 const MAX_COUNT = 2 ** 48;
 
 export function encodeMessage(epoch: number, m: Message): Uint8Array {
@@ -243,7 +255,9 @@ function writeClientBody(w: ByteWriter, m: ClientMessage): void {
   }
 }
 
-/** Null for anything but exactly one message of this epoch. Bounded by the bytes given; never throws. */
+/**
+ * Returns null unless the bytes are exactly one message of `epoch`. Never throws; work is bounded by the input size.
+ */
 export function decodeMessage(epoch: number, bytes: Uint8Array): Message | null {
   const r = new ByteReader(bytes);
   if (r.u8() !== VERSION || r.varint() !== epoch) return null;
@@ -330,13 +344,13 @@ function readReason(r: ByteReader): RejectReason | null {
   return reason ?? null;
 }
 
-/** One line for people; also for garbage and for other epochs. */
+/** Describes a message of any epoch in one human-readable line. Accepts malformed input. */
 export function describeMessage(bytes: Uint8Array): string {
   const r = new ByteReader(bytes);
   r.u8();
   const epoch = r.varint();
   const m = r.ok ? decodeMessage(epoch, bytes) : null;
-  if (m === null) return `paxos: ${bytes.length} bytes that are no message`;
+  if (m === null) return `paxos: malformed message of ${bytes.length} bytes`;
   const facts = Object.entries(m)
     .filter(([key]) => key !== 'type')
     .map(([key, value]) => `${key}=${describeValue(value)}`);

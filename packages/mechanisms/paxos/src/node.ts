@@ -21,10 +21,13 @@ import type { PendingRead } from './reads.ts';
 import { putAcceptor, putNumber, putSnapshot, restore, type Snapshot } from './storage.ts';
 import type { Pull } from './transfer.ts';
 
-/** What must be on disk before a message may leave: nothing, this incarnation's number, the promise, or everything. */
+/**
+ * What must be durable before a message is sent: nothing, the incarnation number (`boot`), also the promised and
+ * accepted ballots (`acceptor`), or all writes so far.
+ */
 export type Gate = 'none' | 'boot' | 'acceptor' | 'all';
 
-/** The whole state of one node. The other files of this room are the rules that change it. */
+/** The complete state of a Paxos node. The other modules of this package are functions that update it. */
 export interface PaxosNode {
   readonly self: NodeId;
   readonly peers: readonly NodeId[];
@@ -35,54 +38,54 @@ export interface PaxosNode {
   readonly fx: EffectsBuilder<'total-order'>;
 
   now: Micros;
-  /** Acceptor: see `Acceptor` in storage.ts. */
+  /** Acceptor state: see `Acceptor` in storage.ts. */
   promise: Ballot;
   accepted: Ballot;
   decided: number;
   log: SequenceLog;
   snapshot: Snapshot;
-  /** The application's state was last seen to be larger than `maxSnapshotBytes`, here or at a peer. */
+  /** Whether the last snapshot seen, taken locally or sent by a peer, exceeded `maxSnapshotBytes`. */
   stateTooLarge: boolean;
-  /** Which client operations were delivered, and where: a retry has the place of the first. */
+  /** Deduplication table: the decision index of each recently delivered client operation. */
   sessions: Sessions;
-  /** The ballot whose leader was heard last and is alive; null while there is none to ask. */
+  /** Ballot of the live leader that this node follows; null if there is none. */
   following: Ballot | null;
-  /** Learner: entries up to here were handed to the application. */
+  /** Learner state: entries up to this index have been passed to the application. */
   delivered: number;
-  /** Index of the decided stop-sign; 0 while the epoch goes on. */
+  /** Index of the decided stop sign; 0 while the epoch is running. */
   sealedAt: number;
-  /** The application has to be given `snapshot` before the next decision. */
+  /** Whether the application must install `snapshot` before the next decision. */
   installWanted: boolean;
-  /** Round of leader election in which the promise was given. */
+  /** The election round in which the current promise was made. */
   promisedInRound: number;
-  /** A ballot known to have its initial log accepted by a write quorum, and how long that log is. */
+  /** A ballot whose initial log is known to be accepted by a write quorum, and the length of that log. */
   opened: { readonly ballot: Ballot; readonly initial: number } | null;
 
   election: Election;
   leading: Leading | null;
   pull: Pull | null;
-  /** What others are fetching, which may not be the newest any more; until then somebody may ask for the rest of it. */
+  /** The snapshot that peers are fetching. It is served until `until`, even if a newer one exists. */
   served: { readonly snapshot: Snapshot; readonly until: Micros } | null;
-  /** Until then somebody may need the log after it. */
+  /** Until this time, a peer may still need the entries after the snapshot that it fetched. */
   keepsLogUntil: Micros;
   tickAt: Micros;
 
   nextSerial: number;
-  /** By serial, which is also the order of their deadlines. */
+  /** Pending proposals by serial number, which is also deadline order. */
   proposals: Map<number, Proposal>;
-  /** Serials of open proposals by client operation (see `nameOf`): the first of them that is decided answers all. */
+  /** Serial numbers of the pending proposals of each client operation. The first one decided resolves them all. */
   retries: Map<string, readonly number[]>;
-  /** Serials of those that a leader was sent and has not acknowledged. */
+  /** Serial numbers of forwarded proposals that the leader has not acknowledged. */
   unacked: Set<number>;
   nextRead: number;
   reads: Map<number, PendingRead>;
-  /** Messages from peers that were malformed or impossible. */
+  /** Number of peer messages dropped as malformed or as protocol violations. */
   dropped: number;
 
   bootDirty: boolean;
   acceptorDirty: boolean;
   snapshotDirty: boolean;
-  /** `decided` moved; written along with the next batch, never for its own sake. */
+  /** Whether `decided` has advanced. It is persisted with the next batch and never causes a write by itself. */
   decidedDirty: boolean;
   bootToken: Token;
   acceptorToken: Token;
@@ -156,7 +159,7 @@ export function decide(node: PaxosNode, decided: number): void {
   node.decidedDirty = true;
 }
 
-/** One atomic, synced batch with everything that changed in this step; then the messages that were waiting for it. */
+/** Persists the step's changes as one atomic, fsynced batch, then emits its messages, each gated on its writes. */
 export function flush(node: PaxosNode): void {
   const writes: StoreOp[] = [];
   if (node.bootDirty) writes.push(putNumber('boot', node.boot));
@@ -193,7 +196,7 @@ function gateToken(node: PaxosNode, gate: Gate): Token {
   }
 }
 
-/** Promise and accepted ballot are on disk as they are in memory. */
+/** Returns whether the current promised and accepted ballots are durable. */
 export function isAcceptorDurable(node: PaxosNode): boolean {
   return !node.acceptorDirty && node.acceptorToken <= node.fx.durable;
 }

@@ -44,7 +44,7 @@ import {
 } from './reads.ts';
 import { compact, onFetch, onFetched, onSnapshotPart, retryPull } from './transfer.ts';
 
-/** One node of Sequence Paxos with Ballot Leader Election (Omni-Paxos: Ng, Haridi, Carbone 2023). */
+/** A node running Sequence Paxos with Ballot Leader Election (Omni-Paxos: Ng, Haridi and Carbone, 2023). */
 export class Paxos implements ConsensusMechanism<'total-order'> {
   readonly descriptor = descriptor;
   readonly #node: PaxosNode;
@@ -117,7 +117,7 @@ export class Paxos implements ConsensusMechanism<'total-order'> {
     return new Paxos(cloneNode(this.#node));
   }
 
-  /** What this acceptor has promised and accepted, for invariant checks. */
+  /** Returns the acceptor state. Used by invariant checks. */
   acceptor(): {
     readonly promise: Ballot;
     readonly accepted: Ballot;
@@ -128,7 +128,7 @@ export class Paxos implements ConsensusMechanism<'total-order'> {
     return { promise, accepted, decided, length: log.length };
   }
 
-  /** The entry at an index of the log, for invariant checks. */
+  /** Returns the entry at a log index. Used by invariant checks. */
   entryAt(index: number): Entry | undefined {
     return this.#node.log.at(index);
   }
@@ -165,7 +165,7 @@ function handle(node: PaxosNode, input: Input<'total-order'>): void {
     case 'time':
     case 'signed':
     case 'verified':
-    case 'transfer': // for other capabilities
+    case 'transfer': // Paxos does not declare these capabilities.
     case 'reconfigure':
     case 'clock':
       return;
@@ -250,7 +250,7 @@ function needsTick(node: PaxosNode): boolean {
   return following !== null && (node.unacked.size > 0 || hasUnconfirmed(node));
 }
 
-/** What follows from everything that happened: phases, decisions, answers, and what is to be sent. */
+/** Finishes a step: advances the phase and the decided index, delivers entries, replicates and answers reads. */
 function settle(node: PaxosNode): void {
   tryAdopt(node);
   advanceDecided(node);

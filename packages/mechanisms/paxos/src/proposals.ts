@@ -5,7 +5,7 @@ import { appendOwn, holds, type Leading } from './leader.ts';
 import type { ForwardMessage, Message } from './messages.ts';
 import { send, type PaxosNode } from './node.ts';
 
-/** A client's wish for which this node owes an outcome. */
+/** A client request that this node must still resolve. */
 export interface Proposal {
   readonly serial: number;
   readonly ticket: Ticket;
@@ -14,18 +14,20 @@ export interface Proposal {
   readonly sequence: number;
   readonly value: Uint8Array;
   readonly deadline: Micros;
-  /** The ballot whose leader was asked; null while there was none to ask. */
+  /** Ballot in which it was submitted to a leader; null if not yet submitted. */
   ballot: Ballot | null;
-  /** When that leader was sent it last. */
+  /** When it was last forwarded to that leader. */
   sentAt: Micros;
 }
 
-/** What a leader has answered to one node's forwards in its ballot, so that a repeated one is not appended twice. */
+/**
+ * The leader's replies to one node's forwarded proposals in this ballot, kept so that a resent one is appended once.
+ */
 export interface SeenForwards {
   readonly boot: number;
-  /** Serial to the reason of refusal, null for accepted. */
+  /** Maps a serial number to its rejection reason, or to null if it was accepted. */
   readonly answers: Map<number, RejectReason | null>;
-  /** Everything up to here is too old to be accepted. */
+  /** Serial numbers up to this one have been evicted and are ignored. */
   floor: number;
 }
 
@@ -68,7 +70,7 @@ function enqueue(node: PaxosNode, wish: Wish): void {
   place(node, proposal);
 }
 
-/** Into the own log, to the leader, or nowhere yet. */
+/** Appends a proposal if this node leads, forwards it if a leader is known, and otherwise leaves it queued. */
 function place(node: PaxosNode, proposal: Proposal): void {
   const { leading, following } = node;
   if (leading !== null) {
@@ -90,7 +92,7 @@ function place(node: PaxosNode, proposal: Proposal): void {
   }
 }
 
-/** The incarnation's number must be durable first, or a later one could be taken for this. */
+/** Forwards a proposal to the leader once the incarnation number is durable. Otherwise a restart could reuse it. */
 function forward(node: PaxosNode, proposal: Proposal): void {
   const { boot } = node;
   const { kind, serial, session, sequence, value, ballot } = proposal;
@@ -99,7 +101,7 @@ function forward(node: PaxosNode, proposal: Proposal): void {
   send(node, ballot!.pid, message, 'boot', laneOf(value));
 }
 
-/** A leader is known (again): give it what had to wait. */
+/** Submits the queued proposals. Called when a leader becomes available. */
 export function placeQueued(node: PaxosNode): void {
   for (const proposal of node.proposals.values()) if (proposal.ballot === null) place(node, proposal);
 }
@@ -114,7 +116,7 @@ export function resendForwards(node: PaxosNode): void {
   }
 }
 
-/** A large one, over a slow link; a small one costs nothing to repeat. */
+/** Returns whether a large proposal may still be in transit on a slow link. Small ones are cheap to resend. */
 function isOnItsWay({ now, settings }: PaxosNode, { value, sentAt }: Proposal): boolean {
   return laneOf(value) === 'bulk' && now - sentAt < settings.electionTimeout;
 }
@@ -130,8 +132,8 @@ function refusalOf(node: PaxosNode, leading: Leading, wish: { readonly value: Ui
 }
 
 /**
- * Another node's proposal, for the leader of the very ballot that it was meant for. If this is not that leader (any
- * more), silence: an earlier copy may have been accepted, so no refusal could be believed.
+ * Handles a forwarded proposal. A node that no longer leads the proposal's ballot does not reply: it may have accepted
+ * an earlier copy, so a rejection could be wrong.
  */
 export function onForward(node: PaxosNode, from: NodeId, m: ForwardMessage): void {
   const { leading } = node;
@@ -178,7 +180,7 @@ function forget(node: PaxosNode, proposal: Proposal): void {
   else node.retries.delete(nameOf(proposal));
 }
 
-/** Open proposals of this operation; none for session 0. */
+/** Returns the serial numbers of the operation's pending proposals. Always empty for session 0. */
 function serialsOf(node: PaxosNode, wish: OperationName): readonly number[] {
   return node.retries.get(nameOf(wish)) ?? [];
 }
@@ -192,14 +194,14 @@ export function leaderOf(node: PaxosNode): NodeId | null {
   return node.following?.pid ?? null;
 }
 
-/** An entry was decided; if it is ours, its ticket has its answer. */
+/** Resolves the ticket of a decided entry, if this node proposed it. */
 export function resolveDecided(node: PaxosNode, entry: Entry, index: number): void {
   if (entry.proposer !== node.self || entry.boot !== node.boot) return;
   const proposal = node.proposals.get(entry.serial);
   if (proposal !== undefined) settle(node, proposal, index);
 }
 
-/** The operation was decided; every proposal here that is a try of it has its answer, whoever's try it was that was taken. */
+/** Resolves all local proposals of a decided operation, whichever node's attempt was decided. */
 export function resolveRetries(node: PaxosNode, operation: OperationName, index: number): void {
   for (const serial of serialsOf(node, operation)) settle(node, node.proposals.get(serial)!, index);
 }
@@ -215,9 +217,8 @@ function commit(node: PaxosNode, { ticket }: Pick<Proposal, 'ticket'>, index: nu
 }
 
 /**
- * A write quorum has accepted the initial log of `ballot`, and all of it was delivered here. What was meant for a lower
- * ballot and is not in it can never be decided: every higher ballot takes over that log or one that continues it. So it
- * is safe to ask the new leader, without risking it twice.
+ * Resubmits proposals from lower ballots once the initial log of `ballot` is decided and delivered. Every higher ballot
+ * extends that log, so a proposal that is missing from it can never be decided, and this creates no duplicate.
  */
 export function requeueSuperseded(node: PaxosNode, ballot: Ballot): void {
   for (const proposal of node.proposals.values()) {
@@ -229,8 +230,8 @@ export function requeueSuperseded(node: PaxosNode, ballot: Ballot): void {
 }
 
 /**
- * A snapshot replaced entries that nobody here saw. It tells of operations with a session; of the others that a leader
- * was asked for, it cannot be known whether they were among them.
+ * Resolves proposals after a snapshot was installed. Those in its session table are committed. Other submitted
+ * proposals may or may not be included, so they end as `unknown`.
  */
 export function resolveCovered(node: PaxosNode): void {
   for (const proposal of node.proposals.values()) {
@@ -242,12 +243,12 @@ export function resolveCovered(node: PaxosNode): void {
   }
 }
 
-/** The epoch is over; nothing that is not decided by now ever will be. */
+/** Rejects pending proposals at the end of the epoch, when they can no longer be decided. */
 export function rejectSealed(node: PaxosNode): void {
   for (const proposal of node.proposals.values()) end(node, proposal, 'sealed');
 }
 
-/** Proposals are kept in the order of their deadlines. */
+/** Times out overdue proposals. They are stored in deadline order. */
 export function expireProposals(node: PaxosNode): void {
   for (const proposal of node.proposals.values()) {
     if (proposal.deadline > node.now) return;

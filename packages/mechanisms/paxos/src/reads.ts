@@ -5,20 +5,22 @@ import type { Message } from './messages.ts';
 import { send, type PaxosNode } from './node.ts';
 import { leaderOf } from './proposals.ts';
 
-/** A linearizable read of this node's client. */
+/** A linearizable read from a client of this node. */
 export interface PendingRead {
   readonly ticket: Ticket;
   readonly deadline: Micros;
-  /** Log index that must be applied before the answer; null until a leader has confirmed one. */
+  /** The read index, which must be applied before replying; null until a leader has confirmed it. */
   index: number | null;
 }
 
-/** A read that this leader is confirming. */
+/** A read that the leader is confirming. */
 export interface LeaderRead {
   readonly origin: NodeId;
   readonly boot: number;
   readonly id: number;
-  /** What was decided, or may have been, when it was taken in; and the round that proves that nobody led in between. */
+  /**
+   * The highest possibly decided index when the read arrived, and the round that confirms leadership after that point.
+   */
   taken: { readonly index: number; readonly round: number } | null;
 }
 
@@ -42,7 +44,7 @@ export function onRead(node: PaxosNode, input: Extract<Input<'total-order'>, { t
   }
 }
 
-/** The application reads its own state once it has applied this position. */
+/** Resolves a read with a position. The application reads its own state after applying that position. */
 function answer(node: PaxosNode, ticket: Ticket): void {
   const index = decisionsOf(node);
   const position = { class: 'total-order', epoch: node.epoch, index } as const;
@@ -55,7 +57,7 @@ function ask(node: PaxosNode, id: number): void {
   else if (following !== null) send(node, following.pid, { type: 'read', ballot: following, boot, id }, 'boot');
 }
 
-/** Reads may be asked again, of anybody: each answer is as good as the first. */
+/** Resends unconfirmed reads to the current leader. This is safe because any confirmed read index is valid. */
 export function askAgain(node: PaxosNode): void {
   for (const [id, read] of node.reads) if (read.index === null) ask(node, id);
 }
@@ -76,8 +78,8 @@ function take(leading: Leading, origin: NodeId, boot: number, id: number): void 
 }
 
 /**
- * Gives new reads an index and starts a round to prove that no higher ballot was at work before it. All of the initial
- * log may have been decided (and acknowledged) by an earlier leader, so a read waits for it too.
+ * Assigns a read index to new reads and starts a round to confirm that no higher ballot has taken over. The index
+ * covers the whole initial log, because an earlier leader may have decided and acknowledged all of it.
  */
 export function startRound(node: PaxosNode): void {
   const { leading } = node;
@@ -95,7 +97,7 @@ export function startRound(node: PaxosNode): void {
   send(node, 'all', { type: 'confirm', ballot: leading.ballot, round: leading.round }, 'none');
 }
 
-/** An acceptor of this ballot says so: it has promised no higher one. */
+/** Confirms to the leader that this acceptor has promised no higher ballot. */
 export function onConfirm(node: PaxosNode, from: NodeId, m: Extract<Message, { type: 'confirm' }>): void {
   send(node, from, { type: 'confirmed', ballot: m.ballot, round: m.round }, 'acceptor');
 }
@@ -106,8 +108,9 @@ export function onConfirmed(node: PaxosNode, from: NodeId, m: Extract<Message, {
 }
 
 /**
- * Answers the reads whose round a write quorum has answered: it meets every read quorum, so no higher ballot had one. A
- * sealed leader answers none: the next epoch may have written.
+ * Replies to reads whose round a write quorum has acknowledged. It intersects every read quorum, so no higher ballot
+ * has completed its prepare phase. After the epoch is sealed, all reads are rejected, because the next epoch may have
+ * accepted writes.
  */
 export function confirmReads(node: PaxosNode): void {
   const { leading } = node;
@@ -123,7 +126,7 @@ export function confirmReads(node: PaxosNode): void {
   }
 }
 
-/** Repeats the last round for those that have not answered it. */
+/** Resends the latest confirmation round to acceptors that have not acknowledged it. */
 export function repeatRound(node: PaxosNode): void {
   const { leading } = node;
   if (leading === null || leading.reads.size === 0 || leading.round === 0) return;
@@ -153,8 +156,8 @@ function confirmed(node: PaxosNode, id: number, index: number | null): void {
 }
 
 /**
- * Resolves the reads whose index has been delivered here. One that had to wait for the stop-sign gets no answer: an earlier leader may
- * have decided it long ago, and the next epoch has written since.
+ * Resolves the reads whose read index has been delivered locally. A read whose index is the stop sign is rejected,
+ * because an earlier leader may have decided it long ago and the next epoch may have accepted writes since.
  */
 export function answerReads(node: PaxosNode): void {
   for (const [id, read] of node.reads) {
@@ -165,7 +168,7 @@ export function answerReads(node: PaxosNode): void {
   }
 }
 
-/** Kept in the order of their deadlines. A read has no effect, so giving it up is always honest. */
+/** Rejects overdue reads, which is always safe because reads have no effect. They are stored in deadline order. */
 export function expireReads(node: PaxosNode): void {
   for (const [id, read] of node.reads) {
     if (read.deadline > node.now) return;

@@ -4,30 +4,30 @@ import { NO_BALLOT, readBallot, writeBallot, type Ballot } from './ballot.ts';
 import { readEntry, type Entry } from './entry.ts';
 import { LOG_PREFIX, logKey, SequenceLog } from './log.ts';
 
-/** Everything up to `index`, as it lies on disk and travels: see `SnapshotContent`. */
+/** A snapshot of the log up to `index`. `payload` is an encoded `SnapshotContent`, as stored and sent. */
 export interface Snapshot {
   readonly index: number;
   readonly payload: Uint8Array;
 }
 
-/** Which operations are known to have been decided by then, and the application's state. */
+/** A decoded snapshot payload: the client sessions for deduplication and the application state. */
 export interface SnapshotContent {
   readonly sessions: Sessions;
   readonly state: Uint8Array;
 }
 
-/** What an acceptor must not forget. */
+/** An acceptor's persistent state. */
 export interface Acceptor {
-  /** It takes part in no lower ballot any more. */
+  /** The highest ballot promised. Lower ballots are rejected. */
   readonly promise: Ballot;
-  /** The ballot in which its log was accepted. */
+  /** The ballot in which the log was accepted. */
   readonly accepted: Ballot;
-  /** Entries up to here are decided. */
+  /** Entries up to this index are decided. */
   readonly decided: number;
 }
 
 export interface Restored extends Acceptor {
-  /** Incarnations so far. */
+  /** Number of previous incarnations. */
   readonly boot: number;
   readonly snapshot: Snapshot;
   readonly sessions: Sessions;
@@ -59,7 +59,7 @@ export function encodePayload(sessions: Sessions, index: number, state: Uint8Arr
   return new ByteWriter(head.length + state.length).raw(head.finish()).raw(state).finish();
 }
 
-/** Null for what no member has sent. */
+/** Returns null if the payload is malformed. */
 export function decodePayload(payload: Uint8Array): SnapshotContent | null {
   const reader = new ByteReader(payload);
   const sessions = Sessions.read(reader);
@@ -67,7 +67,10 @@ export function decodePayload(payload: Uint8Array): SnapshotContent | null {
   return reader.done() ? { sessions, state } : null;
 }
 
-/** Reads an image back. Throws RangeError for one that this mechanism cannot have written: going on could break a promise. */
+/**
+ * Restores a node's persistent state.
+ * @throws RangeError if the image is corrupt or belongs to another mechanism. Running from it could break a promise.
+ */
 export function restore(image: DurableImage): Restored {
   const acceptor = parse(image, 'acceptor', NEW, (reader) => ({
     promise: readBallot(reader),
@@ -84,7 +87,7 @@ export function restore(image: DurableImage): Restored {
   const content = snapshot.index === 0 ? { sessions: new Sessions() } : decodePayload(snapshot.payload);
   const ordered = base <= snapshot.index && snapshot.index <= acceptor.decided && acceptor.decided <= log.length;
   if (content === null || !ordered)
-    throw new RangeError('paxos: log, snapshot and decided index of the durable image contradict each other');
+    throw new RangeError('paxos: the stored log, snapshot and decided index are inconsistent');
   return { ...acceptor, boot, snapshot, sessions: content.sessions, log };
 }
 
@@ -93,7 +96,8 @@ function restoreEntries(image: DurableImage, base: number): Entry[] {
   for (const key of image.keys()) {
     if (!key.startsWith(LOG_PREFIX)) continue;
     const index = base + entries.length + 1;
-    if (key !== logKey(index)) throw new RangeError(`paxos: the durable image has ${key} where entry ${index} must be`);
+    if (key !== logKey(index))
+      throw new RangeError(`paxos: the stored log has key "${key}" where entry ${index} was expected`);
     entries.push(parse<Entry | null>(image, key, null, readEntry)!);
   }
   return entries;
@@ -104,6 +108,6 @@ function parse<T>(image: DurableImage, key: string, absent: T, read: (reader: By
   if (bytes === undefined) return absent;
   const reader = new ByteReader(bytes);
   const value = read(reader);
-  if (!reader.done()) throw new RangeError(`paxos: ${key} of the durable image is damaged`);
+  if (!reader.done()) throw new RangeError(`paxos: the stored record "${key}" is damaged`);
   return value;
 }

@@ -11,16 +11,16 @@ import { resolveCovered } from './proposals.ts';
 import { decodePayload, encodePayload, type Snapshot } from './storage.ts';
 
 /**
- * The initial log of a ballot on its way in: a leader fetches the log that it takes over, an acceptor fetches the
- * leader's. It is gathered in memory and becomes the log in one step, when it is complete.
+ * A download of a ballot's initial log: a leader fetches the log it adopts, and an acceptor fetches the leader's. The
+ * entries are buffered in memory and installed atomically when complete.
  */
 export interface Pull {
   readonly peer: NodeId;
   readonly ballot: Ballot;
-  /** The own log is right up to here; what follows is replaced. */
+  /** The local log is kept up to this index and replaced after it. */
   readonly from: number;
   readonly to: number;
-  /** Replaces also what comes before, where the peer has trimmed its log. */
+  /** Set if the peer has trimmed its log. The snapshot then replaces the local prefix too. */
   snapshot: Snapshot | null;
   incoming: { readonly index: number; readonly total: number; received: number; readonly chunks: Uint8Array[] } | null;
   readonly entries: Entry[];
@@ -28,7 +28,10 @@ export interface Pull {
   askedAt: Micros;
 }
 
-/** `known`: the first entries after `from`, if they are here already. */
+/**
+ * Starts a download.
+ * @param known The first entries after `from`, if they have already arrived.
+ */
 export function startPull(
   node: PaxosNode,
   wanted: Pick<Pull, 'peer' | 'ballot' | 'from' | 'to'>,
@@ -63,8 +66,8 @@ function request(node: PaxosNode, pull: Pull): void {
 }
 
 /**
- * Repeats the last request, but not while the answer may be on its way over a slow link. For a leader all wait, so it asks sooner, and does
- * without a source that stays silent, if enough others have promised.
+ * Repeats the last fetch after a timeout that allows for slow links. A leader blocks the whole cluster, so it retries
+ * sooner. If its source stays silent, it drops that promise and adopts a log from the remaining ones.
  */
 export function retryPull(node: PaxosNode): void {
   const { pull, leading } = node;
@@ -79,10 +82,13 @@ export function retryPull(node: PaxosNode): void {
   }
 }
 
-/** Election timeouts that others have for the next fetch, and after the last one for the entries that were written meanwhile. */
+/**
+ * Number of election timeouts for which the log is retained for a peer that is fetching a snapshot, or the entries
+ * after it, and makes no progress.
+ */
 const PATIENCE = 10;
 
-/** Serves only within a ballot that both take part in: then the log here does not change but by growing. */
+/** Serves a fetch in the promised ballot only, because within that ballot the local log only grows. */
 export function onFetch(node: PaxosNode, from: NodeId, m: FetchMessage): void {
   const { log, settings, promise } = node;
   if (!sameBallot(m.ballot, promise)) return;
@@ -99,7 +105,10 @@ export function onFetch(node: PaxosNode, from: NodeId, m: FetchMessage): void {
   send(node, from, { type: 'snapshot', ballot: promise, index, total: payload.length, offset, bytes }, 'none', 'bulk');
 }
 
-/** Whoever has a part of one is given the rest of it, and others the same: with each newer one it would begin anew. */
+/**
+ * Chooses the snapshot to serve. It stays the same during a download, which would otherwise restart at every
+ * compaction.
+ */
 function snapshotFor(node: PaxosNode, asked: FetchMessage): Snapshot {
   const { served, log, now, settings } = node;
   const index = served?.snapshot.index ?? 0;
@@ -109,7 +118,7 @@ function snapshotFor(node: PaxosNode, asked: FetchMessage): Snapshot {
   return node.served!.snapshot;
 }
 
-/** Who has the state still needs what was written meanwhile: for as long as it gets on, however slowly. */
+/** Extends log retention while an acceptor that installed a snapshot keeps making progress, however slowly. */
 export function keepLogFor(node: PaxosNode, { acked, ackedAtTick }: Acceptance): void {
   if (node.now >= node.keepsLogUntil || acked <= ackedAtTick || acked >= node.snapshot.index) return;
   node.keepsLogUntil = node.now + PATIENCE * node.settings.electionTimeout;
@@ -166,7 +175,7 @@ function complete(node: PaxosNode, pull: Pull): void {
   else replyAccepted(node, pull.peer, false);
 }
 
-/** The initial log of a new ballot: what the own log had beyond `from` gives way. */
+/** Installs the initial log of a new ballot, replacing the local entries after `from`. */
 function replace(node: PaxosNode, pull: Pull): void {
   if (pull.snapshot === null) node.log.truncate(pull.from);
   else install(node, pull.snapshot);
@@ -175,7 +184,7 @@ function replace(node: PaxosNode, pull: Pull): void {
   node.acceptorDirty = true;
 }
 
-/** The same ballot's log, of which more may have come in meanwhile: nothing is given up. */
+/** Extends a log of the same ballot. Entries that arrived during the download are kept. */
 function catchUp(node: PaxosNode, pull: Pull): void {
   if (pull.snapshot !== null && pull.snapshot.index > node.log.length) install(node, pull.snapshot);
   const start = pull.snapshot?.index ?? pull.from;
@@ -194,8 +203,8 @@ function install(node: PaxosNode, snapshot: Snapshot): void {
 }
 
 /**
- * The application's state up to decision `index` is `state`: the log before it may go. Not for a state that others do not take: whoever
- * lacks what it stands for would lack it for ever, and a leader has to have all.
+ * Snapshots `state`, the application state at decision `index`, and trims the log. If the snapshot exceeds
+ * `maxSnapshotBytes`, the log is kept: peers would reject the snapshot and could never catch up or lead.
  */
 export function compact(node: PaxosNode, index: number, state: Uint8Array): void {
   if (index <= node.snapshot.index || index > node.delivered || node.log.at(index)?.kind !== 'append') return;
