@@ -634,7 +634,7 @@ describe('the wire, the disk, the configuration', () => {
       raise: false,
     });
     expect(describeMessage(bytes)).toBe('paxos nack epoch=1 ballot=1.a promised=2.b raise=false');
-    expect(describeMessage(new Uint8Array([1]))).toContain('no message');
+    expect(describeMessage(new Uint8Array([1]))).toContain('malformed message');
   });
 
   test('a damaged image is refused', () => {
@@ -648,10 +648,10 @@ describe('the wire, the disk, the configuration', () => {
       applied: 0,
     };
     const ballot = { n: 1, pid: 'a' };
-    expect(() => plugin.create(init, imageOf(ballot, ballot, ['x'], 2))).toThrow(/contradict/);
+    expect(() => plugin.create(init, imageOf(ballot, ballot, ['x'], 2))).toThrow(/inconsistent/);
     const holed = imageOf(ballot, ballot, ['x', 'y']);
     holed.delete(logKey(1));
-    expect(() => plugin.create(init, holed)).toThrow(/must be/);
+    expect(() => plugin.create(init, holed)).toThrow(/was expected/);
   });
 
   test.each([

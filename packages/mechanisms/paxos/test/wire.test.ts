@@ -112,6 +112,8 @@ describe('quorums (Flexible Paxos)', () => {
         }
       }
     }
-    expect(plugin.validateConfig({ readQuorum: 2, writeQuorum: 2 }, 4)[0]!.reason).toContain('Flexible Paxos');
+    expect(plugin.validateConfig({ readQuorum: 2, writeQuorum: 2 }, 4)[0]!.reason).toContain(
+      'must intersect every write quorum',
+    );
   });
 });

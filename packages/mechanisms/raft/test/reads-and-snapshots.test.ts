@@ -436,7 +436,7 @@ describe('the wire and the disk', () => {
   test('messages are described in one line, garbage too', () => {
     const bytes = encodeMessage(1, { type: 'vote', pre: true, transfer: false, term: 4, lastIndex: 2, lastTerm: 3 });
     expect(describeMessage(bytes)).toBe('raft vote epoch=1 term=4 pre=true transfer=false lastIndex=2 lastTerm=3');
-    expect(describeMessage(new Uint8Array([9, 9, 9]))).toContain('no message');
+    expect(describeMessage(new Uint8Array([9, 9, 9]))).toContain('malformed message');
   });
 
   test('a damaged image is refused, not guessed at', () => {
@@ -453,9 +453,9 @@ describe('the wire and the disk', () => {
       config: {},
       applied: 0,
     };
-    expect(() => plugin.create(init, new Map([...disk].filter(([key]) => key !== 'hard')))).toThrow(/contradict/);
+    expect(() => plugin.create(init, new Map([...disk].filter(([key]) => key !== 'hard')))).toThrow(/inconsistent/);
     const first = [...disk.keys()].filter((key) => key.startsWith('log/')).sort()[0]!;
-    expect(() => plugin.create(init, new Map([...disk].filter(([key]) => key !== first)))).toThrow(/must be/);
+    expect(() => plugin.create(init, new Map([...disk].filter(([key]) => key !== first)))).toThrow(/was expected/);
     expect(() => plugin.create(init, new Map([...disk, ['hard', new Uint8Array([1])]]))).toThrow(/damaged/);
   });
 });
