@@ -3,8 +3,8 @@ import { compareBallots, sameBallot, type Ballot } from './ballot.ts';
 import { stepDown } from './election.ts';
 import type { AcceptMessage, DecideMessage, SyncMessage } from './messages.ts';
 import { decide, promiseTo, send, type PaxosNode } from './node.ts';
-import { placeQueued } from './proposals.ts';
-import { askAgain } from './reads.ts';
+import { submitQueued } from './proposals.ts';
+import { resendReads } from './reads.ts';
 import { startPull } from './transfer.ts';
 
 /**
@@ -12,7 +12,7 @@ import { startPull } from './transfer.ts';
  */
 export function onPrepare(node: PaxosNode, from: NodeId, ballot: Ballot): void {
   if (ballot.pid !== from || compareBallots(ballot, node.promise) < 0) {
-    refuse(node, from, ballot);
+    sendNack(node, from, ballot);
     return;
   }
   if (!sameBallot(ballot, node.promise)) {
@@ -26,9 +26,9 @@ export function onPrepare(node: PaxosNode, from: NodeId, ballot: Ballot): void {
 }
 
 /** Returns whether `from` leads the promised ballot, and follows it if so. The leader of a lower ballot gets a nack. */
-export function belongs(node: PaxosNode, from: NodeId, ballot: Ballot): boolean {
+export function acceptLeader(node: PaxosNode, from: NodeId, ballot: Ballot): boolean {
   if (ballot.pid !== from || !sameBallot(ballot, node.promise)) {
-    refuse(node, from, ballot);
+    sendNack(node, from, ballot);
     return false;
   }
   follow(node, ballot);
@@ -38,15 +38,15 @@ export function belongs(node: PaxosNode, from: NodeId, ballot: Ballot): boolean 
 function follow(node: PaxosNode, ballot: Ballot): void {
   if (node.following !== null && sameBallot(node.following, ballot)) return;
   node.following = ballot;
-  placeQueued(node);
-  askAgain(node);
+  submitQueued(node);
+  resendReads(node);
 }
 
 /**
  * Nacks a ballot lower than the promised one. If that lower ballot is still the elected leader a full election round
  * after the promise, the promised leader has failed, so the nack asks the sender to raise its ballot.
  */
-function refuse(node: PaxosNode, to: NodeId, ballot: Ballot): void {
+function sendNack(node: PaxosNode, to: NodeId, ballot: Ballot): void {
   if (compareBallots(ballot, node.promise) >= 0) {
     node.dropped++;
     return;

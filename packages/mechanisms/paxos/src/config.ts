@@ -28,18 +28,18 @@ interface Range {
 const KIB = 1024;
 const MIB = 1024 * KIB;
 /** Marks an unset quorum size, which is derived from the cluster size so that the two quorums intersect. */
-const BY_SIZE = 0;
+const UNSET = 0;
 
 const RANGES: Readonly<Record<string, Range>> = {
   readQuorum: {
-    byDefault: BY_SIZE,
+    byDefault: UNSET,
     low: 1,
     high: 1024,
     reason:
       'this many members must promise a ballot; the default is a majority, or the smallest size that intersects writeQuorum',
   },
   writeQuorum: {
-    byDefault: BY_SIZE,
+    byDefault: UNSET,
     low: 1,
     high: 1024,
     reason:
@@ -122,10 +122,10 @@ export function validateConfig(config: Readonly<Record<string, unknown>>, nodes:
   }
   if (!Number.isInteger(nodes) || nodes < 1)
     problems.push({ key: 'nodes', allowed: 'at least 1', reason: 'a cluster needs at least one acceptor' });
-  return problems.length > 0 ? problems : validateTogether(readSettings(config, nodes), nodes);
+  return problems.length > 0 ? problems : validateCombination(readSettings(config, nodes), nodes);
 }
 
-function validateTogether(settings: Settings, nodes: number): readonly ConfigProblem[] {
+function validateCombination(settings: Settings, nodes: number): readonly ConfigProblem[] {
   const problems: ConfigProblem[] = [];
   const { readQuorum, writeQuorum } = settings;
   for (const [key, size] of Object.entries({ readQuorum, writeQuorum }))
@@ -150,8 +150,8 @@ function validateTogether(settings: Settings, nodes: number): readonly ConfigPro
 export function readSettings(config: Readonly<Record<string, unknown>>, nodes: number): Settings {
   const value = (key: string): number => (config[key] as number | undefined) ?? RANGES[key]!.byDefault;
   const quorum = (key: string, other: string): number => {
-    if (value(key) !== BY_SIZE) return value(key);
-    return value(other) === BY_SIZE ? Math.floor(nodes / 2) + 1 : Math.max(1, nodes + 1 - value(other));
+    if (value(key) !== UNSET) return value(key);
+    return value(other) === UNSET ? Math.floor(nodes / 2) + 1 : Math.max(1, nodes + 1 - value(other));
   };
   return {
     readQuorum: quorum('readQuorum', 'writeQuorum'),

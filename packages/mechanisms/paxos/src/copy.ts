@@ -1,5 +1,5 @@
 import type { PlainData, StateWriter } from '@hypersync/consensus-kit';
-import type { Leading } from './leader.ts';
+import type { LeaderState } from './leader.ts';
 import type { PaxosNode } from './node.ts';
 
 /** Deep-copies a node between steps. Entries, snapshots and byte arrays are immutable, so they are shared. */
@@ -11,7 +11,7 @@ export function cloneNode(node: PaxosNode): PaxosNode {
     log: node.log.clone(),
     sessions: node.sessions.clone(),
     election: { ...node.election, replies: new Map(node.election.replies) },
-    leading: node.leading && cloneLeading(node.leading),
+    leading: node.leading && cloneLeaderState(node.leading),
     pull: pull && {
       ...pull,
       incoming: pull.incoming && { ...pull.incoming, chunks: pull.incoming.chunks.slice() },
@@ -25,12 +25,12 @@ export function cloneNode(node: PaxosNode): PaxosNode {
   };
 }
 
-function cloneLeading(leading: Leading): Leading {
+function cloneLeaderState(leading: LeaderState): LeaderState {
   return {
     ...leading,
     promises: new Map(leading.promises),
     undelivered: new Set(leading.undelivered),
-    acceptors: new Map([...leading.acceptors].map(([peer, acceptance]) => [peer, { ...acceptance }])),
+    acceptors: new Map([...leading.acceptors].map(([peer, progress]) => [peer, { ...progress }])),
     reads: new Map([...leading.reads].map(([name, read]) => [name, { ...read }])),
     seen: new Map([...leading.seen].map(([peer, seen]) => [peer, { ...seen, answers: new Map(seen.answers) }])),
   };

@@ -1,4 +1,4 @@
-import { decodeStopSign, nameOf, type Entry } from './entry.ts';
+import { decodeStopSign, operationKey, type Entry } from './entry.ts';
 import type { PaxosNode } from './node.ts';
 import { rejectSealed, requeueSuperseded, resolveDecided, resolveRetries } from './proposals.ts';
 import { decodePayload } from './storage.ts';
@@ -13,7 +13,7 @@ export function deliver(node: PaxosNode): void {
     const index = ++node.delivered;
     const entry = node.log.at(index)!;
     if (entry.kind === 'stop') seal(node, entry, index);
-    else present(node, entry, index);
+    else deliverEntry(node, entry, index);
   }
   const { opened } = node;
   if (opened === null || node.delivered < opened.initial) return;
@@ -21,12 +21,12 @@ export function deliver(node: PaxosNode): void {
   requeueSuperseded(node, opened.ballot);
 }
 
-function present(node: PaxosNode, entry: Entry, index: number): void {
+function deliverEntry(node: PaxosNode, entry: Entry, index: number): void {
   const { proposer, session, sequence, value } = entry;
   if (session === 0) resolveDecided(node, entry, index);
   else {
     node.sessions.remember(session, sequence, index);
-    node.leading?.undelivered.delete(nameOf(entry));
+    node.leading?.undelivered.delete(operationKey(entry));
     resolveRetries(node, entry, index);
   }
   if (index <= node.applied) return;

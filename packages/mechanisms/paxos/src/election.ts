@@ -1,6 +1,6 @@
 import { SUSPECT_PHI, type Micros, type NodeId } from '@hypersync/interface';
 import { compareBallots, NO_BALLOT, sameBallot, type Ballot } from './ballot.ts';
-import { acceptanceIn, lead, lose } from './leader.ts';
+import { progressOf, lead, awaitNewPromise } from './leader.ts';
 import type { ElectionMessage, NackMessage } from './messages.ts';
 import { send, type PaxosNode } from './node.ts';
 
@@ -75,13 +75,13 @@ function checkLeader(node: PaxosNode): void {
   for (const { ballot, connected } of election.replies.values())
     if (connected && compareBallots(ballot, highest) > 0) highest = ballot;
   const order = compareBallots(highest, election.leader);
-  if (order < 0) succeed(election);
+  if (order < 0) replaceLeader(election);
   else if (order > 0) elect(node, highest);
-  else if (highest.pid === node.self && isOutbidByTheDead(node)) outbid(node, node.promise);
+  else if (highest.pid === node.self && isPreemptedByFailedLeader(node)) leadAbove(node, node.promise);
 }
 
 /** Raises this node's ballot after the leader failed. The next round ends as soon as the same number of peers reply. */
-function succeed(election: Election): void {
+function replaceLeader(election: Election): void {
   raiseAbove(election, election.leader);
   election.enough = election.replies.size;
 }
@@ -103,12 +103,12 @@ export function onSuspicion(node: PaxosNode, suspect: NodeId, phi: number): void
  * Returns whether this node, although elected, stepped down for a higher ballot whose owner has since failed. If the
  * owner had replied in the last full round, its ballot would have been elected.
  */
-function isOutbidByTheDead({ leading, election, promisedInRound }: PaxosNode): boolean {
+function isPreemptedByFailedLeader({ leading, election, promisedInRound }: PaxosNode): boolean {
   return leading === null && election.round >= promisedInRound + 2;
 }
 
 /** Starts leading a ballot higher than `ballot`. */
-function outbid(node: PaxosNode, ballot: Ballot): void {
+function leadAbove(node: PaxosNode, ballot: Ballot): void {
   const { election } = node;
   raiseAbove(election, ballot);
   election.leader = election.ballot;
@@ -127,7 +127,7 @@ function elect(node: PaxosNode, ballot: Ballot): void {
   } else if (compareBallots(ballot, node.promise) > 0) {
     lead(node, ballot);
   } else {
-    outbid(node, node.promise);
+    leadAbove(node, node.promise);
   }
 }
 
@@ -143,13 +143,13 @@ export function stepDown(node: PaxosNode): void {
  * Steps down because this node cannot fetch the log it needs. It stops advertising itself as quorum-connected, so the
  * other nodes raise their ballots.
  */
-export function giveWay(node: PaxosNode): void {
+export function declineLeadership(node: PaxosNode): void {
   node.election.fit = false;
   stepDown(node);
 }
 
 /** Resends unanswered heartbeats within the round, so that a lossy link is not mistaken for a failed one. */
-export function repeatHeartbeats(node: PaxosNode): void {
+export function resendHeartbeats(node: PaxosNode): void {
   const { round, replies } = node.election;
   for (const peer of node.peers) if (!replies.has(peer)) send(node, peer, { type: 'heartbeat', round }, 'none');
 }
@@ -171,8 +171,8 @@ export function onElectionMessage(node: PaxosNode, from: NodeId, m: ElectionMess
  * scenario).
  */
 export function onNack(node: PaxosNode, from: NodeId, m: NackMessage): void {
-  const acceptance = acceptanceIn(node, from, m.ballot);
-  if (acceptance === null || compareBallots(m.promised, m.ballot) <= 0) return;
-  lose(acceptance);
-  if (m.raise) outbid(node, m.promised);
+  const progress = progressOf(node, from, m.ballot);
+  if (progress === null || compareBallots(m.promised, m.ballot) <= 0) return;
+  awaitNewPromise(progress);
+  if (m.raise) leadAbove(node, m.promised);
 }

@@ -20,24 +20,24 @@ export interface Entry {
 }
 
 /** Identifies a client operation across retries. Operations of session 0 are not deduplicated. */
-export type OperationName = Pick<Entry, 'session' | 'sequence'>;
+export type OperationId = Pick<Entry, 'session' | 'sequence'>;
 
-export function nameOf({ session, sequence }: OperationName): string {
+export function operationKey({ session, sequence }: OperationId): string {
   return `${session}/${sequence}`;
 }
 
 export const MAX_VALUE = LIMITS.proposalBytes;
 export const MAX_ID = 64;
 /** Per-entry overhead in bytes: on the wire, and as measured in memory. */
-const SENT = 48;
-const HELD = 330;
+const WIRE_OVERHEAD = 48;
+const MEMORY_OVERHEAD = 330;
 
 export function sizeOfEntry(entry: Entry): number {
-  return entry.value.length + SENT;
+  return entry.value.length + WIRE_OVERHEAD;
 }
 
 export function memoryOfEntry(entry: Entry): number {
-  return entry.value.length + HELD;
+  return entry.value.length + MEMORY_OVERHEAD;
 }
 
 export function writeEntry(writer: ByteWriter, entry: Entry): void {

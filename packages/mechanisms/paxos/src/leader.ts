@@ -1,14 +1,14 @@
 import type { Micros, NodeId } from '@hypersync/interface';
 import { compareBallots, sameBallot, type Ballot } from './ballot.ts';
-import { nameOf, sizeOfEntry, type Entry, type OperationName } from './entry.ts';
+import { operationKey, sizeOfEntry, type Entry, type OperationId } from './entry.ts';
 import type { AcceptedMessage, PromiseMessage } from './messages.ts';
 import { decide, isAcceptorDurable, promiseTo, send, type PaxosNode } from './node.ts';
-import { placeQueued, type SeenForwards } from './proposals.ts';
-import { askAgain, type LeaderRead } from './reads.ts';
+import { submitQueued, type SeenForwards } from './proposals.ts';
+import { resendReads, type LeaderRead } from './reads.ts';
 import { keepLogFor, startPull } from './transfer.ts';
 
 /** The leader's replication state for one acceptor. */
-export interface Acceptance {
+export interface AcceptorProgress {
   /**
    * `promise`: awaiting its promise. `sync`: it is receiving the initial log. `accept`: entries are pipelined to it.
    */
@@ -29,13 +29,13 @@ export interface Acceptance {
 }
 
 /** The state of a leader in its ballot. It adopts a log in the prepare phase and extends it in the accept phase. */
-export interface Leading {
+export interface LeaderState {
   readonly ballot: Ballot;
   phase: 'prepare' | 'accept';
   readonly promises: Map<NodeId, PromiseMessage>;
   /** The adopted log: the ballot in which it was last accepted, and its length. */
   adopted: { readonly from: Ballot; readonly length: number };
-  readonly acceptors: Map<NodeId, Acceptance>;
+  readonly acceptors: Map<NodeId, AcceptorProgress>;
   /** Whether a write quorum has accepted the initial log. After that, lower ballots can decide nothing outside it. */
   opened: boolean;
   round: number;
@@ -48,7 +48,7 @@ export interface Leading {
   readonly undelivered: Set<string>;
 }
 
-function newAcceptance(): Acceptance {
+function newProgress(): AcceptorProgress {
   return {
     mode: 'promise',
     sync: null,
@@ -72,7 +72,7 @@ export function lead(node: PaxosNode, ballot: Ballot): void {
     phase: 'prepare',
     promises: new Map(),
     adopted: { from: node.accepted, length: 0 },
-    acceptors: new Map(node.peers.map((peer) => [peer, newAcceptance()])),
+    acceptors: new Map(node.peers.map((peer) => [peer, newProgress()])),
     opened: false,
     round: 0,
     reads: new Map(),
@@ -85,13 +85,13 @@ export function lead(node: PaxosNode, ballot: Ballot): void {
 }
 
 export function onPromise(node: PaxosNode, from: NodeId, m: PromiseMessage): void {
-  const acceptance = acceptanceIn(node, from, m.ballot);
-  if (acceptance === null || acceptance.mode !== 'promise') return;
+  const progress = progressOf(node, from, m.ballot);
+  if (progress === null || progress.mode !== 'promise') return;
   node.leading!.promises.set(from, m);
-  if (node.leading!.phase === 'accept') startSync(node, from, acceptance, m);
+  if (node.leading!.phase === 'accept') startSync(node, from, progress, m);
 }
 
-export function acceptanceIn(node: PaxosNode, from: NodeId, ballot: Ballot): Acceptance | null {
+export function progressOf(node: PaxosNode, from: NodeId, ballot: Ballot): AcceptorProgress | null {
   const { leading } = node;
   return leading !== null && sameBallot(leading.ballot, ballot) ? (leading.acceptors.get(from) ?? null) : null;
 }
@@ -123,7 +123,7 @@ export function tryAdopt(node: PaxosNode): void {
 }
 
 /** Accepts the complete initial log in this ballot and starts synchronizing every acceptor that has promised. */
-export function adopt(node: PaxosNode, leading: Leading): void {
+export function adopt(node: PaxosNode, leading: LeaderState): void {
   node.accepted = leading.ballot;
   node.acceptorDirty = true;
   leading.phase = 'accept';
@@ -131,33 +131,33 @@ export function adopt(node: PaxosNode, leading: Leading): void {
   for (let index = node.delivered + 1; index <= node.log.length; index++) {
     const entry = node.log.at(index);
     if (entry === undefined) continue;
-    note(leading, entry);
+    trackEntry(leading, entry);
     if (index > node.decided) leading.undecidedBytes += sizeOfEntry(entry);
   }
   if (node.sealedAt > 0) leading.stopInLog = true;
   for (const [peer, promise] of leading.promises) startSync(node, peer, leading.acceptors.get(peer)!, promise);
-  placeQueued(node);
-  askAgain(node);
+  submitQueued(node);
+  resendReads(node);
 }
 
 /**
  * Starts synchronizing an acceptor from the index up to which its log is known to match: its end if it was accepted in
  * this ballot or the adopted one, otherwise its decided index.
  */
-function startSync(node: PaxosNode, peer: NodeId, acceptance: Acceptance, promise: PromiseMessage): void {
+function startSync(node: PaxosNode, peer: NodeId, progress: AcceptorProgress, promise: PromiseMessage): void {
   const { ballot, adopted } = node.leading!;
   let from = Math.min(promise.decided, node.log.length);
   if (sameBallot(promise.accepted, ballot)) from = promise.length;
   else if (sameBallot(promise.accepted, adopted.from)) from = Math.min(promise.length, adopted.length);
-  acceptance.mode = 'sync';
-  acceptance.sync = { from, to: node.log.length };
-  sendSync(node, peer, acceptance, true);
+  progress.mode = 'sync';
+  progress.sync = { from, to: node.log.length };
+  sendSync(node, peer, progress, true);
 }
 
 /**
  * Sends AcceptSync. The first one carries as many entries as fit, usually all of them. The acceptor fetches the rest.
  */
-function sendSync(node: PaxosNode, peer: NodeId, { sync }: Acceptance, first: boolean): void {
+function sendSync(node: PaxosNode, peer: NodeId, { sync }: AcceptorProgress, first: boolean): void {
   const { from, to } = sync!;
   const { ballot } = node.leading!;
   const entries = first && from >= node.log.base ? node.log.slice(from, to, node.settings.maxAcceptBytes) : [];
@@ -169,50 +169,51 @@ export function appendOwn(node: PaxosNode, entry: Entry): void {
   const leading = node.leading!;
   node.log.append([entry]);
   leading.undecidedBytes += sizeOfEntry(entry);
-  note(leading, entry);
+  trackEntry(leading, entry);
 }
 
-function note(leading: Leading, entry: Entry): void {
+function trackEntry(leading: LeaderState, entry: Entry): void {
   if (entry.kind === 'stop') leading.stopInLog = true;
-  if (entry.session !== 0) leading.undelivered.add(nameOf(entry));
+  if (entry.session !== 0) leading.undelivered.add(operationKey(entry));
 }
 
 /**
  * Returns whether the operation is already in the leader's log, in which case a retry is not appended. Leaders only
  * adopt whole logs and extend them, so no log contains an operation twice, and the log index equals the decision index.
  */
-export function holds(node: PaxosNode, leading: Leading, { session, sequence }: OperationName): boolean {
+export function hasOperation(node: PaxosNode, leading: LeaderState, { session, sequence }: OperationId): boolean {
   if (session === 0) return false;
   return (
-    leading.undelivered.has(nameOf({ session, sequence })) || node.sessions.find(session, sequence, node.delivered) > 0
+    leading.undelivered.has(operationKey({ session, sequence })) ||
+    node.sessions.find(session, sequence, node.delivered) > 0
   );
 }
 
 export function onAccepted(node: PaxosNode, from: NodeId, m: AcceptedMessage): void {
-  const acceptance = acceptanceIn(node, from, m.ballot);
-  if (acceptance === null) return;
+  const progress = progressOf(node, from, m.ballot);
+  if (progress === null) return;
   if (node.leading!.phase !== 'accept' || m.length > node.log.length) {
     node.dropped++;
     return;
   }
-  if (acceptance.mode !== 'accept') {
-    acceptance.mode = 'accept';
-    acceptance.sync = null;
-    acceptance.sent = m.length;
-    acceptance.inflightBytes = 0;
+  if (progress.mode !== 'accept') {
+    progress.mode = 'accept';
+    progress.sync = null;
+    progress.sent = m.length;
+    progress.inflightBytes = 0;
   }
-  acceptance.acked = Math.max(acceptance.acked, m.length);
-  acceptance.sent = Math.max(acceptance.sent, acceptance.acked);
-  if (acceptance.sent === acceptance.acked) acceptance.inflightBytes = 0;
-  if (m.gap && m.length === acceptance.acked) rewind(node, acceptance);
+  progress.acked = Math.max(progress.acked, m.length);
+  progress.sent = Math.max(progress.sent, progress.acked);
+  if (progress.sent === progress.acked) progress.inflightBytes = 0;
+  if (m.gap && m.length === progress.acked) rewind(node, progress);
 }
 
-function rewind({ now, settings }: PaxosNode, acceptance: Acceptance): void {
-  const { acked, rewound } = acceptance;
+function rewind({ now, settings }: PaxosNode, progress: AcceptorProgress): void {
+  const { acked, rewound } = progress;
   if (rewound !== null && rewound.length === acked && now - rewound.at < settings.electionTimeout) return;
-  acceptance.rewound = { length: acked, at: now };
-  acceptance.sent = acked;
-  acceptance.inflightBytes = 0;
+  progress.rewound = { length: acked, at: now };
+  progress.sent = acked;
+  progress.inflightBytes = 0;
 }
 
 /** Decides the longest prefix that a write quorum has durably accepted in this ballot. */
@@ -239,43 +240,43 @@ export function advanceDecided(node: PaxosNode): void {
 export function replicate(node: PaxosNode): void {
   const { leading } = node;
   if (leading === null || leading.phase !== 'accept') return;
-  for (const [peer, acceptance] of leading.acceptors) {
-    if (acceptance.mode !== 'accept') continue;
-    if (acceptance.sent < node.log.base) resync(node, peer, acceptance);
-    else pump(node, peer, acceptance);
-    const known = Math.min(acceptance.acked, node.decided);
-    if (known > acceptance.told) sendDecide(node, leading, peer, acceptance);
+  for (const [peer, progress] of leading.acceptors) {
+    if (progress.mode !== 'accept') continue;
+    if (progress.sent < node.log.base) resync(node, peer, progress);
+    else sendMissingEntries(node, peer, progress);
+    const known = Math.min(progress.acked, node.decided);
+    if (known > progress.told) sendDecide(node, leading, peer, progress);
   }
 }
 
 /** Resynchronizes an acceptor whose next entries have been trimmed. It will fetch a snapshot. */
-function resync(node: PaxosNode, peer: NodeId, acceptance: Acceptance): void {
-  acceptance.mode = 'sync';
-  acceptance.sync = { from: acceptance.acked, to: node.log.length };
-  sendSync(node, peer, acceptance, true);
+function resync(node: PaxosNode, peer: NodeId, progress: AcceptorProgress): void {
+  progress.mode = 'sync';
+  progress.sync = { from: progress.acked, to: node.log.length };
+  sendSync(node, peer, progress, true);
 }
 
-function pump(node: PaxosNode, peer: NodeId, acceptance: Acceptance): void {
+function sendMissingEntries(node: PaxosNode, peer: NodeId, progress: AcceptorProgress): void {
   const { maxAcceptBytes, maxInflightBytes } = node.settings;
-  while (acceptance.sent < node.log.length && acceptance.inflightBytes < maxInflightBytes)
-    sendAccept(node, peer, acceptance, node.log.slice(acceptance.sent, node.log.length, maxAcceptBytes));
+  while (progress.sent < node.log.length && progress.inflightBytes < maxInflightBytes)
+    sendAccept(node, peer, progress, node.log.slice(progress.sent, node.log.length, maxAcceptBytes));
 }
 
 /** Sends Accept. An empty one is a probe, and also uses the bulk lane so that it cannot overtake earlier entries. */
-function sendAccept(node: PaxosNode, peer: NodeId, acceptance: Acceptance, entries: readonly Entry[]): void {
+function sendAccept(node: PaxosNode, peer: NodeId, progress: AcceptorProgress, entries: readonly Entry[]): void {
   const { ballot } = node.leading!;
-  const from = acceptance.sent;
-  acceptance.sent += entries.length;
-  for (const entry of entries) acceptance.inflightBytes += sizeOfEntry(entry);
-  const decided = Math.min(node.decided, acceptance.sent);
-  acceptance.told = Math.max(acceptance.told, Math.min(decided, acceptance.acked));
+  const from = progress.sent;
+  progress.sent += entries.length;
+  for (const entry of entries) progress.inflightBytes += sizeOfEntry(entry);
+  const decided = Math.min(node.decided, progress.sent);
+  progress.told = Math.max(progress.told, Math.min(decided, progress.acked));
   send(node, peer, { type: 'accept', ballot, from, decided, entries }, 'acceptor', 'bulk');
 }
 
-function sendDecide(node: PaxosNode, leading: Leading, peer: NodeId, acceptance: Acceptance): void {
-  acceptance.told = Math.min(acceptance.acked, node.decided);
+function sendDecide(node: PaxosNode, leading: LeaderState, peer: NodeId, progress: AcceptorProgress): void {
+  progress.told = Math.min(progress.acked, node.decided);
   const { ballot, opened, adopted } = leading;
-  const message = { type: 'decide', ballot, decided: acceptance.told, initial: adopted.length, opened } as const;
+  const message = { type: 'decide', ballot, decided: progress.told, initial: adopted.length, opened } as const;
   send(node, peer, message, 'none');
 }
 
@@ -283,18 +284,18 @@ function sendDecide(node: PaxosNode, leading: Leading, peer: NodeId, acceptance:
  * Runs on every tick: resends unanswered Prepare and AcceptSync messages, announces the decided index and probes
  * stalled acceptors. Entries are resent only if the acceptor reports a gap, which avoids adding load to a slow link.
  */
-export function repeat(node: PaxosNode): void {
+export function leaderTick(node: PaxosNode): void {
   const { leading } = node;
   if (leading === null) return;
-  for (const [peer, acceptance] of leading.acceptors) {
-    if (acceptance.mode === 'promise') send(node, peer, { type: 'prepare', ballot: leading.ballot }, 'acceptor');
-    else if (acceptance.mode === 'sync') sendSync(node, peer, acceptance, false);
+  for (const [peer, progress] of leading.acceptors) {
+    if (progress.mode === 'promise') send(node, peer, { type: 'prepare', ballot: leading.ballot }, 'acceptor');
+    else if (progress.mode === 'sync') sendSync(node, peer, progress, false);
     else {
-      if (acceptance.sent > acceptance.acked && acceptance.acked === acceptance.ackedAtTick)
-        sendAccept(node, peer, acceptance, []);
-      keepLogFor(node, acceptance);
-      acceptance.ackedAtTick = acceptance.acked;
-      sendDecide(node, leading, peer, acceptance);
+      if (progress.sent > progress.acked && progress.acked === progress.ackedAtTick)
+        sendAccept(node, peer, progress, []);
+      keepLogFor(node, progress);
+      progress.ackedAtTick = progress.acked;
+      sendDecide(node, leading, peer, progress);
     }
   }
 }
@@ -307,7 +308,7 @@ export function isServing({ leading, election, settings }: PaxosNode): boolean {
 }
 
 /** Stops replicating to an acceptor that has promised a higher ballot. */
-export function lose(acceptance: Acceptance): void {
-  acceptance.mode = 'promise';
-  acceptance.sync = null;
+export function awaitNewPromise(progress: AcceptorProgress): void {
+  progress.mode = 'promise';
+  progress.sync = null;
 }

@@ -23,7 +23,7 @@ export class SequenceLog {
   /** Last index of the trimmed prefix that must still be deleted from disk; 0 if none. */
   #dropTo = 0;
   #durable: number;
-  readonly #flights: { readonly token: Token; index: number }[] = [];
+  readonly #pendingWrites: { readonly token: Token; index: number }[] = [];
 
   constructor(base: number, entries: readonly Entry[]) {
     this.#base = base;
@@ -64,7 +64,7 @@ export class SequenceLog {
     }
     // Writes still in flight contain the removed entries, so they must not mark the replacements as durable.
     this.#durable = Math.min(this.#durable, length);
-    for (const flight of this.#flights) flight.index = Math.min(flight.index, length);
+    for (const write of this.#pendingWrites) write.index = Math.min(write.index, length);
   }
 
   /** Returns up to `maxBytes` of the entries in (`from`, `to`]. The first entry is included whatever its size. */
@@ -104,7 +104,7 @@ export class SequenceLog {
     this.#eraseFrom = 1;
     this.#dropTo = 0;
     this.#durable = 0;
-    this.#flights.length = 0;
+    this.#pendingWrites.length = 0;
   }
 
   /** Adds the writes that bring the disk up to date. Pass the token of their persist effect to `inFlight`. */
@@ -124,12 +124,12 @@ export class SequenceLog {
 
   /** Records that all writes taken so far become durable with `token`. */
   inFlight(token: Token): void {
-    this.#flights.push({ token, index: this.#written });
+    this.#pendingWrites.push({ token, index: this.#written });
   }
 
   durable(token: Token): void {
-    while (this.#flights.length > 0 && this.#flights[0]!.token <= token)
-      this.#durable = Math.max(this.#durable, this.#flights.shift()!.index);
+    while (this.#pendingWrites.length > 0 && this.#pendingWrites[0]!.token <= token)
+      this.#durable = Math.max(this.#durable, this.#pendingWrites.shift()!.index);
   }
 
   clone(): SequenceLog {
@@ -138,13 +138,13 @@ export class SequenceLog {
     copy.#eraseFrom = this.#eraseFrom;
     copy.#dropTo = this.#dropTo;
     copy.#durable = this.#durable;
-    for (const flight of this.#flights) copy.#flights.push({ ...flight });
+    for (const write of this.#pendingWrites) copy.#pendingWrites.push({ ...write });
     return copy;
   }
 
   writeTo(state: StateWriter): void {
     state.data([this.#base, this.#written, this.#eraseFrom, this.#dropTo, this.#durable]);
     state.list(this.#entries, writeEntry);
-    state.list(this.#flights, (writer, flight) => void writer.varint(flight.token).varint(flight.index));
+    state.list(this.#pendingWrites, (writer, write) => void writer.varint(write.token).varint(write.index));
   }
 }

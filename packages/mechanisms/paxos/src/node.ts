@@ -13,7 +13,7 @@ import { EffectsBuilder, type Sessions } from '@hypersync/consensus-kit';
 import { sameBallot, type Ballot } from './ballot.ts';
 import { readSettings, type Settings } from './config.ts';
 import { initialElection, type Election } from './election.ts';
-import type { Leading } from './leader.ts';
+import type { LeaderState } from './leader.ts';
 import type { SequenceLog } from './log.ts';
 import { encodeMessage, type Message } from './messages.ts';
 import type { Proposal } from './proposals.ts';
@@ -62,7 +62,7 @@ export interface PaxosNode {
   opened: { readonly ballot: Ballot; readonly initial: number } | null;
 
   election: Election;
-  leading: Leading | null;
+  leading: LeaderState | null;
   pull: Pull | null;
   /** The snapshot that peers are fetching. It is served until `until`, even if a newer one exists. */
   served: { readonly snapshot: Snapshot; readonly until: Micros } | null;

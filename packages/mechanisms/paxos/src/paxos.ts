@@ -9,14 +9,14 @@ import type {
   Status,
 } from '@hypersync/interface';
 import { StateWriter } from '@hypersync/consensus-kit';
-import { belongs, onAccept, onDecide, onPrepare, onSync } from './acceptor.ts';
+import { acceptLeader, onAccept, onDecide, onPrepare, onSync } from './acceptor.ts';
 import type { Ballot } from './ballot.ts';
 import { cloneNode, writeNode } from './copy.ts';
 import { decisionsOf, deliver } from './delivery.ts';
 import { descriptor } from './descriptor.ts';
 import type { Entry } from './entry.ts';
-import { endRound, onElectionMessage, onNack, onSuspicion, repeatHeartbeats } from './election.ts';
-import { advanceDecided, isServing, onAccepted, onPromise, repeat, replicate, tryAdopt } from './leader.ts';
+import { endRound, onElectionMessage, onNack, onSuspicion, resendHeartbeats } from './election.ts';
+import { advanceDecided, isServing, onAccepted, onPromise, leaderTick, replicate, tryAdopt } from './leader.ts';
 import { decodeMessage, type BallotMessage } from './messages.ts';
 import { createNode, flush, type PaxosNode } from './node.ts';
 import {
@@ -30,7 +30,7 @@ import {
 } from './proposals.ts';
 import {
   answerReads,
-  askAgain,
+  resendReads,
   confirmReads,
   expireReads,
   hasUnconfirmed,
@@ -39,7 +39,7 @@ import {
   onRead,
   onReadReply,
   onReadRequest,
-  repeatRound,
+  resendRound,
   startRound,
 } from './reads.ts';
 import { compact, onFetch, onFetched, onSnapshotPart, retryPull } from './transfer.ts';
@@ -61,8 +61,8 @@ export class Paxos implements ConsensusMechanism<'total-order'> {
     const node = this.#node;
     node.now = now;
     for (const input of inputs) handle(node, input);
-    passTime(node);
-    settle(node);
+    fireTimers(node);
+    advance(node);
     flush(node);
     return node.fx.take();
   }
@@ -183,16 +183,16 @@ function onMessage(node: PaxosNode, from: NodeId, bytes: Uint8Array): void {
 function onBallotMessage(node: PaxosNode, from: NodeId, m: Exclude<BallotMessage, { type: 'prepare' }>): void {
   switch (m.type) {
     case 'sync':
-      if (belongs(node, from, m.ballot)) onSync(node, from, m);
+      if (acceptLeader(node, from, m.ballot)) onSync(node, from, m);
       return;
     case 'accept':
-      if (belongs(node, from, m.ballot)) onAccept(node, from, m);
+      if (acceptLeader(node, from, m.ballot)) onAccept(node, from, m);
       return;
     case 'decide':
-      if (belongs(node, from, m.ballot)) onDecide(node, m);
+      if (acceptLeader(node, from, m.ballot)) onDecide(node, m);
       return;
     case 'confirm':
-      if (belongs(node, from, m.ballot)) onConfirm(node, from, m);
+      if (acceptLeader(node, from, m.ballot)) onConfirm(node, from, m);
       return;
     case 'promise':
       onPromise(node, from, m);
@@ -230,18 +230,18 @@ function onBallotMessage(node: PaxosNode, from: NodeId, m: Exclude<BallotMessage
   }
 }
 
-function passTime(node: PaxosNode): void {
+function fireTimers(node: PaxosNode): void {
   if (node.now >= node.election.endsAt) endRound(node);
   expireProposals(node);
   expireReads(node);
   if (node.now < node.tickAt) return;
   node.tickAt = node.now + node.settings.heartbeatInterval;
-  repeatHeartbeats(node);
-  repeat(node);
+  resendHeartbeats(node);
+  leaderTick(node);
   retryPull(node);
   resendForwards(node);
-  askAgain(node);
-  repeatRound(node);
+  resendReads(node);
+  resendRound(node);
 }
 
 function needsTick(node: PaxosNode): boolean {
@@ -251,7 +251,7 @@ function needsTick(node: PaxosNode): boolean {
 }
 
 /** Finishes a step: advances the phase and the decided index, delivers entries, replicates and answers reads. */
-function settle(node: PaxosNode): void {
+function advance(node: PaxosNode): void {
   tryAdopt(node);
   advanceDecided(node);
   deliver(node);

@@ -1,7 +1,7 @@
 import type { Input, Lane, Micros, NodeId, RejectReason, Ticket } from '@hypersync/interface';
 import { compareBallots, sameBallot, type Ballot } from './ballot.ts';
-import { encodeStopSign, MAX_VALUE, nameOf, type Entry, type EntryKind, type OperationName } from './entry.ts';
-import { appendOwn, holds, type Leading } from './leader.ts';
+import { encodeStopSign, MAX_VALUE, operationKey, type Entry, type EntryKind, type OperationId } from './entry.ts';
+import { appendOwn, hasOperation, type LeaderState } from './leader.ts';
 import type { ForwardMessage, Message } from './messages.ts';
 import { send, type PaxosNode } from './node.ts';
 
@@ -55,28 +55,29 @@ function isCount(value: number): boolean {
   return Number.isSafeInteger(value) && value >= 0;
 }
 
-type Wish = Pick<Proposal, 'ticket' | 'kind' | 'session' | 'sequence' | 'value'>;
+type ClientRequest = Pick<Proposal, 'ticket' | 'kind' | 'session' | 'sequence' | 'value'>;
 
-function enqueue(node: PaxosNode, wish: Wish): void {
-  const earlier = node.sessions.find(wish.session, wish.sequence, node.delivered);
-  if (earlier > 0) return commit(node, wish, earlier);
-  if (node.sealedAt > 0) return node.fx.reject(wish.ticket, 'sealed');
-  if (node.proposals.size >= node.settings.maxPending) return node.fx.reject(wish.ticket, 'overloaded', leaderOf(node));
+function enqueue(node: PaxosNode, request: ClientRequest): void {
+  const earlier = node.sessions.find(request.session, request.sequence, node.delivered);
+  if (earlier > 0) return commit(node, request, earlier);
+  if (node.sealedAt > 0) return node.fx.reject(request.ticket, 'sealed');
+  if (node.proposals.size >= node.settings.maxPending)
+    return node.fx.reject(request.ticket, 'overloaded', leaderOf(node));
   const serial = node.nextSerial++;
   const deadline = node.now + node.settings.proposalTimeout;
-  const proposal: Proposal = { ...wish, serial, deadline, ballot: null, sentAt: 0 };
+  const proposal: Proposal = { ...request, serial, deadline, ballot: null, sentAt: 0 };
   node.proposals.set(serial, proposal);
-  if (wish.session !== 0) node.retries.set(nameOf(wish), [...serialsOf(node, wish), serial]);
-  place(node, proposal);
+  if (request.session !== 0) node.retries.set(operationKey(request), [...serialsOf(node, request), serial]);
+  submit(node, proposal);
 }
 
 /** Appends a proposal if this node leads, forwards it if a leader is known, and otherwise leaves it queued. */
-function place(node: PaxosNode, proposal: Proposal): void {
+function submit(node: PaxosNode, proposal: Proposal): void {
   const { leading, following } = node;
   if (leading !== null) {
     if (leading.phase === 'prepare') return;
-    const held = holds(node, leading, proposal);
-    const refusal = held ? null : refusalOf(node, leading, proposal);
+    const held = hasOperation(node, leading, proposal);
+    const refusal = held ? null : rejectionReason(node, leading, proposal);
     if (refusal !== null) {
       end(node, proposal, refusal);
       return;
@@ -102,8 +103,8 @@ function forward(node: PaxosNode, proposal: Proposal): void {
 }
 
 /** Submits the queued proposals. Called when a leader becomes available. */
-export function placeQueued(node: PaxosNode): void {
-  for (const proposal of node.proposals.values()) if (proposal.ballot === null) place(node, proposal);
+export function submitQueued(node: PaxosNode): void {
+  for (const proposal of node.proposals.values()) if (proposal.ballot === null) submit(node, proposal);
 }
 
 export function resendForwards(node: PaxosNode): void {
@@ -112,12 +113,12 @@ export function resendForwards(node: PaxosNode): void {
   for (const serial of node.unacked) {
     const proposal = node.proposals.get(serial)!;
     if (proposal.ballot === null || !sameBallot(proposal.ballot, following)) continue;
-    if (!isOnItsWay(node, proposal)) forward(node, proposal);
+    if (!mayBeInTransit(node, proposal)) forward(node, proposal);
   }
 }
 
 /** Returns whether a large proposal may still be in transit on a slow link. Small ones are cheap to resend. */
-function isOnItsWay({ now, settings }: PaxosNode, { value, sentAt }: Proposal): boolean {
+function mayBeInTransit({ now, settings }: PaxosNode, { value, sentAt }: Proposal): boolean {
   return laneOf(value) === 'bulk' && now - sentAt < settings.electionTimeout;
 }
 
@@ -125,9 +126,13 @@ function laneOf(value: Uint8Array): Lane {
   return value.length > 1024 ? 'bulk' : 'control';
 }
 
-function refusalOf(node: PaxosNode, leading: Leading, wish: { readonly value: Uint8Array }): RejectReason | null {
+function rejectionReason(
+  node: PaxosNode,
+  leading: LeaderState,
+  request: { readonly value: Uint8Array },
+): RejectReason | null {
   if (leading.stopInLog) return 'sealed';
-  const bytes = leading.undecidedBytes + wish.value.length;
+  const bytes = leading.undecidedBytes + request.value.length;
   return leading.undecidedBytes > 0 && bytes > node.settings.maxUndecidedBytes ? 'overloaded' : null;
 }
 
@@ -146,8 +151,8 @@ export function onForward(node: PaxosNode, from: NodeId, m: ForwardMessage): voi
   if (m.boot < seen.boot || m.serial <= seen.floor) return;
   let reason = seen.answers.get(m.serial);
   if (reason === undefined) {
-    const held = holds(node, leading, m);
-    reason = held ? null : refusalOf(node, leading, m);
+    const held = hasOperation(node, leading, m);
+    reason = held ? null : rejectionReason(node, leading, m);
     remember(node, seen, m.serial, reason);
     const { kind, boot, serial, session, sequence, value } = m;
     if (reason === null && !held) appendOwn(node, { kind, proposer: from, boot, serial, session, sequence, value });
@@ -176,13 +181,13 @@ function forget(node: PaxosNode, proposal: Proposal): void {
   node.proposals.delete(proposal.serial);
   node.unacked.delete(proposal.serial);
   const others = serialsOf(node, proposal).filter((serial) => serial !== proposal.serial);
-  if (others.length > 0) node.retries.set(nameOf(proposal), others);
-  else node.retries.delete(nameOf(proposal));
+  if (others.length > 0) node.retries.set(operationKey(proposal), others);
+  else node.retries.delete(operationKey(proposal));
 }
 
 /** Returns the serial numbers of the operation's pending proposals. Always empty for session 0. */
-function serialsOf(node: PaxosNode, wish: OperationName): readonly number[] {
-  return node.retries.get(nameOf(wish)) ?? [];
+function serialsOf(node: PaxosNode, request: OperationId): readonly number[] {
+  return node.retries.get(operationKey(request)) ?? [];
 }
 
 function end(node: PaxosNode, proposal: Proposal, reason: RejectReason): void {
@@ -202,7 +207,7 @@ export function resolveDecided(node: PaxosNode, entry: Entry, index: number): vo
 }
 
 /** Resolves all local proposals of a decided operation, whichever node's attempt was decided. */
-export function resolveRetries(node: PaxosNode, operation: OperationName, index: number): void {
+export function resolveRetries(node: PaxosNode, operation: OperationId, index: number): void {
   for (const serial of serialsOf(node, operation)) settle(node, node.proposals.get(serial)!, index);
 }
 
@@ -225,7 +230,7 @@ export function requeueSuperseded(node: PaxosNode, ballot: Ballot): void {
     if (proposal.ballot === null || compareBallots(proposal.ballot, ballot) >= 0) continue;
     proposal.ballot = null;
     node.unacked.delete(proposal.serial);
-    place(node, proposal);
+    submit(node, proposal);
   }
 }
 

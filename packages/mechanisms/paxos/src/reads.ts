@@ -1,6 +1,6 @@
 import type { Input, Micros, NodeId, Ticket } from '@hypersync/interface';
 import { decisionsOf } from './delivery.ts';
-import { acceptanceIn, type Leading } from './leader.ts';
+import { progressOf, type LeaderState } from './leader.ts';
 import type { Message } from './messages.ts';
 import { send, type PaxosNode } from './node.ts';
 import { leaderOf } from './proposals.ts';
@@ -40,7 +40,7 @@ export function onRead(node: PaxosNode, input: Extract<Input<'total-order'>, { t
   } else {
     const id = node.nextRead++;
     node.reads.set(id, { ticket, deadline: node.now + node.settings.proposalTimeout, index: null });
-    ask(node, id);
+    requestReadIndex(node, id);
   }
 }
 
@@ -51,15 +51,15 @@ function answer(node: PaxosNode, ticket: Ticket): void {
   node.fx.resolve(ticket, { kind: 'values', position, values: [] });
 }
 
-function ask(node: PaxosNode, id: number): void {
+function requestReadIndex(node: PaxosNode, id: number): void {
   const { leading, following, boot } = node;
-  if (leading !== null) take(leading, node.self, boot, id);
+  if (leading !== null) registerRead(leading, node.self, boot, id);
   else if (following !== null) send(node, following.pid, { type: 'read', ballot: following, boot, id }, 'boot');
 }
 
 /** Resends unconfirmed reads to the current leader. This is safe because any confirmed read index is valid. */
-export function askAgain(node: PaxosNode): void {
-  for (const [id, read] of node.reads) if (read.index === null) ask(node, id);
+export function resendReads(node: PaxosNode): void {
+  for (const [id, read] of node.reads) if (read.index === null) requestReadIndex(node, id);
 }
 
 export function hasUnconfirmed(node: PaxosNode): boolean {
@@ -68,10 +68,10 @@ export function hasUnconfirmed(node: PaxosNode): boolean {
 }
 
 export function onReadRequest(node: PaxosNode, from: NodeId, m: Extract<Message, { type: 'read' }>): void {
-  if (node.leading !== null) take(node.leading, from, m.boot, m.id);
+  if (node.leading !== null) registerRead(node.leading, from, m.boot, m.id);
 }
 
-function take(leading: Leading, origin: NodeId, boot: number, id: number): void {
+function registerRead(leading: LeaderState, origin: NodeId, boot: number, id: number): void {
   const name = `${origin}/${boot}/${id}`;
   if (leading.reads.has(name) || leading.reads.size >= MAX_LEADER_READS) return;
   leading.reads.set(name, { origin, boot, id, taken: null });
@@ -103,8 +103,8 @@ export function onConfirm(node: PaxosNode, from: NodeId, m: Extract<Message, { t
 }
 
 export function onConfirmed(node: PaxosNode, from: NodeId, m: Extract<Message, { type: 'confirmed' }>): void {
-  const acceptance = acceptanceIn(node, from, m.ballot);
-  if (acceptance !== null && m.round <= node.leading!.round) acceptance.round = Math.max(acceptance.round, m.round);
+  const progress = progressOf(node, from, m.ballot);
+  if (progress !== null && m.round <= node.leading!.round) progress.round = Math.max(progress.round, m.round);
 }
 
 /**
@@ -115,7 +115,7 @@ export function onConfirmed(node: PaxosNode, from: NodeId, m: Extract<Message, {
 export function confirmReads(node: PaxosNode): void {
   const { leading } = node;
   if (leading === null || leading.reads.size === 0) return;
-  const rounds = [leading.round, ...[...leading.acceptors.values()].map((acceptance) => acceptance.round)];
+  const rounds = [leading.round, ...[...leading.acceptors.values()].map((progress) => progress.round)];
   const confirmed = rounds.sort((a, b) => b - a)[node.settings.writeQuorum - 1]!;
   const sealed = node.sealedAt > 0;
   for (const [name, read] of leading.reads) {
@@ -127,15 +127,15 @@ export function confirmReads(node: PaxosNode): void {
 }
 
 /** Resends the latest confirmation round to acceptors that have not acknowledged it. */
-export function repeatRound(node: PaxosNode): void {
+export function resendRound(node: PaxosNode): void {
   const { leading } = node;
   if (leading === null || leading.reads.size === 0 || leading.round === 0) return;
   const { ballot, round } = leading;
-  for (const [peer, acceptance] of leading.acceptors)
-    if (acceptance.round < round) send(node, peer, { type: 'confirm', ballot, round }, 'none');
+  for (const [peer, progress] of leading.acceptors)
+    if (progress.round < round) send(node, peer, { type: 'confirm', ballot, round }, 'none');
 }
 
-function reply(node: PaxosNode, { ballot }: Leading, { origin, boot, id }: LeaderRead, index: number | null): void {
+function reply(node: PaxosNode, { ballot }: LeaderState, { origin, boot, id }: LeaderRead, index: number | null): void {
   if (origin === node.self) confirmed(node, id, index);
   else send(node, origin, { type: 'read-reply', ballot, boot, id, index }, 'none');
 }

@@ -2,9 +2,9 @@ import type { Micros, NodeId } from '@hypersync/interface';
 import { ByteWriter } from '@hypersync/consensus-kit';
 import { replyAccepted } from './acceptor.ts';
 import { sameBallot, type Ballot } from './ballot.ts';
-import { giveWay } from './election.ts';
+import { declineLeadership } from './election.ts';
 import type { Entry } from './entry.ts';
-import { adopt, tryAdopt, type Acceptance } from './leader.ts';
+import { adopt, tryAdopt, type AcceptorProgress } from './leader.ts';
 import type { FetchMessage, Message, SnapshotPart } from './messages.ts';
 import { decide, send, type PaxosNode } from './node.ts';
 import { resolveCovered } from './proposals.ts';
@@ -86,13 +86,13 @@ export function retryPull(node: PaxosNode): void {
  * Number of election timeouts for which the log is retained for a peer that is fetching a snapshot, or the entries
  * after it, and makes no progress.
  */
-const PATIENCE = 10;
+const RETENTION_TIMEOUTS = 10;
 
 /** Serves a fetch in the promised ballot only, because within that ballot the local log only grows. */
 export function onFetch(node: PaxosNode, from: NodeId, m: FetchMessage): void {
   const { log, settings, promise } = node;
   if (!sameBallot(m.ballot, promise)) return;
-  node.keepsLogUntil = node.now + PATIENCE * settings.electionTimeout;
+  node.keepsLogUntil = node.now + RETENTION_TIMEOUTS * settings.electionTimeout;
   if (m.from >= log.base) {
     if (m.from > log.length) return;
     const entries = log.slice(m.from, m.to, settings.maxAcceptBytes);
@@ -113,15 +113,16 @@ function snapshotFor(node: PaxosNode, asked: FetchMessage): Snapshot {
   const { served, log, now, settings } = node;
   const index = served?.snapshot.index ?? 0;
   if (served === null || index <= asked.from) node.served = { snapshot: node.snapshot, until: now };
-  else if (asked.snapshot === index) node.served = { ...served, until: now + PATIENCE * settings.electionTimeout };
+  else if (asked.snapshot === index)
+    node.served = { ...served, until: now + RETENTION_TIMEOUTS * settings.electionTimeout };
   else if (now >= served.until || index < log.base) node.served = { snapshot: node.snapshot, until: now };
   return node.served!.snapshot;
 }
 
 /** Extends log retention while an acceptor that installed a snapshot keeps making progress, however slowly. */
-export function keepLogFor(node: PaxosNode, { acked, ackedAtTick }: Acceptance): void {
+export function keepLogFor(node: PaxosNode, { acked, ackedAtTick }: AcceptorProgress): void {
   if (node.now >= node.keepsLogUntil || acked <= ackedAtTick || acked >= node.snapshot.index) return;
-  node.keepsLogUntil = node.now + PATIENCE * node.settings.electionTimeout;
+  node.keepsLogUntil = node.now + RETENTION_TIMEOUTS * node.settings.electionTimeout;
 }
 
 export function onFetched(node: PaxosNode, from: NodeId, m: Extract<Message, { type: 'fetched' }>): void {
@@ -140,7 +141,7 @@ export function onSnapshotPart(node: PaxosNode, from: NodeId, m: SnapshotPart): 
   node.stateTooLarge = m.total > node.settings.maxSnapshotBytes;
   if (node.stateTooLarge) {
     node.dropped++;
-    if (node.leading !== null) giveWay(node);
+    if (node.leading !== null) declineLeadership(node);
     return;
   }
   if (pull.incoming === null || pull.incoming.index !== m.index || pull.incoming.total !== m.total)
@@ -151,11 +152,11 @@ export function onSnapshotPart(node: PaxosNode, from: NodeId, m: SnapshotPart): 
   incoming.received += m.bytes.length;
   pull.progressAt = node.now;
   if (incoming.received === m.total)
-    gathered(node, pull, { index: m.index, payload: joined(incoming.chunks, m.total) });
+    onSnapshotComplete(node, pull, { index: m.index, payload: joined(incoming.chunks, m.total) });
   proceed(node, pull);
 }
 
-function gathered(node: PaxosNode, pull: Pull, snapshot: Snapshot): void {
+function onSnapshotComplete(node: PaxosNode, pull: Pull, snapshot: Snapshot): void {
   pull.incoming = null;
   if (decodePayload(snapshot.payload) === null) {
     node.dropped++;

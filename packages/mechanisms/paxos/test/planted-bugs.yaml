@@ -73,8 +73,8 @@
   story: A batch whose predecessor was lost is appended where it does not belong.
 - id: lost-batch-never-repeated
   file: src/leader.ts
-  anchor: if (acceptance.sent > acceptance.acked && acceptance.acked === acceptance.ackedAtTick)
-  replacement: if (acceptance.sent < acceptance.acked)
+  anchor: if (progress.sent > progress.acked && progress.acked === progress.ackedAtTick)
+  replacement: if (progress.sent < progress.acked)
   story: The last batch before a silence is lost and nobody notices; sessions in the paper are reliable, links are not.
 - id: stuck-behind-a-dead-leaders-ballot
   file: src/acceptor.ts
@@ -90,8 +90,8 @@
   run: { nodes: 3, config: { electionTimeoutMs: 45, heartbeatIntervalMs: 15 }, diskLatency: [2000, 40000], workload: { clients: 8, think: [100, 3000], readPercent: 0 }, faults: { partition-partial: 16, slow-disk: 6, crash: 16 } }
 - id: nobody-outbids-a-dead-leader
   file: src/election.ts
-  anchor: if (order < 0) succeed(election);
-  replacement: if (order < 0 && election.round < 3) succeed(election);
+  anchor: if (order < 0) replaceLeader(election);
+  replacement: if (order < 0 && election.round < 3) replaceLeader(election);
   story: Who misses the leader must raise its own ballot above the leader's (figure 4, checkLeader), or nobody ever leads again.
 - id: read-without-a-round
   file: src/reads.ts
@@ -111,7 +111,7 @@
 - id: retries-forgotten-in-a-takeover
   file: src/leader.ts
   anchor: |-
-    note(leading, entry);
+    trackEntry(leading, entry);
         if (index > node.decided)
   replacement: |-
     if (entry.kind === 'stop') leading.stopInLog = true;
