@@ -13,18 +13,22 @@ import {
 } from '@hypersync/network';
 
 /**
- * Asks every node at once, for clusters whose members may lie: what one more than the `faulty` say alike, an honest one says (Castro and
- * Liskov 1999, section 4.1). A write is the same operation at all of them, so it takes effect once.
+ * Connection for the Byzantine fault model. Sends each request to every node and accepts f + 1 matching replies, at
+ * least one of which comes from a correct node (Castro and Liskov 1999, section 4.1). A write carries the same session
+ * and sequence to every node, so it takes effect once.
  */
 export class SeveralNodes implements ClientConnection {
   readonly #connections: readonly NodeConnection[];
   readonly #enough: number;
 
-  /** Throws HS-1007 where the honest ones among the addresses could not convince. */
+  /**
+   * @throws HS-1007 unless there are at least 2f + 1 distinct addresses, so that the correct nodes alone can supply f +
+   * 1 replies.
+   */
   constructor(options: ClientOptions, faulty: number) {
     const addresses = [...new Set(options.addresses)];
     if (!Number.isSafeInteger(faulty) || faulty < 1 || addresses.length < 2 * faulty + 1) {
-      const message = `With ${faulty} faulty nodes it takes the addresses of at least ${2 * faulty + 1} different ones.`;
+      const message = `Tolerating ${faulty} faulty nodes requires at least ${2 * faulty + 1} distinct node addresses.`;
       throw new HyperSyncError(codes.invalidConfiguration, message);
     }
     this.#connections = addresses.map((address) => connectClient({ ...options, addresses: [address] }));
@@ -42,7 +46,8 @@ export class SeveralNodes implements ClientConnection {
   }
 
   read(request: ReadRequest): Promise<ValuesAnswer> {
-    // Honest ones are not equally far. But an update goes by the class, and by a causal context.
+    // Correct nodes may be at different log indexes, so the index is not compared. The guarantee class and the causal
+    // context are, because `Client.update` depends on them.
     const words = ({ values, position }: ValuesAnswer): string =>
       JSON.stringify([
         values.map(toHex),
@@ -53,7 +58,7 @@ export class SeveralNodes implements ClientConnection {
     return this.#agreed((connection) => connection.read(request), words);
   }
 
-  /** Of one node, which may leave things out or make them up: a reason to read, and no more. */
+  /** Watches a single node, which may omit or forge events. Treat an event only as a cue to read the key. */
   watch(from?: Place): AsyncIterableIterator<ClientNews> {
     const open = this.#connections.find(({ address }) => address !== null) ?? this.#connections[0]!;
     return open.watch(from);
@@ -63,7 +68,10 @@ export class SeveralNodes implements ClientConnection {
     return Promise.any(this.#connections.map((connection) => connection.status())).catch(firstReason);
   }
 
-  /** At all of them: members that may lie do not end an epoch at the word of one operator's node. */
+  /**
+   * Sends the command to every node, because Byzantine members do not end an epoch on a request that only one node
+   * received.
+   */
   admin(command: string, body: JsonValue): Promise<JsonValue> {
     return this.#agreed(
       (connection) => connection.admin(command, body),
@@ -72,17 +80,20 @@ export class SeveralNodes implements ClientConnection {
   }
 
   leave(): void {
-    // Each has one address.
+    // Nothing to do: each underlying connection has a single address.
   }
 
   close(): void {
     for (const connection of this.#connections) connection.close();
   }
 
-  /** As soon as enough say the same, in a value or in the code of a refusal. Throws HS-2215 when they cannot any more. */
+  /**
+   * Settles as soon as f + 1 nodes return the same value or the same error code.
+   * @throws HS-2215 once no reply can reach f + 1 matches.
+   */
   #agreed<T>(ask: (connection: ClientConnection) => Promise<T>, words: (answer: T) => string): Promise<T> {
     return new Promise((resolve, reject) => {
-      // By who they proved to be: one may answer at several addresses.
+      // Votes are counted by certified node ID, because one node may answer at several addresses.
       const said = new Map<string, Set<string | NodeConnection>>();
       let open = this.#connections.length;
       const hear = (from: NodeConnection, what: string, settle: () => void): void => {
@@ -94,8 +105,8 @@ export class SeveralNodes implements ClientConnection {
       };
       for (const from of this.#connections) {
         ask(from)
-          .then((answer) => hear(from, `said ${words(answer)}`, () => resolve(answer)))
-          .catch((error: unknown) => hear(from, `refused ${wordsOfRefusal(error)}`, () => reject(error)));
+          .then((answer) => hear(from, `value ${words(answer)}`, () => resolve(answer)))
+          .catch((error: unknown) => hear(from, `error ${wordsOfRefusal(error)}`, () => reject(error)));
       }
     });
   }
@@ -105,7 +116,9 @@ function wordsOfRefusal(error: unknown): string {
   return isHyperSyncError(error) ? `${error.code} ${error.details['retryable'] === true}` : '';
 }
 
-/** That some nodes are busy or away says nothing of what the others did with a write. */
+/**
+ * Marks a transient error as `sent`: while some nodes were busy or unreachable, the others may have accepted the write.
+ */
 function maybeTaken(error: unknown): never {
   if (!isHyperSyncError(error) || (error.details['retryable'] !== true && error.code !== codes.connectionLost))
     throw error;
@@ -118,7 +131,7 @@ function maybeTaken(error: unknown): never {
 }
 
 function dissent(opinions: number): HyperSyncError {
-  const message = `The nodes gave ${opinions} different answers, and none of them often enough.`;
+  const message = `The nodes returned ${opinions} different replies, and no reply came from enough nodes.`;
   return new HyperSyncError(codes.repliesDisagree, message, { details: { retryable: true, sent: true } });
 }
 

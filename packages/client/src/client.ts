@@ -32,68 +32,86 @@ import { SteadyWatch, type WatchNews } from './resumable-watch.ts';
 import { bytesOf, comparisonOf, Value, type Writable } from './value.ts';
 
 export type ConnectOptions = ClientOptions & {
-  /** For each call with all its repetitions, milliseconds; default 10,000. */
+  /** Timeout for a call, including retries, in ms. @default 10000 */
   readonly timeoutMs?: number;
   /**
-   * So many nodes may lie, with a mechanism that bears it: every node is asked, and believed is what one more than these say alike. Takes the
-   * addresses of at least `2 * faulty + 1` nodes. What `watch` tells stays the word of one, and so does a `certificate` until it is checked.
+   * Number of Byzantine nodes to tolerate (f); requires a mechanism that tolerates them and at least 2f + 1 addresses.
+   * The client queries every node and accepts f + 1 matching replies. Watch events still come from a single node, and
+   * so does a `certificate` until you verify it.
+   * @default 0
    */
   readonly faulty?: number;
-  /** False: a busy client, too, stays with the first node that answers, such as the one next to it. Default: it goes to the leader. */
+  /**
+   * Whether a busy client switches to the leader. If false, it stays with the first node that answers, such as a nearby
+   * one.
+   * @default true
+   */
   readonly followsLeader?: boolean;
-  /** What another client had seen and written, which this one goes on from: its `session`. */
+  /** Causal session to continue: the `session` property of another client. */
   readonly session?: SessionToken;
 };
 
 export interface WriteOptions {
-  /** Total order: only if the key holds this; null: only if it holds nothing. */
+  /**
+   * Compare-and-set: write only if the key holds this value, or, for null, only if it has no value. Requires total
+   * order.
+   */
   readonly expected?: Writable | undefined;
   readonly timeoutMs?: number;
 }
 
+/** Result of a write. */
 export interface Written<T> {
-  /** False only where `expected` was not what the key held; everything else that goes wrong is thrown. */
+  /** False only if the `expected` comparison failed. Every other failure is thrown. */
   readonly success: boolean;
   readonly value: T;
   readonly position: Position;
-  /** What convinces others of the decision, with `isDecided` of the mechanism's package; empty where it has no such proof. */
+  /**
+   * Transferable proof of the decision, verified with `isDecided` from the mechanism's package. Empty if the mechanism
+   * has no such proof.
+   */
   readonly certificate: Uint8Array;
   readonly node: NodeId;
 }
 
+/** Result of a read. */
 export interface Found {
-  /** The newest; undefined where the key holds nothing. */
+  /** The newest value; undefined if the key has none. */
   readonly value: Value | undefined;
-  /** All, where the mechanism keeps siblings of concurrent writes. */
+  /** All values. There are several if the mechanism keeps concurrent writes as siblings. */
   readonly values: readonly Value[];
   readonly position: Position;
   readonly node: NodeId;
 }
 
 const DEFAULT_TIMEOUT_MS = 10_000;
-/** After an error that may pass, before the same is asked again. */
+/** Delay before retrying after a transient error. */
 const RETRY_MS = 50;
-/** From a node that was given the operation and has no answer: it may have taken effect, as when the connection was lost. */
+/**
+ * Errors from a node that accepted the operation but has no result. As after a lost connection, the write may have
+ * taken effect.
+ */
 const UNCERTAIN: readonly ErrorCode[] = [
   codes.requestTimeout,
   codes.nodeNotRunning,
   codes.clusterStopped,
   codes.noQuorum,
 ];
-/** Asked again, the same may have an answer. */
+/** Errors after which a retry may succeed. */
 const PASSING: readonly ErrorCode[] = [codes.connectionLost, ...UNCERTAIN];
-/** Whoever is told one of these knows that a write may have taken effect. */
+/** Errors that are documented to mean that a write may have taken effect. */
 const OPEN_ENDED = [...PASSING, codes.writeOutcomeUnknown, codes.repliesDisagree];
 
 /**
- * A cluster from outside. Finds a node that answers, changes to another when it is lost or cut off, and repeats what has no answer. A write
- * takes effect once: where there is no order of all operations, which would tell a repetition, one that may have taken effect is not repeated, but
- * thrown back (HS-2058).
+ * Client of a cluster. Connects to a node that answers, fails over when that node is lost or partitioned, and retries
+ * unanswered requests.
+ * A write takes effect at most once. Mechanisms without total order cannot deduplicate retries, so there a write that
+ * may have taken effect fails with HS-2058 instead of being retried.
  */
 export class Client {
   readonly #connection: ClientConnection;
   readonly #timeoutMs: number;
-  /** Nodes to go to, from one that is out. */
+  /** Whether there is another node to fail over to. */
   readonly #hasOthers: boolean;
   readonly #sessions: SessionPool;
   #session: SessionToken;
@@ -107,17 +125,19 @@ export class Client {
   }
 
   /**
-   * What this client has seen and written, where effects never show before their causes: whichever node it asks next has that first. Plain
-   * data, so that another process can go on from it.
+   * What this client has read and written under causal consistency. A node catches up to this token before it answers
+   * the client. The token is plain data, so another process can continue the session.
    */
   get session(): SessionToken {
     return this.#session;
   }
 
   /**
-   * Writes a value under a key and waits until the cluster has agreed on it. Throws HS-2017 when there is no agreement in time
-   * (it may still come), HS-2058 when it may have come and must not be repeated, HS-2018 and HS-2019 for what the mechanism refuses, HS-2210
-   * to HS-2213 for what the service does.
+   * Writes a value under a key and waits until the cluster has agreed on it.
+   * @throws HS-2017 on timeout; the write may still take effect.
+   * @throws HS-2058 if the write may have taken effect and cannot be retried safely.
+   * @throws HS-2018 or HS-2019 if the mechanism rejects or does not support the operation.
+   * @throws HS-2210 to HS-2213 for authentication, permission, limit and connection errors.
    */
   async propose<T extends Writable>(key: string, value: T, options: WriteOptions = {}): Promise<Written<T>> {
     const { expected } = comparisonOf(options);
@@ -130,8 +150,9 @@ export class Client {
   }
 
   /**
-   * Writes what `merge` makes of the values that are there, in place of exactly those: the way out of siblings, and of writes that pass each
-   * other. `merge` is asked again when somebody was faster. Throws HS-2019 where the mechanism knows neither an order nor siblings.
+   * Read-modify-write: replaces exactly the values it read with the result of `merge`. Use it to resolve siblings and
+   * to avoid lost updates. `merge` is called again if a concurrent write wins.
+   * @throws HS-2019 if the mechanism has neither total order nor siblings.
    */
   async update<T extends Writable>(
     key: string,
@@ -152,19 +173,19 @@ export class Client {
       const there = values.at(-1)?.bytes ?? null;
       const written = await this.propose(key, value, { ...options, expected: there });
       if (written.success) return written;
-      if (performance.now() >= deadline) throw new HyperSyncError(codes.requestTimeout, `Others keep writing ${key}.`);
+      if (performance.now() >= deadline) throw new HyperSyncError(codes.requestTimeout, `The update of key "${key}" timed out because concurrent writes kept changing it.`);
     }
   }
 
   /**
-   * Changes a replicated object (crdt): a counter, set, map, text or list. The mutation is what `encodeMutation` of the mechanism's package makes; whatever others
-   * do to the object at the same time counts, too.
+   * Mutates a CRDT (counter, set, map, text or list). Concurrent mutations by other clients are merged.
+   * @param mutation Bytes from `encodeMutation` of the mechanism's package.
    */
   async mutate(key: string, mutation: Uint8Array, options: Pick<WriteOptions, 'timeoutMs'> = {}): Promise<void> {
     await this.#write({ key, value: mutation, kind: 'mutate' }, options);
   }
 
-  /** Takes a key away, where the mechanism can. False only where `expected` was not what it held. */
+  /** Deletes a key, if the mechanism supports deletion. Returns false only if the `expected` comparison failed. */
   async delete(key: string, options: WriteOptions = {}): Promise<boolean> {
     const { expected } = comparisonOf(options);
     const kind = expected === undefined ? 'delete' : 'compare-delete';
@@ -173,18 +194,21 @@ export class Client {
     return expected === undefined || result?.[0] === 1;
   }
 
-  /** An operation for a state machine of your own, or a value that is only to be ordered; its answer. */
+  /**
+   * Submits a command for a custom state machine, or a value that only needs ordering. Returns the state machine's
+   * result, if any.
+   */
   async submit(command: Writable, options: Pick<WriteOptions, 'timeoutMs'> = {}): Promise<Value | null> {
     const { result } = await this.#write({ value: bytesOf(command) }, options);
     return result === null ? null : new Value(result);
   }
 
-  /** At the given level; default: the strongest that the mechanism has. */
+  /** Reads a key at the given consistency level; by default, the strongest that the mechanism supports. */
   async read(key: string, options: { readonly level?: ReadLevel; readonly timeoutMs?: number } = {}): Promise<Found> {
     const { level, timeoutMs } = options;
     demandKey(key, Number.MAX_SAFE_INTEGER);
     const request = level === undefined ? { key } : { key, level };
-    // Who wants whatever there is waits for nothing.
+    // An eventual read does not wait for the node to catch up with the session.
     const after = (): object => (level === 'eventual' ? {} : this.#after);
     const answer = await this.#repeat(timeoutMs, () => this.#connection.read({ ...request, ...after() }));
     this.#follow(answer.position);
@@ -193,19 +217,20 @@ export class Client {
   }
 
   /**
-   * Decisions from now on, or from one on, and what else happens on the node that this client talks to. When that is lost it goes on at
-   * another one; decisions that are missing then are told as a gap. Throws HS-2213 when no node answers in the time of a call.
+   * Streams decisions, starting now or at `from`, along with the events of the connected node. If the connection is
+   * lost, the watch resumes at another node and reports any missing decisions as a `gap`.
+   * @throws HS-2213 if no node answers within the call timeout.
    */
   watch(from?: Place): AsyncIterableIterator<WatchNews> {
     return new SteadyWatch((next) => this.#connection.watch(next), this.#timeoutMs, from);
   }
 
-  /** The node's report: mechanism, leader, members, how many may still fail. */
+  /** Returns the node's status: mechanism, leader, members and remaining fault tolerance. */
   status(): Promise<JsonValue> {
     return this.#repeat(undefined, () => this.#connection.status());
   }
 
-  /** For administrators: `plan` and `migrate`, each with `{ mechanism }`. */
+  /** Runs an admin command: `plan` or `migrate`, each with the body `{ mechanism }`. */
   admin(command: string, body: JsonValue): Promise<JsonValue> {
     return this.#connection.admin(command, body);
   }
@@ -217,10 +242,10 @@ export class Client {
   async #write(request: Omit<ProposeRequest, 'session'>, { timeoutMs }: WriteOptions): Promise<CommittedAnswer> {
     const { key, value, expected } = request;
     if (key !== undefined) demandKey(key);
-    // Beyond the largest message a node would end the connection, and with it everything else that is under way.
+    // A node closes the connection on an oversized message, which would fail every other request in flight.
     const bytes = value.length + (expected?.length ?? 0);
     if (bytes > LIMITS.proposalBytes)
-      throw new HyperSyncError(codes.limitExceeded, `The write has ${bytes} bytes, more than ${LIMITS.proposalBytes}.`);
+      throw new HyperSyncError(codes.limitExceeded, `The write is ${bytes} bytes long; the limit is ${LIMITS.proposalBytes}.`);
     let repeated = false;
     const propose = (id: number, sequence: number, repeats: number): Promise<CommittedAnswer> => {
       repeated = repeats > 0;
@@ -235,7 +260,7 @@ export class Client {
       this.#follow(answer.position);
       return answer;
     } catch (error) {
-      // What refuses the repetition says nothing of what came before it.
+      // A rejected retry does not prove that an earlier attempt had no effect.
       throw repeated && isHyperSyncError(error) ? openEnded(error) : error;
     }
   }
@@ -248,12 +273,15 @@ export class Client {
     if (position.class === 'causal') this.#session = extended(this.#session, position);
   }
 
-  /** `call` is told how long ago, in milliseconds, it was first made in a way that may have had an effect; 0 for never. */
+  /**
+   * Retries `call` until it succeeds or the timeout expires. `call` receives the retry age: the ms since the first
+   * attempt that may have taken effect, or 0 if there was none.
+   */
   async #repeat<T>(timeoutMs: number = this.#timeoutMs, call: (repeats: number) => Promise<T>): Promise<T> {
     const deadline = performance.now() + timeoutMs;
     let since: number | null = null;
     let reason: HyperSyncError | null = null;
-    // Not made beforehand: an error's stack costs more than a request.
+    // Created lazily, because capturing a stack trace costs more than a request.
     const late = (): Promise<never> =>
       Promise.reject(reason ?? new HyperSyncError(codes.requestTimeout, 'The cluster did not answer in time.'));
     for (;;) {
@@ -280,12 +308,12 @@ function connectionFor(options: ConnectOptions): ClientConnection {
   return new FollowLeader(options.addresses, (addresses) => connectClient({ ...options, addresses }));
 }
 
-/** An error that leaves open whether a write took effect, out of one that may not. */
+/** Wraps an error, if needed, in one whose code means that the write may have taken effect. */
 function openEnded(error: HyperSyncError): HyperSyncError {
   if (OPEN_ENDED.includes(error.code)) return error;
   return new HyperSyncError(
     codes.requestTimeout,
-    `The cluster did not answer in time, and said before: ${error.message}`,
+    `The cluster did not answer in time. The last error was: ${error.message}`,
     {
       cause: error,
     },

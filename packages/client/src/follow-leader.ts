@@ -10,36 +10,43 @@ import {
   type ValuesAnswer,
 } from '@hypersync/network';
 
-/** Between two looks for the leader, at least: whoever asks little gains less than a connection costs. */
+/**
+ * Minimum number of calls, and minimum pause, between two leader lookups. A quiet client gains less than a new
+ * connection costs.
+ */
 const CALLS = 100;
 const PAUSE_MS = 5000;
-/** For a node to say who it is. */
+/** Timeout for a node's status reply. */
 const ANSWER_MS = 2000;
-/** The node is cut off, was removed, or has lost its data: the others may do well. */
+/**
+ * Whether the error is specific to this node (no quorum, removed, or corrupt storage), so that another node may
+ * succeed.
+ */
 export function sendsOn(error: unknown): error is HyperSyncError {
   const nodeFailures: readonly ErrorCode[] = [codes.noQuorum, codes.nodeNotInCluster, codes.storageCorrupt];
   return isHyperSyncError(error) && nodeFailures.includes(error.code);
 }
 
 /**
- * Talks to the leader once it is busy, which saves each call two messages between members. Any node answers correctly, so nothing waits for the
- * search, and nothing is lost when it fails: the connection that it began with stays, and takes over when the leader's is gone.
+ * Connection that switches to the leader once the client is busy, saving two messages between members per call. Any
+ * node answers correctly, so no call waits for the lookup and a failed lookup is harmless. The initial connection stays
+ * open and takes over if the leader's is lost.
  */
 export class FollowLeader implements ClientConnection {
   readonly #addresses: readonly string[];
   readonly #connect: (addresses: readonly string[]) => ClientConnection;
   readonly #now: () => number;
   readonly #first: ClientConnection;
-  /** By address. Those of former leaders stay: calls may be open on them. */
+  /** Connections by address. Those to former leaders stay open because calls may be in flight on them. */
   readonly #others = new Map<string, ClientConnection>();
   #chosen: ClientConnection;
   #calls = 0;
   #nextLook = 0;
-  /** Only calls find out that a node is cut off, so they stay where the watch is. */
+  /** Only calls detect that a node is partitioned, so once a watch is open, calls stay on the watched node. */
   #watches = false;
   #closed = false;
 
-  /** `now`: milliseconds on a clock that never goes back. */
+  /** @param now Monotonic clock, in ms. */
   constructor(
     addresses: readonly string[],
     connect: (addresses: readonly string[]) => ClientConnection,
@@ -61,7 +68,7 @@ export class FollowLeader implements ClientConnection {
   }
 
   read(request: ReadRequest): Promise<ValuesAnswer> {
-    // A weaker read is answered by the node that is asked.
+    // Weaker reads are served locally and gain nothing from the leader.
     if ((request.level ?? 'linearizable') === 'linearizable') this.#count();
     return this.#ask((connection) => connection.read(request));
   }
@@ -75,13 +82,16 @@ export class FollowLeader implements ClientConnection {
     return this.#current().status();
   }
 
-  /** Where members may lie it counts who was asked: that is not left to who once led. */
+  /**
+   * Uses the initial connection. Under Byzantine faults it matters which node received the command, so that must not
+   * depend on who led.
+   */
   admin(command: string, body: JsonValue): Promise<JsonValue> {
     return this.#first.admin(command, body);
   }
 
   leave(): void {
-    // Done by the call that was refused, which knew where.
+    // Nothing to do: `#ask` has already left the connection on which the call failed.
   }
 
   close(): void {
@@ -119,7 +129,10 @@ export class FollowLeader implements ClientConnection {
     }
   }
 
-  /** Members know each other by name, and clients know them by address: only the node itself can say which it is. */
+  /**
+   * Switches to `address` if it is the leader's. The leader is known by node ID and clients know only addresses, so
+   * each node has to be asked for its ID.
+   */
   async #chooses(address: string, leader: string): Promise<boolean> {
     const known = address === this.#first.address ? this.#first : this.#others.get(address);
     const connection = known ?? this.#connect([address]);
@@ -134,7 +147,7 @@ export class FollowLeader implements ClientConnection {
   }
 }
 
-/** Empty where there is no answer. */
+/** Returns the node's status, or an empty object on error or timeout. */
 async function reportOf(
   connection: ClientConnection,
 ): Promise<{ readonly node?: unknown; readonly forwardsTo?: unknown }> {

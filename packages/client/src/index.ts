@@ -1,4 +1,4 @@
-/** @file A cluster from outside: write, read, watch, with writes that take effect once. */
+/** @file Cluster client: write, read and watch, with failover and deduplicated retries. */
 import { Client, type ConnectOptions } from './client.ts';
 
 export { Client, type ConnectOptions, type Found, type WriteOptions, type Written } from './client.ts';
@@ -8,7 +8,10 @@ export type { Place } from '@hypersync/network';
 export type { Position, ReadLevel, SessionToken } from '@hypersync/interface';
 export { asDecided, Value, type Writable } from './value.ts';
 
-/** Connects at the first call; throws HS-2202 and HS-2203 for credentials that are none. */
+/**
+ * Creates a client. It connects in the background, and calls wait for the connection.
+ * @throws HS-2202 for invalid credentials, HS-2203 if there are neither credentials nor `insecure`.
+ */
 export function connect(options: ConnectOptions): Client {
   return new Client(options);
 }

@@ -1,29 +1,30 @@
 import { codes, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
 import type { ClientNews, Place } from '@hypersync/network';
 
-/** Decisions, whatever else happens on the node, and where decisions are missing. */
+/** Event of a watch: a decision, a node event, or a gap in the decisions. */
 export type WatchNews =
   | Exclude<ClientNews, { type: 'bearing' }>
   /**
-   * Decisions before `next` were not told and will not be: the state holds them, so read what you need. A mechanism without one order of
-   * all decisions says this after every lost connection, and only the epoch of `next` counts.
+   * Some decisions before `next` were not delivered and never will be. The state includes them, so read the keys you
+   * need. Mechanisms without total order report a gap after every lost connection, and only the epoch of `next` is
+   * meaningful.
    */
   | { readonly type: 'gap'; readonly next: Place };
 
-/** The watch ended with its connection, or because it was read too slowly. */
+/** Errors after which the watch is reopened: the connection was lost, or the consumer was too slow. */
 const GOES_ON: readonly ErrorCode[] = [codes.connectionLost, codes.inFlightLimitReached];
 const PAUSE_MS = 50;
 
-/** A watch that outlives its connections: at the next node it goes on after the last decision that was told. */
+/** Watch that survives connection loss by resuming at the next node, after the last decision it delivered. */
 export class SteadyWatch implements AsyncIterableIterator<WatchNews> {
   readonly #open: (from: Place | undefined) => AsyncIterableIterator<ClientNews>;
   readonly #patienceMs: number;
   #source: AsyncIterableIterator<ClientNews>;
-  /** Of the next decision; undefined until the first node has said where the watch begins. */
+  /** Position of the next decision; undefined until the first node has reported where the watch starts. */
   #next: Place | undefined;
   #over = false;
 
-  /** `patienceMs`: how long it may take to find a node again. */
+  /** @param timeoutMs How long reconnecting may take. */
   constructor(open: (from: Place | undefined) => AsyncIterableIterator<ClientNews>, patienceMs: number, from?: Place) {
     this.#open = open;
     this.#patienceMs = patienceMs;
@@ -35,7 +36,7 @@ export class SteadyWatch implements AsyncIterableIterator<WatchNews> {
     return this;
   }
 
-  /** Throws what the last node answered when no node takes the watch in time. */
+  /** @throws The last node's error if no node accepts the watch in time. */
   async next(): Promise<IteratorResult<WatchNews>> {
     let deadline = Number.POSITIVE_INFINITY;
     while (!this.#over) {
@@ -62,7 +63,7 @@ export class SteadyWatch implements AsyncIterableIterator<WatchNews> {
     return { done: true, value: undefined };
   }
 
-  /** Null for what only this watch needs to know. */
+  /** Advances the cursor. Returns null for events that the consumer does not need. */
   #follow(news: ClientNews): WatchNews | null {
     if (news.type === 'bearing') {
       this.#next = news.next;

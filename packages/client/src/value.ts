@@ -1,18 +1,19 @@
 import { toUtf8 } from '@hypersync/base';
 import { encodeWrite } from '@hypersync/network';
 
-/** What an application may write: text, bytes, a value that it has read, or anything that JSON can say. */
+/** A value that an application can write: text, bytes, a `Value` it has read, or anything JSON-serializable. */
 export type Writable = string | Uint8Array | Value | number | boolean | null | object;
 
-/** Text as it is, bytes as they are, everything else as JSON. */
+/** Encodes a value: text as UTF-8, bytes unchanged, everything else as JSON. */
 export function bytesOf(value: Writable): Uint8Array {
-  if (value instanceof Value) return value.bytes; // as JSON it would never be what the key holds
+  if (value instanceof Value) return value.bytes; // Its JSON form would never equal the stored bytes.
   if (value instanceof Uint8Array) return value;
   return toUtf8(typeof value === 'string' ? value : JSON.stringify(value));
 }
 
 /**
- * What a cluster with one order of all operations decides for `propose(key, value, options)`: the bytes that `Written.certificate` is about.
+ * Returns the bytes that a total-order cluster decides for `propose(key, value, options)`, which `Written.certificate`
+ * certifies.
  */
 export function asDecided(
   key: string,
@@ -22,7 +23,10 @@ export function asDecided(
   return encodeWrite({ key, value: bytesOf(value), ...comparisonOf(options) }).slice();
 }
 
-/** Given as undefined, `expected` means what a read says of a key that holds nothing; not given, that nothing is compared. */
+/**
+ * Encodes the `expected` option. An explicit undefined, as read from a missing key, means "no value". An absent
+ * property means no comparison.
+ */
 export function comparisonOf(options: { readonly expected?: Writable | undefined }): {
   readonly expected?: Uint8Array | null;
 } {
@@ -30,7 +34,7 @@ export function comparisonOf(options: { readonly expected?: Writable | undefined
   return { expected: options.expected == null ? null : bytesOf(options.expected) };
 }
 
-/** A value out of the cluster. Only its reader knows what it is. */
+/** A value read from the cluster. The application chooses how to decode it. */
 export class Value {
   readonly bytes: Uint8Array;
 
@@ -42,7 +46,7 @@ export class Value {
     return new TextDecoder().decode(this.bytes);
   }
 
-  /** Throws SyntaxError for what is no JSON. */
+  /** @throws SyntaxError if the value is not valid JSON. */
   json(): unknown {
     return JSON.parse(this.text());
   }

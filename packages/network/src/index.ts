@@ -1,4 +1,4 @@
-/** @file Authenticated messages between the members of a cluster, and the service that clients talk to. */
+/** @file Authenticated transport between cluster members, and both ends of the gRPC client service. */
 export type { Greeting, PeerAddress, PeerState, Transport, TransportHandlers } from './peer/transport.ts';
 export { MemoryNetwork } from './peer/memory-network.ts';
 export { openTransport, type GrpcTransport, type TransportOptions } from './peer/open-transport.ts';

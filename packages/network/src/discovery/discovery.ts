@@ -6,29 +6,33 @@ import { kubernetesSource, type KubernetesApi } from './kubernetes.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
 import type { DiscoveredPeer, PeerSource } from './source.ts';
 
-/** Where the addresses of members can be looked up. */
+/** Where to look up the addresses of members. */
 export type DiscoverySource =
-  /** Every address (A, AAAA) of a name, all with this port. They come without ids. */
+  /** All A and AAAA records of a name, each with this port. They carry no node IDs. */
   | { readonly kind: 'dns'; readonly name: string; readonly port: number }
-  /** SRV records, such as `_peers._tcp.hypersync.default.svc.cluster.local`; the first label of a target is the id. */
+  /**
+   * SRV records, such as `_peers._tcp.hypersync.default.svc.cluster.local`. The first label of a target is the node ID.
+   */
   | { readonly kind: 'srv'; readonly name: string }
-  /** The pods behind a headless service; a pod's host name, or else its name, is the id. `port` is the port's name. */
+  /**
+   * The pods behind a headless service. A pod's host name, or else its name, is the node ID. `port` is the port's name.
+   */
   | { readonly kind: 'kubernetes'; readonly service: string; readonly port: string; readonly api: KubernetesApi };
 
 export interface DiscoveryHandlers {
-  /** All of them, sorted by address: once at the beginning and again after each change. */
+  /** Receives the full list, sorted by address: once at the start and after each change. */
   readonly found: (peers: readonly DiscoveredPeer[]) => void;
-  /** HS-2209, once for as long as it is the same. The last list stays as it was; it is tried again by itself. */
+  /** Receives HS-2209, once per run of identical failures. The last list stays in use, and the lookup is retried. */
   readonly failed: (error: HyperSyncError) => void;
 }
 
 export interface Discovery {
-  /** Somebody has to be reached: time to ask a source again that does not tell changes by itself. */
+  /** Signals that a member needs to be reached, which triggers a new lookup on sources without change notifications. */
   miss(): void;
   stop(): void;
 }
 
-/** Follows a source until it is stopped. */
+/** Tracks a discovery source until stopped. */
 export function discover(
   source: DiscoverySource,
   handlers: DiscoveryHandlers,
@@ -81,7 +85,7 @@ async function follow(
       await source.change(signal);
     } catch (error) {
       if (signal.aborted) return;
-      const message = `Members cannot be looked up: ${errorFrom(error).message}`;
+      const message = `Member discovery failed: ${errorFrom(error).message}`;
       if (message !== told) failed(new HyperSyncError(codes.discoveryFailed, message, { cause: error }));
       told = message;
       await backOff(failures++);

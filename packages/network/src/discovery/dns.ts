@@ -2,14 +2,14 @@ import type { LookupAddress, SrvRecord } from 'node:dns';
 import { formatAddress } from '../primitives/address.ts';
 import type { PeerSource } from './source.ts';
 
-/** What is used of `node:dns`. */
+/** The subset of `node:dns` that discovery uses. */
 export interface Names {
-  /** The system's resolver: it knows search domains and the hosts file. */
+  /** Uses the system resolver, which honors search domains and the hosts file. */
   lookup(name: string, options: { readonly all: true }): Promise<LookupAddress[]>;
   resolveSrv(name: string): Promise<SrvRecord[]>;
 }
 
-/** Between two questions, however many are missed. */
+/** Minimum interval between lookups, however many members are unreachable. */
 const SPACING_MS = 1000;
 
 export function dnsSource(
@@ -32,7 +32,7 @@ export function dnsSource(
         address: formatAddress({ host: name, port }),
       }));
     },
-    /** Names tell no changes: they are asked when a member has to be reached, and not while all are connected. */
+    /** DNS has no change notifications, so it is queried only when a member needs to be reached. */
     change: () => pause(SPACING_MS).then(missed),
   };
 }

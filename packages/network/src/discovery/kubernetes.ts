@@ -7,14 +7,15 @@ import { formatAddress } from '../primitives/address.ts';
 import type { DiscoveredPeer, PeerSource } from './source.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
 
+/** Address of, and credentials for, the Kubernetes API server. */
 export interface KubernetesApi {
-  /** `https://host:port`. */
+  /** API server URL, `https://host:port`. */
   readonly address: string;
-  /** Holds `token`, `ca.crt` and `namespace`, as every pod has them. Read again at each request: tokens are renewed. */
+  /** Service account directory with `token`, `ca.crt` and `namespace`. Read on every request, because tokens rotate. */
   readonly account: string;
 }
 
-/** The API as a pod finds it; null outside of Kubernetes. */
+/** Returns the in-cluster API settings of a pod, or null outside Kubernetes. */
 export function podApi(environment: Readonly<Record<string, string | undefined>>): KubernetesApi | null {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = environment;
   if (host === undefined || port === undefined) return null;
@@ -22,7 +23,7 @@ export function podApi(environment: Readonly<Record<string, string | undefined>>
   return { address, account: '/var/run/secrets/kubernetes.io/serviceaccount' };
 }
 
-/** What is used of discovery.k8s.io/v1; a list that is empty may be null. */
+/** The fields of discovery.k8s.io/v1 that discovery uses. An empty list may be null. */
 interface EndpointSlice {
   readonly endpoints?:
     | null
@@ -34,17 +35,17 @@ interface EndpointSlice {
   readonly ports?: null | readonly { readonly name?: string; readonly port?: number }[];
 }
 
-/** A rolling update is many changes at once. */
+/** Debounce delay: a rolling update causes many changes at once. */
 const SETTLE_MS = 500;
 const ANSWER_MS = 10_000;
-/** The API is asked to end a watch then: only so is one noticed whose connection died without a word. */
+/** Server-side timeout of a watch. Without it, a connection that died silently would never be detected. */
 const WATCH_SECONDS = 60;
-/** Where lists are answered and watches are not. The caller backs off only while lists fail. */
+/** Polling interval for when lists work but watches fail. The caller's backoff grows only while lists fail. */
 const POLL_MS = 5000;
 
 /**
- * The EndpointSlices of a service, by list and watch; needs the right to `list` and `watch` them. Pods that are not ready
- * count: they become ready by finding each other.
+ * Discovers peers from the EndpointSlices of a service. Needs the `list` and `watch` verbs on them. Pods that are not
+ * ready are included, because members become ready by finding each other.
  */
 export function kubernetesSource(
   { service, port, api }: { readonly service: string; readonly port: string; readonly api: KubernetesApi },
@@ -66,7 +67,7 @@ export function kubernetesSource(
     response.destroy();
     throw new HyperSyncError(
       codes.discoveryFailed,
-      `${api.address} answered ${response.statusCode} for the slices of ${service}`,
+      `the Kubernetes API at ${api.address} returned status ${response.statusCode} for the EndpointSlices of service "${service}"`,
     );
   };
   return {
@@ -82,7 +83,7 @@ export function kubernetesSource(
       version = metadata?.resourceVersion ?? '';
       return peersOf(items, port);
     },
-    /** The watch is a door bell: whatever it says, and when it ends, the list is read again. */
+    /** The watch serves only as a notification: any event, or its end, triggers a new list request. */
     async change(signal) {
       const query = `&watch=true&timeoutSeconds=${WATCH_SECONDS}&resourceVersion=${encodeURIComponent(version)}`;
       try {
@@ -103,7 +104,10 @@ export function kubernetesSource(
   };
 }
 
-/** Has `body` end when `signal` aborts or the time is over. Throws HS-2209 then, unless it ended without a complaint. */
+/**
+ * Runs `body` with a signal that aborts when `signal` does or after `ms`.
+ * @throws HS-2209 if `body` fails after the timeout.
+ */
 async function withTimeLimit<T>(
   ms: number,
   { signal, time }: { readonly signal: AbortSignal; readonly time: TransportTime },
@@ -115,13 +119,13 @@ async function withTimeLimit<T>(
     return await body(AbortSignal.any([signal, late.signal]));
   } catch (cause) {
     if (!late.signal.aborted) throw cause;
-    throw new HyperSyncError(codes.discoveryFailed, `the API did not answer within ${ms / 1000} s`, { cause });
+    throw new HyperSyncError(codes.discoveryFailed, `the Kubernetes API did not answer within ${ms / 1000} s`, { cause });
   } finally {
     cancel();
   }
 }
 
-/** A pod with two families of addresses is in two slices, and counts once. */
+/** Extracts the peers. A dual-stack pod appears in two slices and is counted once. */
 function peersOf(slices: readonly EndpointSlice[], wanted: string): DiscoveredPeer[] {
   const peers = new Map<string, DiscoveredPeer>();
   for (const { endpoints, ports } of slices) {
@@ -143,7 +147,7 @@ async function readAll(response: IncomingMessage): Promise<Uint8Array> {
   for await (const chunk of response as AsyncIterable<Buffer>) {
     size += chunk.length;
     if (size > LIMITS.discoveryBytes)
-      throw new HyperSyncError(codes.limitExceeded, 'The list of addresses is too long.');
+      throw new HyperSyncError(codes.limitExceeded, 'The EndpointSlice list exceeds the size limit.');
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);

@@ -1,14 +1,17 @@
 import type { NodeId } from '@hypersync/interface';
 
-/** `id` is what the source calls it, null where it has no names; who it really is, its certificate says. */
+/**
+ * A discovered address. `id` is the source's unverified name for it, or null if the source has no names. Only the
+ * peer's certificate proves its identity.
+ */
 export interface DiscoveredPeer {
   readonly id: NodeId | null;
   readonly address: string;
 }
 
-/** How a kind of source is asked. Both throw when it cannot be, and when `signal` aborts. */
+/** A discovery backend. Both methods throw if the source is unavailable or `signal` aborts. */
 export interface PeerSource {
   list(signal: AbortSignal): Promise<readonly DiscoveredPeer[]>;
-  /** Resolves when it is worth looking again. */
+  /** Resolves when the list may have changed. */
   change(signal: AbortSignal): Promise<void>;
 }

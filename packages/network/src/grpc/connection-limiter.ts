@@ -1,20 +1,20 @@
 import type { Server, Socket } from 'node:net';
 
-/** As grpc-js names it. */
+/** Returns `address:port` of the remote end, as grpc-js formats it. */
 export const peerOf = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddress}:${remotePort}`;
 
 const CROWDED = new Error('too many connections');
 
 /**
- * The connections of a server, bounded in number. Where no place is left, the stranger goes that has been there longest: else
- * anybody could keep everybody out by saying nothing.
+ * Limits the number of connections to a server. At the limit it closes the oldest unauthenticated connection, so idle
+ * unauthenticated connections cannot lock others out.
  */
 export class Places {
   readonly #all = new Set<Socket>();
-  /** By `peerOf`, since TLS has another object for the same socket. */
+  /** Keyed by `peerOf`, because TLS wraps the same socket in another object. */
   readonly #strangers = new Map<string, Socket>();
 
-  /** `refused` hears of those that are sent away, and of handshakes that fail. */
+  /** @param refused Called for each evicted connection and each failed handshake. */
   constructor(server: Server, most: number, refused: (reason: string, from: string | undefined) => void) {
     server.on('connection', (socket: Socket) => {
       this.#take(socket);
@@ -26,19 +26,19 @@ export class Places {
     });
     server.on('tlsClientError', (error: Error, socket: Socket & { readonly authorizationError: Error | null }) => {
       const { authorizationError, remoteAddress } = socket;
-      // Node only tells that the time for the handshake is over.
+      // Node.js reports a handshake timeout but leaves the socket open.
       socket.destroy();
       if (error === CROWDED) return;
-      refused(authorizationError ? `certificate refused: ${String(authorizationError)}` : error.message, remoteAddress);
+      refused(authorizationError ? `certificate rejected: ${String(authorizationError)}` : error.message, remoteAddress);
     });
   }
 
-  /** It has proved who it is, and keeps its place. */
+  /** Marks a connection as authenticated, which exempts it from eviction. */
   admit(socket: Socket): void {
     this.#strangers.delete(peerOf(socket));
   }
 
-  /** Ends all. */
+  /** Closes all connections. */
   clear(): void {
     for (const socket of this.#all) socket.destroy();
   }
@@ -46,11 +46,11 @@ export class Places {
   #take(socket: Socket): void {
     const peer = peerOf(socket);
     this.#all.add(socket);
-    // One of the same name, to another address of this machine, could never be sent away.
+    // An earlier connection with the same key (to another local address) would lose its entry and never be evicted.
     this.#strangers.get(peer)?.destroy(CROWDED);
     this.#strangers.set(peer, socket);
     socket.once('close', () => this.#free(peer, socket));
-    socket.on('error', () => {}); // followed by close, and told by whoever used the socket
+    socket.on('error', () => {}); // 'close' follows, and the socket's user reports the error.
   }
 
   #free(peer: string, socket: Socket): void {

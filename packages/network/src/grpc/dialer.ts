@@ -3,34 +3,36 @@ import { ChannelCredentials, Client, connectivityState, Metadata, type ClientDup
 import { demandLoopback, formatAddress, parseAddress } from '../primitives/address.ts';
 
 export interface Dialled {
-  /** `host:port`, as it was asked for. */
+  /** The dialed `host:port`. */
   readonly address: string;
   readonly stream: ClientDuplexStream<Buffer, Buffer>;
-  /** Ends the connection, whatever is under way. */
+  /** Closes the connection immediately. */
   readonly close: () => void;
 }
 
-/** What a connection may take in before its reader has seen it: enough for a long way at full speed. */
+/** HTTP/2 flow-control window in bytes, large enough for full throughput on high-latency links. */
 export const WINDOW = 4 * 1024 * 1024;
 
 const KEEPALIVE = { 'grpc.keepalive_time_ms': 2000, 'grpc.keepalive_timeout_ms': 3000 };
 
 /**
- * A connection of its own with one stream on it; nothing is shared, retried or cached, so the next one begins anew: with the
- * certificates and the address of that moment. What goes wrong later is told by the stream. Throws HS-2201, and HS-2203 for
- * plain text beyond loopback.
+ * Opens a dedicated connection with one stream. Nothing is shared, retried or cached, so each dial uses the current
+ * certificates and address. Later failures are reported on the stream.
+ * @throws HS-2201 for an invalid address, HS-2203 for plaintext to a non-loopback address.
  */
 export function dial(options: {
   readonly address: string;
-  /** Null: plain text, on loopback only. */
+  /** Null for plaintext, which is allowed on loopback only. */
   readonly tls: SecureContextOptions | null;
-  /** Why the other side is not who it should be, by its certificate; undefined if it is. */
+  /** Checks the server's certificate. Returns an error if it is not the expected peer. */
   readonly mismatch: (certificate: PeerCertificate) => Error | undefined;
   readonly path: string;
   readonly metadata: Readonly<Record<string, string>>;
-  /** Bytes of one gRPC message. */
+  /** Maximum size of a gRPC message, in bytes. */
   readonly frameBytes: number;
-  /** Notices within five seconds that the other side does not run any more, though its machine does; for services without heartbeats. */
+  /**
+   * Enables keepalive pings, which detect a hung server within five seconds. For services without their own heartbeats.
+   */
   readonly keepalive?: true;
 }): Dialled {
   const address = parseAddress(options.address);
@@ -49,7 +51,7 @@ export function dial(options: {
     'grpc.enable_channelz': 0,
     'grpc.max_receive_message_length': options.frameBytes,
     'grpc-node.flow_control_window': WINDOW,
-    // The name that is asked for in the handshake may be no address (RFC 6066); `mismatch` looks at the certificate itself.
+    // The SNI name must not be an IP address (RFC 6066). `mismatch` checks the certificate itself.
     'grpc.ssl_target_name_override': 'hypersync',
     ...(options.keepalive === true ? KEEPALIVE : {}),
   });
@@ -59,7 +61,7 @@ export function dial(options: {
   for (const [key, value] of Object.entries(options.metadata)) metadata.set(key, value);
   const same = (bytes: Buffer): Buffer => bytes;
   const stream = client.makeBidiStreamRequest(options.path, same, same, metadata);
-  stream.on('error', () => {}); // the same is told as status
+  stream.on('error', () => {}); // The 'status' event reports the same failure.
   return {
     address: options.address,
     stream,
@@ -77,8 +79,10 @@ interface SubchannelPool {
 }
 
 /**
- * grpc-js never gives up a socket that is still connecting: towards a host that is gone it keeps the process alive for two minutes, towards a
- * frozen one for ever. It has no option for that, but hands its addresses to `net.connect` as they are, and the pool is this client's own.
+ * Makes the client's pending connection attempts abortable. grpc-js never abandons a socket that is still connecting,
+ * which keeps the process alive for two minutes if the host is down and forever if it is frozen. It has no option for
+ * this, but it passes its address objects unchanged to `net.connect`, and the subchannel pool is private to this
+ * client.
  */
 function connectUntil(client: Client, signal: AbortSignal): void {
   const channel = client.getChannel() as unknown as { internalChannel: { subchannelPool: SubchannelPool } };
@@ -87,7 +91,7 @@ function connectUntil(client: Client, signal: AbortSignal): void {
   pool.getOrCreateSubchannel = (target, address, ...rest) => {
     const abortable = {
       ...address,
-      // grpc-js also dials once more after it was closed, and Node connects in spite of a signal that came before.
+      // grpc-js dials once more after it is closed, and Node.js connects even if the signal has already aborted.
       get signal() {
         signal.throwIfAborted();
         return signal;
@@ -97,7 +101,7 @@ function connectUntil(client: Client, signal: AbortSignal): void {
   };
 }
 
-/** Why a stream ended, out of what grpc-js wraps around it. */
+/** Extracts the underlying reason from a grpc-js status text. */
 export function plainReason(details: string): string {
   return /Last error: (?:Error: )?(.*?)\.? Resolution note:/.exec(details)?.[1] ?? details;
 }

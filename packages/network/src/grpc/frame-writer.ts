@@ -1,7 +1,10 @@
-/** Payload that one frame carries at most: what a message on the other lane of the same machine may have to wait for. */
+/**
+ * Maximum payload of a frame, in bytes. It bounds how long a message on the other lane of the same machine can be
+ * delayed.
+ */
 export const FRAME_PAYLOAD = 64 * 1024;
 
-/** What is needed of a gRPC stream; client and server have it alike. */
+/** The subset of a gRPC stream that is common to client and server. */
 export interface FrameStream {
   readonly destroyed: boolean;
   readonly writableEnded: boolean;
@@ -11,9 +14,9 @@ export interface FrameStream {
 }
 
 /**
- * Asks for the next frame when the stream can take one, and when the present turn is over: so whatever is to be said within a
- * turn, or while the stream is busy, leaves together, and batching costs no waiting. One frame is under way at a time; the
- * rest waits with its owner, who bounds it.
+ * Pulls the next frame from its owner in a microtask, once the stream can accept one. Everything queued during the
+ * current task, or while the stream is busy, therefore leaves as one batch without a timer. One frame is in flight at a
+ * time; the owner holds and bounds the rest.
  */
 export class FrameWriter {
   readonly #stream: FrameStream;
@@ -21,20 +24,20 @@ export class FrameWriter {
   #busy = false;
   #ending = false;
 
-  /** `next`: all that is to be said now, null for nothing. */
+  /** @param next Returns the next frame, or null if nothing is queued. */
   constructor(stream: FrameStream, next: () => Buffer | null) {
     this.#stream = stream;
     this.#next = next;
   }
 
-  /** There is something to say. */
+  /** Signals that data is queued. */
   wake(): void {
     if (this.#busy) return;
     this.#busy = true;
     queueMicrotask(this.#flush);
   }
 
-  /** Closes our direction when there is nothing more to say. */
+  /** Half-closes the stream once everything queued is sent. */
   end(): void {
     this.#ending = true;
     this.wake();
@@ -49,7 +52,7 @@ export class FrameWriter {
   };
 }
 
-/** The same bytes without the methods of Buffer, whose `slice` copies nothing: what is cut out of it is handed to others. */
+/** Returns a plain `Uint8Array` view of a buffer. Consumers expect `slice` to copy, and `Buffer.slice` does not. */
 export function plainView({ buffer, byteOffset, length }: Buffer): Uint8Array {
   return new Uint8Array(buffer, byteOffset, length);
 }

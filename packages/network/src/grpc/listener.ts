@@ -12,14 +12,14 @@ export type Call = ServerDuplexStream<Buffer, Buffer>;
 const KEEPALIVE = { 'grpc.keepalive_time_ms': 10_000, 'grpc.keepalive_timeout_ms': 10_000 };
 
 export interface GrpcListener {
-  /** `host:port` that was bound; useful after port 0. */
+  /** The bound `host:port`, useful after listening on port 0. */
   readonly address: string;
-  /** For connections from now on; those that are open stay. */
+  /** Replaces the certificates for new connections. Open connections are kept. */
   reload(tls: SecureContextOptions): void;
   close(): Promise<void>;
 }
 
-/** The one method of a service of ours: a stream each way, of messages that are encoded already. */
+/** Defines a bidirectional streaming method whose messages are already encoded. */
 function streamMethod(path: string): ServiceDefinition[string] {
   const same = (bytes: Buffer): Buffer => bytes;
   return {
@@ -34,27 +34,30 @@ function streamMethod(path: string): ServiceDefinition[string] {
 }
 
 /**
- * gRPC behind a socket server of our own: TLS 1.3 only, bounded in connections and in the time that one may take to say who
- * it is, and with certificates that change while it runs. Throws HS-2201, and HS-2203 for plain text beyond loopback.
+ * Serves gRPC behind our own socket server, which enforces TLS 1.3, limits the number of connections and the time to
+ * authenticate, and can reload certificates.
+ * @throws HS-2201 if it cannot listen, HS-2203 for plaintext on a non-loopback address.
  */
 export async function listen(options: {
   readonly address: string;
-  /** Null: plain text, on loopback only. */
+  /** Null for plaintext, which is allowed on loopback only. */
   readonly tls: SecureContextOptions | null;
-  /** Whether a connection without a certificate of the authority is refused. */
+  /** Whether to reject connections without a client certificate from the CA. */
   readonly certificateNeeded: boolean;
   readonly path: string;
-  /** Bytes of one gRPC message. */
+  /** Maximum size of a gRPC message, in bytes. */
   readonly frameBytes: number;
-  /** Open at once. */
+  /** Maximum number of open connections. */
   readonly connections: number;
-  /** Asks silent connections for a sign of life, and ends those that give none; for services without heartbeats of their own. */
+  /** Pings idle connections and closes those that do not respond. For services without their own heartbeats. */
   readonly keepalive?: true;
-  /** How long one may take to say who it is, and be open without a call that was let in, milliseconds; default `LIMITS.handshakeMs`. */
+  /**
+   * Timeout in ms for the TLS handshake, and for a connection that has no accepted call. @default LIMITS.handshakeMs
+   */
   readonly handshakeMs?: number;
-  /** Whether the call is let in. `socket` is the connection's own: destroying it ends the call whatever is under way. */
+  /** Returns whether the call is accepted. Destroying `socket`, the call's connection, ends the call immediately. */
   readonly accept: (call: Call, socket: Socket) => boolean;
-  /** A connection from that address ended before a call could be made. */
+  /** Called when a connection ends before it could make a call. */
   readonly refused: (reason: string, from: string | undefined) => void;
 }): Promise<GrpcListener> {
   const { tls, refused, handshakeMs = LIMITS.handshakeMs } = options;
@@ -79,7 +82,8 @@ export async function listen(options: {
   const open = (socket: Socket): void => {
     const peer = peerOf(socket);
     if (guests.has(peer)) {
-      // To another address of this machine. Calls of the one would have the certificate of the other.
+      // The same remote address and port, connected to another local address. Calls are matched to sockets by that key,
+      // so calls on one connection would be attributed to the other's certificate.
       refused('a second connection from the same address and port', socket.remoteAddress);
       return void socket.destroy();
     }
@@ -106,7 +110,10 @@ export async function listen(options: {
   };
 }
 
-/** A connection. It takes one of few places, for nothing unless a call on it was let in; refused ones may be left half open for ever. */
+/**
+ * Closes a connection that has had no accepted call for the timeout. A rejected client could otherwise leave it
+ * half-open and hold a connection slot forever.
+ */
 class Guest {
   readonly socket: Socket;
   readonly #patienceMs: number;
@@ -132,7 +139,10 @@ class Guest {
   }
 }
 
-/** grpc-js has an option for what a client takes in unseen, and none for a server: 64 KiB a round trip are little on a long way. */
+/**
+ * Enlarges the server's flow-control window. grpc-js has that option only for clients, and the default of 64 KiB per
+ * round trip limits throughput on high-latency links.
+ */
 function widen(call: Call): void {
   const { call: inner } = call as unknown as { call: { stream: ServerHttp2Stream } };
   const { session } = inner.stream;
@@ -140,15 +150,18 @@ function widen(call: Call): void {
   session?.setLocalWindowSize(WINDOW);
 }
 
-/** What `hypersync certs` is told is where a node is reached, and it takes that for where it listens, too. */
+/**
+ * Hint for EADDRNOTAVAIL. `hypersync certs` uses a node's advertised address as its listen address too, which fails
+ * behind NAT.
+ */
 function notOfThisMachine(port: number): string {
-  return `This machine has no such address. Behind NAT or a proxy, listen on one that it has, such as 0.0.0.0:${port} (bind_address, client_address); the address at which it is reached belongs in the peers of the others.`;
+  return `This machine does not have that address. Behind NAT or a proxy, set bind_address and client_address to a local address such as 0.0.0.0:${port}, and put the public address in the peers list of the other nodes.`;
 }
 
 async function bind(server: NetServer, address: { readonly host: string; readonly port: number }): Promise<void> {
   await new Promise<void>((resolve, reject) => {
     server.once('error', (cause: NodeJS.ErrnoException) => {
-      const message = `${formatAddress(address)} cannot be listened on: ${cause.message}.`;
+      const message = `The node cannot listen on ${formatAddress(address)}: ${cause.message}.`;
       const advice = cause.code === 'EADDRNOTAVAIL' ? { hint: notOfThisMachine(address.port) } : {};
       reject(new HyperSyncError(codes.invalidAddress, message, { cause, ...advice }));
     });

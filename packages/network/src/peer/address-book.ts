@@ -3,18 +3,22 @@ import type { NodeId } from '@hypersync/interface';
 import type { DiscoveredPeer } from '../discovery/source.ts';
 import type { PeerAddress } from './transport.ts';
 
-/** Attempts in a row, on both lanes together, at the likely addresses alone: another one may be silent for seconds. */
+/**
+ * Consecutive attempts, over both lanes, that use only the likely addresses. Any other address may take seconds to time
+ * out.
+ */
 const TRUSTING_ATTEMPTS = 8;
 
 /**
- * Where members are, by what a source found and who was met there. A source says addresses, never who is a member, and who
- * answers at an address is proved by a certificate: a source that errs or lies costs attempts, no more.
+ * Maps members to addresses, from discovery results and the certificates seen at each address. Discovery supplies
+ * addresses but never membership, and certificates prove identity, so a faulty or malicious source costs only
+ * connection attempts.
  */
 export class Whereabouts {
   readonly #random: Random;
   readonly #named = new Map<NodeId, string>();
   readonly #met = new Map<NodeId, string>();
-  /** Since it was last met. */
+  /** Attempts per member since its address was last confirmed. */
   readonly #attempts = new Map<NodeId, number>();
   #nameless: readonly string[] = [];
 
@@ -30,7 +34,7 @@ export class Whereabouts {
     for (const [id, address] of this.#met) if (!this.#nameless.includes(address)) this.#met.delete(id);
   }
 
-  /** A certificate of `id` was shown at that address. */
+  /** Records that the certificate of `id` was presented at `address`. */
   met(id: NodeId, address: string): void {
     for (const [other, where] of this.#met) if (where === address) this.#met.delete(other);
     if (!this.#nameless.includes(address)) return;
@@ -38,29 +42,35 @@ export class Whereabouts {
     this.#attempts.delete(id);
   }
 
-  /** Whether the source knows of no member at this address, and of another one where this member may be. */
+  /** Whether discovery no longer lists this address for the member and offers another candidate. */
   hasLeft(id: NodeId, address: string): boolean {
     const named = this.#named.get(id);
     if (named !== undefined) return named !== address;
     return !this.#nameless.includes(address) && this.#likely(id, address).length > 0;
   }
 
-  /** Where to try next; another answer each time while nobody knows. Throws HS-2209 when there is nowhere. */
+  /**
+   * Returns the address to try next. While the member's address is unknown, picks a random candidate.
+   * @throws HS-2209 if there is no candidate.
+   */
   of({ id, address }: PeerAddress): string {
     const named = this.#named.get(id);
     if (named !== undefined) return named;
     const all = address === '' ? this.#nameless : [address, ...this.#nameless];
     const [doubt = 0, choice = 0] = this.#random.bytes(2);
-    // What is likely may be wrong for ever: then something else is tried now and then.
+    // The likely addresses may be permanently wrong, so one attempt in eight draws from all of them.
     const attempts = this.#attempts.get(id) ?? 0;
     this.#attempts.set(id, attempts + 1);
     const candidates = attempts >= TRUSTING_ATTEMPTS && doubt < 32 ? all : this.#likely(id, address);
     const chosen = candidates[choice % candidates.length] ?? all[0];
     if (chosen !== undefined) return chosen;
-    throw new HyperSyncError(codes.discoveryFailed, `Nobody has said yet where ${id} is.`);
+    throw new HyperSyncError(codes.discoveryFailed, `No address is known yet for node "${id}".`);
   }
 
-  /** Where it was met, else where it is said to be, else wherever nobody was met. */
+  /**
+   * Candidates in order of preference: the confirmed address, the configured one, or all addresses not confirmed for
+   * another member.
+   */
   #likely(id: NodeId, address: string): readonly string[] {
     const met = this.#met.get(id);
     if (met !== undefined) return [met];

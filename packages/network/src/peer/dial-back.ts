@@ -4,14 +4,14 @@ import { retryDelay } from '../primitives/backoff.ts';
 import { plainReason, type Dialled } from '../grpc/dialer.ts';
 import type { LaneContext } from './lane-link.ts';
 
-/** So long an answer may take. */
+/** Timeout for one request. */
 const PATIENCE_MS = 5000;
-/** Between two attempts at least: whoever dials mostly comes by itself. */
+/** Minimum delay between requests, because the peer usually dials on its own. */
 const LEAST_MS = 250;
 
 /**
- * For the side that does not dial: asks the peer to, again and again until it has. It comes at once then, not when its next attempt is due;
- * and who was removed while it was away hears of it.
+ * Runs on the side that does not dial, and repeatedly asks the peer to dial until it has. The peer then connects at
+ * once instead of waiting out its backoff. A node that was removed while offline learns so from the rejection.
  */
 export class Knocking {
   readonly #context: Pick<LaneContext, 'time' | 'random'>;
@@ -20,7 +20,7 @@ export class Knocking {
   #cancel: (() => void) | null = null;
   #attempt = 0;
 
-  /** `refused`: why the peer does not want to, or cannot be reached. */
+  /** @param refused Receives the reason why the peer rejected the request or is unreachable. */
   constructor(context: Pick<LaneContext, 'time' | 'random'>, dial: () => Dialled, refused: (problem: string) => void) {
     this.#context = context;
     this.#dial = dial;

@@ -1,6 +1,9 @@
-/** @file `Frame` of peer.proto, written and read by hand: this is the hot path. A test holds it against generated code. */
+/**
+ * @file Hand-written codec for `Frame` of peer.proto, which is on the hot path. A test compares it with the generated
+ * code.
+ */
 
-/** A message, or a piece of one. */
+/** A message, or a fragment of one. */
 export interface Part {
   readonly channel: number;
   /** Bytes of the message that follow in later parts. */
@@ -8,7 +11,7 @@ export interface Part {
   readonly payload: Uint8Array;
 }
 
-/** Microseconds modulo 2^32; null for none. */
+/** Heartbeat timestamps in microseconds modulo 2^32; null if absent. */
 export interface Beat {
   readonly ping: number | null;
   readonly pong: number | null;
@@ -19,18 +22,21 @@ export interface FrameReader extends Record<'ping' | 'pong', (stamp: number) => 
   part(channel: number, remaining: number, payload: Uint8Array): void;
 }
 
-/** No part adds more than this to its payload. */
+/** Upper bound on the encoding overhead of a part, in bytes. */
 export const PART_OVERHEAD = 24;
 
-/** More than an outbox puts into a frame. Ten times as many empty ones would fit, and each is work. */
+/**
+ * Limit on the fields of a frame, above what an outbox produces. Ten times as many empty parts would fit, and each
+ * costs CPU time.
+ */
 const MOST_FIELDS = 3000;
 
 const [PARTS, PING, PONG] = [0x0a, 0x10, 0x18];
 const [CHANNEL, REMAINING, PAYLOAD] = [0x08, 0x10, 0x1a];
-/** The first tag beyond the fields of either message. */
+/** The lowest tag that belongs to no known field of either message. */
 const UNKNOWN = 0x20;
 
-/** One allocation, one copy. Fields of value zero are left out, as proto3 demands. */
+/** Encodes a frame with one allocation and one copy. Zero-valued fields are omitted, as in proto3. */
 export function encodeFrame(parts: readonly Part[], { ping, pong }: Beat): Buffer {
   let size = (ping === null ? 0 : 1 + varintSize(ping)) + (pong === null ? 0 : 1 + varintSize(pong));
   for (const part of parts) {
@@ -88,8 +94,8 @@ function writeVarint(frame: Buffer, start: number, value: number): number {
 }
 
 /**
- * Reads a frame, part by part. False when the bytes are none: what was read before the fault has been handed over. Fields of
- * later versions are passed over.
+ * Decodes a frame and passes each field to `reader`, skipping unknown fields. Returns false if the frame is malformed;
+ * the fields before the error have been delivered by then.
  */
 export function readFrame(frame: Uint8Array, reader: FrameReader): boolean {
   const cursor = new Cursor(frame, 0, frame.length);
@@ -127,7 +133,7 @@ function readPart(frame: Cursor, reader: FrameReader): void {
 
 const NOTHING: Uint8Array = new Uint8Array(0);
 
-/** Bounded reading: past the end, or with a number beyond 32 bits, it has failed and has no more. */
+/** Bounds-checked reader. Reading past the end, or a number above 32 bits, sets `failed` and stops it. */
 class Cursor {
   readonly bytes: Uint8Array;
   at: number;
@@ -155,14 +161,14 @@ class Cursor {
     return this.#fail();
   }
 
-  /** Reads a length and answers where the bytes that it announces end. */
+  /** Reads a length prefix and returns the offset at which the field ends. */
   span(): number {
     const length = this.varint();
     if (length > this.#end - this.at) this.#fail();
     return this.failed ? this.at : this.at + length;
   }
 
-  /** Passes over a field that this version does not know; one that it knows, with another type, is a fault. */
+  /** Skips an unknown field. A known field with the wrong wire type is an error. */
   skip(tag: number): void {
     const type = tag & 7;
     if (tag < UNKNOWN) this.#fail();

@@ -1,18 +1,21 @@
 import type { FrameReader } from './frame.ts';
 
-/** A message that has begun to arrive. */
+/** A partially received message. */
 interface Unfinished {
   readonly channel: number;
   readonly bytes: Uint8Array;
   filled: number;
 }
 
-/** Puts the parts of a lane together again. Holds one message at most, allocated once, when its size is known to be allowed. */
+/**
+ * Reassembles the messages of a lane from their parts. Buffers at most one message, allocated once after its size has
+ * been checked.
+ */
 export class Inbox implements Pick<FrameReader, 'part'> {
   readonly #limit: number;
   readonly #deliver: (channel: number, bytes: Uint8Array) => void;
   #partial: Unfinished | null = null;
-  /** What the peer did wrong, for people; it is not read any further. */
+  /** Description of the peer's protocol violation. Once set, further input is ignored. */
   fault: string | null = null;
 
   constructor(limit: number, deliver: (channel: number, bytes: Uint8Array) => void) {
@@ -24,7 +27,7 @@ export class Inbox implements Pick<FrameReader, 'part'> {
     if (this.fault !== null) return;
     if (this.#partial !== null) this.#next(this.#partial, channel, remaining, payload);
     else if (payload.length + remaining > this.#limit) {
-      this.fault = `a message of ${payload.length + remaining} bytes, more than ${this.#limit}`;
+      this.fault = `a message of ${payload.length + remaining} bytes (the limit is ${this.#limit})`;
     } else if (remaining === 0) this.#deliver(channel, payload);
     else {
       const bytes = new Uint8Array(payload.length + remaining);
@@ -36,7 +39,7 @@ export class Inbox implements Pick<FrameReader, 'part'> {
   #next(partial: Unfinished, channel: number, remaining: number, payload: Uint8Array): void {
     const { bytes, filled } = partial;
     if (channel !== partial.channel || filled + payload.length + remaining !== bytes.length || payload.length === 0) {
-      this.fault = 'parts that are no message together';
+      this.fault = 'inconsistent message fragments';
       return;
     }
     bytes.set(payload, filled);

@@ -8,7 +8,7 @@ import { LaneStream, type LaneListener } from './lane-stream.ts';
 import type { TransportTime } from '../primitives/time.ts';
 import type { Greeting } from './transport.ts';
 
-/** What every lane of a transport shares. */
+/** State shared by all lanes of a transport. */
 export interface LaneContext {
   readonly time: TransportTime;
   readonly random: Random;
@@ -16,39 +16,42 @@ export interface LaneContext {
 }
 
 export interface LaneOwner extends LaneListener {
-  /** The lane opened (null) or was lost, or could not be opened: why, for people. */
+  /** Called with null when the lane opens, and with a human-readable reason when it is lost or cannot be opened. */
   changed(problem: string | null): void;
 }
 
-/** Heartbeats without a frame from the other side after which a connection is given up for a new one. */
+/** Heartbeat intervals without an incoming frame after which a connection is replaced. */
 const SILENT_BEATS = 10;
 
 interface Connection {
   readonly lane: LaneStream;
-  /** Both sides have agreed to talk. */
+  /** Whether both sides have accepted the connection. */
   ready: boolean;
-  /** Heartbeats that it has lasted. */
+  /** Age in heartbeat intervals. */
   age: number;
-  /** The last one that was sent over it. */
+  /** The last handshake message sent on this connection. */
   greeted: Greeting | null;
   hangUp(): void;
 }
 
-/** One lane to one peer through all its connections, one at a time. Whoever dials does so again when one is lost. */
+/**
+ * One lane to one peer, across successive connections. The dialing side reconnects with backoff when a connection is
+ * lost.
+ */
 export class LaneLink {
   readonly #context: LaneContext;
   readonly #owner: LaneOwner;
   readonly #dial: (() => Dialled) | null;
   #connection: Connection | null = null;
-  /** Where it has dialled last. */
+  /** The address dialed last. */
   #address = '';
   #attempt = 0;
   #cancelRetry = (): void => {};
   #ended: (() => void) | null = null;
-  /** Messages not sent, or lost in the queue of a connection that ended. */
+  /** Number of messages that were rejected, or were still queued when a connection ended. */
   dropped = 0;
 
-  /** `dial`: null where the peer dials. */
+  /** @param dial Null if the peer is the dialing side. */
   constructor(context: LaneContext, owner: LaneOwner, dial: (() => Dialled) | null) {
     this.#context = context;
     this.#owner = owner;
@@ -59,18 +62,18 @@ export class LaneLink {
     if (this.#dial !== null) this.#open(this.#dial);
   }
 
-  /** The peer is there: not after the usual wait, but now. */
+  /** Dials immediately, skipping the backoff, because the peer is known to be up. */
   hurry(): void {
     if (this.#connection !== null || this.#ended !== null || this.#dial === null) return;
     this.#cancelRetry();
     this.#open(this.#dial);
   }
 
-  /** Gives up an attempt at an address that the peer has left: nothing may ever answer there. */
+  /** Abandons a connection attempt to an address that the peer has left, where nothing may ever answer. */
   redirect(hasLeft: (address: string) => boolean): void {
     if (this.#dial === null || this.ready || !hasLeft(this.#address)) return;
     this.#attempt = 0;
-    this.hangUp('the peer has moved');
+    this.hangUp('the peer changed its address');
     this.hurry();
   }
 
@@ -94,9 +97,9 @@ export class LaneLink {
     return sent;
   }
 
-  /** The peer dialled: if it has done so before, that connection is dead to it. */
+  /** Accepts a connection from the peer. It replaces any earlier one, which the peer evidently considers dead. */
   accept(call: Call, hangUp: () => void): void {
-    this.hangUp('the peer connected again');
+    this.hangUp('the peer reconnected');
     const connection = this.#begin(call, hangUp);
     call.once('end', () => call.end());
     call.once('close', () => this.#over(connection, 'the peer closed the connection'));
@@ -104,13 +107,13 @@ export class LaneLink {
     this.#ready(connection);
   }
 
-  /** To be called once per heartbeat interval. */
+  /** Must be called once per heartbeat interval. */
   beat(): void {
     const connection = this.#connection;
     if (connection === null) return;
     connection.age++;
     const silent = connection.ready ? connection.lane.unheard : connection.age;
-    if (silent >= SILENT_BEATS) this.hangUp('nothing was heard for too long');
+    if (silent >= SILENT_BEATS) this.hangUp('the connection timed out');
     else if (connection.ready) connection.lane.beat();
   }
 
@@ -121,7 +124,7 @@ export class LaneLink {
     connection.hangUp();
   }
 
-  /** No more connections after this one. Resolves when what was queued has left and the peer knows. */
+  /** Stops reconnecting. Resolves when the queue is drained and the peer has seen the stream end. */
   async end(): Promise<void> {
     this.#cancelRetry();
     const ended = new Promise<void>((resolve) => (this.#ended = resolve));
@@ -149,7 +152,7 @@ export class LaneLink {
     const { time, limits } = this.#context;
     const lane: LaneStream = new LaneStream(stream, time, limits, {
       message: (channel, bytes) => {
-        // What a connection still brings after its end would pass for words of whoever greeted on the next.
+        // Drop late messages from a replaced connection: they would be interpreted under the handshake of the new one.
         if ((this.#connection?.lane ?? lane) === lane) this.#owner.message(channel, bytes);
       },
       heartbeat: () => this.#owner.heartbeat(),
@@ -173,7 +176,7 @@ export class LaneLink {
     if (this.#connection !== connection) return;
     this.#connection = null;
     this.dropped += connection.lane.unsent;
-    // One that lasted begins a new series of attempts.
+    // A connection that stayed up long enough resets the backoff.
     if (connection.ready && connection.age > SILENT_BEATS) this.#attempt = 0;
     this.#lost(problem);
   }
@@ -190,7 +193,7 @@ export class LaneLink {
   }
 }
 
-/** False when it is due and there is no room for it. */
+/** Sends the handshake message unless this connection already has. Returns false if the queue has no space for it. */
 function greet(connection: Connection, greeting: Greeting | null): boolean {
   if (greeting === null || greeting === connection.greeted) return true;
   if (!connection.lane.send(greeting.channel, greeting.bytes)) return false;

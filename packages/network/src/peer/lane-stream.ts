@@ -5,15 +5,15 @@ import { Outbox } from './outbox.ts';
 import type { TransportTime } from '../primitives/time.ts';
 
 export interface LaneListener {
-  /** A whole message; a view into the frame that brought it, or bytes of its own. */
+  /** Receives a complete message, which may be a view into its frame. */
   message(channel: number, bytes: Uint8Array): void;
-  /** The peer said that it is alive. */
+  /** Called when a heartbeat arrives from the peer. */
   heartbeat(): void;
-  /** The peer broke the protocol, in words; the lane reads no more and is to be closed. */
+  /** Called with a description of a protocol violation. The lane stops reading and must be closed. */
   fault(what: string): void;
 }
 
-/** One lane over one gRPC stream, either side of it. All that cannot leave yet is in a bounded box. */
+/** One lane over one gRPC stream, on the client or the server side. Outgoing messages wait in a bounded queue. */
 export class LaneStream implements FrameReader {
   readonly #writer: FrameWriter;
   readonly #time: TransportTime;
@@ -22,11 +22,14 @@ export class LaneStream implements FrameReader {
   readonly #inbox: Inbox;
   #ping: number | null = null;
   #pong: number | null = null;
-  /** The frame that is being read holds one. */
+  /** Whether the frame being read contains a ping. */
   #heartbeat = false;
-  /** Of the last heartbeat, microseconds. */
+  /** Round-trip time of the last heartbeat, in microseconds. */
   roundTrip: number | null = null;
-  /** Heartbeats of ours since the last frame came. Not time: while this process itself stood still, nobody was silent. */
+  /**
+   * Heartbeats sent since the last incoming frame. A count rather than a duration, so that a pause of this process is
+   * not blamed on the peer.
+   */
   unheard = 0;
 
   constructor(
@@ -43,12 +46,12 @@ export class LaneStream implements FrameReader {
     stream.on('data', (frame: Buffer) => this.#read(frame));
   }
 
-  /** Waiting, bytes. */
+  /** Queued bytes. */
   get queued(): number {
     return this.#outbox.size;
   }
 
-  /** Waiting, messages: lost if the stream ends now. */
+  /** Number of queued messages, which are lost if the stream ends now. */
   get unsent(): number {
     return this.#outbox.length;
   }
@@ -59,7 +62,7 @@ export class LaneStream implements FrameReader {
     return true;
   }
 
-  /** Closes our direction when all that is queued has left. */
+  /** Half-closes the stream once the queue is drained. */
   end(): void {
     this.#writer.end();
   }
@@ -74,7 +77,7 @@ export class LaneStream implements FrameReader {
     this.#inbox.part(channel, remaining, payload);
   }
 
-  /** However many a peer sends, a frame counts as one heartbeat, and the last one in a turn is answered. */
+  /** A frame counts as one heartbeat however many pings it holds, and only the latest ping is answered. */
   ping(stamp: number): void {
     this.#pong = stamp;
     this.#heartbeat = true;
@@ -87,7 +90,7 @@ export class LaneStream implements FrameReader {
   #read(frame: Buffer): void {
     if (this.#inbox.fault !== null) return;
     this.unheard = 0;
-    if (!readFrame(plainView(frame), this)) this.#inbox.fault ??= 'bytes that are no frame';
+    if (!readFrame(plainView(frame), this)) this.#inbox.fault ??= 'a malformed frame';
     if (this.#inbox.fault !== null) return this.#listener.fault(this.#inbox.fault);
     if (!this.#heartbeat) return;
     this.#heartbeat = false;

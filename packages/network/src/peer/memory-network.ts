@@ -2,8 +2,8 @@ import { SUSPECT_PHI, type Lane, type NodeId } from '@hypersync/interface';
 import type { Greeting, PeerAddress, PeerState, Transport, TransportHandlers } from './transport.ts';
 
 /**
- * A network inside one process, for tests and embedded clusters: every transport opened on it can reach every other, in
- * order and without loss, unless a link is cut. Messages arrive after the code that sent them, as from a socket.
+ * In-process network for tests and embedded clusters. Every transport opened on it reaches every other, in order and
+ * without loss, unless a link is cut. Delivery is asynchronous, as with a socket.
  */
 export class MemoryNetwork {
   readonly #nodes = new Map<NodeId, MemoryTransport>();
@@ -15,7 +15,7 @@ export class MemoryNetwork {
     return transport;
   }
 
-  /** One direction; a partition cuts both. */
+  /** Cuts the link in one direction. Cut both directions for a partition. */
   cut(from: NodeId, to: NodeId): void {
     this.#cut.add(`${from} ${to}`);
   }
@@ -42,7 +42,7 @@ class MemoryTransport implements Transport {
   readonly #network: MemoryNetwork;
   readonly #dropped = new Map<NodeId, number>();
   readonly #heard = new Set<NodeId>();
-  /** The last one that it has received, by lane and sender. */
+  /** The last handshake message received, by lane and sender. */
   readonly #greetings = new Map<string, Greeting>();
   #peers: readonly PeerAddress[] = [];
   #closed = false;
@@ -75,7 +75,7 @@ class MemoryTransport implements Transport {
     return this.#peers.map((peer) => {
       const other = this.#network.reach(this.self, peer.id);
       const connected = other !== null && other.#knows(this.self);
-      const refusal = other === null ? 'cut off' : `HS-2205: ${peer.id} knows no member ${this.self}`;
+      const refusal = other === null ? 'the peer is unreachable' : `HS-2205: node "${peer.id}" does not list node "${this.self}" as a member`;
       const problem = connected ? null : refusal;
       const silent = this.#heard.has(peer.id) ? SUSPECT_PHI : Number.POSITIVE_INFINITY;
       const phi = connected ? 0 : silent;

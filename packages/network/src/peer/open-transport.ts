@@ -9,7 +9,7 @@ import type { DiscoveredPeer } from '../discovery/source.ts';
 import type { Names } from '../discovery/dns.ts';
 import { dial, type Dialled } from '../grpc/dialer.ts';
 import { listen, type Call, type GrpcListener } from '../grpc/listener.ts';
-import { nodeOf } from '../tls/identity.ts';
+import { describeNode, nodeOf } from '../tls/identity.ts';
 import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
 import { PeerLink, type PeerContext, type Purpose } from './peer-link.ts';
 import { Refusals, type Refusal } from '../primitives/refusals.ts';
@@ -19,67 +19,78 @@ import { Whereabouts } from './address-book.ts';
 
 export interface TransportOptions {
   readonly self: NodeId;
-  /** `host:port`; port 0 takes a free one. */
+  /** `host:port` to listen on. Port 0 picks a free port. */
   readonly listen: string;
   readonly credentials?: Credentials;
-  /** Instead of credentials: plain text, where everybody is who they say. For loopback addresses only. */
+  /**
+   * Use plaintext instead of `credentials`. Peers are then not authenticated, so only loopback addresses are allowed.
+   */
   readonly insecure?: true;
-  /** What members have in common and others have not, such as the digest of the genesis. */
+  /** Cluster identity, such as the genesis digest. Peers with a different one are rejected. */
   readonly cluster: string;
   readonly handlers: TransportHandlers;
-  /** Finds members that moved, or that `connect` names with an empty address. */
+  /** Finds members that changed address, or that were passed to `connect` with an empty address. */
   readonly discovery?: TransportDiscovery;
-  /** Milliseconds between heartbeats; default 1000. */
+  /** Interval between heartbeats, in ms. @default 1000 */
   readonly heartbeatInterval?: number;
-  /** The phi from which a peer counts as suspect; default 8. `suspicion` is told at this, its halves and its double. */
+  /**
+   * Phi at which a peer is suspected. `suspicion` is called when phi crosses 1/8, 1/4, 1/2, 1 and 2 times this value.
+   * @default 8
+   */
   readonly suspectThreshold?: number;
-  /** Default: those of `LIMITS`. */
+  /** Overrides for the defaults in `LIMITS`. */
   readonly limits?: Partial<TransportLimits>;
   readonly time?: TransportTime;
   readonly random?: Random;
   readonly names?: Names;
 }
 
-/** `failed` is told HS-2209: the last list stays, and it is tried again. */
+/** Discovery settings. `failed` receives HS-2209; the last list stays in use and the lookup is retried. */
 export interface TransportDiscovery {
   readonly source: DiscoverySource;
   readonly failed: (error: HyperSyncError) => void;
 }
 
 export interface TransportLimits {
-  /** Waiting for one peer on one lane. */
+  /** Maximum queued bytes per peer and lane. */
   readonly queueBytes: number;
   readonly messageBytes: number;
-  /** Connections that are open at once. */
+  /** Maximum number of open incoming connections. */
   readonly connections: number;
-  /** How long a connection may be open without a call of a member, milliseconds. */
+  /** How long a connection may stay open without an accepted call from a member, in ms. */
   readonly handshakeMs: number;
 }
 
-/** A transport between machines. */
+/** A transport between machines, over gRPC. */
 export interface GrpcTransport extends Transport {
-  /** `host:port` that it listens on. */
+  /** The bound `host:port`. */
   readonly address: string;
-  /** For connections from now on; those that are open stay. Throws HS-2202, and then nothing has changed. */
+  /**
+   * Replaces the credentials for new connections. Open connections are kept.
+   * @throws HS-2202 for invalid credentials; the old ones stay in use.
+   */
   reload(credentials: Credentials): void;
-  /** Who was refused, by code: HS-2204 to HS-2208. */
+  /** Counts of rejected connections, by error code (HS-2204 to HS-2208). */
   refusals(): ReadonlyMap<ErrorCode, Refusal>;
 }
 
 const METHOD = '/hypersync.network.v1.Peers/Exchange';
-/** A frame's payload and what surrounds it. */
+/** Maximum size of an encoded frame: the payload plus framing overhead. */
 const FRAME_BYTES = FRAME_PAYLOAD + 1024;
-/** How often suspicion is looked at between two heartbeats. */
+/** Failure detector checks per heartbeat interval. */
 const LOOKS = 4;
 
 /**
- * gRPC over mutual TLS 1.3. Between two members the one with the smaller id dials, once per lane; the other asks it to. Both know each other by the
- * node that their certificates name, and talk only to members of the same cluster. Throws HS-2201 when it cannot listen,
- * HS-2202 for credentials that are not this node's, HS-2203 for plain text that was not asked for or leaves the machine.
+ * Opens a transport that uses gRPC over mutual TLS 1.3. Of each pair of members, the one with the smaller ID dials,
+ * once per lane, and the other sends dial-back requests. Peers are identified by the node ID in their certificates and
+ * must belong to the same cluster.
+ * @throws HS-2201 if it cannot listen.
+ * @throws HS-2202 if the credentials are invalid or belong to another node.
+ * @throws HS-2203 for plaintext without `insecure` or on a non-loopback address.
  */
 export async function openTransport(options: TransportOptions): Promise<GrpcTransport> {
   if (options.credentials === undefined && options.insecure !== true) {
-    throw new HyperSyncError(codes.plaintextRejected, 'There are no credentials, and plain text was not asked for.');
+    throw new HyperSyncError(codes.plaintextRejected, 'No TLS credentials were given, and plaintext was not enabled with `insecure`.');
   }
   const tls = options.credentials === undefined ? null : memberTlsOptions(options.self, options.credentials);
   const transport = new MemberTransport(options, tls);
@@ -119,7 +130,7 @@ class MemberTransport implements GrpcTransport {
       interval,
       limits: this.#limits,
       threshold: suspectThreshold,
-      fault: (peer, what) => this.#refusals.add(codes.protocolViolation, `${peer.id} sent ${what}`),
+      fault: (peer, what) => this.#refusals.add(codes.protocolViolation, `node "${peer.id}" sent ${what}`),
     };
     this.#whereabouts = new Whereabouts(random);
   }
@@ -159,7 +170,7 @@ class MemberTransport implements GrpcTransport {
       if (wanted.has(id)) continue;
       this.#links.delete(id);
       void link.end();
-      link.hangUp('no member any more');
+      link.hangUp('the peer is no longer a member');
     }
     for (const [id, peer] of wanted) {
       const link = this.#links.get(id);
@@ -221,13 +232,15 @@ class MemberTransport implements GrpcTransport {
         if (named === id) return;
         return new HyperSyncError(
           codes.peerIdentityMismatch,
-          `HS-2206: ${address} is ${named ?? 'no node'}, not ${id}`,
+          `HS-2206: the certificate at ${address} names ${describeNode(named)}, not node "${id}"`,
         );
       },
     });
   };
 
-  /** The certificate says who calls; what the call says must agree with it. */
+  /**
+   * Authenticates an incoming call. The certificate identifies the caller, and the call's metadata must agree with it.
+   */
   #accept(call: Call, socket: Socket): boolean {
     const said = (key: string): string => String(call.metadata.get(`hypersync-${key}`)[0] ?? '');
     const from = socket instanceof TLSSocket ? nodeOf(socket.getPeerCertificate().subjectaltname) : said('from');
@@ -240,11 +253,11 @@ class MemberTransport implements GrpcTransport {
       return false;
     };
     if (from === null || from !== said('from'))
-      return refuse(codes.peerIdentityMismatch, `the certificate is of ${from ?? 'no node'}, not of ${said('from')}`);
-    if (said('to') !== this.self) return refuse(codes.peerIdentityMismatch, `this is ${this.self}, not ${said('to')}`);
+      return refuse(codes.peerIdentityMismatch, `the certificate names ${describeNode(from)}, not node "${said('from')}"`);
+    if (said('to') !== this.self) return refuse(codes.peerIdentityMismatch, `the call is addressed to node "${said('to')}" but reached node "${this.self}"`);
     if (said('cluster') !== this.#cluster)
-      return refuse(codes.clusterMismatch, `${this.self} and ${from} are of different clusters`);
-    if (link === undefined) return refuse(codes.peerNotAMember, `${this.self} knows no member ${from}`);
+      return refuse(codes.clusterMismatch, `nodes "${this.self}" and "${from}" belong to different clusters`);
+    if (link === undefined) return refuse(codes.peerNotAMember, `node "${this.self}" does not list node "${from}" as a member`);
     if (lane === 'knock' && from > this.self) {
       call.end();
       this.#discovery?.miss();
@@ -252,13 +265,16 @@ class MemberTransport implements GrpcTransport {
       return false;
     }
     if (from > this.self)
-      return refuse(codes.protocolViolation, `between ${this.self} and ${from}, ${this.self} dials`);
-    if (lane !== 'control' && lane !== 'bulk') return refuse(codes.protocolViolation, `there is no lane ${lane}`);
+      return refuse(codes.protocolViolation, `node "${from}" must not dial node "${this.self}": the node with the smaller ID dials`);
+    if (lane !== 'control' && lane !== 'bulk') return refuse(codes.protocolViolation, `lane "${lane}" does not exist`);
     link.accept(lane, call, () => socket.destroy());
     return true;
   }
 
-  /** `late`: how long after its time this runs; as long as that, this process heard nobody, and blames none. */
+  /**
+   * @param late How late the timer fired, in microseconds. This process was paused for that long, so the time does not
+   * count against any peer.
+   */
   #tick(late = 0): void {
     for (const link of this.#links.values()) {
       link.excuse(late);

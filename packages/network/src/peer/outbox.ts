@@ -1,17 +1,20 @@
 import { PART_OVERHEAD, type Part } from './frame.ts';
 import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
 
-/** What a message costs beside its bytes, so that empty ones are not free. */
+/** Bytes charged per message on top of its length, so that empty messages count against the limit. */
 const MESSAGE_COST = 64;
-/** Behind so many, a message that is a small part of its memory is copied: it would keep all of that while it waits. */
+/**
+ * Queue length from which a message that is a small view of a large buffer is copied, so that it does not pin the
+ * buffer while queued.
+ */
 const BACKLOG = 64;
 
-/** Messages on their way out of one lane: bounded in bytes, in order, cut into parts that fit a frame. */
+/** Send queue of one lane: FIFO, bounded in bytes, and split into parts that fit a frame. */
 export class Outbox {
   readonly #limit: number;
-  /** What has left is not held: the bound is on memory. */
+  /** Sent entries are set to null, so that the limit really bounds memory. */
   #waiting: ({ readonly channel: number; readonly bytes: Uint8Array } | null)[] = [];
-  /** The first message that has not left, and how much of it has. */
+  /** Index of the first message not fully sent. `#sent` is the number of its bytes already sent. */
   #head = 0;
   #sent = 0;
   #cost = 0;
@@ -20,17 +23,17 @@ export class Outbox {
     this.#limit = limit;
   }
 
-  /** Bytes, with a little for each message. */
+  /** Queued bytes, including the per-message charge. */
   get size(): number {
     return this.#cost;
   }
 
-  /** Messages of which not every byte has left. */
+  /** Number of messages not fully sent. */
   get length(): number {
     return this.#waiting.length - this.#head;
   }
 
-  /** False when full. */
+  /** Queues a message. Returns false if the queue is full. */
   add(channel: number, bytes: Uint8Array): boolean {
     const cost = bytes.length + MESSAGE_COST;
     if (this.#cost + cost > this.#limit) return false;
@@ -40,7 +43,7 @@ export class Outbox {
     return true;
   }
 
-  /** Takes out what fits the next frame. Only what fits none is cut. */
+  /** Dequeues the parts for the next frame. Only messages larger than a frame are split. */
   take(): Part[] {
     const parts: Part[] = [];
     for (let room = FRAME_PAYLOAD; room > 0;) {

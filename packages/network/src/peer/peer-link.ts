@@ -8,40 +8,40 @@ import type { PeerAddress, PeerState, TransportHandlers } from './transport.ts';
 
 export interface PeerContext extends LaneContext {
   readonly handlers: TransportHandlers;
-  /** Microseconds between heartbeats. */
+  /** Interval between heartbeats, in microseconds. */
   readonly interval: number;
-  /** The phi from which a peer counts as suspect. */
+  /** Phi at which a peer is suspected. */
   readonly threshold: number;
-  /** A peer broke the protocol. */
+  /** Called when a peer violates the protocol. */
   fault(peer: PeerAddress, what: string): void;
 }
 
-/** What a connection is for: to ask the peer to dial, where that is its part. */
+/** Purpose of a connection: a lane, or a dial-back request (`knock` on the wire). */
 export type Purpose = Lane | 'knock';
 
-/** Shares of the threshold that are told when phi crosses them. */
+/** Fractions of the threshold whose crossing is reported to the `suspicion` handler. */
 const STEPS = [1 / 8, 1 / 4, 1 / 2, 1, 2];
 
-/** One peer: its two lanes, and what is known of its health. */
+/** The link to one peer: its two lanes and its failure detector. */
 export class PeerLink {
   readonly #context: PeerContext;
   readonly #lanes: Readonly<Record<Lane, LaneLink>>;
   readonly #detector: PhiAccrual;
-  /** Null where this side dials. */
+  /** Null if this side dials. */
   readonly #knocking: Knocking | null;
-  /** An address that changes counts from the next attempt on. */
+  /** A changed address takes effect at the next connection attempt. */
   peer: PeerAddress;
   #heard = false;
-  /** Heard on this connection already: the next silence counts. */
+  /** Whether a heartbeat has arrived on the current connection, so that the next interval is a valid sample. */
   #steady = false;
   #step = 0;
   #connected = false;
   #isOver = false;
-  /** Over the lane of the heartbeats. */
+  /** Whether the control lane, which feeds the failure detector, was up at the last change. */
   #couldHear = false;
-  #problem: string | null = 'not connected so far';
+  #problem: string | null = 'not connected yet';
 
-  /** `dials`: this side does, and not the peer. */
+  /** @param dials Whether this side dials. */
   constructor(
     peer: PeerAddress,
     context: PeerContext,
@@ -84,13 +84,13 @@ export class PeerLink {
     this.#lanes[lane].accept(call, hangUp);
   }
 
-  /** The peer cannot dial by itself, or would not know yet that it can. */
+  /** Handles a dial-back request by dialing both lanes immediately. */
   knocked(): void {
     this.#lanes.control.hurry();
     this.#lanes.bulk.hurry();
   }
 
-  /** Addresses have changed. Connections that work stay. */
+  /** Restarts pending connection attempts after addresses have changed. Working connections are kept. */
   redirect(hasLeft: (address: string) => boolean): void {
     this.#lanes.control.redirect(hasLeft);
     this.#lanes.bulk.redirect(hasLeft);
@@ -99,12 +99,12 @@ export class PeerLink {
     this.#knocking?.begin();
   }
 
-  /** The peer came and was refused, or refuses us. */
+  /** Records that this node rejected the peer, or the peer rejected this node. */
   refuse(problem: string): void {
     if (!this.#connected) this.#changed(problem);
   }
 
-  /** For so many microseconds nobody could be heard here. */
+  /** Discounts a pause of this process, in microseconds, from the peer's silence. */
   excuse(duration: number): void {
     this.#detector.excuse(this.#context.time.monotonic(), duration);
   }
@@ -114,7 +114,7 @@ export class PeerLink {
     this.#lanes.bulk.beat();
   }
 
-  /** Tells the owner when phi has crossed a step since the last look. */
+  /** Calls the `suspicion` handler if phi has crossed a step since the last check. */
   watch(): void {
     const share = this.#detector.phi(this.#context.time.monotonic()) / this.#context.threshold;
     const step = STEPS.filter((value) => share >= value).length;
@@ -148,7 +148,7 @@ export class PeerLink {
     };
   }
 
-  /** The first after an absence says nothing about the peer's rhythm. */
+  /** The first heartbeat after a reconnect is not a valid sample of the peer's interval. */
   #heartbeat(): void {
     const now = this.#context.time.monotonic();
     if (this.#steady) this.#detector.heartbeat(now);
@@ -166,7 +166,7 @@ export class PeerLink {
     else if (!this.#isOver) this.#knocking?.begin();
     if (connected === this.#connected && (connected || problem === null || problem === this.#problem)) return;
     this.#connected = connected;
-    this.#problem = connected ? null : (problem ?? this.#problem ?? 'half connected');
+    this.#problem = connected ? null : (problem ?? this.#problem ?? 'only one of two lanes is connected');
     this.#context.handlers.changed(this.state);
   }
 }

@@ -1,10 +1,10 @@
-/** Samples that the estimate rests on, as in the paper's experiments. */
+/** Size of the sample window, as in the paper's experiments. */
 const WINDOW = 1000;
 
 /**
- * The phi accrual failure detector (Hayashibara, Défago, Yared, Katayama 2004): not "dead or alive" but how surprising the
- * silence is. Phi 1 means that a live peer would be silent this long once in ten times, phi 8 once in 10^8. Pure: the caller
- * brings the time, in any unit, always the same.
+ * The phi accrual failure detector (Hayashibara, Défago, Yared, Katayama 2004). It outputs a suspicion level: phi 1
+ * means that a live peer is silent this long once in 10 intervals, phi 8 once in 10^8. The caller supplies the time, in
+ * any one unit.
  */
 export class PhiAccrual {
   readonly #least: number;
@@ -15,8 +15,9 @@ export class PhiAccrual {
   #last: number;
 
   /**
-   * `interval`: how often the peer means to be heard; the estimate until there are samples. The deviation is never taken to
-   * be under a quarter of it, or a perfectly regular peer would be suspected for one late timer. `now` counts as heard.
+   * @param interval Expected heartbeat interval, used as the initial estimate. The standard deviation has a floor of a
+   * quarter of it, so that one late timer does not make a very regular peer suspect.
+   * @param now Counts as the first heartbeat.
    */
   constructor(interval: number, now: number) {
     this.#least = interval / 4;
@@ -32,12 +33,12 @@ export class PhiAccrual {
     this.#estimate();
   }
 
-  /** The silence until now was no silence of a live peer (it was away): heard again, nothing learnt. */
+  /** Restarts the silence after the peer was unreachable, without recording a sample. */
   resume(now: number): void {
     this.#last = now;
   }
 
-  /** Of the silence until now, so much was the listener's own deafness. */
+  /** Discounts `duration` from the current silence because the local process was paused. */
   excuse(now: number, duration: number): void {
     this.#last = Math.min(now, this.#last + duration);
   }
@@ -57,8 +58,8 @@ export class PhiAccrual {
 }
 
 /**
- * -log10 of the probability that a standard normal variable exceeds `x`. Through the logarithm of the density, so that it
- * does not end where the probability itself underflows (phi 308).
+ * Returns -log10 of the probability that a standard normal variable exceeds `x`. Works with the log of the density,
+ * because the probability itself underflows at phi 308.
  */
 function minusLog10OfTail(x: number): number {
   const logDensity = -(x * x) / 2 - Math.log(2 * Math.PI) / 2;
@@ -69,7 +70,7 @@ function minusLog10OfTail(x: number): number {
     return (Math.log(fraction) - logDensity) / Math.LN10;
   }
   if (x < -8) return 0;
-  // Marsaglia's series, good around the middle.
+  // Marsaglia's series, accurate near zero.
   let [term, sum] = [x, x];
   for (let k = 3; Math.abs(term) > 1e-17; k += 2) sum += term *= (x * x) / k;
   return Math.max(0, -Math.log10(0.5 - Math.exp(logDensity) * sum));

@@ -1,72 +1,77 @@
 import type { Lane, NodeId } from '@hypersync/interface';
 
 /**
- * Where a member listens for its peers. `address` is `host:port`, or empty where only discovery can tell; a name is looked up at
- * every connection attempt.
+ * Where a member listens for peers. `address` is `host:port`, or empty if it must be discovered. A host name is
+ * resolved on every connection attempt.
  */
 export interface PeerAddress {
   readonly id: NodeId;
   readonly address: string;
 }
 
-/** What a transport tells its owner. Called on the thread of the transport, never from within `send`. */
+/** Callbacks of a transport. They run on the transport's thread and, except for `greeting`, never inside `send`. */
 export interface TransportHandlers {
   /**
-   * `from` is who the channel proved to be (its certificate), whatever the bytes say. The bytes are the handler's to keep; they
-   * may be a view into something larger (at most 64 KiB), so whoever keeps small ones for long copies them.
+   * Receives a message. `from` is authenticated by the peer's certificate. The handler may keep `bytes`, but they can
+   * be a view into a frame of up to 64 KiB, so copy small messages that are kept for long.
    */
   message(from: NodeId, channel: number, bytes: Uint8Array, lane: Lane): void;
   /**
-   * The failure detector's value for a peer has changed notably: advice, never proof. Mechanisms know only `SUSPECT_PHI`, so it is scaled:
-   * that stands for the configured threshold. When a connection ends, which those of live processes hardly do, it is `SUSPECT_PHI` at once.
+   * Reports a significant change in a peer's suspicion level, which is only a hint. The value is scaled so that
+   * `SUSPECT_PHI`, the only threshold that mechanisms know, corresponds to the configured threshold. A closed
+   * connection is reported as `SUSPECT_PHI` immediately, because live processes rarely drop theirs.
    */
   suspicion(peer: NodeId, phi: number): void;
-  /** A peer came, went, or was refused. */
+  /** Called when a peer connects, disconnects or is rejected. */
   changed(peer: PeerState): void;
   /**
-   * What a peer has to know before it hears anything else; the only one that is asked within `send`. It goes ahead of the first message on
-   * each lane of each connection, and again whenever it is another object. Where it cannot be sent, neither is the message.
+   * Returns the handshake message, which a peer must receive before anything else. Called inside `send`. It is sent
+   * before the first message on each lane of each connection, and again whenever a different object is returned. If it
+   * cannot be queued, the message is dropped too.
    */
   greeting?(): Greeting | null;
 }
 
+/** Message that precedes all others on a connection. See `TransportHandlers.greeting`. */
 export interface Greeting {
   readonly channel: number;
   readonly bytes: Uint8Array;
 }
 
+/** Connection state and health of a peer. */
 export interface PeerState extends PeerAddress {
   readonly connected: boolean;
-  /** Phi (Hayashibara 2004) now; Infinity for a peer never heard. */
+  /** Current suspicion level (Hayashibara 2004); Infinity if the peer has never sent a heartbeat. */
   readonly phi: number;
-  /** Heard before, and silent since until phi reached the configured threshold. */
+  /** Whether the peer has sent heartbeats before and phi has since reached the configured threshold. */
   readonly suspected: boolean;
-  /** Round trip of the last heartbeat, microseconds; null before one. */
+  /** Round-trip time of the last heartbeat, in microseconds; null before the first. */
   readonly roundTrip: number | null;
-  /** Waiting to leave, bytes, both lanes. */
+  /** Bytes queued on both lanes. */
   readonly queued: number;
-  /** Messages not sent because the queue was full or the peer away. */
+  /** Number of messages dropped because the queue was full or the peer was unreachable. */
   readonly dropped: number;
-  /** Why it is not connected, for people; null while it is. */
+  /** Human-readable reason why the peer is not connected; null while it is. */
   readonly problem: string | null;
 }
 
 /**
- * Authenticated messages between the members of a cluster. What it promises: a message arrives whole, from whom it says, at
- * most once, and in order per peer, channel and lane; `control` never waits behind `bulk`. What it does not: that it
- * arrives. Nothing is kept for a peer that is away and nothing is repeated over a new connection: mechanisms repeat what
- * they need.
+ * Authenticated messaging between cluster members. A message arrives intact, from its stated sender, at most once, and
+ * in order per peer, channel and lane. `control` never waits behind `bulk`.
+ * Delivery is not guaranteed: nothing is buffered for an unreachable peer or resent after a reconnect. Mechanisms
+ * retransmit what they need.
  */
 export interface Transport {
   readonly self: NodeId;
-  /** From now on these are the peers (without self): new ones are connected, others let go. Nothing once it closes. */
+  /** Sets the peers (excluding this node): connects new ones and disconnects the rest. Has no effect after `close`. */
   connect(peers: readonly PeerAddress[]): void;
   /**
-   * `channel` keeps apart what must not mix (the epochs of a cluster); a 32-bit unsigned integer. False when the message was
-   * dropped: no such peer, not connected, or its queue is full. Copies nothing: the bytes must not change afterwards.
+   * Queues a message without copying it, so `bytes` must not be modified afterwards.
+   * @param channel Unsigned 32-bit number that separates independent traffic, such as the epochs of a cluster.
+   * @returns False if the message was dropped: the peer is unknown or disconnected, or its queue is full.
    */
   send(to: NodeId, channel: number, bytes: Uint8Array, lane: Lane): boolean;
   peers(): readonly PeerState[];
-  /** Sends what is queued, for at most `drainMs`, then closes everything. */
+  /** Drains the queues for at most `drainMs`, then closes all connections. */
   close(options?: { readonly drainMs?: number }): Promise<void>;
 }

@@ -3,8 +3,8 @@ import type { Random } from '@hypersync/base';
 const [FIRST_MS, LONGEST_MS] = [100, 5000];
 
 /**
- * Milliseconds to wait before the next attempt: anything up to a bound that doubles ("full jitter"), so that those who lost
- * the same peer do not come back together.
+ * Returns the delay before the next attempt, in ms. Uses exponential backoff with full jitter, so that nodes that lost
+ * the same peer do not reconnect together.
  */
 export function retryDelay(attempt: number, random: Random): number {
   const [a = 0, b = 0, c = 0] = random.bytes(3);

@@ -1,15 +1,18 @@
-/** By so much of its time a call may be ended late. */
+/** Fraction of its timeout by which a call may expire late. */
 const SLACK = 1 / 100;
 
-/** Told when its time is over. Must not throw. */
+/** Receives a deadline's expiry through `late`, which must not throw. */
 export interface Waiter {
   late(): void;
 }
 
-/** Calls whose time ends at about the same moment, and their one timer: a timer for each would be a twentieth of the work of a busy leader. */
+/**
+ * One timer shared by calls that expire at about the same time. A timer per call would cost a busy leader about 5% of
+ * its CPU time.
+ */
 export class Deadline {
   static #latest: Deadline | null = null;
-  /** On the clock of `performance`. */
+  /** Expiry time on the `performance.now()` clock. */
   readonly #at: number;
   readonly #timer: NodeJS.Timeout;
   readonly #calls: (Waiter | null)[] = [];
@@ -24,22 +27,22 @@ export class Deadline {
     }, ms);
   }
 
-  /** After so many milliseconds, and up to a hundredth more. To be entered at once. */
+  /** Returns a deadline that expires after `ms`, or up to 1% later. Call `enter` on it immediately. */
   static after(ms: number): Deadline {
     const now = performance.now();
     const latest = Deadline.#latest;
     if (latest !== null && latest.#suits(now, ms)) return latest;
-    // Whole milliseconds: Node keeps one list for all timers of a length.
+    // Round to whole milliseconds, because Node.js keeps one timer list per duration.
     return (Deadline.#latest = new Deadline(now, Math.max(1, Math.ceil(ms), Math.floor(ms * (1 + SLACK)))));
   }
 
-  /** Returns its place, to be left once at most. */
+  /** Registers a waiter. Returns its slot, to be passed to `leave` at most once. */
   enter(waiter: Waiter): number {
     this.#open++;
     return this.#calls.push(waiter) - 1;
   }
 
-  /** Without calls it is over: it must keep no process alive. */
+  /** Unregisters a waiter. The timer is cleared with the last one, so that it does not keep the process alive. */
   leave(place: number): void {
     this.#calls[place] = null;
     if (--this.#open > 0) return;
@@ -53,7 +56,7 @@ export class Deadline {
   }
 }
 
-/** What `answer` comes to, or what `late` does when so many milliseconds, and up to a hundredth more, are over first. `late` must not throw. */
+/** Settles like `answer`, or with the result of `late` if `ms` (plus up to 1%) elapses first. `late` must not throw. */
 export function within<T>(answer: Promise<T>, ms: number, late: () => T | Promise<never>): Promise<T> {
   const deadline = Deadline.after(ms);
   return new Promise((resolve, reject) => {

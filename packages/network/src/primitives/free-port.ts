@@ -1,12 +1,15 @@
 import { randomInt } from 'node:crypto';
 import { createServer } from 'node:net';
 
-/** Below what systems give to outgoing connections, so that none of those takes a port before its owner listens there. */
+/** Below the ephemeral port range, so that no outgoing connection takes a port before its owner listens on it. */
 const RANGE = { first: 15_000, end: 32_000 } as const;
 
 const given = new Set<number>();
 
-/** A port of loopback on which nobody listens, for a program that must know its address before it starts. Each is given once. */
+/**
+ * Returns a free loopback port, for programs that need their address before they start. Never returns the same port
+ * twice.
+ */
 export async function freePort(): Promise<number> {
   for (;;) {
     const port = randomInt(RANGE.first, RANGE.end);
@@ -19,7 +22,7 @@ export async function freePort(): Promise<number> {
 async function isFree(port: number): Promise<boolean> {
   const server = createServer();
   const listening = new Promise<boolean>((resolve, reject) => {
-    // anything but a port that is taken or reserved would be so for all of them
+    // Any error other than a used or reserved port would occur for every port.
     const failed = (error: NodeJS.ErrnoException): void =>
       ['EADDRINUSE', 'EACCES'].includes(error.code ?? '') ? resolve(false) : reject(error);
     server.once('error', failed).listen(port, '127.0.0.1', () => resolve(true));

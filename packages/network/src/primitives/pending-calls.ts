@@ -1,6 +1,6 @@
 /**
- * Who waits for an answer, by number. Not a plain Map: one whose entries come and go leaves its former tables in V8's old generation, where
- * they keep everything that they once held, a whole request each, until the next full collection. Here they keep empty cells.
+ * Pending calls by request ID. A plain `Map` with high churn leaves its old hash tables in V8's old generation, where
+ * they retain whole requests until the next full collection. With this indirection they retain only empty cells.
  */
 export class OpenCalls<T> {
   readonly #cells = new Map<number, { waiting: T | undefined }>();
@@ -17,7 +17,7 @@ export class OpenCalls<T> {
     return this.#cells.get(id)?.waiting;
   }
 
-  /** Removes it. */
+  /** Removes and returns an entry. */
   take(id: number): T | undefined {
     const cell = this.#cells.get(id);
     if (cell === undefined) return undefined;
@@ -27,7 +27,7 @@ export class OpenCalls<T> {
     return waiting;
   }
 
-  /** Oldest first. */
+  /** Returns the pending IDs, oldest first. */
   ids(): readonly number[] {
     return [...this.#cells.keys()];
   }

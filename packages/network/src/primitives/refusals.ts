@@ -1,14 +1,17 @@
 import type { ErrorCode } from '@hypersync/base';
 
-/** How often somebody was refused for this, and the last time's words (at most 200 characters, partly the other side's). */
+/**
+ * Number of rejections with one error code, and the last one's message (at most 200 characters, partly supplied by the
+ * remote side).
+ */
 export interface Refusal {
   readonly count: number;
   readonly last: string;
-  /** Where the last one came from: an IP address; empty where the connection was gone before that was known. */
+  /** IP address of the last rejected connection; empty if it closed before the address was known. */
   readonly from: string;
 }
 
-/** Refusals by code: what a listener can tell of those who never got in. */
+/** Counts a listener's rejections by error code. */
 export class Refusals {
   readonly counts = new Map<ErrorCode, Refusal>();
 

@@ -1,8 +1,8 @@
-/** Time as a transport needs it; a parameter, so that tests can hold it. */
+/** Clock and timers of a transport, injectable for tests. */
 export interface TransportTime {
-  /** Microseconds on a clock that never goes back. */
+  /** Returns monotonic time in microseconds. */
   monotonic(): number;
-  /** Calls back once, not before `at` (monotonic) as far as timers can tell. Returns what cancels it. */
+  /** Calls back once at monotonic time `at`, within timer accuracy. Returns a function that cancels the timer. */
   wake(at: number, callback: () => void): () => void;
 }
 

@@ -12,10 +12,10 @@ import { encodeProposal, encodeRead } from '../rpc/fast-codec.ts';
 import type { TransportTime } from '../primitives/time.ts';
 
 export interface ClientOptions {
-  /** `host:port` of the clients' service of one node or several; tried in this order. */
+  /** `host:port` of the client service of one or more nodes, tried in this order. */
   readonly addresses: readonly string[];
   readonly credentials?: ClientCredentials;
-  /** Instead of credentials: plain text, on loopback only. */
+  /** Use plaintext instead of `credentials`. Allowed on loopback only. */
   readonly insecure?: true;
   readonly token?: string;
   readonly time?: TransportTime;
@@ -23,41 +23,47 @@ export interface ClientOptions {
 }
 
 /**
- * A connection to one node of a cluster at a time; another is dialled when it is lost. Requests wait until there is one. Each
- * throws what the node answered (`details.retryable`), HS-2213 when no node can be reached or the connection
- * ended before the answer (then with `details.sent`), and HS-2212 when too many are open. Nothing is repeated here.
+ * Connection to one node at a time, which fails over to the next address when it is lost. Requests wait for a
+ * connection and are never retried at this layer.
+ * A request rejects with the node's error (see `details.retryable`), with HS-2212 if too many requests are in flight,
+ * or with HS-2213 if no node is reachable or the connection ends before the reply (then `details.sent` is true).
  */
 export interface ClientConnection {
-  /** Whom it talks to; null while it is not connected. */
+  /** Address of the connected node; null while disconnected. */
   readonly address: string | null;
   propose(request: ProposeRequest): Promise<CommittedAnswer>;
   read(request: ReadRequest): Promise<ValuesAnswer>;
-  /** Decisions from `from` on, as far as the node still has them, or from now on; and other events. */
+  /** Streams node events and decisions, starting now or at `from` as far as the node still retains them. */
   watch(from?: Place): AsyncIterableIterator<ClientNews>;
   status(): Promise<JsonValue>;
   admin(command: string, body: JsonValue): Promise<JsonValue>;
-  /** This node is of no use: on to the next one. What is open fails with HS-2213. */
+  /** Drops this node and moves on to the next address. Requests in flight fail with HS-2213. */
   leave(): void;
-  /** What is open fails with HS-2213. */
+  /** Closes the connection. Requests in flight fail with HS-2213. */
   close(): void;
 }
 
+/** A client connection that also reports which node it has authenticated. */
 export interface NodeConnection extends ClientConnection {
-  /** Who the other side has last proved to be; null in plain text, and for a certificate that names no node. */
+  /** Node ID in the most recent server certificate; null for plaintext or a certificate without one. */
   readonly node: string | null;
 }
 
-/** Throws HS-1007 for no address and for a token that is none, HS-2202, and HS-2203 for plain text that was not asked for. */
+/**
+ * Opens a connection to the client service of a cluster.
+ * @throws HS-1007 for an empty address list or a malformed token.
+ * @throws HS-2202 for invalid credentials, HS-2203 if there are neither credentials nor `insecure`.
+ */
 export function connectClient(options: ClientOptions): NodeConnection {
   const { credentials, addresses } = options;
-  // Out of a file it ends with a line break.
+  // A token read from a file ends with a newline.
   const token = options.token?.trim();
   if (addresses.length === 0)
-    throw new HyperSyncError(codes.invalidConfiguration, 'addresses: name the client_address of one node at least.');
+    throw new HyperSyncError(codes.invalidConfiguration, 'addresses: the list must contain the client_address of at least one node.');
   if (token !== undefined && !/^[!-~]+$/.test(token))
-    throw new HyperSyncError(codes.invalidConfiguration, 'token: it has characters that no token has, or none at all.');
+    throw new HyperSyncError(codes.invalidConfiguration, 'token: the value is empty or contains spaces, control characters or non-ASCII characters.');
   if (credentials === undefined && options.insecure !== true) {
-    throw new HyperSyncError(codes.plaintextRejected, 'There are no credentials, and plain text was not asked for.');
+    throw new HyperSyncError(codes.plaintextRejected, 'No TLS credentials were given, and plaintext was not enabled with `insecure`.');
   }
   return new Connection(
     { ...options, ...(token === undefined ? {} : { token }) },
@@ -65,19 +71,19 @@ export function connectClient(options: ClientOptions): NodeConnection {
   );
 }
 
-/** By its owner: no use to ask again. */
+/** Error for a connection that its owner has closed. Retrying is pointless. */
 const closedError = (): HyperSyncError =>
   new HyperSyncError(codes.connectionLost, 'This client was closed.', {
-    hint: 'Connect again: a closed client stays closed.',
+    hint: 'Create a new client; a closed client cannot be reused.',
     details: { closed: true },
   });
 
 const LARGEST_ID = 0xffff_ffff;
 
-/** Takes the answers to a request, of which a watch has many, or why there is none. */
+/** Receives the replies to a request (a watch has many), or the error that ended it. */
 type Taker = (answer: Answer | HyperSyncError) => void;
 
-/** The bytes of a request, once it has its number. */
+/** Encodes a request once it has an ID. */
 type Encode = (id: number) => Uint8Array;
 
 function asking(ask: codec.Ask): Encode {
@@ -87,7 +93,7 @@ function asking(ask: codec.Ask): Encode {
 class Connection implements NodeConnection {
   readonly #link: ClientLink;
   readonly #takers = new OpenCalls<Taker>();
-  /** Requests that wait for a connection. */
+  /** Encoded requests that are waiting for a connection. */
   readonly #unsent = new Map<number, Uint8Array>();
   #lastId = 0;
   #closed = false;
@@ -169,13 +175,13 @@ class Connection implements NodeConnection {
     });
   }
 
-  /** The number of the request, free among the open ones. */
+  /** Sends or queues a request, and returns its ID, which is unique among those in flight. */
   #send(encode: Encode, taker: Taker): number {
     const open = this.#takers.size;
     if (this.#closed || open >= LIMITS.clientRequests) {
       const error = this.#closed
         ? closedError()
-        : new HyperSyncError(codes.inFlightLimitReached, `Too much at once: ${open} requests are open.`);
+        : new HyperSyncError(codes.inFlightLimitReached, `In-flight limit reached: this client has ${open} open requests.`);
       queueMicrotask(() => taker(error));
       return 0;
     }
@@ -198,7 +204,7 @@ class Connection implements NodeConnection {
   }
 }
 
-/** The value of an answer, or why there is none. */
+/** Decodes a reply into its value or an error. */
 function take<T>(answer: Answer | HyperSyncError, read: (answer: Answer) => T | undefined): T | HyperSyncError {
   if (answer instanceof HyperSyncError) return answer;
   if (answer.outcome.case === 'rejected') return codec.rejectionOf(answer.outcome.value);
@@ -206,7 +212,7 @@ function take<T>(answer: Answer | HyperSyncError, read: (answer: Answer) => T | 
     const value = read(answer);
     if (value !== undefined) return value;
   } catch {
-    // JSON that is none
+    // Invalid JSON is reported below.
   }
-  return new HyperSyncError(codes.protocolViolation, 'The node answered something else than it was asked.');
+  return new HyperSyncError(codes.protocolViolation, 'The reply from the node is malformed or does not match the request.');
 }

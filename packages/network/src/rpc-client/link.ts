@@ -18,20 +18,20 @@ export interface LinkOptions {
 }
 
 export interface LinkOwner {
-  /** There is a `writer` now. */
+  /** Called when a connection is up and `writer` is set. */
   opened(): void;
-  /** Throws for bytes that are none of ours; the connection is ended then. */
+  /** Receives a frame. Throwing on a malformed frame closes the connection. */
   received(frame: Uint8Array): void;
-  /** The connection ended; another is looked for. */
+  /** Called when the connection ends. The link reconnects. */
   lost(error: HyperSyncError): void;
-  /** Every address was tried in vain since the last connection. It goes on trying. */
+  /** Called each time every address has failed in turn. The link keeps retrying. */
   unreachable(error: HyperSyncError): void;
 }
 
-/** How long an address may take while there are others; doubled with each round, for machines that are only slow. */
+/** Dial timeout when there are several addresses. It doubles with each round, to allow for slow machines. */
 const FIRST_DIAL_MS = 2_000;
 
-/** A connection to one of several nodes at a time, tried in the order given. */
+/** Maintains a connection to one of several nodes, trying them in the given order. */
 export class ClientLink {
   readonly #options: LinkOptions;
   readonly #tls: SecureContextOptions | null;
@@ -39,10 +39,10 @@ export class ClientLink {
   readonly #time: TransportTime;
   writer: BatchWriter | null = null;
   address: string | null = null;
-  /** Whom the certificate of the latest connection names. */
+  /** Node ID in the certificate of the latest connection. */
   node: string | null = null;
   #next = 0;
-  /** Addresses tried in vain, in a row. */
+  /** Number of consecutive failed dials. */
   #failures = 0;
   #cancel = (): void => {};
   #closed = false;
@@ -52,11 +52,11 @@ export class ClientLink {
     this.#tls = tls;
     this.#owner = owner;
     this.#time = options.time ?? systemTime;
-    // Later: the owner is still being made.
+    // Deferred, because the owner is still being constructed.
     this.#cancel = this.#time.wake(this.#time.monotonic(), () => this.#dial());
   }
 
-  /** On to the next address, as if the connection had been lost. */
+  /** Moves on to the next address, as if the connection had been lost. */
   leave(): void {
     if (this.writer !== null) this.#cancel();
   }
@@ -82,7 +82,7 @@ export class ClientLink {
     return dial({
       address,
       tls: this.#tls,
-      // A certificate of the cluster's authority that names a node is good wherever it runs.
+      // A node certificate from the cluster's CA is valid for any host name.
       mismatch: (shown) => {
         this.node = nodeOf(shown.subjectaltname);
         return this.node === null ? checkServerIdentity(host, shown) : undefined;
@@ -131,7 +131,7 @@ export class ClientLink {
     return length === 1 ? LIMITS.handshakeMs : Math.min(LIMITS.handshakeMs, FIRST_DIAL_MS * 2 ** rounds);
   }
 
-  /** On to the next address; after all of them, a pause. */
+  /** Tries the next address, and backs off after a full round. */
   #failed(error: HyperSyncError): void {
     const { addresses } = this.#options;
     if (++this.#failures % addresses.length !== 0) return this.#dial();
@@ -145,7 +145,7 @@ export class ClientLink {
   }
 }
 
-/** Refusals of a node begin with their code. */
+/** Converts a stream's status text to an error. Rejections by a node start with their error code. */
 function errorOf(address: string, reason: string): HyperSyncError {
   const [, code = '', message = ''] = /^(HS-\d{4}): (.*)$/s.exec(reason) ?? [];
   if (describeError(code) !== null) return new HyperSyncError(code as ErrorCode, `${address}: ${message}`);
@@ -153,14 +153,14 @@ function errorOf(address: string, reason: string): HyperSyncError {
   return new HyperSyncError(codes.connectionLost, `${address}: ${reason}`, hint === undefined ? {} : { hint });
 }
 
-/** What waiting does not mend, by the words of the libraries below. */
+/** Hints for configuration errors, matched on the messages of the TLS and gRPC libraries. */
 const MISTAKES: readonly (readonly [RegExp, string])[] = [
   [
     /certificate in certificate chain|unable to verify|unable to get (local )?issuer/,
-    'The authority (ca) is not that of this cluster: take its ca.crt.',
+    'The CA certificate (ca) does not belong to this cluster. Use the ca.crt of the cluster.',
   ],
   [
     /does not implement the method|wrong version number|packet length too long|HTTP\/?1/,
-    'That is no client_address: look into node.yaml of a node.',
+    'This address does not serve clients. Use the client_address from the node.yaml of a node.',
   ],
 ];

@@ -1,9 +1,9 @@
 import { codes, isHyperSyncError, type Random } from '@hypersync/base';
 
 /**
- * Client sessions for proposals in flight. Mechanisms remember what each session was answered, so each carries one proposal
- * at a time; retries repeat its session and sequence and are decided once. Names are drawn by chance, 48 bits: no two nodes
- * or clients of a cluster have one in common.
+ * Pool of client sessions for proposals in flight. Mechanisms remember the last result of each session, so a session
+ * carries one proposal at a time. Retries reuse the session and sequence and are decided once. Session IDs are 48
+ * random bits, which makes collisions within a cluster negligible.
  */
 export class SessionPool {
   readonly #free: { session: number; sequence: number }[] = [];
@@ -13,7 +13,10 @@ export class SessionPool {
     this.#random = random;
   }
 
-  /** A session goes on only after an answer (a rejection is one): what is still open somewhere must stay its last. */
+  /**
+   * Runs `body` with a free session. The session is reused only after a definite result or rejection, because a
+   * proposal that may still be pending must remain its last.
+   */
   async use<T>(body: (session: number, sequence: number) => Promise<T>): Promise<T> {
     const slot = this.#free.pop() ?? { session: this.#name(), sequence: 0 };
     slot.sequence++;
@@ -27,7 +30,7 @@ export class SessionPool {
     }
   }
 
-  /** From 1 on: session 0 means none. */
+  /** Returns a random session ID of at least 1; session 0 means none. */
   #name(): number {
     const bytes = new DataView(this.#random.bytes(6).buffer);
     return bytes.getUint16(0) * 2 ** 32 + bytes.getUint32(2) + 1;

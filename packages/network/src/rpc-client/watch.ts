@@ -1,10 +1,10 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { ClientNews } from '../rpc/messages.ts';
 
-/** Bytes that a watch may hold for a reader that is busy. */
+/** Maximum bytes buffered for a slow consumer. */
 const HELD_BYTES = 16 * 1024 * 1024;
 
-/** What a watch has told and its reader has not taken. One reader; leaving its loop ends the watch. */
+/** Buffers the events of a watch for a single consumer. Leaving the consumer's loop ends the watch. */
 export class ClientWatch implements AsyncIterableIterator<ClientNews> {
   readonly #stop: () => void;
   #held: ClientNews[] = [];
@@ -27,10 +27,10 @@ export class ClientWatch implements AsyncIterableIterator<ClientNews> {
     this.#bytes += costOf(news);
     if (this.#bytes <= HELD_BYTES) return;
     this.#stop();
-    this.fail(new HyperSyncError(codes.inFlightLimitReached, 'The watch was read too slowly, and ended.'));
+    this.fail(new HyperSyncError(codes.inFlightLimitReached, 'The watch was closed because its events were consumed too slowly.'));
   }
 
-  /** Thrown to the reader after what is held. */
+  /** Ends the watch. The consumer receives the buffered events first, then the error, if any. */
   fail(error: HyperSyncError | null): void {
     this.#end ??= { error };
     if (error === null) this.#waiting?.resolve({ done: true, value: undefined });

@@ -5,48 +5,54 @@ import { codes, HyperSyncError, sha256Hex } from '@hypersync/base';
 import { ROLES, clientOf, nodeOf, type ClientIdentity, type Role } from '../tls/identity.ts';
 
 /**
- * What a bearer token opens, or a certificate in place of the role that it names itself. The token is kept nowhere: files and
- * memory hold its digest.
+ * Access list entry: grants a role to a bearer token, or overrides the role in a certificate. Only the digest of a
+ * token is stored, on disk and in memory.
  */
 export interface ClientToken {
-  /** Told in logs, and part of what makes an Idempotency-Key unique: the same on every node. */
+  /** Client name. It appears in logs and scopes Idempotency-Key values, so it must be the same on every node. */
   readonly name: string;
-  /** `none`: taken back. */
+  /** `none` revokes the token or certificate. */
   readonly role: Role | 'none';
-  /** Of the token, or of a certificate's public key (SPKI, DER), 64 hex digits. A token is at least 128 bits of chance, so a plain digest is enough. */
+  /**
+   * SHA-256 of the token, or of the certificate's public key (SPKI, DER), as 64 hex digits. A token has at least 128
+   * random bits, so an unsalted digest is sufficient.
+   */
   readonly sha256: string;
 }
 
 /**
- * Says who a client is: by its token, else by its certificate. On a plain listener without a list of tokens whoever reaches it, from this
- * machine, is its administrator.
+ * Authenticates clients by bearer token, or else by certificate. On a plaintext (loopback) listener without a token
+ * list, every caller is an admin.
  */
 export class ClientAccess {
-  /** May be replaced at any time. An empty list is one whose last token was taken back. */
+  /** May be replaced at any time. An empty list, unlike null, means that every token has been revoked. */
   tokens: readonly ClientToken[] | null;
 
   constructor(tokens: readonly ClientToken[] | null) {
     this.tokens = tokens;
   }
 
-  /** `authorization` is the header's text, empty without one. Throws HS-2210. */
+  /**
+   * @param authorization Value of the authorization header; empty if absent.
+   * @throws HS-2210 if the client cannot be authenticated.
+   */
   identify(authorization: string, socket: Socket): ClientIdentity {
     if (authorization !== '') {
       const holder = holderOf(authorization.replace(/^Bearer /i, ''), this.tokens ?? []);
-      if (holder === null) throw new HyperSyncError(codes.clientUnauthenticated, 'the token is not known');
+      if (holder === null) throw new HyperSyncError(codes.clientUnauthenticated, 'The token is unknown or revoked.');
       return holder;
     }
     if (!(socket instanceof TLSSocket)) {
       if (this.tokens === null) return { name: 'this machine', role: 'admin' };
-      throw new HyperSyncError(codes.clientUnauthenticated, 'a token is needed');
+      throw new HyperSyncError(codes.clientUnauthenticated, 'A token is required.');
     }
     const identity = certifiedClient(socket, this.tokens ?? []);
     if (identity === null)
-      throw new HyperSyncError(codes.clientUnauthenticated, 'a token or the certificate of a client is needed');
+      throw new HyperSyncError(codes.clientUnauthenticated, 'A token or a client certificate is required.');
     return identity;
   }
 
-  /** Whether a client that was let in would be let in again, as the same. */
+  /** Whether a connected client would still authenticate with the same name and role. */
   stillKnows({ name, role }: ClientIdentity, authorization: string, socket: Socket): boolean {
     try {
       const now = this.identify(authorization, socket);
@@ -57,7 +63,7 @@ export class ClientAccess {
   }
 }
 
-/** Whom a token lets in; null: nobody. Takes as long whichever token it is, and whether it is one. */
+/** Returns the client that a token belongs to, or null. Takes the same time whichever entry matches, or none. */
 export function holderOf(token: string, tokens: readonly ClientToken[]): ClientIdentity | null {
   const given = createHash('sha256').update(token).digest();
   let found: ClientToken | null = null;
@@ -66,8 +72,8 @@ export function holderOf(token: string, tokens: readonly ClientToken[]): ClientI
 }
 
 /**
- * Whom the certificate of a connection names: a client with its role, or a member, which may do everything; who is in the list is what the
- * list says. Null: nobody.
+ * Returns the client that a connection's certificate identifies, or null. A client certificate has the role it names,
+ * and a member certificate is an admin. An entry in `tokens` overrides either.
  */
 export function certifiedClient(socket: TLSSocket, tokens: readonly ClientToken[]): ClientIdentity | null {
   if (!socket.authorized) return null;
@@ -83,12 +89,13 @@ interface Shown {
   readonly names: string | undefined;
 }
 
-/** In TLS 1.3 a connection keeps its certificate, and reading it costs more than a request. */
+/** Cached per socket: a TLS 1.3 connection keeps its certificate, and parsing it costs more than a request. */
 const shown = new WeakMap<TLSSocket, Shown>();
 
 /**
- * The key is what counts: whoever has a certificate can give it another signature that is as good, and so another fingerprint. That is
- * still looked for, or lines that were written with it would let everybody in again.
+ * Returns the digests and alternative names of the peer's certificate. Entries should use the public key's digest,
+ * because signatures are malleable and the holder can change the certificate's fingerprint. The fingerprint is matched
+ * too, so that existing revocations that use it stay effective.
  */
 function shownOn(socket: TLSSocket): Shown {
   if (!shown.has(socket)) {
@@ -103,8 +110,8 @@ function identityOf({ name, role }: ClientToken): ClientIdentity | null {
   return role === 'none' ? null : { name, role };
 }
 
-/** Throws HS-2211. */
+/** @throws HS-2211 if the client's role is below `needed`. */
 export function demandRole({ name, role }: ClientIdentity, needed: Role): void {
   if (ROLES.indexOf(role) >= ROLES.indexOf(needed)) return;
-  throw new HyperSyncError(codes.clientForbidden, `${name} has the role ${role}; this needs ${needed}.`);
+  throw new HyperSyncError(codes.clientForbidden, `Client "${name}" has the role ${role}, but this request requires ${needed}.`);
 }

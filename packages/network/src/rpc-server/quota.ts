@@ -1,26 +1,26 @@
-/** Something that waits to be read, and shrinks by itself as its reader reads. */
+/** A client stream with unread replies. `unread` shrinks without notification as the client reads. */
 export interface Reader {
   readonly unread: number;
   sendAway(): void;
 }
 
-/** What may be open at once; bytes unless the name says otherwise. */
+/** Limits on requests in flight (a count) and on their total size (bytes). */
 export interface ShareLimits {
   readonly requests: number;
   readonly requestBytes: number;
-  /** Answers that were not read. */
+  /** Maximum bytes of unread replies. */
   readonly answerBytes: number;
 }
 
-/** What one client has open, on however many connections; or all clients together, where it is their `whole`. */
+/** In-flight quota of one client across all its connections. A parent quota covers all clients together. */
 export class Share {
   readonly #limits: ShareLimits;
   readonly #whole: Share | null;
   #requests = 0;
   #requestBytes = 0;
-  /** With what each held when it was last looked at. */
+  /** Unread bytes of each reader when last sampled. */
   readonly #readers = new Map<Reader, number>();
-  /** Their sum: never less than what they hold now. */
+  /** Sum of the samples, which is an upper bound on the current total. */
   #unread = 0;
 
   constructor(limits: ShareLimits, whole: Share | null = null) {
@@ -28,7 +28,7 @@ export class Share {
     this.#whole = whole;
   }
 
-  /** False where a request of so many bytes is too much; then it was not counted. */
+  /** Reserves quota for a request. Returns false, and reserves nothing, if that would exceed a limit. */
   open(bytes: number): boolean {
     const { requests, requestBytes } = this.#limits;
     if (this.#requests >= requests || this.#requestBytes + bytes > requestBytes) return false;
@@ -38,14 +38,17 @@ export class Share {
     return true;
   }
 
-  /** The request was answered. */
+  /** Releases the quota of an answered request. */
   close(bytes: number): void {
     this.#requests--;
     this.#requestBytes -= bytes;
     this.#whole?.close(bytes);
   }
 
-  /** There is more to read. Where that is too much, whoever has left most of it is sent away. */
+  /**
+   * Records that a reader has more unread replies. If the total exceeds the limit, disconnects the reader with the
+   * most.
+   */
   grown(reader: Reader): void {
     this.#look(reader);
     if (this.#unread > this.#limits.answerBytes) {

@@ -12,35 +12,40 @@ import { TokenBucket } from '../primitives/token-bucket.ts';
 import { CLIENT_METHOD } from '../rpc/messages.ts';
 
 export interface ClientServiceOptions {
-  /** `host:port`; port 0 takes a free one. */
+  /** `host:port` to listen on. Port 0 picks a free port. */
   readonly listen: string;
   readonly credentials?: Credentials;
-  /** Instead of credentials: plain text, on loopback only. */
+  /** Use plaintext instead of `credentials`. Allowed on loopback only. */
   readonly insecure?: true;
-  /** With null and plain text, everybody on this machine is administrator; with an empty list nobody is. */
+  /**
+   * Access list. On a plaintext listener, null makes every local caller an admin, and an empty list admits no caller.
+   */
   readonly tokens: readonly ClientToken[] | null;
   readonly handler: ClientHandler;
-  /** Default: those of `LIMITS`. */
+  /** Overrides for the defaults in `LIMITS`. */
   readonly limits?: Partial<ClientLimits>;
   readonly time?: TransportTime;
 }
 
 export interface ClientService {
-  /** `host:port` that it listens on. */
+  /** The bound `host:port`. */
   readonly address: string;
-  /** Streams of clients that are open. */
+  /** Number of open client streams. */
   readonly clients: number;
-  /** For connections from now on; those that are open stay. Throws HS-2202, and then nothing has changed. */
+  /**
+   * Replaces the credentials for new connections. Open connections are kept.
+   * @throws HS-2202 for invalid credentials; the old ones stay in use.
+   */
   reload(credentials: Credentials): void;
-  /** From now on these count. Whoever is connected with one that is gone, or has another role now, is sent away. */
+  /** Replaces the access list, and disconnects clients whose access was revoked or whose role changed. */
   changeTokens(tokens: readonly ClientToken[]): void;
-  /** Who was refused, by code: HS-2207, HS-2208, HS-2210, HS-2211, HS-2212. */
+  /** Counts of rejections, by error code (HS-2207, HS-2208, HS-2210, HS-2211, HS-2212). */
   refusals(): ReadonlyMap<ErrorCode, Refusal>;
-  /** Answers what is open, for at most `drainMs` (default 1000), then closes everything. */
+  /** Answers the requests in flight for at most `drainMs` (default 1000), then closes all connections. */
   close(options?: { readonly drainMs?: number }): Promise<void>;
 }
 
-/** All clients together may have as much open as so many of them: more who do that at once find no room. */
+/** The limits for all clients together are this multiple of the per-client limits. */
 const AT_THEIR_LIMITS = 4;
 
 const USUAL_LIMITS: ClientLimits = {
@@ -50,7 +55,7 @@ const USUAL_LIMITS: ClientLimits = {
   proposalsPerSecond: LIMITS.clientProposalsPerSecond,
 };
 
-/** What is held against a client: the same on all connections that it has, and will have. */
+/** Quota and rate limit per client name, shared by all current and future connections of that client. */
 class Accounts {
   readonly #limits: ClientLimits;
   readonly #time: TransportTime;
@@ -78,17 +83,18 @@ class Accounts {
 }
 
 /**
- * The service that clients talk to, on a listener of its own: TLS 1.3, and a token or a certificate from each. Throws HS-2201,
- * HS-2202, HS-2203.
+ * Opens the gRPC client service on its own listener, with TLS 1.3 and token or certificate authentication.
+ * @throws HS-2201 if it cannot listen, HS-2202 for invalid credentials.
+ * @throws HS-2203 for plaintext without `insecure` or on a non-loopback address.
  */
 export async function openClientService(options: ClientServiceOptions): Promise<ClientService> {
   const { credentials, tokens, handler, time = systemTime } = options;
   if (credentials === undefined && options.insecure !== true) {
-    throw new HyperSyncError(codes.plaintextRejected, 'There are no credentials, and plain text was not asked for.');
+    throw new HyperSyncError(codes.plaintextRejected, 'No TLS credentials were given, and plaintext was not enabled with `insecure`.');
   }
   const access = new ClientAccess(tokens);
   const accounts = new Accounts({ ...USUAL_LIMITS, ...options.limits }, time);
-  /** With what ends those whose token does not count any more. */
+  /** Maps each session to a check that disconnects it if its access has been revoked. */
   const sessions = new Map<ClientSession, () => void>();
   const refusals = new Refusals();
 

@@ -28,19 +28,22 @@ import { encodeCommitted, encodeValues } from '../rpc/fast-codec.ts';
 import type { TokenBucket } from '../primitives/token-bucket.ts';
 
 /**
- * The node behind the service. What it throws is told to the client with code and message; whether the same may succeed
- * later follows from the code, or from `details.retryable`.
+ * The node behind the client service. A thrown error reaches the client with its code and message. `details.retryable`,
+ * or else the code, determines whether it is retryable.
  */
 export interface ClientHandler {
   propose(request: ProposeRequest, client: ClientIdentity): Promise<CommittedAnswer>;
   read(request: ReadRequest, client: ClientIdentity): Promise<ValuesAnswer>;
-  /** From decision `from` on, as far as there still are; null: from now on. `return` must end a `next` that waits. */
+  /**
+   * Streams events from decision `from`, as far as it is retained, or from now if null. The iterator's `return` must
+   * settle a pending `next`.
+   */
   watch(from: Place | null, client: ClientIdentity): AsyncIterable<ClientNews>;
   status(client: ClientIdentity): Promise<JsonValue>;
   admin(command: string, body: JsonValue, client: ClientIdentity): Promise<JsonValue>;
 }
 
-/** What one client may have open on all of its connections, and do. */
+/** Limits for one client, across all its connections. */
 export interface ClientLimits extends ShareLimits {
   readonly proposalsPerSecond: number;
 }
@@ -50,9 +53,12 @@ export interface SessionParts {
   readonly client: ClientIdentity;
   readonly share: Share;
   readonly proposals: TokenBucket;
-  /** Ends the connection at once. */
+  /** Closes the connection immediately. */
   readonly hangUp: () => void;
-  /** The client broke the protocol (HS-2207), wanted more than its role allows (HS-2211), or does not read (HS-2212). */
+  /**
+   * Called when the client violates the protocol (HS-2207), exceeds its role (HS-2211) or stops reading replies
+   * (HS-2212).
+   */
   readonly refused: (
     code: typeof codes.protocolViolation | typeof codes.clientForbidden | typeof codes.inFlightLimitReached,
     what: string,
@@ -60,19 +66,19 @@ export interface SessionParts {
 }
 
 const NOTHING_TO_END = (): void => {};
-/** After so many requests the node has a turn for other things, such as its heartbeats. */
+/** Number of requests after which the session yields to the event loop, so that heartbeats are not delayed. */
 const IN_A_ROW = 1024;
 
-/** One stream of one client: any number of open requests, answered as they are done. */
+/** One stream of one client. Requests run concurrently and are answered as they complete. */
 export class ClientSession implements Reader {
   readonly #parts: SessionParts;
   readonly #call: Call;
   readonly #writer: BatchWriter;
   #inARow = 0;
-  /** Open requests, and what ends those that are watches. */
+  /** Requests in flight, each with a function that cancels it if it is a watch. */
   readonly #open = new Map<number, () => void>();
   #idle: (() => void) | null = null;
-  /** Nobody is there to be answered. */
+  /** Whether the stream is closed, so that replies are discarded. */
   #over = false;
   readonly #closed: Promise<void>;
 
@@ -96,10 +102,12 @@ export class ClientSession implements Reader {
   }
 
   sendAway(): void {
-    this.#refuse(codes.inFlightLimitReached, 'does not read its answers');
+    this.#refuse(codes.inFlightLimitReached, 'is not reading its replies');
   }
 
-  /** Ends watches, takes nothing new, and closes the stream when all that is open is answered. Resolves when it is closed. */
+  /**
+   * Ends watches, rejects new requests, and closes the stream once the rest are answered. Resolves when it is closed.
+   */
   async end(): Promise<void> {
     const idle = new Promise<void>((resolve) => (this.#idle = resolve));
     for (const stop of this.#open.values()) stop();
@@ -113,7 +121,7 @@ export class ClientSession implements Reader {
     try {
       requests = decodeRequests(plainView(frame));
     } catch {
-      return this.#refuse(codes.protocolViolation, 'sent bytes that are no requests');
+      return this.#refuse(codes.protocolViolation, 'sent a malformed request frame');
     }
     this.#take(requests, frame.length / requests.length);
   }
@@ -125,7 +133,7 @@ export class ClientSession implements Reader {
       const open = this.#open.get(request.id);
       if (request.ask.case === 'unwatch') open?.();
       else if (open === undefined) this.#serve(request, bytes);
-      else return this.#refuse(codes.protocolViolation, 'gave two requests one number');
+      else return this.#refuse(codes.protocolViolation, 'reused the ID of a request in flight');
     }
   }
 
@@ -133,18 +141,21 @@ export class ClientSession implements Reader {
     this.#call.pause();
     setImmediate(() => {
       this.#inARow = 0;
-      // Frames come again only after this turn, and not if it pauses again.
+      // New frames arrive only after this task, and not at all if `#take` pauses the stream again.
       this.#call.resume();
       this.#take(requests, bytes);
     });
   }
 
-  /** No async functions on the way of a proposal: each would keep a frame, and the request in it, while thousands wait. */
+  /**
+   * The proposal path avoids async functions: each would retain its stack frame, and the request in it, while thousands
+   * are pending.
+   */
   #serve(request: Request, bytes: number): void {
     const { id } = request;
     const { client, share } = this.#parts;
     if (!share.open(bytes)) {
-      const why = `${client.name} may have no more open, or all clients together may not`;
+      const why = `client "${client.name}", or all clients together, cannot open more requests`;
       return this.#answer(id, rejection(id, tooMuch(why)));
     }
     this.#open.set(id, NOTHING_TO_END);
@@ -157,11 +168,11 @@ export class ClientSession implements Reader {
 
   #ask({ id, ask }: Request, bytes: number): void {
     const { handler, client, proposals } = this.#parts;
-    if (this.#idle !== null) throw new HyperSyncError(codes.connectionLost, 'The node is stopping.');
+    if (this.#idle !== null) throw new HyperSyncError(codes.connectionLost, 'The node is shutting down.');
     switch (ask.case) {
       case 'propose':
         this.#demand('write');
-        if (!proposals.take()) throw tooMuch(`${client.name} proposes too often`);
+        if (!proposals.take()) throw tooMuch(`client "${client.name}" exceeded its proposals per second`);
         return this.#tell(id, bytes, handler.propose(proposeRequest(ask.value), client), encodeCommitted);
       case 'read':
         return this.#tell(id, bytes, handler.read(readRequest(ask.value), client), encodeValues);
@@ -179,7 +190,7 @@ export class ClientSession implements Reader {
       case undefined:
         throw new HyperSyncError(
           codes.protocolViolation,
-          'This node does not know the request; the client may be newer.',
+          'This node does not support the request type; the client may be newer than the node.',
         );
     }
   }
@@ -191,7 +202,7 @@ export class ClientSession implements Reader {
     );
   }
 
-  /** With its last answer; a watch that the client has ended has none. */
+  /** Completes a request with its final reply. A watch canceled by the client has none. */
   #close(id: number, bytes: number, answer: Uint8Array | null): void {
     if (answer !== null) this.#answer(id, answer);
     this.#open.delete(id);
@@ -199,7 +210,7 @@ export class ClientSession implements Reader {
     if (this.#open.size === 0) this.#idle?.();
   }
 
-  /** Throws HS-2211. */
+  /** @throws HS-2211 if the client lacks the role. */
   #demand(role: Role): void {
     try {
       demandRole(this.#parts.client, role);
@@ -209,7 +220,7 @@ export class ClientSession implements Reader {
     }
   }
 
-  /** Reads on only while the client does. */
+  /** Streams a watch with backpressure: the next event is fetched only while the client keeps reading. */
   async #watch(id: number, request: Watch): Promise<void> {
     const { handler, client } = this.#parts;
     const news = handler.watch(watchedFrom(request), client)[Symbol.asyncIterator]();
@@ -223,12 +234,12 @@ export class ClientSession implements Reader {
       await this.#writer.room();
     }
     if (stopped && this.#idle === null) return;
-    throw new HyperSyncError(codes.connectionLost, 'The watch ended with its node.');
+    throw new HyperSyncError(codes.connectionLost, 'The watch ended because its node stopped.');
   }
 
   #answer(id: number, answer: Uint8Array): void {
     if (this.#over) return;
-    // It would end the connection, with everything else that is open on it, as often as it is asked for.
+    // An oversized reply would close the connection, failing every other request on it, each time it was requested.
     this.#writer.add(answer.length <= ANSWER_BYTES ? answer : rejection(id, tooLarge(answer)));
     this.#parts.share.grown(this);
   }
@@ -236,7 +247,7 @@ export class ClientSession implements Reader {
   #refuse(code: typeof codes.protocolViolation | typeof codes.inFlightLimitReached, what: string): void {
     if (this.#over) return;
     this.#over = true;
-    this.#parts.refused(code, `${this.#parts.client.name} ${what}`);
+    this.#parts.refused(code, `client "${this.#parts.client.name}" ${what}`);
     this.#parts.hangUp();
   }
 }
@@ -254,9 +265,9 @@ function orRejection<T>(
 }
 
 const tooMuch = (what: string): HyperSyncError =>
-  new HyperSyncError(codes.inFlightLimitReached, `Too much at once: ${what}.`);
+  new HyperSyncError(codes.inFlightLimitReached, `Limit reached: ${what}.`);
 const tooLarge = ({ length }: Uint8Array): HyperSyncError =>
-  new HyperSyncError(codes.limitExceeded, `The answer has ${length} bytes, more than ${ANSWER_BYTES}.`);
+  new HyperSyncError(codes.limitExceeded, `The reply is ${length} bytes long; the limit is ${ANSWER_BYTES}.`);
 const rejection = (id: number, thrown: unknown): Uint8Array => encodeAnswer(id, rejectedOutcome(thrown));
 const json = (id: number, value: JsonValue): Uint8Array =>
   encodeAnswer(id, { case: 'json', value: JSON.stringify(value) });

@@ -1,21 +1,21 @@
 import { BorderWriter } from '@hypersync/interface';
 import { FrameWriter, FRAME_PAYLOAD, type FrameStream } from '../grpc/frame-writer.ts';
 
-/** Encoded messages on their way out of a stream, joined to frames. */
+/** Concatenates encoded messages into frames and writes them to a stream. */
 export class BatchWriter {
   readonly #writer: FrameWriter;
-  /** Frames that are full, and the one after them. */
+  /** Completed frames. `#last` is the frame being filled. */
   #full: Buffer[] = [];
   readonly #last = new BorderWriter(FRAME_PAYLOAD, 1024);
   #roomy: (() => void)[] = [];
-  /** Bytes that wait. */
+  /** Queued bytes. */
   size = 0;
 
   constructor(stream: FrameStream) {
     this.#writer = new FrameWriter(stream, () => this.#frame());
   }
 
-  /** Copies it. One that is larger than a frame goes alone. */
+  /** Queues a copy of a message. A message larger than a frame is sent on its own. */
   add(bytes: Uint8Array): void {
     if (this.#last.length > 0 && this.#last.length + bytes.length > FRAME_PAYLOAD)
       this.#full.push(Buffer.from(this.#last.take().buffer));
@@ -25,17 +25,17 @@ export class BatchWriter {
     this.#writer.wake();
   }
 
-  /** Resolves when less than a frame waits, or the stream is gone: for those who can wait before they make more. */
+  /** Backpressure for producers that can wait. Resolves when less than one frame is queued or the stream is closed. */
   async room(): Promise<void> {
     if (this.size >= FRAME_PAYLOAD) await new Promise<void>((resolve) => this.#roomy.push(resolve));
   }
 
-  /** Closes our direction after what waits. */
+  /** Half-closes the stream once the queue is drained. */
   end(): void {
     this.#writer.end();
   }
 
-  /** The stream is gone: lets everybody go who waits for room. */
+  /** Discards the queue after the stream has closed, and releases all waiting producers. */
   abandon(): void {
     [this.#full, this.size] = [[], 0];
     this.#last.reset();

@@ -1,4 +1,4 @@
-/** @file Between the messages of client.proto and what the program works with. */
+/** @file Converts between the messages of client.proto and the types in messages.ts. */
 import { create, fromBinary, toBinary, type MessageInitShape } from '@bufbuild/protobuf';
 import { BinaryReader } from '@bufbuild/protobuf/wire';
 import {
@@ -38,7 +38,10 @@ import {
 export type Outcome = NonNullable<MessageInitShape<typeof AnswerSchema>['outcome']>;
 export type Ask = NonNullable<MessageInitShape<typeof RequestSchema>['ask']>;
 
-/** A list of one. Lists of protobuf join when their bytes do, so that a batch is encoded piece by piece. */
+/**
+ * Encodes a one-element `Requests`. Concatenating protobuf messages merges their repeated fields, so a batch can be
+ * encoded one request at a time.
+ */
 export function encodeRequest(id: number, ask: Ask): Uint8Array {
   return toBinary(RequestsSchema, create(RequestsSchema, { requests: [{ id, ask }] }));
 }
@@ -57,11 +60,14 @@ const KINDS: readonly string[] = [
   'input',
 ] satisfies ProposalKind[];
 
-/** Throws for bytes that are no requests. What is unknown in them is not read: it would keep the whole frame with the request. */
+/**
+ * Decodes a frame of requests, and throws if it is malformed. Unknown fields are dropped, because they would pin the
+ * whole frame in memory.
+ */
 export function decodeRequests(frame: Uint8Array): readonly Request[] {
   const reader = new BinaryReader(frame);
   const requests: Request[] = [];
-  // Taken apart here, so that they are counted before they are made.
+  // The list is decoded by hand, so that the count is checked before each request is allocated.
   for (let count = 1; reader.pos < reader.len; count++) {
     if (count > MOST_REQUESTS) throw new RangeError(`more than ${MOST_REQUESTS} requests in a frame`);
     const [field, type] = reader.tag();
@@ -71,17 +77,23 @@ export function decodeRequests(frame: Uint8Array): readonly Request[] {
   return requests;
 }
 
-/** As many of the shortest as fit where a client joins them. The largest frame has room for half a million, seconds of work. */
+/**
+ * Limit on requests per frame: as many minimal requests as fit in a client's batch. A frame of the maximum size could
+ * hold half a million, which is seconds of work.
+ */
 const MOST_REQUESTS = 16_384;
 
-/** Throws HS-2207 for numbers beyond 2^53, kinds that there are none of, and positions and tokens that are none. */
+/**
+ * Validates and converts a `Propose` message.
+ * @throws HS-2207 for numbers above 2^53, an unknown kind, or a malformed position or session token.
+ */
 export function proposeRequest(request: Propose): ProposeRequest {
   const { value, key, kind, expected, seen, session, sequence, repeats, after } = request;
   const [id, number] = [Number(session), Number(sequence)];
   if (!Number.isSafeInteger(id) || !Number.isSafeInteger(number) || !(kind === '' || KINDS.includes(kind))) {
     throw new HyperSyncError(
       codes.protocolViolation,
-      'The proposal has a session, sequence or kind that there cannot be.',
+      'Invalid proposal: `session` or `sequence` is out of range, or `kind` is unknown.',
     );
   }
   const read: { -readonly [Key in keyof ProposeRequest]: ProposeRequest[Key] } = { value: ownBytes(value) };
@@ -95,12 +107,12 @@ export function proposeRequest(request: Propose): ProposeRequest {
   return read;
 }
 
-/** A small part of a frame would keep all of it, for as long as the request is open. */
+/** Copies a small view of a frame, which would otherwise pin the frame while the request is in flight. */
 function ownBytes(bytes: Uint8Array): Uint8Array {
   return 2 * bytes.length < bytes.buffer.byteLength ? bytes.slice() : bytes;
 }
 
-/** Throws HS-2207 for a token that is none. */
+/** @throws HS-2207 for a malformed session token. */
 export function readRequest({ key, level, after }: Read): ReadRequest {
   return { key, ...(level === '' ? {} : { level }), ...(after === '' ? {} : { after: sessionToken(after) }) };
 }
@@ -110,7 +122,7 @@ function seenPosition(json: string): Position {
   if (typeof position?.class === 'string') return position as Position;
   throw new HyperSyncError(
     codes.protocolViolation,
-    'The proposal names what its writer has seen, and that is no position.',
+    'Invalid proposal: `seen` is not a valid position.',
   );
 }
 
@@ -120,11 +132,11 @@ function sessionToken(json: string): SessionToken {
     return token as SessionToken;
   throw new HyperSyncError(
     codes.protocolViolation,
-    'The request says what its client has seen, and that is no token of ours.',
+    'Invalid request: `after` is not a valid session token.',
   );
 }
 
-/** Null for what is no JSON. What of the rest counts, the mechanism checks. */
+/** Parses JSON from a client; null if it is invalid. The mechanism validates the contents. */
 function saidBy(json: string): JsonValue {
   try {
     return parseJson(toUtf8(json), { maxBytes: LIMITS.epochBytes, maxDepth: 3, source: 'A client' });
@@ -133,12 +145,15 @@ function saidBy(json: string): JsonValue {
   }
 }
 
-/** Null: from now on. Throws HS-2207 for numbers beyond 2^53. */
+/**
+ * Returns the start position of a watch; null means from now.
+ * @throws HS-2207 for numbers above 2^53.
+ */
 export function watchedFrom({ fromEpoch, fromIndex }: Watch): Place | null {
   if (fromIndex === undefined) return null;
   const [epoch, index] = [Number(fromEpoch), Number(fromIndex)];
   if (Number.isSafeInteger(epoch) && Number.isSafeInteger(index)) return { epoch, index };
-  throw new HyperSyncError(codes.protocolViolation, 'The watch begins where there can be no decision.');
+  throw new HyperSyncError(codes.protocolViolation, 'Invalid watch: `from_epoch` or `from_index` is out of range.');
 }
 
 export function newsOutcome(news: ClientNews): Outcome {
@@ -156,10 +171,10 @@ export function newsOutcome(news: ClientNews): Outcome {
   return { case: 'news', value: { what: { case: 'decision', value } } };
 }
 
-/** Exit codes of errors after which the same may succeed: unavailable, locked or busy, no quorum. */
+/** Exit codes of transient errors: unavailable, locked or busy, and no quorum. */
 const PASSING: readonly number[] = [69, 75, 83];
 
-/** An error's `details` may say `retryable`; else its code decides. */
+/** Encodes an error as a rejection. `details.retryable` overrides the default that follows from the code. */
 export function rejectedOutcome(thrown: unknown): Outcome {
   const error = errorFrom(thrown);
   const { retryable = PASSING.includes(error.exitCode) } = error.details;
@@ -167,7 +182,7 @@ export function rejectedOutcome(thrown: unknown): Outcome {
   return { case: 'rejected', value: { code, message, retryable: retryable === true } };
 }
 
-/** The error that a node answered with, thrown again at the client with `details.retryable`. */
+/** Converts a node's rejection to an error with `details.retryable`. */
 export function rejectionOf({ code, message, retryable }: Rejected): HyperSyncError {
   const known: ErrorCode = describeError(code) === null ? codes.unexpected : (code as ErrorCode);
   return new HyperSyncError(known, message, { details: { retryable } });
@@ -175,7 +190,10 @@ export function rejectionOf({ code, message, retryable }: Rejected): HyperSyncEr
 
 const positionOf = (json: string): Position => JSON.parse(json) as Position;
 
-/** Undefined unless the answer is of that kind. Throws SyntaxError for JSON that is none. */
+/**
+ * Returns undefined if the reply is of another kind.
+ * @throws SyntaxError if its position is not valid JSON.
+ */
 export function committedAnswer({ outcome }: Answer): CommittedAnswer | undefined {
   if (outcome.case !== 'committed') return undefined;
   const { position, result = null, certificate, node } = outcome.value;

@@ -1,20 +1,23 @@
 /**
- * @file `Propose`, `Read` and their answers of client.proto, written by hand: the library takes new memory for each message, which costs more than
- * deciding it. Reading them stays with the library. A test holds these against generated code. Each result is a view that holds until
- * the next call.
+ * @file Hand-written encoders for `Propose`, `Read` and their replies in client.proto. The protobuf library allocates
+ * for each message, which costs more than deciding it. Decoding still uses the library. A test compares the output with
+ * the generated code. Each result is a view that is valid only until the next call.
  */
 import { BorderWriter } from '@hypersync/interface';
 import type { CommittedAnswer, ProposeRequest, ReadRequest, ValuesAnswer } from './messages.ts';
 
-/** Its numbers, and its bytes and texts after their length, are protobuf's. */
+/** This writer's varints and length-prefixed bytes and strings match the protobuf wire format. */
 const newWriter = (): BorderWriter => new BorderWriter(Number.MAX_SAFE_INTEGER);
 const [fields, item] = [newWriter(), newWriter()];
 
 const [VARINT, DELIMITED] = [0, 2];
-/** Fields of a `Request`, and of its `Answer` alike. */
+/** Field numbers, which are the same in `Request` and in the matching `Answer`. */
 const [PROPOSE, READ] = [2, 3];
 
-/** As a `Requests` of one. Throws RangeError for a lone surrogate, and for numbers that are no counts. */
+/**
+ * Encodes a proposal as a one-element `Requests`.
+ * @throws RangeError for a lone surrogate, or a number that is not a non-negative integer.
+ */
 export function encodeProposal(id: number, request: ProposeRequest): Uint8Array {
   const { session, kind, key, value, expected, seen, repeats = 0, after } = request;
   fields.reset();
@@ -30,7 +33,7 @@ export function encodeProposal(id: number, request: ProposeRequest): Uint8Array 
   return listOfOne(id, PROPOSE);
 }
 
-/** As an `Answers` of one. */
+/** Encodes a commit reply as a one-element `Answers`. */
 export function encodeCommitted(id: number, { position, result, certificate, node }: CommittedAnswer): Uint8Array {
   fields.reset();
   text(fields, 1, JSON.stringify(position));
@@ -40,7 +43,7 @@ export function encodeCommitted(id: number, { position, result, certificate, nod
   return listOfOne(id, PROPOSE);
 }
 
-/** As `encodeProposal`. */
+/** Encodes a read as a one-element `Requests`. Throws like `encodeProposal`. */
 export function encodeRead(id: number, { key, level = '', after }: ReadRequest): Uint8Array {
   fields.reset();
   if (key !== '') text(fields, 1, key);
@@ -57,7 +60,7 @@ export function encodeValues(id: number, { position, values, node }: ValuesAnswe
   return listOfOne(id, READ);
 }
 
-/** Around `fields`. */
+/** Wraps the contents of `fields` in a request or reply, and that in a one-element list. */
 function listOfOne(id: number, field: number): Uint8Array {
   item.reset();
   count(item, 1, id);

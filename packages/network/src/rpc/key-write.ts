@@ -2,25 +2,34 @@ import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { BorderReader, BorderWriter } from '@hypersync/interface';
 import { plainView } from '../grpc/frame-writer.ts';
 
-/** A first byte that starts no UTF-8 text marks a write; any other value is only listed. 0xfc marks a state that members hand on. */
+/**
+ * A write starts with a byte that cannot start UTF-8 text. Any other value is ordered but changes no key. 0xfc is
+ * reserved for state transfer between members.
+ */
 const PUT = 0xff;
 const DELETE = 0xfe;
 const COMPARE_PUT = 0xfd;
 const COMPARE_DELETE = 0xfb;
 const MARKS: readonly (number | undefined)[] = [PUT, DELETE, COMPARE_PUT, COMPARE_DELETE];
 
-/** What happens to a key of the built-in state. */
+/** A write to one key of the built-in key-value state. */
 export interface KeyWrite {
   readonly key: string;
-  /** Null: the key goes. */
+  /** Null deletes the key. */
   readonly value: Uint8Array | null;
-  /** Only if the key holds this; null: only if it holds nothing. Absent: in any case. */
+  /**
+   * Write only if the key holds this value, or, for null, only if it has no value. If absent, the write is
+   * unconditional.
+   */
   readonly expected?: Uint8Array | null;
 }
 
 const writer = new BorderWriter(Number.MAX_SAFE_INTEGER);
 
-/** The value that a cluster with one order of all operations decides for it. In Node's pool: whoever keeps it for long copies it. */
+/**
+ * Encodes a write as the value that a total-order cluster decides. The result is in the Node.js buffer pool, so copy it
+ * before keeping it for long.
+ */
 export function encodeWrite({ key, value, expected }: KeyWrite): Uint8Array {
   writer.reset();
   if (expected === undefined) writer.byte(value === null ? DELETE : PUT);
@@ -34,7 +43,10 @@ export function encodeWrite({ key, value, expected }: KeyWrite): Uint8Array {
   return bytes;
 }
 
-/** Null for a value that `encodeWrite` did not make; one may begin with such a byte by chance. */
+/**
+ * Decodes the output of `encodeWrite`. Returns null for any other value, even one that happens to start with a marker
+ * byte.
+ */
 export function decodeWrite(bytes: Uint8Array): KeyWrite | null {
   const mark = bytes[0];
   if (!MARKS.includes(mark)) return null;
@@ -53,11 +65,14 @@ export function decodeWrite(bytes: Uint8Array): KeyWrite | null {
   }
 }
 
-/** Throws HS-2019 and HS-1008 for a key that not every mechanism takes: the next one has to hold what the present one held. */
+/**
+ * Checks that a key is valid for every mechanism, so that it survives any migration.
+ * @throws HS-2019 for malformed Unicode, HS-1008 if the key is too long.
+ */
 export function demandKey(key: string, maxBytes: number = LIMITS.keyBytes): void {
   if (!key.isWellFormed())
-    throw new HyperSyncError(codes.unsupportedOperation, 'The key has a lone surrogate: it is no text.');
+    throw new HyperSyncError(codes.unsupportedOperation, 'The key is not valid Unicode: it contains a lone surrogate.');
   const size = Buffer.byteLength(key);
   if (size > maxBytes)
-    throw new HyperSyncError(codes.limitExceeded, `The key has ${size} bytes, more than ${maxBytes}.`);
+    throw new HyperSyncError(codes.limitExceeded, `The key is ${size} bytes long; the limit is ${maxBytes}.`);
 }

@@ -4,67 +4,75 @@ import type { NodeId, Position, SessionToken } from '@hypersync/interface';
 /** gRPC method path of the client stream. */
 export const CLIENT_METHOD = '/hypersync.client.v1.Clients/Talk';
 
-/** An encoded answer: more than that no client takes. */
+/** Maximum size of an encoded reply that a client accepts, in bytes. */
 export const ANSWER_BYTES = 2 * LIMITS.messageBytes;
 
 /**
- * What the operation is; which of them there are depends on the mechanism. `compare` puts, and `compare-delete` deletes, where the old value is
- * `expected`.
+ * Kind of operation; the mechanism determines which are supported. `compare` writes, and `compare-delete` deletes, only
+ * if the current value equals `expected`.
  */
 export type ProposalKind = 'publish' | 'put' | 'compare' | 'mutate' | 'delete' | 'compare-delete' | 'input';
 
 export interface ProposeRequest {
   readonly value: Uint8Array;
   readonly key?: string;
-  /** Default: what suits the mechanism. */
+  /** Defaults to the mechanism's usual kind of write. */
   readonly kind?: ProposalKind;
-  /** For both kinds that compare; absent: the key must have no value. */
+  /** Expected current value for `compare` and `compare-delete`. If absent, the key must have no value. */
   readonly expected?: Uint8Array;
-  /** Of a read: where the mechanism keeps siblings, the value takes the place of exactly those that it showed. */
+  /**
+   * Position of an earlier read. If the mechanism keeps siblings, the value replaces exactly those that the read
+   * returned.
+   */
   readonly seen?: Position;
-  /** A client's own name for the operation: repeated with the same two numbers, it takes effect once. */
+  /** Client-chosen operation ID. Retries with the same two numbers take effect once. */
   readonly session?: { readonly id: number; readonly sequence: number };
-  /** It was first sent so many milliseconds ago, at least 1, and may have taken effect: where nobody could tell, it is refused (HS-2058). */
+  /**
+   * Retry age: ms (at least 1) since an earlier attempt that may have taken effect. A node that cannot deduplicate the
+   * retry rejects it with HS-2058.
+   */
   readonly repeats?: number;
-  /** What the client has seen and written, at whatever node. */
+  /** Causal session token: what the client has read and written at any node. */
   readonly after?: SessionToken;
 }
 
 export interface ReadRequest {
   readonly key: string;
-  /** A `ReadLevel`; default: the strongest that the mechanism has. */
+  /** A `ReadLevel`. Defaults to the strongest that the mechanism supports. */
   readonly level?: string;
-  /** As in `ProposeRequest`. */
+  /** Causal session token, as in `ProposeRequest`. */
   readonly after?: SessionToken;
 }
 
+/** Reply to a proposal. */
 export interface CommittedAnswer {
   readonly position: Position;
-  /** What the state machine answered; null where there is none, or it had nothing to say. */
+  /** The state machine's result; null if there is no state machine or it returned nothing. */
   readonly result: Uint8Array | null;
-  /** The transferable proof; empty where the mechanism has none. */
+  /** Transferable proof of the decision; empty if the mechanism has none. */
   readonly certificate: Uint8Array;
-  /** Who answered. */
+  /** The node that replied. */
   readonly node: NodeId;
 }
 
+/** Reply to a read. */
 export interface ValuesAnswer {
   readonly position: Position;
-  /** Several where the class has siblings, none where the key is unknown. */
+  /** Empty if the key has no value. There are several if the mechanism keeps siblings. */
   readonly values: readonly Uint8Array[];
   readonly node: NodeId;
 }
 
-/** Where a decision stands in the history of a cluster. */
+/** Position of a decision in a cluster's log. */
 export interface Place {
   readonly epoch: number;
-  /** Counts the epoch's decisions from 1. */
+  /** Index within the epoch, starting at 1. */
   readonly index: number;
 }
 
 /**
- * What a watch tells: decisions, and whatever else happens to the node, as JSON. A bearing says with which decision the watch begins or,
- * where some were `missed` since the one that was asked for or told last, goes on.
+ * Event of a watch: a decision, a node event as JSON, or a `bearing`. A bearing is the watch cursor: it gives the
+ * position of the next decision when the watch starts, and again, with `missed` set, after a gap.
  */
 export type ClientNews =
   | { readonly type: 'bearing'; readonly next: Place; readonly missed: boolean }
@@ -73,10 +81,10 @@ export type ClientNews =
       readonly position: Position;
       readonly proposer: NodeId;
       readonly key: string;
-      /** Null: the key was taken away. */
+      /** Null if the key was deleted. */
       readonly value: Uint8Array | null;
       readonly certificate: Uint8Array;
-      /** False where it changed nothing in the state: a comparison that did not hold, a repetition. */
+      /** False if the decision did not change the state: a failed comparison or a duplicate. */
       readonly applied: boolean;
     }
   | { readonly type: 'event'; readonly event: JsonValue };

@@ -13,7 +13,7 @@ export interface KeyPair {
 export interface IssuedCertificates {
   readonly authority: KeyPair;
   readonly nodes: ReadonlyMap<NodeId, KeyPair>;
-  /** By name. */
+  /** Keyed by client name. */
   readonly clients: ReadonlyMap<string, KeyPair>;
 }
 
@@ -21,21 +21,22 @@ const DAY_MS = 86_400_000;
 const AUTHORITY = 'HyperSync cluster authority';
 
 /**
- * An authority of its own and one certificate per node (ECDSA P-256), for development and for clusters without an authority
- * of their own. With `authority`, that one signs: so a cluster grows and renews. `hosts` are names and IP addresses that the
- * certificate is good for; members know each other by `urn:hypersync:node:<id>`, which every certificate carries.
+ * Issues ECDSA P-256 certificates for nodes and clients, for development and for clusters without their own PKI.
+ * Creates a CA unless `authority` is given; pass the existing one to add nodes or renew certificates. `hosts` lists the
+ * DNS names and IP addresses of a node. Members identify each other by the `urn:hypersync:node:<id>` name in every node
+ * certificate.
  */
 export function issueCertificates(options: {
   readonly nodes: readonly { readonly id: NodeId; readonly hosts: readonly string[] }[];
   readonly clients?: readonly ClientIdentity[];
   readonly authority?: KeyPair;
-  /** Default 825 days; an authority lives ten years. */
+  /** Validity of node and client certificates, in days. A new CA is valid for ten years. @default 825 */
   readonly days?: number;
   readonly clock?: Clock;
   readonly random?: Random;
 }): IssuedCertificates {
   const { nodes, clients = [], days = 825, clock = systemClock, random = systemRandom } = options;
-  const from = clock.now() - 3_600_000; // clocks of hosts differ
+  const from = clock.now() - 3_600_000; // Backdated to allow for clock skew.
   const issue = (subject: string, extensions: Uint8Array[], to: number, issuer: KeyObject | null): KeyPair => {
     const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     const signer = issuer ?? privateKey;
@@ -58,7 +59,7 @@ export function issueCertificates(options: {
   };
 }
 
-/** RFC 5280, 4.1: version 3, ecdsa-with-SHA256. */
+/** Builds and signs an X.509 v3 certificate with ecdsa-with-SHA256 (RFC 5280, 4.1). */
 function signedCertificate(facts: {
   readonly serial: Uint8Array;
   readonly subject: string;
@@ -108,7 +109,7 @@ function time(ms: number): Uint8Array {
   return digits < '2050' ? der(0x17, toUtf8(digits.slice(2))) : der(0x18, toUtf8(digits));
 }
 
-/** `id` is the last arc below 2.5.29. */
+/** Encodes an extension whose OID is 2.5.29.`id`. */
 function extension(id: number, value: Uint8Array, critical = false): Uint8Array {
   const flag = critical ? [der(0x01, Uint8Array.of(0xff))] : [];
   return sequence(oid(0x55, 0x1d, id), ...flag, der(0x04, value));
@@ -121,19 +122,21 @@ const keyUsage = (unused: number, bits: number): Uint8Array =>
 const basicConstraints = (...content: readonly Uint8Array[]): Uint8Array => extension(19, sequence(...content), true);
 const purpose = (last: number): Uint8Array => oid(0x2b, 0x06, 0x01, 0x05, 0x05, 0x07, 0x03, last);
 
-/** May sign certificates and revocation lists, but no other authority. */
+/** The CA may sign certificates and revocation lists, but no intermediate CA. */
 const AUTHORITY_EXTENSIONS = [
   basicConstraints(der(0x01, Uint8Array.of(0xff)), der(0x02, Uint8Array.of(0))),
   keyUsage(1, 0x06),
 ];
 const [SERVER, CLIENT] = [purpose(1), purpose(2)];
-/** Signs handshakes, as what its purposes say. */
+/** Extensions of a leaf certificate: digital signature, with the given extended key usages. */
 const leafExtensions = (...purposes: readonly Uint8Array[]): readonly Uint8Array[] => [
   basicConstraints(),
   keyUsage(7, 0x80),
   extension(37, sequence(...purposes)),
 ];
-/** A member answers and dials; a client only dials, and nobody takes it for a node. */
+/**
+ * A member acts as TLS server and client. A client certificate lacks the server usage, so it cannot impersonate a node.
+ */
 const MEMBER_EXTENSIONS = leafExtensions(SERVER, CLIENT);
 const CLIENT_EXTENSIONS = leafExtensions(CLIENT);
 
@@ -144,7 +147,7 @@ function alternativeNames(uri: string, hosts: readonly string[]): Uint8Array {
 
 function addressBytes(address: string): Uint8Array {
   if (isIP(address) === 4) return Uint8Array.from(address.split('.').map(Number));
-  // The URL parser writes every form of an IPv6 address as groups, of which `::` may stand for some.
+  // The URL parser normalizes any IPv6 form to hex groups, with at most one `::`.
   const [head = '', tail] = new URL(`http://[${address}]`).hostname.slice(1, -1).split('::');
   const groups = (text: string): number[] =>
     text === '' ? [] : text.split(':').map((group) => Number.parseInt(group, 16));

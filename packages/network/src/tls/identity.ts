@@ -1,10 +1,10 @@
 import type { NodeId } from '@hypersync/interface';
 
-/** Each may do what those before it may. */
+/** Client roles. Each includes the permissions of those before it. */
 export const ROLES = ['read', 'write', 'admin'] as const;
 export type Role = (typeof ROLES)[number];
 
-/** Who asks, by token or certificate. */
+/** A client, authenticated by token or certificate. */
 export interface ClientIdentity {
   readonly name: string;
   readonly role: Role;
@@ -13,22 +13,27 @@ export interface ClientIdentity {
 const NODE = 'urn:hypersync:node:';
 const CLIENT = 'urn:hypersync:client:';
 
-/** How a certificate names its node: a subject alternative name of type URI. */
+/** Returns the URI subject alternative name that identifies a node. */
 export function nodeUri(id: NodeId): string {
   return NODE + id;
 }
 
-/** How a certificate names a client and its role: `urn:hypersync:client:<role>:<name>`. */
+/** Returns the URI subject alternative name that identifies a client: `urn:hypersync:client:<role>:<name>`. */
 export function clientUri({ role, name }: ClientIdentity): string {
   return `${CLIENT}${role}:${name}`;
 }
 
-/** The node that a certificate was issued to, from the text that Node makes of its alternative names; null without one. */
+/** Extracts the node ID from a certificate's alternative names, as Node.js formats them; null if there is none. */
 export function nodeOf(alternativeNames: string | undefined): NodeId | null {
   return only(alternativeNames, NODE, /^[a-z0-9._-]{1,64}$/);
 }
 
-/** The client that a certificate was issued to; null without one. */
+/** Formats the result of `nodeOf` for a message. */
+export function describeNode(id: NodeId | null): string {
+  return id === null ? 'no node' : `node "${id}"`;
+}
+
+/** Extracts the client identity from a certificate's alternative names; null if there is none. */
 export function clientOf(alternativeNames: string | undefined): ClientIdentity | null {
   const [role, name] = only(alternativeNames, CLIENT, /^[a-z]+:[a-z0-9._-]{1,64}$/)?.split(':') ?? [];
   const known = ROLES.find((one) => one === role);
@@ -36,8 +41,8 @@ export function clientOf(alternativeNames: string | undefined): ClientIdentity |
 }
 
 /**
- * What follows `prefix` in the one name that begins so. Node quotes names that hold special characters: a quote is a name
- * that may try to look like two.
+ * Returns the rest of the single URI that starts with `prefix`. Node.js quotes names with special characters, so any
+ * quote is rejected: such a name could be crafted to look like two.
  */
 function only(alternativeNames = '', prefix: string, form: RegExp): string | null {
   if (alternativeNames.includes('"')) return null;
