@@ -4,8 +4,8 @@ import { stripTypeScriptTypes } from 'node:module';
 const SOURCES = new URL('src/dashboard/', import.meta.url);
 
 /**
- * The browser runs the very modules of `src/dashboard`, without their types and comments: no bundler, and whoever looks into
- * the page finds the source. Returns the module that the server imports.
+ * Returns the source of the module that holds the dashboard's files. The browser runs the modules of `src/dashboard`
+ * with only types, comments and indentation removed, so no bundler is needed and the served code stays readable.
  */
 export function buildDashboard(): string {
   const names = readdirSync(SOURCES).filter((name) => /\.(ts|css|html|svg)$/.test(name));
@@ -27,7 +27,7 @@ function scriptOf(source: string): string {
   return withoutMargins(stripped.replaceAll(/from '(\.\/[\w-]+)\.ts'/g, "from '$1.js'").replaceAll(/^ *\/\/.*$/gm, ''));
 }
 
-/** No text of the dashboard spans lines, so their margins mean nothing. */
+/** Strips indentation and blank lines. This is safe because no string in the dashboard spans lines. */
 function withoutMargins(text: string): string {
   const lines = text.split('\n').map((line) => line.trim().replaceAll(/ {2,}/g, ' '));
   return lines.filter((line) => line !== '').join('\n');

@@ -1,5 +1,5 @@
-// Writes what is derived: the published documents from the contract, and the dashboard as one module of texts, so that it
-// travels inside a bundle. Run it after a change of either; a test fails while they differ.
+// Generates the OpenAPI documents from the contract, and the dashboard as one module of strings so that it can be
+// bundled. Run it after changing either; a test fails while the committed files are stale.
 import { writeFileSync } from 'node:fs';
 import { buildDashboard } from './build-dashboard.ts';
 import { openApi30 } from './src/contract/document-30.ts';

@@ -7,17 +7,20 @@ import { namesLoopback } from './listen.ts';
 import { RateLimit } from './rate-limit.ts';
 import { demandRole, identify, LOCAL_CALLER } from './tokens.ts';
 
-/** A token that is wrong costs as much as so many requests. Of an account of its own: behind a balancer, probes have the same address. */
+/**
+ * Rate limit cost of a failed authentication, in requests. It is charged to a separate bucket, because behind a load
+ * balancer health probes come from the same address.
+ */
 const PRICE_OF_A_GUESS = 100;
 
-/** What is known of a request before it is read. */
+/** The parts of a request that are available before its body is read. */
 interface Knock {
   readonly headers: IncomingHttpHeaders;
   readonly address: string;
   readonly socket?: Socket;
 }
 
-/** Says who asks, and whether they may, before anything else of a request is looked at. */
+/** Authenticates, authorizes and rate-limits a request before any other processing. */
 export class Doorkeeper {
   #tokens: readonly ClientToken[] | null;
   readonly #rate: RateLimit;
@@ -28,12 +31,16 @@ export class Doorkeeper {
     this.#rate = new RateLimit(clock);
   }
 
-  /** From now on these count. Where none were needed, none are. */
+  /** Replaces the access list. An API that was opened without one stays without one. */
   changeTokens(tokens: readonly ClientToken[]): void {
     if (this.#tokens !== null) this.#tokens = tokens;
   }
 
-  /** `role`: null for what everybody may. Throws HS-2301, HS-2302, HS-2305, HS-2314, and counts them. */
+  /**
+   * Returns the caller's identity, and counts each rejection.
+   * @param role Required role; null for a public route.
+   * @throws HS-2301, HS-2302, HS-2305 or HS-2314.
+   */
   admit(request: Knock, role: Role | null): ClientIdentity {
     try {
       return this.#callerOf(request, role);
@@ -47,11 +54,14 @@ export class Doorkeeper {
   #callerOf(request: Knock, role: Role | null): ClientIdentity {
     const { headers, address } = request;
     if (isOfAnotherSite(headers))
-      throw new HyperSyncError(codes.originNotAllowed, 'A page of another site made this request.');
+      throw new HyperSyncError(
+        codes.originNotAllowed,
+        'Cross-origin requests are not allowed: the Origin header does not match the Host header.',
+      );
     if (this.#tokens === null) {
       this.#rate.take(address);
       if (namesLoopback(headers.host)) return LOCAL_CALLER;
-      throw new HyperSyncError(codes.originNotAllowed, 'The Host header names no address of loopback.');
+      throw new HyperSyncError(codes.originNotAllowed, 'The Host header must be localhost or a loopback address.');
     }
     if (role === null) {
       this.#rate.take(address);
@@ -63,7 +73,7 @@ export class Doorkeeper {
     return caller;
   }
 
-  /** A token counts more than a certificate. */
+  /** Identifies the caller by bearer token if one is sent, and otherwise by client certificate. */
   #identify(tokens: readonly ClientToken[], { headers: { authorization }, address, socket }: Knock): ClientIdentity {
     try {
       const isCertified = authorization === undefined && socket instanceof TLSSocket;
@@ -76,7 +86,10 @@ export class Doorkeeper {
   }
 }
 
-/** A browser on this machine, or with a client certificate, asks for whatever page it has open; but it says which. */
+/**
+ * Detects cross-site requests. A browser on this machine, or one with a client certificate, sends requests for any open
+ * page, but names that page in Origin.
+ */
 function isOfAnotherSite({ origin, host }: IncomingHttpHeaders): boolean {
   return origin !== undefined && URL.parse(origin)?.host !== host;
 }

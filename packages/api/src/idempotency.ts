@@ -2,12 +2,12 @@ import { createHash } from 'node:crypto';
 import { canonicalJson, codes, HyperSyncError, LIMITS, sha256Hex, toUtf8, type JsonValue } from '@hypersync/base';
 import type { ClientIdentity } from '@hypersync/network';
 
-/** Above the 48 bits from which nodes and clients draw the names of their own sessions. */
+/** Lowest derived session ID, above the 48-bit range from which nodes and clients draw their own. */
 const FIRST = 2 ** 52;
 
 /**
- * The session of a proposal with an Idempotency-Key: the same on every node, so that the cluster recognises a repetition
- * wherever it arrives. Two callers with the same key do not meet, nor do two requests.
+ * Derives the session of a proposal from its Idempotency-Key. Every node derives the same one, so the cluster
+ * deduplicates a retry at any node. Different callers or bodies get different sessions.
  */
 export function sessionOf(
   { name }: ClientIdentity,
@@ -20,7 +20,7 @@ export function sessionOf(
   return { id: FIRST + digest.readUIntBE(0, 6) + (digest[6]! & 0x07) * 2 ** 48, sequence: 1 };
 }
 
-/** Who repeats may wait for another time. */
+/** Returns the canonical form of a body, without `timeoutMs`, which a retry may change. */
 function textOf(body: unknown): string {
   const { timeoutMs: _, ...request } = body as Readonly<Record<string, JsonValue>>;
   return canonicalJson(request);
@@ -31,11 +31,14 @@ interface Remembered {
   answer: Promise<unknown> | null;
 }
 
-/** The latest requests with a key, as this node has seen them. */
+/** Bounded cache of the most recent requests with an Idempotency-Key at this node. */
 export class Repetitions {
   readonly #known = new Map<string, Remembered>();
 
-  /** Throws HS-2310 where the key came before with another request. */
+  /**
+   * Records a request under its key.
+   * @throws HS-2310 if the key was used with a different request.
+   */
   demandSame({ name }: ClientIdentity, key: string, operation: string, body: unknown): void {
     const request = sha256Hex(toUtf8(`${operation} ${textOf(body)}`));
     const id = JSON.stringify([name, key]);
@@ -46,12 +49,15 @@ export class Repetitions {
     } else if (known.request !== request) {
       throw new HyperSyncError(
         codes.idempotencyKeyReused,
-        `The Idempotency-Key ${JSON.stringify(key)} came with another request before.`,
+        `The Idempotency-Key ${JSON.stringify(key)} was already used with a different request.`,
       );
     }
   }
 
-  /** Performs once; a repetition gets the same answer, also while the first is under way. A failure may be tried again. */
+  /**
+   * Runs `perform` once per key. A retry gets the same response, even while the first request is in flight. Failures
+   * are not cached.
+   */
   answer({ name }: ClientIdentity, key: string, perform: () => Promise<unknown>): Promise<unknown> {
     const known = this.#known.get(JSON.stringify([name, key]));
     if (known === undefined) return perform();

@@ -6,14 +6,17 @@ export interface ListenAddress {
   readonly port: number;
 }
 
-/** `host:port`, `[::1]:port`. Throws HS-1007. */
+/**
+ * Parses `host:port` or `[::1]:port`.
+ * @throws HS-1007 for any other form.
+ */
 function parseListen(text: string): ListenAddress {
   const [, v6, name, digits] = /^(?:\[([0-9a-f:.]+)\]|([^\s:/[\]]+)):(\d{1,5})$/i.exec(text) ?? [];
   const host = v6 ?? name;
   if (host === undefined || Number(digits) > 65_535)
     throw new HyperSyncError(
       codes.invalidConfiguration,
-      `The API cannot listen on ${JSON.stringify(text.slice(0, 300))}: write host:port.`,
+      `The API address ${JSON.stringify(text.slice(0, 300))} is not of the form host:port.`,
     );
   return { host, port: Number(digits) };
 }
@@ -22,18 +25,24 @@ const loopback = new BlockList();
 loopback.addSubnet('127.0.0.0', 8, 'ipv4');
 loopback.addAddress('::1', 'ipv6');
 
-/** Whether nothing sent there leaves the machine. */
+/** Whether the host is a loopback address or `localhost`. */
 export function isLoopback(host: string): boolean {
   const family = isIP(host);
   return family === 0 ? host === 'localhost' : loopback.check(host, family === 6 ? 'ipv6' : 'ipv4');
 }
 
-/** Whether others can reach an API that listens there. Throws HS-1007. */
+/**
+ * Whether other machines can reach an API that listens on this address.
+ * @throws HS-1007 for an invalid address.
+ */
 export function isBeyondLoopback(text: string): boolean {
   return !isLoopback(parseListen(text).host);
 }
 
-/** Where the API may listen. Throws HS-1007, and HS-2312 where others could reach it without tokens or listen in. */
+/**
+ * Parses the API's listen address and checks that it is safe to use.
+ * @throws HS-1007 for an invalid address, HS-2312 for a non-loopback address without both tokens and TLS.
+ */
 export function safeListenAddress(
   text: string,
   { hasTokens, hasTls }: { readonly hasTokens: boolean; readonly hasTls: boolean },
@@ -42,13 +51,13 @@ export function safeListenAddress(
   if (isLoopback(address.host) || (hasTokens && hasTls)) return address;
   throw new HyperSyncError(
     codes.apiUnprotected,
-    `The API was to listen on ${text} without ${hasTokens ? 'a certificate' : 'tokens'}.`,
+    `The API cannot listen on the non-loopback address ${text} without ${hasTokens ? 'a TLS certificate' : 'tokens'}.`,
   );
 }
 
 /**
- * Whether a request was made to this machine by a name that only this machine has. A page of the web can point its own name
- * at 127.0.0.1 and would then be answered as if it were ours.
+ * Whether a Host header names loopback. This prevents DNS rebinding, in which a web page points its own host name at
+ * 127.0.0.1.
  */
 export function namesLoopback(hostHeader: string | undefined): boolean {
   const name = /^(?:\[([0-9a-f:.]+)\]|([^:[\]]+))(?::\d+)?$/i.exec(hostHeader ?? '');

@@ -13,35 +13,35 @@ import { Streams } from './streams.ts';
 
 export interface ApiOptions {
   readonly host: Host;
-  /** What the tiers offer; `loadCatalog()`. */
+  /** The catalog of tiers and mechanisms, from `loadCatalog()`. */
   readonly catalog: Catalog;
-  /** Null while it starts: probes are answered already, and `attach` follows. */
+  /** Null while the node is starting. The API already answers probes; call `attach` once the node is up. */
   readonly node: Node | null;
-  /** `host:port`; port 0 takes a free one. */
+  /** `host:port` to listen on. Port 0 picks a free port. */
   readonly listen: string;
-  /** Null: whoever reaches the address may do everything, so it must be one of loopback. */
+  /** Access list. Null makes every caller an admin and is allowed on loopback only. */
   readonly tokens: readonly ClientToken[] | null;
-  /** Needed wherever others can listen in. */
+  /** Required on non-loopback addresses. */
   readonly tls?: TlsTexts;
-  /** For a cluster that is to form with what somebody selects: keeps the choice, or refuses it. */
+  /** Stores the mechanism selected for a cluster that has not formed yet, or throws to reject it. */
   readonly select?: (selection: Selection) => Promise<void>;
-  /** Where administrative acts are written before they are done. */
+  /** Log in which administrative actions are recorded before they are executed. */
   readonly audit?: AuditLog;
-  /** Name to PEM, for the metric of their expiry; that of `tls` is added. */
+  /** PEM certificates by name, for the expiry metric. The certificate in `tls` is added automatically. */
   readonly certificates?: MetricsOptions['certificates'];
   readonly logger?: ApiLogger;
   readonly clock?: Clock;
 }
 
-/** PEM. */
+/** TLS certificates and key, as PEM. */
 export interface TlsTexts {
-  /** Whose certificates callers may show in place of a token. */
+  /** CA whose client certificates are accepted in place of a token. */
   readonly ca?: string;
   readonly certificate: string;
   readonly key: string;
 }
 
-/** Where the API tells what it does; pino's shape. */
+/** Logger for the API, compatible with pino. */
 export interface ApiLogger {
   info(facts: object, message: string): void;
   warn(facts: object, message: string): void;
@@ -49,23 +49,29 @@ export interface ApiLogger {
 }
 
 export interface Api {
-  /** `http://127.0.0.1:8080`. */
+  /** Base URL, such as `http://127.0.0.1:8080`. */
   readonly address: string;
-  /** From now on this node answers. */
+  /** Starts serving requests from this node. */
   attach(node: Node): void;
-  /** For connections from now on; those that are open stay. Throws HS-1007 for what is no certificate, and then nothing has changed. */
+  /**
+   * Replaces the certificate for new connections. Open connections are kept.
+   * @throws HS-1007 for an invalid certificate; the old one stays in use.
+   */
   reload(tls: TlsTexts): void;
-  /** From now on these count. Streams end: whoever still may goes on where it was. */
+  /** Replaces the access list and closes all event streams. Clients that still have access can resume them. */
   changeTokens(tokens: readonly ClientToken[]): void;
-  /** Who was refused, by code: HS-2208, HS-2301, HS-2302, HS-2305, HS-2314. */
+  /** Counts of rejections, by error code (HS-2208, HS-2301, HS-2302, HS-2305, HS-2314). */
   refusals(): ReadonlyMap<ErrorCode, Refusal>;
-  /** Takes no new connections, finishes what it began. */
+  /** Stops accepting connections and finishes the requests in progress. */
   close(): Promise<void>;
 }
 
 const silent: ApiLogger = { info: () => undefined, warn: () => undefined, error: () => undefined };
 
-/** The REST API over a node. Throws HS-2312 where it would be open to others, HS-2313 where it cannot listen. */
+/**
+ * Opens the REST API and dashboard of a node.
+ * @throws HS-2312 for an unprotected non-loopback address, HS-2313 if it cannot listen.
+ */
 export async function openApi(options: ApiOptions): Promise<Api> {
   const { tokens, tls, logger = silent, clock = systemClock } = options;
   const isGuarded = { hasTokens: tokens !== null, hasTls: tls !== undefined };
@@ -116,10 +122,13 @@ export async function openApi(options: ApiOptions): Promise<Api> {
   };
 }
 
-/** Longest time that an answer may still take. */
+/** How long requests in progress may take during shutdown. */
 const DRAIN_MS = 5000;
 
-/** A connection that was busy becomes idle with its answer, and would then be kept for the next question. */
+/**
+ * Closes the server gracefully. Idle connections are swept repeatedly, because keep-alive would otherwise hold a
+ * connection open after its last response.
+ */
 async function closeInOrder(app: FastifyInstance): Promise<void> {
   const sweep = setInterval(() => app.server.closeIdleConnections(), 20);
   const deadline = setTimeout(() => app.server.closeAllConnections(), DRAIN_MS);
@@ -137,7 +146,7 @@ function renew(app: FastifyInstance, tls: TlsTexts): void {
   } catch (cause) {
     throw new HyperSyncError(
       codes.invalidConfiguration,
-      `The certificate of the API cannot be used: ${(cause as Error).message}.`,
+      `The TLS certificate of the API is invalid: ${(cause as Error).message}.`,
       {
         cause,
       },

@@ -10,7 +10,9 @@ const TYPES: Readonly<Record<string, string>> = {
   svg: 'image/svg+xml',
 };
 
-/** Only what this server sends itself: no script or style within a page, no other origin, no frame, no form that leaves. */
+/**
+ * Content Security Policy: same-origin resources only, with no inline scripts or styles, framing or form submission.
+ */
 const POLICY = [
   "default-src 'none'",
   "script-src 'self'",
@@ -22,7 +24,10 @@ const POLICY = [
   "frame-ancestors 'none'",
 ].join('; ');
 
-/** The dashboard. It holds no data: what it shows it asks for as everybody does, with a token where one is needed. */
+/**
+ * Adds the dashboard's static files. They are public because they contain no data: the dashboard calls the API like any
+ * other client, with a token if one is required.
+ */
 export function addPages(app: FastifyInstance): void {
   app.get('/', (_request, reply) => page(_request, reply, 'index.html'));
   for (const name of Object.keys(DASHBOARD_FILES))

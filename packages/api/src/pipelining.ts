@@ -1,13 +1,19 @@
-/** @file HTTP/1.1 lets a caller ask again before it has its answer; Node then works on all, and holds the answers until it is their turn. */
+/**
+ * @file Limits HTTP/1.1 pipelining. Node.js processes all pipelined requests concurrently and buffers the responses
+ * until each one's turn.
+ */
 import type { Socket } from 'node:net';
 import { codes } from '@hypersync/base';
 import type { Refusals } from '@hypersync/network';
 import type { FastifyInstance } from 'fastify';
 
-/** Requests of one connection whose answers have not left. */
+/** Maximum number of unanswered requests per connection. */
 const MOST_OPEN = 8;
 
-/** Ends a connection with more: hundreds fit into one packet, of somebody who reads no answer. */
+/**
+ * Closes a connection that exceeds the limit. One packet can carry hundreds of requests from a client that never reads
+ * a response.
+ */
 export function limitPipelining(app: FastifyInstance, refusals: Refusals): void {
   const open = new WeakMap<Socket, number>();
   app.addHook('onRequest', ({ socket }, reply, next) => {
@@ -16,7 +22,7 @@ export function limitPipelining(app: FastifyInstance, refusals: Refusals): void 
     if (before >= MOST_OPEN) {
       refusals.add(
         codes.rateLimited,
-        `More than ${MOST_OPEN} requests at once on one connection.`,
+        `The connection had more than ${MOST_OPEN} pipelined requests.`,
         socket.remoteAddress,
       );
       return void socket.destroy();

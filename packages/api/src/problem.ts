@@ -1,6 +1,6 @@
 import { codes, ERRORS, errorFrom, HyperSyncError, isHyperSyncError, LIMITS } from '@hypersync/base';
 
-/** The body of every refusal (RFC 9457). */
+/** Body of every error response (RFC 9457). */
 export interface Problem {
   readonly type: string;
   readonly title: string;
@@ -11,24 +11,29 @@ export interface Problem {
   readonly details?: Readonly<Record<string, unknown>>;
 }
 
-/** What fastify throws before a handler runs, as ours. */
+/** Maps the errors that Fastify throws before a handler runs to HyperSync errors. */
 const FRAMEWORK: Readonly<Record<string, () => HyperSyncError>> = {
   FST_ERR_CTP_INVALID_MEDIA_TYPE: () =>
-    new HyperSyncError(codes.unsupportedMediaType, 'The body is of another type than JSON.'),
+    new HyperSyncError(codes.unsupportedMediaType, 'The request body must have the media type application/json.'),
   FST_ERR_CTP_BODY_TOO_LARGE: () =>
-    new HyperSyncError(codes.limitExceeded, `The body has more than ${LIMITS.requestBytes} bytes.`),
+    new HyperSyncError(codes.limitExceeded, `The request body exceeds the limit of ${LIMITS.requestBytes} bytes.`),
   FST_ERR_CTP_INVALID_CONTENT_LENGTH: () =>
-    new HyperSyncError(codes.invalidRequest, 'The body has another length than its header says.'),
-  FST_ERR_BAD_URL: () => new HyperSyncError(codes.routeNotFound, 'The path is not encoded as a path must be.'),
+    new HyperSyncError(
+      codes.invalidRequest,
+      'The length of the request body does not match the Content-Length header.',
+    ),
+  FST_ERR_BAD_URL: () => new HyperSyncError(codes.routeNotFound, 'The request path has invalid percent-encoding.'),
 };
 
-/** Anything thrown while a request was answered. */
+/** Converts anything thrown during a request to a `HyperSyncError`. */
 export function errorOf(thrown: unknown): HyperSyncError {
   if (isHyperSyncError(thrown)) return thrown;
   return FRAMEWORK[String((thrown as { code?: unknown }).code)]?.() ?? errorFrom(thrown);
 }
 
-/** What was not foreseen says nothing about itself: such messages may hold anything. */
+/**
+ * Builds the problem document. The message of an unexpected error is withheld, because it may contain sensitive data.
+ */
 export function problemOf(error: HyperSyncError): Problem {
   const { title, http } = ERRORS[error.code];
   const foreseen = error.code !== codes.unexpected;
@@ -38,7 +43,7 @@ export function problemOf(error: HyperSyncError): Problem {
     status: http,
     detail: foreseen ? error.message : title,
     code: error.code,
-    hint: foreseen ? error.hint : 'The log of the node has the message; report it.',
+    hint: foreseen ? error.hint : "See the node's log for the error message, and report it as a bug.",
     ...(foreseen && Object.keys(error.details).length > 0 ? { details: error.details } : {}),
   };
 }

@@ -2,7 +2,8 @@ import type { SecureContextOptions } from 'node:tls';
 import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
 import { Places } from '@hypersync/network';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
-import { Plain, type Call, type Handler, type Surroundings } from './call.ts';
+import type { Call, Handler, Surroundings } from './call.ts';
+import { Plain } from './raw-response.ts';
 import { Checks } from './contract/checks.ts';
 import type { Operation } from './contract/operation.ts';
 import { OPERATIONS, type OperationId } from './contract/operations/index.ts';
@@ -24,7 +25,7 @@ export interface ServerParts {
 
 const HTTP = { maxHeaderSize: 16 * 1024, handshakeTimeout: LIMITS.handshakeMs };
 
-/** Answers are data: nothing here is to be shown by a browser, framed, sniffed or run. */
+/** Security headers. Responses are data, which a browser must not render, frame, sniff or execute. */
 const HEADERS = {
   'x-content-type-options': 'nosniff',
   'content-security-policy': "default-src 'none'; frame-ancestors 'none'",
@@ -37,7 +38,7 @@ export function secureContext({ ca, certificate: cert, key }: TlsTexts): SecureC
   return { cert, key, minVersion: 'TLSv1.3', ...(ca === undefined ? {} : { ca }) };
 }
 
-/** Every operation of the contract as a route, and everything that is refused as a problem. */
+/** Creates the HTTP server, with a route for each operation of the contract and a problem document for each error. */
 export function createServer(parts: ServerParts): FastifyInstance {
   const { tls, logger, surroundings, doorkeeper } = parts;
   const app: FastifyInstance = fastify({
@@ -58,12 +59,12 @@ export function createServer(parts: ServerParts): FastifyInstance {
   );
   app.removeAllContentTypeParsers();
   app.addContentTypeParser('application/json', { parseAs: 'buffer' }, async (_request: unknown, body: Buffer) =>
-    parseJson(body, { maxBytes: LIMITS.requestBytes, maxDepth: 16, source: 'The body' }),
+    parseJson(body, { maxBytes: LIMITS.requestBytes, maxDepth: 16, source: 'The request body' }),
   );
   limitPipelining(app, doorkeeper.refusals);
   app.addHook('onRequest', async (request, reply) => {
     void reply.headers(HEADERS);
-    // Fastify would first read the body, of anybody.
+    // Reject here, because Fastify would first read the body of an unauthenticated request.
     if (request.is404) throw nothingFor(request, reply);
   });
   addPages(app);
@@ -73,9 +74,9 @@ export function createServer(parts: ServerParts): FastifyInstance {
     app.route({
       method: operation.method,
       url: operation.path.replaceAll(/\{(\w+)\}/g, ':$1'),
-      // Balancers probe with HEAD; a stream would never end for them.
+      // Load balancers probe with HEAD. Streaming routes do not offer it, because the response would never end.
       exposeHeadRoute: operation.method === 'GET' && !Object.values(operation.answers).some(({ stream }) => stream),
-      // Before a body is read: who may not ask is not listened to.
+      // Authenticate before the body is read.
       onRequest: async (request) => {
         pipeline.admit(request, operation);
         if (operation.role !== null) places.admit(request.socket);
@@ -90,7 +91,7 @@ export function createServer(parts: ServerParts): FastifyInstance {
   return app;
 }
 
-/** What every request goes through, in this order: who asks, the contract, the guards, repetitions, the operation. */
+/** The stages of every request, in order: authentication, validation, idempotency key check, guards, handler. */
 class Pipeline {
   readonly #surroundings: Surroundings;
   readonly #doorkeeper: Doorkeeper;
@@ -137,7 +138,7 @@ function keyOf(key: string | string[] | undefined): string | null {
   if (typeof key === 'string' && /^[\x21-\x7e]{1,255}$/.test(key)) return key;
   throw new HyperSyncError(
     codes.invalidRequest,
-    'The Idempotency-Key has other characters than visible ASCII, or more than 255.',
+    'The Idempotency-Key must consist of 1 to 255 visible ASCII characters.',
   );
 }
 
@@ -146,22 +147,24 @@ const ADDRESSES = (Object.values(OPERATIONS) as Operation[]).map(({ method, path
   pattern: new RegExp(`^${path.replaceAll('.', '\\.').replaceAll(/\{\w+\}/g, '[^/]+')}$`),
 }));
 
-/** HS-2304 where the path exists with another method, else HS-2303. */
+/** Returns HS-2304 if the path exists with another method, and otherwise HS-2303. */
 function nothingFor({ method, url }: FastifyRequest, reply: FastifyReply): HyperSyncError {
   const path = url.split('?', 1)[0]!;
   const allowed = ADDRESSES.filter(({ pattern }) => pattern.test(path)).map((address) => address.method);
-  if (allowed.length === 0) return new HyperSyncError(codes.routeNotFound, `There is no ${path.slice(0, 200)}.`);
+  if (allowed.length === 0)
+    return new HyperSyncError(codes.routeNotFound, `The path ${path.slice(0, 200)} does not exist.`);
   void reply.header('allow', allowed.join(', '));
   return new HyperSyncError(
     codes.methodNotAllowed,
-    `${path.slice(0, 200)} answers ${allowed.join(' and ')}, not ${method}.`,
+    `The path ${path.slice(0, 200)} supports ${allowed.join(' and ')}, not ${method}.`,
   );
 }
 
 function refuse(reply: FastifyReply, thrown: unknown, logger: ApiLogger): FastifyReply {
   const error = errorOf(thrown);
   const problem = problemOf(error);
-  if (error.code === codes.unexpected) logger.error({ code: error.code, error: error.message }, 'a request failed');
+  if (error.code === codes.unexpected)
+    logger.error({ code: error.code, error: error.message }, 'An API request failed with an unexpected error.');
   if (problem.status === 401) void reply.header('www-authenticate', 'Bearer realm="hypersync"');
   if (problem.status === 503 || problem.status === 429) void reply.header('retry-after', '1');
   return reply.code(problem.status).type('application/problem+json; charset=utf-8').send(JSON.stringify(problem));

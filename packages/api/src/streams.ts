@@ -1,9 +1,12 @@
 import { PassThrough } from 'node:stream';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { Lagged } from '@hypersync/host';
-import { Plain } from './call.ts';
+import { Plain } from './raw-response.ts';
 
-/** What a reader gets: an id that it can go on after, a name, and data. Without a name only the id counts, and nobody is told. */
+/**
+ * A server-sent event: an ID to resume after, a name and data. Without a name it only updates the client's last event
+ * ID.
+ */
 export interface StreamedEvent {
   readonly id?: number | string;
   readonly event?: string;
@@ -11,20 +14,26 @@ export interface StreamedEvent {
 }
 
 type Source<T> = AsyncIterableIterator<T | Lagged>;
-/** Null: not of this stream. */
+/** Converts an item to an event, or to null if it does not belong in this stream. */
 type Telling<T> = (item: T) => StreamedEvent | null;
 
-/** A comment goes out every so often: connections stay open, and readers know that nothing is wrong. */
+/** Interval of keepalive comments, which keep connections open and show clients that the stream is alive. */
 const BEAT_MS = 5000;
 
-/** Server-sent events (HTML, 9.2) for a bounded number of readers. */
+/** Server-sent event streams (HTML standard, section 9.2) for a bounded number of clients. */
 export class Streams {
   readonly #open = new Set<Source<unknown>>();
 
-  /** What is past goes first. The source ends with the connection. Throws HS-2305. */
+  /**
+   * Opens a stream that sends `past` and then the source's items. The source is closed with the connection.
+   * @throws HS-2305 if too many streams are open.
+   */
   answer<T>(open: () => Source<T>, tell: Telling<T>, past: readonly T[] = []): Plain {
     if (this.#open.size >= LIMITS.eventReaders)
-      throw new HyperSyncError(codes.rateLimited, `${LIMITS.eventReaders} readers follow events already.`);
+      throw new HyperSyncError(
+        codes.rateLimited,
+        `The limit of ${LIMITS.eventReaders} open event streams has been reached.`,
+      );
     const source = open();
     const out = new PassThrough();
     const beat = setInterval(() => void (out.writableNeedDrain || out.write(': no news\n\n')), BEAT_MS);
@@ -39,13 +48,13 @@ export class Streams {
     return new Plain('text/event-stream; charset=utf-8', out);
   }
 
-  /** Every reader's stream ends. */
+  /** Ends all streams. */
   close(): void {
     for (const source of this.#open) void source.return?.();
   }
 }
 
-/** As fast as the reader reads; what it does not keep up with waits in the source, which is bounded. */
+/** Writes events with backpressure. The backlog of a slow client stays in the source, which is bounded. */
 async function pump<T>(source: Source<T>, tell: Telling<T>, out: PassThrough): Promise<void> {
   for await (const item of source) {
     const event = isLagged(item) ? { event: 'lagged', data: { lost: item.lost } } : tell(item);

@@ -2,8 +2,9 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { holderOf, ROLES, type ClientIdentity, type ClientToken, type Role } from '@hypersync/network';
 
 /**
- * A file with a token or certificate on each line: `<role> <name> <sha256>`, the last as sha256sum or openssl print it; `#` begins a
- * remark. Throws HS-1007 with the line, and never says what stands in the last column: somebody may have put the token itself there.
+ * Parses an access list. Each line is `<role> <name> <sha256>` for a token or certificate, with the digest as sha256sum
+ * or openssl prints it. `#` starts a comment.
+ * @throws HS-1007 with the line number. The last column is never quoted, because it might hold a token by mistake.
  */
 export function parseTokens(text: string, source: string): readonly ClientToken[] {
   const tokens = text.split('\n').flatMap((line, i): ClientToken[] => {
@@ -12,33 +13,43 @@ export function parseTokens(text: string, source: string): readonly ClientToken[
     const sha256 = printed.replaceAll(':', '').toLowerCase();
     const fine = [...ROLES, 'none'].includes(role ?? '') && name !== undefined && /^[0-9a-f]{64}$/.test(sha256);
     if (fine && more === undefined) return [{ role: role as ClientToken['role'], name, sha256 }];
-    throw new HyperSyncError(codes.invalidConfiguration, `${source}:${i + 1} is no token.`, {
-      hint: 'A line has a role (read, write, admin, or none to take it back), a name, and the SHA-256 of the token or certificate.',
+    throw new HyperSyncError(codes.invalidConfiguration, `${source}:${i + 1} is not a valid token entry.`, {
+      hint: 'Each line must have a role (read, write, admin, or none to revoke), a name, and the SHA-256 of the token or certificate.',
     });
   });
   const open = tokens.filter(({ role }) => role !== 'none');
   const twice = open.find(({ name }, i) => open.findIndex((token) => token.name === name) < i);
   if (twice === undefined) return tokens;
-  throw new HyperSyncError(codes.invalidConfiguration, `${source} has two tokens of the name ${twice.name}.`);
+  throw new HyperSyncError(codes.invalidConfiguration, `${source} has two tokens named "${twice.name}".`);
 }
 
-/** Whoever reaches a loopback address without tokens owns the machine anyway. */
+/** Identity of every caller of a loopback API without tokens. Local callers are trusted as admins. */
 export const LOCAL_CALLER: ClientIdentity = { name: 'local', role: 'admin' };
 
-/** Throws HS-2301. */
+/**
+ * Identifies the caller by bearer token.
+ * @throws HS-2301 if the token is missing or unknown.
+ */
 export function identify(tokens: readonly ClientToken[], authorization: string | undefined): ClientIdentity {
   const token = /^Bearer +([\x21-\x7e]{1,512}) *$/i.exec(authorization ?? '')?.[1];
   if (token === undefined)
-    throw new HyperSyncError(codes.apiUnauthenticated, 'The request shows no token, nor the certificate of a client.');
+    throw new HyperSyncError(
+      codes.apiUnauthenticated,
+      'The request has neither a bearer token nor a client certificate.',
+    );
   const holder = holderOf(token, tokens);
-  if (holder === null) throw new HyperSyncError(codes.apiUnauthenticated, 'The token is not known here.');
+  if (holder === null) throw new HyperSyncError(codes.apiUnauthenticated, 'The token is unknown or revoked.');
   return holder;
 }
 
-/** Throws HS-2302. */
+/** @throws HS-2302 if the caller's role is below `needed`. */
 export function demandRole(caller: ClientIdentity, needed: Role): void {
   if (ROLES.indexOf(caller.role) >= ROLES.indexOf(needed)) return;
-  throw new HyperSyncError(codes.apiForbidden, `This needs the role ${needed}; ${caller.name} has ${caller.role}.`, {
-    details: { needed, role: caller.role },
-  });
+  throw new HyperSyncError(
+    codes.apiForbidden,
+    `Client "${caller.name}" has the role ${caller.role}, but this request requires ${needed}.`,
+    {
+      details: { needed, role: caller.role },
+    },
+  );
 }

@@ -173,7 +173,11 @@ export class Client {
       const there = values.at(-1)?.bytes ?? null;
       const written = await this.propose(key, value, { ...options, expected: there });
       if (written.success) return written;
-      if (performance.now() >= deadline) throw new HyperSyncError(codes.requestTimeout, `The update of key "${key}" timed out because concurrent writes kept changing it.`);
+      if (performance.now() >= deadline)
+        throw new HyperSyncError(
+          codes.requestTimeout,
+          `The update of key "${key}" timed out because concurrent writes kept changing it.`,
+        );
     }
   }
 
@@ -245,7 +249,10 @@ export class Client {
     // A node closes the connection on an oversized message, which would fail every other request in flight.
     const bytes = value.length + (expected?.length ?? 0);
     if (bytes > LIMITS.proposalBytes)
-      throw new HyperSyncError(codes.limitExceeded, `The write is ${bytes} bytes long; the limit is ${LIMITS.proposalBytes}.`);
+      throw new HyperSyncError(
+        codes.limitExceeded,
+        `The write is ${bytes} bytes long; the limit is ${LIMITS.proposalBytes}.`,
+      );
     let repeated = false;
     const propose = (id: number, sequence: number, repeats: number): Promise<CommittedAnswer> => {
       repeated = repeats > 0;

@@ -5,24 +5,31 @@ import type { Operation, Schema } from './operation.ts';
 import { SCHEMAS } from './schemas/index.ts';
 
 /**
- * Holds requests against the contract. Schemas are compiled when a request first needs them: at the start of a node they
- * would cost more than everything else of the API.
+ * Validates requests against the contract. Schemas are compiled on first use, because compiling them all would dominate
+ * the API's startup time.
  */
 export class Checks {
   #bodies: Promise<Ajv2020> | null = null;
   #parameters: Promise<Ajv2020> | null = null;
   readonly #compiled = new Map<string, ValidateFunction>();
 
-  /** Throws HS-2306, which names the place and what is allowed there. */
+  /** @throws HS-2306, naming the invalid field and what is allowed. */
   async body(operation: Operation, value: unknown): Promise<void> {
     if (operation.body === undefined) return;
     const { schema } = operation.body;
     this.#bodies ??= openAjv(false);
     const ajv = await this.#bodies;
-    obey(this.#compile(`body ${schema}`, ajv, { $ref: `contract#/components/schemas/${schema}` }), value, 'The body');
+    obey(
+      this.#compile(`body ${schema}`, ajv, { $ref: `contract#/components/schemas/${schema}` }),
+      value,
+      'The request body',
+    );
   }
 
-  /** Turns the numbers among the parameters into numbers. Throws HS-2306. */
+  /**
+   * Validates path and query parameters, and converts the numeric ones in place.
+   * @throws HS-2306 for an invalid parameter.
+   */
   async parameters(id: string, operation: Operation, value: Record<string, unknown>): Promise<void> {
     const { parameters = {} } = operation;
     if (Object.keys(value).length === 0 && Object.keys(parameters).length === 0) return;
@@ -31,7 +38,7 @@ export class Checks {
       Object.entries(parameters).map(([name, { schema, description }]) => [name, { ...schema, description }]),
     );
     const schema = { type: 'object', properties, additionalProperties: false };
-    obey(this.#compile(`parameters of ${id}`, await this.#parameters, schema), value, 'The address');
+    obey(this.#compile(`parameters of ${id}`, await this.#parameters, schema), value, 'The request URL');
   }
 
   #compile(name: string, ajv: Ajv2020, schema: Schema): ValidateFunction {

@@ -1,7 +1,7 @@
 import { openApi31 } from './document.ts';
 import type { Schema } from './operation.ts';
 
-/** Which types a keyword speaks about; all others belong to every type. */
+/** Keywords that apply to a specific type. All others apply to every type. */
 const OWN_KEYWORDS: Readonly<Record<string, readonly string[]>> = {
   object: ['properties', 'required', 'additionalProperties'],
   array: ['items', 'minItems', 'maxItems'],
@@ -10,10 +10,13 @@ const OWN_KEYWORDS: Readonly<Record<string, readonly string[]>> = {
   integer: ['minimum', 'maximum'],
 };
 
-/** Accepts nothing but null. */
+/** OpenAPI 3.0 schema that accepts only null. */
 const NULL: Schema = { type: 'string', nullable: true, enum: [null] };
 
-/** The same contract for tools that know only OpenAPI 3.0: derived, so that the two cannot say different things. */
+/**
+ * Returns the contract as OpenAPI 3.0, for tools that do not support 3.1. It is derived from the 3.1 document, so the
+ * two cannot diverge.
+ */
 export function openApi30(): Schema {
   const { info, components, ...document } = openApi31();
   const { license, ...rest } = info as { license: { name: string } };
@@ -23,12 +26,12 @@ export function openApi30(): Schema {
     ...(convert({ ...document, components: { ...others, securitySchemes: { token } } }) as object),
     openapi: '3.0.3',
     info: { ...rest, license: { name: license.name } },
-    // 3.0 has no word for certificates.
+    // OpenAPI 3.0 has no mutualTLS security scheme.
     security: [{ token: [] }],
   };
 }
 
-/** Schemas stand at so many places that everything is walked; examples are data and stay as they are. */
+/** Converts schemas wherever they occur in the document. Examples and enum values are data and stay unchanged. */
 function convert(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(convert);
   if (typeof value !== 'object' || value === null) return value;
@@ -42,7 +45,7 @@ function convert(value: unknown): unknown {
   return Object.fromEntries(entries);
 }
 
-/** 3.0 has one type for each schema, and a word for null. */
+/** Converts a type list. OpenAPI 3.0 allows one type per schema and uses `nullable` for null. */
 function severalTypes(schema: Schema, types: readonly string[]): Schema {
   const others = types.filter((type) => type !== 'null');
   const nullable = others.length < types.length ? { nullable: true } : {};

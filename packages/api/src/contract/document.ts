@@ -5,13 +5,16 @@ import { OPERATIONS } from './operations/index.ts';
 import { SCHEMAS } from './schemas/index.ts';
 
 const TAGS = {
-  catalogue: 'What there is to choose from: tiers and mechanisms, installed or not.',
-  cluster: 'What runs, as the node that is asked sees it, and how to change it.',
-  data: 'What the cluster holds: propose, read, watch.',
-  node: 'The node as a program: installation, health, metrics, errors.',
+  catalogue: 'The available tiers and mechanisms, whether installed or not.',
+  cluster: 'Cluster status as seen by the queried node, mechanism selection and migration.',
+  data: 'Write, read and watch the data of the cluster.',
+  node: 'Installation, health probes, metrics and error codes of the node.',
 } as const;
 
-/** The contract as OpenAPI 3.1, whose schemas are JSON Schema 2020-12. Requests are checked against the same objects. */
+/**
+ * Returns the contract as OpenAPI 3.1, with JSON Schema 2020-12. Requests are validated against the same schema
+ * objects.
+ */
 export function openApi31(): Schema {
   const paths: Record<string, Record<string, object>> = {};
   for (const [id, operation] of Object.entries(OPERATIONS) as [string, Operation][])
@@ -22,7 +25,7 @@ export function openApi31(): Schema {
       title: 'HyperSync',
       version: '1.0.0',
       description:
-        'The REST API of a node. Every refusal is a problem (RFC 9457) with a stable code; its type leads to a page on this server.',
+        'The REST API of a HyperSync node. Every error is an RFC 9457 problem document with a stable code, and its `type` links to an explanation on this server.',
       license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
     },
     servers: [{ url: '/' }],
@@ -36,12 +39,13 @@ export function openApi31(): Schema {
         token: {
           type: 'http',
           scheme: 'bearer',
-          description: 'Has a role: read, write or admin. On loopback a node may do without.',
+          description:
+            'A token with the role read, write or admin. A node that listens on loopback can run without tokens.',
         },
         certificate: {
           type: 'mutualTLS',
           description:
-            'Of the authority of the cluster; names a client and its role, or a member, which may do everything.',
+            'A certificate issued by the CA of the cluster. A client certificate names its role; a member certificate has the admin role.',
         },
       },
     },
@@ -50,7 +54,7 @@ export function openApi31(): Schema {
 
 function operationObject(operationId: string, operation: Operation): object {
   const { tag, summary, description, role, body, idempotent, answers } = operation;
-  const needs = role === null ? 'For everybody.' : `Needs the role ${role}.`;
+  const needs = role === null ? 'Requires no authentication.' : `Requires the ${role} role.`;
   const parameters = [...parameterObjects(operation), ...(idempotent === undefined ? [] : [IDEMPOTENCY_KEY])];
   return {
     operationId,
@@ -80,7 +84,7 @@ const IDEMPOTENCY_KEY = {
   name: 'Idempotency-Key',
   in: 'header',
   description:
-    'Names one request: its repetitions have the same key, and the same body but for `timeoutMs`. A random UUID does. A proposal is recognised until 65,536 later operations have taken its place. With a used key another request is refused (HS-2310) where the node remembers the first, and performed elsewhere.',
+    'Identifies a request across retries; a random UUID is suitable. A retry must use the same key and the same body, except for `timeoutMs`. A proposal is deduplicated until 65,536 later operations have displaced it. A different request with a used key is rejected (HS-2310) by a node that remembers the first request, and executed by other nodes.',
   schema: { type: 'string', minLength: 1, maxLength: 255 },
   example: '5f2b9c1e-6a0d-4f6e-9a39-0c1d5b7f1a11',
 };
@@ -104,12 +108,16 @@ function answerObject({ description, schema, type, stream }: Answer, example: un
     ...(type === undefined ? {} : { [type]: { schema: { type: type === 'application/json' ? 'object' : 'string' } } }),
     ...(stream === undefined
       ? {}
-      : { 'text/event-stream': { schema: { type: 'string', description: `The data of each event is a ${stream}.` } } }),
+      : {
+          'text/event-stream': {
+            schema: { type: 'string', description: `The data of each event follows the ${stream} schema.` },
+          },
+        }),
   };
   return { description, content };
 }
 
-/** One answer for each status, which lists the codes that come with it. */
+/** Returns one response object per HTTP status, listing the error codes that use it. */
 function problemObjects(codes: readonly ErrorCode[]): Record<string, object> {
   const statuses = [...new Set(codes.map((code) => ERRORS[code].http))].sort((a, b) => a - b);
   return Object.fromEntries(

@@ -1,4 +1,4 @@
-/** Answers as a small cluster gave them, by operation; a test holds each against its schema. */
+/** Example responses from a small cluster, by operation ID. A test validates each against its schema. */
 export const EXAMPLES: Readonly<Record<string, unknown>> = {
   listMechanisms: {
     tier: 'core',

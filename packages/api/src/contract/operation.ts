@@ -1,7 +1,7 @@
 import { codes, type ErrorCode } from '@hypersync/base';
 import type { Role } from '@hypersync/network';
 
-/** JSON Schema 2020-12, as far as this contract uses it. */
+/** A JSON Schema 2020-12 object. */
 export type Schema = Readonly<Record<string, unknown>>;
 
 export interface Parameter {
@@ -13,40 +13,42 @@ export interface Parameter {
 
 export interface Answer {
   readonly description: string;
-  /** Name of a component; null for an answer that is no JSON. */
+  /** Name of a schema component; null if the response has no JSON schema. */
   readonly schema: string | null;
-  /** Where it is neither JSON nor a stream. */
+  /** Media type of a response that has no schema and is not a stream. */
   readonly type?: string;
-  /** Name of what each event of a `text/event-stream` holds, where the operation can answer with one. */
+  /** Schema component of each event, if the operation can respond with `text/event-stream`. */
   readonly stream?: string;
 }
 
-/** One method on one path: what requests are checked against, and what the published documents say. */
+/** One method on one path. It drives both request validation and the published OpenAPI documents. */
 export interface Operation {
   readonly method: 'GET' | 'POST' | 'PUT';
-  /** `{name}` for a parameter. */
+  /** Path template, with `{name}` for a parameter. */
   readonly path: string;
   readonly tag: 'catalogue' | 'cluster' | 'data' | 'node';
   readonly summary: string;
   readonly description?: string;
-  /** Null: for everybody, also without a token. */
+  /** Required role; null for a public route. */
   readonly role: Role | null;
   readonly parameters?: Readonly<Record<string, Parameter>>;
-  /** Name of a component, and a body that obeys it. */
+  /** Schema component of the request body, and a valid example. */
   readonly body?: { readonly schema: string; readonly example: unknown };
   /**
-   * Takes an Idempotency-Key. `cluster`: the cluster remembers it as well as its mechanism can. `node`: this node answers a
-   * repetition as it answered before.
+   * Set if the operation accepts an Idempotency-Key. `cluster`: the cluster deduplicates retries as far as its
+   * mechanism can. `node`: this node replays its earlier response.
    */
   readonly idempotent?: 'cluster' | 'node';
-  /** What is asked of the mechanism that path or body name: that the tier has it, and that it can run on so many nodes. */
+  /**
+   * Preconditions on the mechanism named in the path or body: the tier includes it, and it can run on this many nodes.
+   */
   readonly guards?: readonly ('tier' | 'resources')[];
   readonly answers: Readonly<Record<number, Answer>>;
-  /** Beside those that `errorsOf` adds. */
+  /** Error codes in addition to those that `errorsOf` derives. */
   readonly errors?: readonly ErrorCode[];
 }
 
-/** Every code that an operation can answer with. */
+/** Returns every error code that an operation can respond with. */
 export function errorsOf({
   role,
   parameters,

@@ -1,7 +1,7 @@
 import { TIERS } from '@hypersync/manifest';
 import type { Schema } from './operation.ts';
 
-/** Short words for what the contract says again and again. */
+/** Shorthands for common schemas. */
 export const text = (description: string): Schema => ({ type: 'string', description });
 export const flag = (description: string): Schema => ({ type: 'boolean', description });
 export const count = (description: string): Schema => ({ type: 'integer', minimum: 0, description });
@@ -14,7 +14,7 @@ export const choice = (values: readonly string[], description: string): Schema =
 });
 export const moment = (description: string): Schema => ({ type: 'string', format: 'date-time', description });
 export const ref = (name: string): Schema => ({ $ref: `#/components/schemas/${name}` });
-/** Null where the description says so. */
+/** Makes a schema nullable. Its description should say what null means. */
 export const orNull = (schema: Schema): Schema => ({ ...schema, type: [schema['type'], 'null'].flat() });
 export const refOrNull = (name: string, description: string): Schema => ({
   oneOf: [ref(name), { type: 'null' }],
@@ -26,7 +26,7 @@ export const table = (values: Schema, description: string): Schema => ({
   description,
 });
 
-/** Every property is required unless `optional` names it; none may be added. */
+/** A closed object schema. Every property is required unless `optional` lists it. */
 export function object(
   description: string,
   properties: Readonly<Record<string, Schema>>,
@@ -39,8 +39,8 @@ export function object(
 
 export const GUARANTEE = choice(
   ['total-order', 'register', 'causal', 'convergent', 'approximate'],
-  'What the mechanism promises about the operations that it accepts.',
+  'The consistency guarantee of the mechanism.',
 );
-export const TIER = choice(TIERS, 'A tier.');
-/** Of a mechanism: what configuration files hold. */
+export const TIER = choice(TIERS, 'Tier ID.');
+/** A mechanism's configuration, as in configuration files. */
 export const CONFIG = table({ type: ['string', 'number', 'boolean'] }, 'Configuration of the mechanism.');

@@ -1,9 +1,9 @@
-/** @file What the API answers, as far as the pages read it; GET /openapi.json is the whole contract. */
+/** @file The fields of API responses that the dashboard reads. GET /openapi.json has the full contract. */
 
 export interface Member {
   readonly id: string;
   readonly weight: number;
-  /** Null for the node that answers. */
+  /** Null for the responding node. */
   readonly peer: Peer | null;
 }
 
@@ -39,7 +39,7 @@ export interface Second {
   readonly at: string;
   readonly decisions: number;
   readonly proposals: number;
-  /** Seconds. */
+  /** Latency in seconds. */
   readonly median: number | null;
   readonly p99: number | null;
 }

@@ -3,9 +3,9 @@ import { clock } from './format.ts';
 
 const WIDTH = 240;
 
-/** A curve without axes: its shape is the message, the figure beside it the value. Null leaves a gap. */
+/** Draws a line chart without axes. Null values leave a gap. */
 export function sparkline(values: readonly (number | null)[], label: string, height = 40): Element {
-  // One outlier must not press all others flat: the highest twentieth may leave the picture.
+  // Scale to the 95th percentile, so that one outlier does not flatten the rest. Higher values are clipped.
   const sorted = values.filter((value) => value !== null && value > 0).toSorted((a, b) => a! - b!);
   const highest = 1.15 * (sorted[Math.floor(sorted.length * 0.95)] ?? 1);
   const x = (i: number): number => (i * WIDTH) / Math.max(1, values.length - 1);
@@ -33,7 +33,7 @@ export function sparkline(values: readonly (number | null)[], label: string, hei
   );
 }
 
-/** Each member as a dot: filled when it counts, with a ring when it leads. */
+/** Draws each member as a dot: filled if it is counted, with a ring if it is the leader. */
 export function memberDots(
   members: readonly { readonly id: string; readonly here: boolean; readonly leads: boolean }[],
   label: string,
@@ -57,12 +57,12 @@ export function memberDots(
 export interface Reign {
   readonly leader: string;
   readonly term: number;
-  /** Milliseconds. */
+  /** Milliseconds since the Unix epoch. */
   readonly from: number;
   readonly to: number;
 }
 
-/** Who led when, in bands as wide as the time was long. */
+/** Draws a timeline of leaders, with band widths proportional to their time in office. */
 export function reigns(history: readonly Reign[]): Child {
   const [first, last] = [history[0], history.at(-1)];
   if (first === undefined || last === undefined) return null;
@@ -70,7 +70,7 @@ export function reigns(history: readonly Reign[]): Child {
   const leaders = [...new Set(history.map(({ leader }) => leader))].sort();
   const band = ({ leader, term, from, to }: Reign): Element => {
     const [x, width] = [((from - first.from) / whole) * 1000, ((to - from) / whole) * 1000];
-    const title = `${leader}, term ${term}, from ${clock(from)} to ${clock(to)}`;
+    const title = `Node "${leader}", term ${term}, from ${clock(from)} to ${clock(to)}`;
     return g(
       'g',
       { class: `shade${leaders.indexOf(leader) % 4}` },
@@ -86,7 +86,12 @@ export function reigns(history: readonly Reign[]): Child {
     { class: 'reigns' },
     g(
       'svg',
-      { viewBox: '0 0 1000 26', preserveAspectRatio: 'none', role: 'img', 'aria-label': `${history.length} reigns` },
+      {
+        viewBox: '0 0 1000 26',
+        preserveAspectRatio: 'none',
+        role: 'img',
+        'aria-label': `Timeline of ${history.length} leader terms`,
+      },
       history.map(band),
     ),
     h(

@@ -4,20 +4,20 @@ import type { Feed, Known } from './feed.ts';
 import { command, quiet, section, table } from './parts.ts';
 
 const CONSISTENCY = [
-  ['order', 'one order of all operations'],
-  ['linearizable', 'reads that see every write'],
-  ['causal', 'no effect before its cause'],
-  ['eventual', 'all come to hold the same'],
-  ['approximate', 'points that lie close together'],
+  ['order', 'total order'],
+  ['linearizable', 'linearizable register'],
+  ['causal', 'causal consistency'],
+  ['eventual', 'eventual consistency'],
+  ['approximate', 'approximate agreement'],
 ] as const;
 
-/** What was asked and answered last; the forms themselves keep what is typed. */
+/** The latest query and its results. The form elements keep their own input. */
 let needs = { nodes: '5', failures: '1', consistency: 'order', faults: 'crash' };
 let judged: readonly Judgement[] | null = null;
 let pair: readonly [string, string] = ['raft', 'pbft'];
 let comparison: Comparison | null = null;
 
-/** Says which mechanism does what is needed, and compares two. */
+/** Page that recommends a mechanism for a set of requirements and compares two mechanisms. */
 export function choose(known: Known, feed: Feed, redraw: () => void): Child {
   const ask = async (): Promise<void> => {
     const [recommended, compared] = await Promise.all([
@@ -43,17 +43,17 @@ export function choose(known: Known, feed: Feed, redraw: () => void): Child {
   };
   return [
     needsForm(need),
-    judged === null ? quiet('Asking …') : recommendations(judged, known),
+    judged === null ? quiet('Loading …') : recommendations(judged, known),
     section(
-      'Compare two',
+      'Compare two mechanisms',
       h(
         'form',
         { class: 'filter' },
         ([0, 1] as const).map((place) =>
-          h('label', {}, place === 0 ? 'One ' : 'The other ', mechanismSelect(known, pair[place], compareWith(place))),
+          h('label', {}, place === 0 ? 'First ' : 'Second ', mechanismSelect(known, pair[place], compareWith(place))),
         ),
       ),
-      comparison === null ? quiet('Choose two different ones.') : comparisonTable(comparison),
+      comparison === null ? quiet('Choose two different mechanisms.') : comparisonTable(comparison),
     ),
   ];
 }
@@ -62,8 +62,8 @@ function needsForm(need: (name: keyof typeof needs) => (event: Event) => void): 
   const options = (all: readonly (readonly [string, string])[], chosen: string): Child =>
     all.map(([value, text]) => h('option', { value, selected: value === chosen }, text));
   const faults = [
-    ['crash', 'crash'],
-    ['byzantine', 'crash or lie'],
+    ['crash', 'crash faults'],
+    ['byzantine', 'Byzantine faults'],
   ] as const;
   const number = (name: 'nodes' | 'failures', least: number): HTMLElement =>
     h('input', { type: 'number', min: least, max: 1000, value: needs[name], oninput: need(name) });
@@ -71,17 +71,17 @@ function needsForm(need: (name: keyof typeof needs) => (event: Event) => void): 
     'form',
     { class: 'needs', onsubmit: (event) => event.preventDefault() },
     h('label', {}, h('span', {}, 'Nodes'), number('nodes', 1)),
-    h('label', {}, h('span', {}, 'May fail at once'), number('failures', 0)),
+    h('label', {}, h('span', {}, 'Failures to tolerate'), number('failures', 0)),
     h(
       'label',
       {},
-      h('span', {}, 'Members may'),
+      h('span', {}, 'Fault model'),
       h('select', { onchange: need('faults') }, options(faults, needs.faults)),
     ),
     h(
       'label',
       {},
-      h('span', {}, 'Clients rely on'),
+      h('span', {}, 'Consistency'),
       h('select', { onchange: need('consistency') }, options(CONSISTENCY, needs.consistency)),
     ),
   );
@@ -91,14 +91,14 @@ function recommendations(all: readonly Judgement[], { cluster }: Known): Child {
   const fitting = all.filter(({ fits }) => fits);
   const [best, ...others] = fitting;
   const rest = all.filter(({ fits }) => !fits);
-  // What holds for the first one, too, need not be said again.
+  // Omit reasons that already appear under the best match.
   const line = ({ title, reasons }: Judgement): readonly Child[] => [
     title,
     reasons.filter((reason) => best?.reasons.includes(reason) !== true).join('; '),
   ];
   return [
     best === undefined
-      ? h('p', { class: 'lead' }, 'No mechanism does all of that.')
+      ? h('p', { class: 'lead' }, 'No mechanism meets all of these requirements.')
       : h(
           'div',
           { class: 'best' },
@@ -109,17 +109,17 @@ function recommendations(all: readonly Judgement[], { cluster }: Known): Child {
             best.reasons.map((reason) => h('li', {}, reason)),
           ),
           best.mechanism === cluster?.mechanism.id
-            ? quiet('It is what runs here.')
+            ? quiet('The cluster already runs this mechanism.')
             : command(`hypersync migrate plan --to ${best.mechanism}`),
         ),
-    others.length === 0 ? null : table('These would do, too', ['Mechanism', 'What is different'], others.map(line)),
+    others.length === 0 ? null : table('Other suitable mechanisms', ['Mechanism', 'Differences'], others.map(line)),
     rest.length === 0
       ? null
       : h(
           'details',
           {},
-          h('summary', {}, `${rest.length} that would not`),
-          table('These would not', ['Mechanism', 'What is in the way'], rest.map(line)),
+          h('summary', {}, `Unsuitable mechanisms (${rest.length})`),
+          table('Unsuitable mechanisms', ['Mechanism', 'Reasons'], rest.map(line)),
         ),
   ];
 }
@@ -137,5 +137,5 @@ function comparisonTable({ nodes, mechanisms, aspects }: Comparison): HTMLElemen
     title,
     ...values.map(({ text, best }) => (best ? h('strong', { class: 'better' }, text) : text)),
   ]);
-  return table(`With ${nodes} nodes; marked is what is better`, ['', ...mechanisms], rows);
+  return table(`Comparison for ${nodes} nodes; the better value is highlighted`, ['', ...mechanisms], rows);
 }

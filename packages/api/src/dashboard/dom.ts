@@ -6,12 +6,12 @@ type Attributes = Readonly<Record<string, string | number | boolean | null | Lis
 const SVG = 'http://www.w3.org/2000/svg';
 const LISTENERS = ['onclick', 'onchange', 'oninput', 'onsubmit'] as const;
 
-/** An element. Attributes that are false or null are left out; functions listen. */
+/** Creates an HTML element. False and null attributes are omitted, and functions become event listeners. */
 export function h(tag: string, attributes: Attributes = {}, ...children: readonly Child[]): HTMLElement {
   return fill(document.createElement(tag), attributes, children);
 }
 
-/** The same of SVG. */
+/** Creates an SVG element, like `h`. */
 export function g(tag: string, attributes: Attributes = {}, ...children: readonly Child[]): SVGElement {
   return fill(document.createElementNS(SVG, tag), attributes, children);
 }
@@ -32,8 +32,8 @@ function nodesOf(child: Child): readonly (Node | string)[] {
 }
 
 /**
- * Makes `old` look like `wanted` and keeps every element that can stay: focus, scrolling and what somebody types survive each
- * second's news, and screen readers hear only what changed.
+ * Patches `old` to match `wanted`, reusing elements where possible. Focus, scroll position and typed input then survive
+ * each refresh, and screen readers announce only what changed.
  */
 export function morph(old: Element, wanted: Element): void {
   for (const name of old.getAttributeNames()) if (!wanted.hasAttribute(name)) old.removeAttribute(name);

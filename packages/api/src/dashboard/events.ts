@@ -4,12 +4,12 @@ import type { Known } from './feed.ts';
 import { ago, clock } from './format.ts';
 import { quiet } from './parts.ts';
 
-const MARKS = { info: '', warn: 'careful', error: 'failed' } as const;
+const MARKS = { info: '', warn: 'warning', error: 'error' } as const;
 
 let wanted = '';
 let onlyTrouble = false;
 
-/** One ordered feed, newest first. */
+/** Page with the filterable event list, newest first. */
 export function events({ events: all }: Known, now: number, redraw: () => void): Child {
   const found = all.filter(
     ({ text, id, level }) => (!onlyTrouble || level !== 'info') && `${id} ${text}`.toLowerCase().includes(wanted),
@@ -26,12 +26,14 @@ export function events({ events: all }: Known, now: number, redraw: () => void):
     h(
       'form',
       { class: 'filter', role: 'search', onsubmit: (event) => event.preventDefault() },
-      h('label', {}, 'Find ', h('input', { type: 'search', oninput: search })),
-      h('label', {}, h('input', { type: 'checkbox', onchange: narrow }), ' Only what went wrong'),
+      h('label', {}, 'Search ', h('input', { type: 'search', oninput: search })),
+      h('label', {}, h('input', { type: 'checkbox', onchange: narrow }), ' Warnings and errors only'),
       h('output', {}, `${found.length} of ${all.length}`),
     ),
-    found.length === 0 ? quiet('No such event.') : eventList(found, now),
-    quiet('The node keeps the latest thousand. hypersync audit has all that was decided and done.'),
+    found.length === 0 ? quiet('No events match.') : eventList(found, now),
+    quiet(
+      'The node keeps the latest 1,000 events. The audit log (hypersync audit) records decisions and administrative actions.',
+    ),
   ];
 }
 

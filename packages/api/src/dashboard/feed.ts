@@ -1,9 +1,9 @@
 import type { Cluster, Happening, Installation, Mechanism, Migration, Problem, Second, Tier } from './answers.ts';
 
-/** All that the pages show, and since when it is known. */
+/** All data that the pages show, and its age. */
 export interface Known {
   readonly cluster: Cluster | null;
-  /** When the node last said something, milliseconds; null before. */
+  /** Time of the node's last response, in ms since the Unix epoch; null before the first. */
   readonly heardAt: number | null;
   readonly seconds: readonly Second[];
   readonly events: readonly Happening[];
@@ -11,11 +11,11 @@ export interface Known {
   readonly installation: Installation | null;
   readonly tiers: readonly Tier[];
   readonly mechanisms: readonly Mechanism[];
-  /** Why the node does not answer as it should. */
+  /** The error that the node returned instead of its status, if any. */
   readonly problem: Problem | null;
 }
 
-/** As people name a mechanism; its id while the catalogue is not known. */
+/** Returns a mechanism's display name, or its ID until the catalog is loaded. */
 export function titleOf({ mechanisms }: Known, id: string): string {
   return mechanisms.find((mechanism) => mechanism.id === id)?.title ?? id;
 }
@@ -26,7 +26,7 @@ const PATIENCE_MS = 3000;
 const MOST_EVENTS = 1000;
 const TOKEN = 'hypersync token';
 
-/** Asks the node that served this page, every second, and follows its events. */
+/** Polls the node that served this page every second, and follows its event stream. */
 export class Feed {
   #known: Known = {
     cluster: null,
@@ -54,13 +54,13 @@ export class Feed {
     void this.#follow();
   }
 
-  /** Kept until this tab is closed. */
+  /** Stores the token until the tab is closed. */
   signIn(token: string): void {
     sessionStorage.setItem(TOKEN, token);
     this.#learn({ problem: null });
   }
 
-  /** Throws a Problem, or whatever kept the answer away. */
+  /** @throws The `Problem` of an error response, or the network error. */
   async get<T>(path: string): Promise<T> {
     const answer = await fetch(path, { headers: this.#headers(), signal: AbortSignal.timeout(PATIENCE_MS) });
     const body: unknown = await answer.json();
@@ -89,7 +89,7 @@ export class Feed {
       ]);
       this.#learn({ seconds, migration });
     } catch (thrown) {
-      // Silence is no answer: what is shown stays, and says how old it is.
+      // On a network error, keep the last data. The banner shows its age.
       if (isProblem(thrown)) this.#learn({ problem: thrown, heardAt: Date.now(), cluster: null });
     }
   }
@@ -103,7 +103,7 @@ export class Feed {
       );
       this.#learn({ installation, tiers, mechanisms });
     } catch {
-      // The other questions say what is wrong.
+      // The status poll reports the error.
     }
   }
 
@@ -112,7 +112,7 @@ export class Feed {
       try {
         await this.#read();
       } catch {
-        // It is tried again as long as the page is open.
+        // Retried for as long as the page is open.
       }
       await pause(EVERY_MS);
     }
@@ -135,7 +135,7 @@ export class Feed {
   }
 
   #note(events: readonly Happening[]): void {
-    // A node that was started again counts from 1.
+    // Event numbers restart at 1 when the node restarts.
     const restarted = (events[0]?.number ?? 0) <= (this.#known.events.at(-1)?.number ?? 0);
     const before = restarted ? [] : this.#known.events;
     this.#learn({ events: [...before, ...events].slice(-MOST_EVENTS) });

@@ -1,12 +1,12 @@
 const whole = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
 const fine = new Intl.NumberFormat('en-US', { maximumSignificantDigits: 2 });
 
-/** 1,204 or 0.4. */
+/** Formats a number, such as 1,204 or 0.4. */
 export function figure(value: number): string {
   return value >= 10 || value === 0 ? whole.format(value) : fine.format(value);
 }
 
-/** Of seconds: 850 µs, 2.1 ms, 3 s. */
+/** Formats a duration given in seconds, such as 850 µs, 2.1 ms or 3 s. */
 export function duration(seconds: number): string {
   if (seconds < 0.001) return `${figure(seconds * 1e6)} µs`;
   return seconds < 1 ? `${figure(seconds * 1000)} ms` : `${figure(seconds)} s`;
@@ -18,7 +18,7 @@ export function bytes(count: number): string {
   return `${figure(count / 1024 ** at)} ${['B', 'KiB', 'MiB', 'GiB'][at]}`;
 }
 
-/** How long ago, in one word and a number. */
+/** Formats an elapsed time as a number and one unit. */
 export function ago(ms: number): string {
   const seconds = Math.max(0, Math.round(ms / 1000));
   if (seconds < 60) return `${seconds} s`;
@@ -26,15 +26,18 @@ export function ago(ms: number): string {
   return seconds < 172_800 ? `${Math.floor(seconds / 3600)} h` : `${Math.floor(seconds / 86_400)} days`;
 }
 
-/** Time of the day, of this browser. */
+/** Formats the time of day in the browser's time zone. */
 export const clock = (at: string | number): string => new Date(at).toLocaleTimeString('en-GB');
 export const day = (at: string): string =>
   new Date(at).toLocaleDateString('en-GB', { day: 'numeric', month: 'long', year: 'numeric' });
 
 const WORDS = ['no', 'one', 'two', 'three', 'four', 'five', 'six', 'seven', 'eight', 'nine', 'ten', 'eleven', 'twelve'];
 
-/** Small numbers in sentences are words. */
+/** Spells out small numbers for use in sentences. */
 export const word = (count: number): string => WORDS[count] ?? whole.format(count);
 export const plural = (count: number, one: string, many: string): string =>
   `${word(count)} ${count === 1 ? one : many}`;
 export const sentence = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** Formats node IDs as a quoted list, so that a short ID stands out in a sentence. */
+export const quoted = (ids: readonly string[]): string => ids.map((id) => `"${id}"`).join(', ');

@@ -11,7 +11,7 @@ import { tiers } from './tiers.ts';
 import { trust } from './trust.ts';
 import { judge, type Verdict } from './verdict.ts';
 
-/** Each page has an address that stays: `#/members`. */
+/** The pages. Each has a stable URL fragment, such as `#/members`. */
 const PAGES: readonly (readonly [path: string, title: string, draw: (now: number) => Child])[] = [
   ['', 'Overview', (now) => overview(feed.known, now)],
   ['members', 'Members', () => members(feed.known)],
@@ -48,7 +48,7 @@ function draw(): void {
   morph(root, wanted);
 }
 
-/** On every page: what state the cluster is in, and since when that is known. */
+/** Banner on every page, with the cluster's health and the age of the data. */
 function banner({ state, headline, because }: Verdict): HTMLElement {
   const { heardAt, cluster } = feed.known;
   return h(
@@ -56,7 +56,7 @@ function banner({ state, headline, because }: Verdict): HTMLElement {
     { class: state },
     h('p', { class: 'brand' }, h('b', {}, 'HyperSync'), cluster === null ? null : h('span', {}, cluster.node)),
     h('div', { role: 'status' }, h('p', { class: 'headline' }, headline), h('p', { class: 'because' }, because)),
-    h('p', { class: 'asof' }, heardAt === null ? 'never heard' : `as of ${clock(heardAt)}`),
+    h('p', { class: 'asof' }, heardAt === null ? 'no data yet' : `as of ${clock(heardAt)}`),
   );
 }
 
@@ -82,7 +82,7 @@ function signIn(): HTMLElement {
   return h(
     'form',
     { class: 'signin', onsubmit: submit },
-    h('p', {}, 'This node answers to those who have a token. It is kept until the tab is closed.'),
+    h('p', {}, 'This node requires a token. The browser keeps it until you close the tab.'),
     h(
       'label',
       {},

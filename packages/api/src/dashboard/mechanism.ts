@@ -7,16 +7,16 @@ import { figures } from './overview.ts';
 import { facts, quiet, section, table } from './parts.ts';
 
 const GUARANTEES: Readonly<Record<string, string>> = {
-  'total-order': 'one order of all operations',
-  register: 'reads that see every write before them',
-  causal: 'no effect before its cause',
-  convergent: 'all come to hold the same',
-  approximate: 'points that lie close together',
+  'total-order': 'total order',
+  register: 'linearizable register',
+  causal: 'causal consistency',
+  convergent: 'eventual consistency',
+  approximate: 'approximate agreement',
 };
 
 export function mechanism(known: Known, now: number): Child {
   const { cluster, events } = known;
-  if (cluster === null) return quiet('The node has not told its mechanism yet.');
+  if (cluster === null) return quiet('The node has not reported its mechanism yet.');
   const { mechanism: running, status, epoch, leader, applied } = cluster;
 
   const history = reignsOf(events, now);
@@ -24,30 +24,27 @@ export function mechanism(known: Known, now: number): Child {
     figures(known),
     facts([
       ['Mechanism', `${titleOf(known, running.id)} ${running.version}`],
-      ['Promises', GUARANTEES[running.guarantee] ?? running.guarantee],
+      ['Guarantee', GUARANTEES[running.guarantee] ?? running.guarantee],
       ['Epoch', figure(epoch)],
       ['Leader', leader ?? 'none'],
       ['Term or view', status === null ? '–' : figure(status.term)],
-      ['Role of this node', status?.role ?? 'does not run'],
-      ['Decisions in the state', figure(applied)],
+      ['Role of this node', status?.role ?? 'not running'],
+      ['Decisions applied', figure(applied)],
     ]),
     section(
       'Leaders',
-      history.length === 0 ? quiet('No leader was seen since the node started.') : reigns(history),
+      history.length === 0 ? quiet('The node has seen no leader since it started.') : reigns(history),
       history.length < 2
         ? null
-        : table('Reigns, the latest first', ['Leader', '>Term', '>Since', '>For'], rowsOf(history)),
+        : table('Leader history, newest first', ['Leader', '>Term', '>Since', '>Duration'], rowsOf(history)),
     ),
     status === null
       ? null
-      : section(
-          'What it says of itself',
-          facts(Object.entries(status.detail).map(([name, value]) => [name, String(value)])),
-        ),
+      : section('Mechanism status', facts(Object.entries(status.detail).map(([name, value]) => [name, String(value)]))),
   ];
 }
 
-/** Each change of leader ends the reign before it. */
+/** Builds the leader history. Each leader change ends the previous entry. */
 function reignsOf(events: readonly Happening[], now: number): readonly Reign[] {
   const changes = events.filter(({ id }) => id === 'leader.changed');
   return changes.map(({ at, facts: { leader, term } }, i) => {

@@ -1,32 +1,32 @@
 import type { Member } from './answers.ts';
 import { g, h, type Child } from './dom.ts';
 import type { Known } from './feed.ts';
-import { bytes, duration, figure, sentence, word } from './format.ts';
+import { bytes, duration, figure, plural } from './format.ts';
 import { quiet, table } from './parts.ts';
 
 export function members({ cluster }: Known): Child {
-  if (cluster === null) return quiet('The node has not told its members yet.');
+  if (cluster === null) return quiet('The node has not reported its members yet.');
   const { leader, node, mayStillFail } = cluster;
-  const heads = ['Member', 'State', 'Suspicion', '>Round trip', '>Waiting', '>Dropped', '>Weight'];
+  const heads = ['Member', 'State', 'Suspicion', '>Round trip', '>Queued', '>Dropped', '>Weight'];
   const rows = cluster.members.map((member) => [
-    h('span', {}, member.id, member.id === leader ? h('em', { class: 'tag' }, 'leads') : null),
-    ...peerCells(member, node),
+    h('span', {}, member.id, member.id === leader ? h('em', { class: 'tag' }, 'leader') : null),
+    ...peerCells(member),
     String(member.weight),
   ]);
-  return [table(`As ${node} sees them`, heads, rows), quiet(outlook(mayStillFail))];
+  return [table(`Members as seen by node "${node}"`, heads, rows), quiet(outlook(mayStillFail))];
 }
 
 function outlook(mayStillFail: number): string {
-  if (mayStillFail < 0) return 'Too many are away: nothing is decided until some are back.';
-  if (mayStillFail === 0) return 'Every one that is here is needed: if one more fails, nothing is decided.';
-  return `${sentence(word(mayStillFail))} more may fail, whoever it is, and the others go on.`;
+  if (mayStillFail < 0) return 'The cluster has lost its quorum. It makes no decisions until enough members return.';
+  if (mayStillFail === 0) return 'The cluster cannot tolerate another failure: it would lose its quorum.';
+  return `The cluster tolerates the failure of any ${plural(mayStillFail, 'more member', 'more members')}.`;
 }
 
-function peerCells({ peer }: Member, node: string): readonly Child[] {
-  if (peer === null) return [`here: this is ${node}`, '', '', '', ''];
+function peerCells({ peer }: Member): readonly Child[] {
+  if (peer === null) return ['this node', '', '', '', ''];
   const { connected, phi, roundTripMicros, queuedBytes, droppedMessages, problem } = peer;
   return [
-    connected ? 'connected' : h('strong', { class: 'bad' }, `away${problem === null ? '' : `: ${problem}`}`),
+    connected ? 'connected' : h('strong', { class: 'bad' }, `unreachable${problem === null ? '' : `: ${problem}`}`),
     suspicion(phi),
     roundTripMicros === null || !connected ? '–' : duration(roundTripMicros / 1_000_000),
     bytes(queuedBytes),
@@ -34,10 +34,10 @@ function peerCells({ peer }: Member, node: string): readonly Child[] {
   ];
 }
 
-/** The whole bar is phi 8, where a member counts as suspect unless `suspect_threshold` says otherwise. */
+/** Draws the suspicion bar. A full bar is phi 8, the default `suspect_threshold`. */
 function suspicion(phi: number | null): Child {
   const value = phi ?? 16;
-  const label = phi === null ? 'never heard' : `phi ${figure(phi)}`;
+  const label = phi === null ? 'no heartbeat received' : `phi ${figure(phi)}`;
   return g(
     'svg',
     { class: 'bar', viewBox: '0 0 80 6', width: 80, height: 6, role: 'img', 'aria-label': label },

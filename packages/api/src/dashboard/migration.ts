@@ -2,18 +2,18 @@ import type { Cluster } from './answers.ts';
 import { h, type Child } from './dom.ts';
 import { eventList } from './events.ts';
 import { titleOf, type Known } from './feed.ts';
-import { plural } from './format.ts';
+import { plural, quoted, sentence } from './format.ts';
 import { command, quiet, section } from './parts.ts';
 
 const PHASES: readonly (readonly [Cluster['migration'], string, string])[] = [
-  ['preparing', 'Prepare', 'Every member loads the next mechanism and says whether it could go on with it.'],
-  ['sealing', 'Seal', 'The epoch ends with a decision of its own. Until then nothing has changed.'],
-  ['draining', 'Follow', 'The next epoch works; members that were away are on their way into it.'],
+  ['preparing', 'Prepare', 'Every member loads the target mechanism and reports whether it is ready.'],
+  ['sealing', 'Seal', 'The cluster commits a decision that ends the epoch. Nothing changes before that.'],
+  ['draining', 'Catch up', 'The new epoch is running, and lagging members are catching up.'],
 ];
 
 export function migration(known: Known, now: number): Child {
   const { cluster, migration: progress, events } = known;
-  if (cluster === null) return quiet('The node has not told its epoch yet.');
+  if (cluster === null) return quiet('The node has not reported its epoch yet.');
   const { epoch, mechanism, migration: phase } = cluster;
   const behind = progress?.behind ?? [];
   const at = PHASES.findIndex(([id]) => id === phase);
@@ -22,7 +22,7 @@ export function migration(known: Known, now: number): Child {
     h(
       'p',
       { class: 'lead' },
-      `Epoch ${epoch} runs ${titleOf(known, mechanism.id)}. ${phase === 'idle' ? 'No migration is under way.' : ''}`,
+      `Epoch ${epoch} runs ${titleOf(known, mechanism.id)}. ${phase === 'idle' ? 'No migration is in progress.' : ''}`,
     ),
     h(
       'ol',
@@ -41,11 +41,14 @@ export function migration(known: Known, now: number): Child {
     ),
     behind.length === 0
       ? null
-      : h('p', {}, `${plural(behind.length, 'member is', 'members are')} on the way: ${behind.join(', ')}.`),
-    section('Epochs', epochs.length === 0 ? quiet('None has begun since the node started.') : eventList(epochs, now)),
+      : h('p', {}, `${sentence(plural(behind.length, 'member is', 'members are'))} catching up: ${quoted(behind)}.`),
     section(
-      'Move the cluster',
-      h('p', {}, 'First see what a move would do; nothing changes by that.'),
+      'Epochs',
+      epochs.length === 0 ? quiet('No epoch has begun since the node started.') : eventList(epochs, now),
+    ),
+    section(
+      'Migrate the cluster',
+      h('p', {}, 'Plan the migration first. Planning changes nothing.'),
       command('hypersync migrate plan --to <mechanism>'),
       command('hypersync migrate start --to <mechanism>'),
     ),

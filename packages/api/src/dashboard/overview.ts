@@ -8,17 +8,17 @@ import { measure, quiet, section } from './parts.ts';
 
 const WINDOW = 300;
 
-/** Healthy? Who leads? How busy? What changed? What expires? */
+/** Page with the key figures, the latest events and the license expiry. */
 export function overview(known: Known, now: number): Child {
   const { cluster, events } = known;
   return [
     cluster === null ? null : figures(known),
     section(
       'Latest events',
-      events.length === 0 ? quiet('None was seen yet.') : eventList(events.slice(-6), now),
+      events.length === 0 ? quiet('There are no events yet.') : eventList(events.slice(-6), now),
       h('p', {}, h('a', { href: '#/events' }, 'All events')),
     ),
-    section('What expires', expiries(known, now)),
+    section('License', expiries(known, now)),
   ];
 }
 
@@ -34,47 +34,46 @@ export function figures({ cluster, seconds }: Known): HTMLElement {
   return h(
     'dl',
     { class: 'measures' },
-    measure('Decisions a second', figure(rate), [
-      sparkline(inWindow(decisions), 'Decisions of each second, five minutes'),
-      quiet(`at most ${figure(Math.max(0, ...decisions))} in five minutes`),
+    measure('Decisions per second', figure(rate), [
+      sparkline(inWindow(decisions), 'Decisions per second over the last five minutes'),
+      quiet(`peak of ${figure(Math.max(0, ...decisions))} in the last five minutes`),
     ]),
     measure('Latency', median === null ? '–' : duration(median), [
-      sparkline(inWindow(seconds.map((second) => second.median)), 'Median latency of each second, five minutes'),
-      quiet(p99 === null ? 'no proposals here in five minutes' : `99 % within ${duration(p99)}`),
+      sparkline(inWindow(seconds.map((second) => second.median)), 'Median latency over the last five minutes'),
+      quiet(p99 === null ? 'no proposals at this node in the last five minutes' : `99th percentile: ${duration(p99)}`),
     ]),
-    measure('Members here', `${here.length} of ${members.length}`, [
-      memberDots(dots, dots.map(({ id, here: isHere }) => `${id} ${isHere ? 'is here' : 'is away'}`).join(', ')),
-      quiet(leader === null ? 'nobody leads' : `${leader} leads`),
+    measure('Reachable members', `${here.length} of ${members.length}`, [
+      memberDots(
+        dots,
+        dots.map(({ id, here: isHere }) => `node "${id}" ${isHere ? 'is reachable' : 'is unreachable'}`).join(', '),
+      ),
+      quiet(leader === null ? 'no leader' : `leader: ${leader}`),
     ]),
-    measure('More may fail', mayStillFail < 0 ? '–' : String(mayStillFail), [
+    measure('Fault tolerance', mayStillFail < 0 ? '–' : String(mayStillFail), [
       memberDots(
         here.map(({ id }, i) => ({ id, here: i < needed, leads: false })),
-        `${needed} are needed`,
+        `${needed} needed for a quorum`,
       ),
-      quiet(
-        mayStillFail < 0
-          ? 'too many have: nothing is decided'
-          : `${word(needed)} of them ${needed === 1 ? 'is' : 'are'} needed`,
-      ),
+      quiet(mayStillFail < 0 ? 'quorum lost' : `${word(needed)} needed for a quorum`),
     ]),
   );
 }
 
-/** Of five minutes, the latest at the right. */
+/** Pads a series to five minutes, with the newest value on the right. */
 function inWindow(values: readonly (number | null)[]): readonly (number | null)[] {
   return [...Array.from({ length: Math.max(0, WINDOW - values.length) }, () => null), ...values];
 }
 
-/** The newest second with proposals. */
+/** Returns the latency of the most recent second that had proposals. */
 function latest(seconds: readonly Second[], which: 'median' | 'p99'): number | null {
   return seconds.findLast((second) => second[which] !== null)?.[which] ?? null;
 }
 
 function expiries({ installation }: Known, now: number): HTMLElement {
-  if (installation === null) return quiet('The installation has not been read yet.');
+  if (installation === null) return quiet('The installation details have not loaded yet.');
   const { license, title } = installation;
-  if (license === null) return quiet(`Nothing: ${title} needs no license.`);
+  if (license === null) return quiet(`The ${title} tier requires no license.`);
   const left = Date.parse(license.expires) - now;
   const when = left < 0 ? `expired ${ago(-left)} ago` : `expires in ${ago(left)}, on ${day(license.expires)}`;
-  return h('p', {}, `The license of ${license.customer} ${when}. A running cluster goes on either way.`);
+  return h('p', {}, `The license of ${license.customer} ${when}. Expiry never stops a running cluster.`);
 }

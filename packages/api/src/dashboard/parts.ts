@@ -1,11 +1,11 @@
 import { h, type Child } from './dom.ts';
 
-/** A figure with its name, and a curve or a remark below. */
+/** A labeled figure, with a chart or note below it. */
 export function measure(name: string, value: string, below: Child = null): HTMLElement {
   return h('div', { class: 'measure' }, h('dt', {}, name), h('dd', {}, value), below);
 }
 
-/** Heads with a `>` in front stand over numbers. */
+/** A table. A heading that starts with `>` marks a numeric column. */
 export function table(caption: string, heads: readonly string[], rows: readonly (readonly Child[])[]): HTMLElement {
   const numeric = heads.map((head) => head.startsWith('>'));
   const cell = (child: Child, i: number): HTMLElement => {
@@ -39,7 +39,7 @@ export function table(caption: string, heads: readonly string[], rows: readonly 
   );
 }
 
-/** Names and values, one beside the other. */
+/** A list of names and values. */
 export function facts(pairs: readonly (readonly [name: string, value: Child])[]): HTMLElement {
   return h(
     'dl',

@@ -3,10 +3,10 @@ import { titleOf, type Known } from './feed.ts';
 import { day, figure } from './format.ts';
 import { facts, quiet, section, table } from './parts.ts';
 
-/** What the tiers have, what this installation is entitled to, and what the next one would add. */
+/** Page with the installed tier, what the next tier adds, and the mechanisms of every tier. */
 export function tiers(known: Known): Child {
   const { tiers: all, mechanisms, installation } = known;
-  if (all.length === 0 || installation === null) return quiet('The catalogue has not been read yet.');
+  if (all.length === 0 || installation === null) return quiet('The catalog has not loaded yet.');
   const own = all.findIndex(({ installed }) => installed);
   const [present, next] = [all[own], all[own + 1]];
   const added = next?.mechanisms.filter((id) => present?.mechanisms.includes(id) !== true) ?? [];
@@ -15,10 +15,10 @@ export function tiers(known: Known): Child {
   return [
     facts([
       ['Installed tier', present?.title ?? '–'],
-      ['For', present?.audience ?? '–'],
-      ['Largest cluster', maxNodes === 0 ? 'no limit' : `${maxNodes} nodes`],
+      ['Audience', present?.audience ?? '–'],
+      ['Maximum cluster size', maxNodes === 0 ? 'no limit' : `${maxNodes} nodes`],
       ['Support', present?.support === '' ? 'none' : (present?.support ?? '–')],
-      ['License', license === null ? 'none needed' : `${license.customer}, ${license.serial}`],
+      ['License', license === null ? 'not required' : `${license.customer}, ${license.serial}`],
       ...(license === null ? [] : [['Expires', day(license.expires)] as const]),
     ]),
     next === undefined
@@ -29,7 +29,7 @@ export function tiers(known: Known): Child {
           `${next.title} would add ${added.length === 0 ? 'no mechanism' : added.map((id) => titleOf(known, id)).join(', ')}`,
           next.maxNodes === present?.maxNodes
             ? '.'
-            : ` and ${next.maxNodes === 0 ? 'clusters of any size' : `${next.maxNodes} nodes`}.`,
+            : ` and ${next.maxNodes === 0 ? 'clusters of any size' : `clusters of up to ${next.maxNodes} nodes`}.`,
         ),
     section('All tiers', matrix(all, mechanisms)),
   ];
@@ -42,7 +42,7 @@ function matrix(all: Known['tiers'], mechanisms: Known['mechanisms']): HTMLEleme
     h('span', {}, title, installed === null ? null : h('em', { class: 'tag' }, installed)),
     ...all.map((tier) => mark(tier.mechanisms.includes(id))),
   ]);
-  const limits = ['Nodes of a cluster', ...all.map(({ maxNodes }) => (maxNodes === 0 ? 'any' : figure(maxNodes)))];
+  const limits = ['Maximum nodes', ...all.map(({ maxNodes }) => (maxNodes === 0 ? 'any' : figure(maxNodes)))];
   const heads = ['Mechanism', ...all.map(({ title, installed }) => (installed ? `${title} ●` : title))];
-  return table('Mechanisms by tier; ● is installed here', heads, [...rows, limits]);
+  return table('Mechanisms by tier; ● marks the installed tier', heads, [...rows, limits]);
 }

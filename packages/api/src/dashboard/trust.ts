@@ -3,9 +3,9 @@ import type { Known } from './feed.ts';
 import { day, figure, plural } from './format.ts';
 import { command, facts, quiet, section, table } from './parts.ts';
 
-/** Which keys admitted what: nothing runs here that is not in this table. */
+/** Page with every plugin that this node can run and the keys that signed it. */
 export function trust({ installation }: Known): Child {
-  if (installation === null) return quiet('The installation has not been read yet.');
+  if (installation === null) return quiet('The installation details have not loaded yet.');
   const { plugins, generation, release, issued, runtime, audit } = installation;
   const keys = [...new Set(plugins.flatMap((plugin) => plugin.keys))];
   const rows = plugins.map(({ mechanism, version, keys: signers, provenance, sha512 }) => [
@@ -16,32 +16,29 @@ export function trust({ installation }: Known): Child {
       { class: 'keys' },
       signers.map((key) => h('code', { title: key }, short(key))),
     ),
-    provenance === null ? 'not demanded' : h('span', { title: provenance.source }, provenance.builder),
+    provenance === null ? 'not required' : h('span', { title: provenance.source }, provenance.builder),
     h('code', { title: sha512 }, short(sha512)),
   ]);
   return [
     h(
       'p',
       { class: 'lead' },
-      `${plural(keys.length, 'key', 'keys')} vouched for ${plural(plugins.length, 'plugin', 'plugins')}. `.replace(
+      `${plural(keys.length, 'key', 'keys')} signed ${plural(plugins.length, 'plugin', 'plugins')}. `.replace(
         /^./,
         (letter) => letter.toUpperCase(),
       ),
-      'Every byte was checked before it was loaded.',
+      'Each plugin was verified before it was loaded.',
     ),
-    table('Admitted plugins', ['Mechanism', 'Version', 'Signed by', 'Built by', 'SHA-512'], rows),
+    table('Verified plugins', ['Mechanism', 'Version', 'Signed by', 'Built by', 'SHA-512'], rows),
     section(
-      'What it rests on',
+      'Installation',
       facts([
         ['Generation', figure(generation)],
-        ['Signed release', `${release}, of ${day(issued)}`],
+        ['Signed release', `${release}, issued ${day(issued)}`],
         ['Runtime', runtime],
-        [
-          'Audit log',
-          audit === null ? 'not kept' : `${figure(audit.number)} entries, the last one ${short(audit.hash)}`,
-        ],
+        ['Audit log', audit === null ? 'disabled' : `${figure(audit.number)} entries, last hash ${short(audit.hash)}`],
       ]),
-      h('p', {}, 'Check all of it again, down to the signatures:'),
+      h('p', {}, 'To verify the installation again, including all signatures, run:'),
       command('hyper-install verify --output json'),
       audit === null ? null : command('hypersync audit verify'),
     ),

@@ -1,32 +1,32 @@
 import type { Cluster } from './answers.ts';
-import { ago, plural, sentence, word } from './format.ts';
+import { ago, plural, quoted } from './format.ts';
 import { titleOf, type Known } from './feed.ts';
 
-/** The whole page in one glance. `sure`: everything that a healthy cluster has was seen just now. */
+/** Summary of the cluster's health, shown in the banner. */
 export interface Verdict {
   readonly state: 'well' | 'careful' | 'ill' | 'unknown';
-  /** A sentence. */
+  /** One sentence that states the condition. */
   readonly headline: string;
-  /** Another one, with the reason. */
+  /** One or two sentences with the reason. */
   readonly because: string;
 }
 
-/** So long an answer counts as news. */
+/** Age in ms after which data counts as stale. */
 export const FRESH_MS = 4000;
 
-/** Nothing old is ever called healthy. */
+/** Assesses the cluster's health. Stale data is never reported as healthy. */
 export function judge(known: Known, now: number): Verdict {
   const { cluster, heardAt, problem } = known;
   const silent = heardAt === null ? Number.POSITIVE_INFINITY : now - heardAt;
   if (silent > FRESH_MS)
     return {
       state: 'unknown',
-      headline: heardAt === null ? 'No answer from the node yet.' : `No news for ${ago(silent)}.`,
-      because: heardAt === null ? 'It is asked every second.' : 'What stands below is how it was then.',
+      headline: heardAt === null ? 'The node has not responded yet.' : `The node has not responded for ${ago(silent)}.`,
+      because: heardAt === null ? 'The dashboard retries every second.' : 'The data below is from its last response.',
     };
   if (problem !== null)
     return { state: 'unknown', headline: `${problem.title}.`, because: `${problem.detail} ${problem.hint}` };
-  if (cluster === null) return { state: 'unknown', headline: 'No answer from the node yet.', because: '' };
+  if (cluster === null) return { state: 'unknown', headline: 'The node has not responded yet.', because: '' };
   return judgeCluster(cluster, reignOf(cluster, titleOf(known, cluster.mechanism.id)));
 }
 
@@ -36,36 +36,40 @@ function judgeCluster(cluster: Cluster, reign: string): Verdict {
   if (fault !== null)
     return {
       state: 'ill',
-      headline: `The mechanism of ${node} does not run.`,
+      headline: `The mechanism on node "${node}" is not running.`,
       because: `${fault.code}: ${fault.message}`,
     };
   if (mayStillFail < 0)
     return {
       state: 'ill',
-      headline: 'The cluster has stopped.',
-      because: `Too many members are away: ${away.join(', ')}.`,
+      headline: 'The cluster has lost its quorum.',
+      because: `Too many members are unreachable: ${quoted(away)}.`,
     };
   if (status?.ready !== true)
     return {
       state: 'ill',
-      headline: 'The cluster decides nothing now.',
-      because: `${node} sees no leader or no quorum.`,
+      headline: 'The cluster is not making decisions.',
+      because: `Node "${node}" has no leader or cannot reach a quorum.`,
     };
   if (migration !== 'idle')
-    return { state: 'careful', headline: 'The cluster is moving to another epoch.', because: `${reign}.` };
-  const spare = `${sentence(word(mayStillFail))} more may fail`;
+    return { state: 'careful', headline: 'The cluster is migrating to a new epoch.', because: `${reign}.` };
+  const spare = `The cluster tolerates ${plural(mayStillFail, 'more failure', 'more failures')}`;
   if (away.length > 0)
     return {
       state: 'careful',
-      headline: `The cluster works without ${away.join(' and ')}.`,
+      headline: `The cluster is running without ${away.length === 1 ? 'node' : 'nodes'} ${quoted(away)}.`,
       because: `${reign}. ${spare}.`,
     };
   if (mayStillFail === 0 && members.length > 1)
-    return { state: 'careful', headline: 'The cluster works.', because: `${reign}. No member may fail.` };
-  return { state: 'well', headline: 'The cluster works.', because: `${reign}. ${spare}.` };
+    return {
+      state: 'careful',
+      headline: 'The cluster is running.',
+      because: `${reign}. The cluster cannot tolerate a failure.`,
+    };
+  return { state: 'well', headline: 'The cluster is healthy.', because: `${reign}. ${spare}.` };
 }
 
 function reignOf({ leader, members }: Cluster, title: string): string {
   const all = plural(members.length, 'member', 'members');
-  return leader === null ? `${sentence(all)} agree with ${title}` : `${leader} leads ${all} with ${title}`;
+  return leader === null ? `${title} is running on ${all}` : `${title} is running on ${all}, led by node "${leader}"`;
 }

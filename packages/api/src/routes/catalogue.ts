@@ -46,11 +46,11 @@ export const validateConfiguration: Handler = async ({ parameters, body }, { cat
   const installed = host.mechanisms.some((one) => one.id === id);
   const problems = [...configurationProblems(catalog.rules, id, config)];
   if (nodes < profile.minNodes || (profile.maxNodes > 0 && nodes > profile.maxNodes))
-    problems.push({ key: 'nodes', message: `is ${nodes}; allowed is ${rangeOf(profile)}` });
+    problems.push({ key: 'nodes', message: `is ${nodes}; it must be ${rangeOf(profile)}` });
   if (installed) {
     for (const { key, allowed, reason } of await judgeConfig(host, id, wanted, nodes))
       if (!problems.some((known) => known.key === key))
-        problems.push({ key, message: `allowed is ${allowed} (${reason})` });
+        problems.push({ key, message: `must be ${allowed} (${reason})` });
   }
   const valid = problems.length === 0;
   return { valid, problems, warnings: shortages(mechanism), config, judge: installed ? 'plugin' : 'rules' };
@@ -62,9 +62,9 @@ export const compareMechanisms: Handler = async ({ parameters }, { catalog }) =>
   if (new Set(mechanisms).size < 2)
     throw new HyperSyncError(
       codes.invalidRequest,
-      'The address: $.mechanisms names fewer than two different mechanisms.',
+      'The request URL: $.mechanisms must name at least two different mechanisms.',
       {
-        hint: 'Write two ids or more with commas between them: ?mechanisms=raft,pbft',
+        hint: 'Give two or more IDs separated by commas, such as ?mechanisms=raft,pbft',
       },
     );
   const smallest = Math.max(...mechanisms.map(({ profile }) => profile.minNodes));
@@ -105,13 +105,18 @@ function factsOf({ id, title, guarantee, weight, firstTier }: MechanismSource, h
 const rangeOf = ({ minNodes, maxNodes }: MechanismSource['profile']): string =>
   maxNodes === 0 ? `${minNodes} or more` : `${minNodes} to ${maxNodes}`;
 
-/** What this machine has less of than the resource profile asks for: it runs, only not as fast as it could. */
+/**
+ * Returns a warning for each resource of which this machine has less than the profile recommends. The mechanism still
+ * runs, but slower.
+ */
 function shortages({ title, profile }: MechanismSource): readonly string[] {
   const [cores, memory] = [availableParallelism(), totalmem()];
   return [
-    ...(cores < profile.cpuCores ? [`${title} is made for ${profile.cpuCores} cores; this machine has ${cores}`] : []),
+    ...(cores < profile.cpuCores
+      ? [`${title} is designed for ${profile.cpuCores} cores; this machine has ${cores}`]
+      : []),
     ...(memory < profile.memoryBytes
-      ? [`${title} is made for ${mebibytes(profile.memoryBytes)} of memory; this machine has ${mebibytes(memory)}`]
+      ? [`${title} is designed for ${mebibytes(profile.memoryBytes)} of memory; this machine has ${mebibytes(memory)}`]
       : []),
   ];
 }

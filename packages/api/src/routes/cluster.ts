@@ -5,7 +5,7 @@ import type { StreamedEvent } from '../streams.ts';
 
 export const getCluster: Handler = async (_call, { node, clock }) => clusterAsJson(node(), clock);
 
-/** The report that command line and dashboard show, in the units that its names say. */
+/** Builds the status report that the CLI and the dashboard show, with units in the field names. */
 async function clusterAsJson(node: Node, clock: Clock): Promise<object> {
   const report = await reportOf(node);
   return { ...report, at: timeOf(clock.now()), members: report.members.map(memberAsJson) };
@@ -37,7 +37,7 @@ export const listEvents: Handler = async ({ parameters, lastEventId, wantsStream
   const { record } = node();
   const last = Number(lastEventId ?? Number.NaN);
   const seen = Number.isSafeInteger(last) ? last : Number(parameters['after'] ?? 0);
-  // Numbers begin anew with the process: one that is not reached yet is of the process before.
+  // Event numbers restart with the process, so a number above the newest one is from before a restart.
   const after = seen > (record.noted.at(-1)?.number ?? 0) ? 0 : seen;
   const past = record.noted.filter(({ number }) => number > after);
   if (wantsStream) return streams.answer<Noted>(() => record.follow(), streamed, past);

@@ -12,7 +12,8 @@ import {
 } from '@hypersync/host';
 import type { ReadLevel } from '@hypersync/interface';
 import { fromJson, toJson, type JsonValueOfBytes } from '../bytes-as-json.ts';
-import { Plain, type Handler } from '../call.ts';
+import type { Handler } from '../call.ts';
+import { Plain } from '../raw-response.ts';
 import { sessionOf } from '../idempotency.ts';
 
 interface ProposalBody {
@@ -23,7 +24,7 @@ interface ProposalBody {
   readonly timeoutMs?: number;
 }
 
-/** Of the built-in state: a comparison that did not hold. */
+/** Result byte of the built-in state for a failed comparison. */
 const UNCHANGED = 0;
 
 export const propose: Handler = async ({ body, caller, idempotencyKey, traceparent }, { node }) => {
@@ -50,7 +51,7 @@ function proposalIn({ key, value, expected, mutates = false }: ProposalBody): Pr
   if (expected !== undefined && (key === undefined || mutates))
     throw new HyperSyncError(
       codes.invalidRequest,
-      'The body: $.expected compares what a key holds, and needs one; mutations compare nothing.',
+      'The request body: $.expected requires $.key and cannot be combined with $.mutates.',
     );
   const bytes = value === null ? null : fromJson(value);
   if (bytes !== null && mutates) return { kind: 'mutate', key: key ?? DEFAULT_KEY, value: bytes };
@@ -76,7 +77,10 @@ export const getSnapshot: Handler = async ({ caller }, { node, clock, audit }) =
   return new Plain('application/x-ndjson', Readable.from(lines));
 };
 
-/** Ids are the places of decisions; where there is no order, they only show that somebody was here before. */
+/**
+ * Streams decisions, with log positions as event IDs. Without total order, an ID only shows that the client is
+ * reconnecting.
+ */
 export const watchDecisions: Handler = async ({ parameters, lastEventId }, { node, streams }) => {
   const asked = node();
   const from = placeAfter(lastEventId ?? String(parameters['after'] ?? ''));
@@ -107,7 +111,7 @@ export const watchDecisions: Handler = async ({ parameters, lastEventId }, { nod
   );
 };
 
-/** Null for what is no id of ours: from now on. */
+/** Returns the position after an event ID. An unrecognized ID gives null, which means from now. */
 function placeAfter(id: string): Place | null {
   const [, epoch, index] = /^(\d{1,15})-(\d{1,15})$/.exec(id) ?? [];
   return index === undefined ? null : { epoch: Number(epoch), index: Number(index) + 1 };

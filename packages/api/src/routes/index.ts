@@ -6,7 +6,7 @@ import * as data from './data.ts';
 import * as migration from './migration.ts';
 import * as node from './node.ts';
 
-/** Who answers what the contract promises: each operation has a handler of its name. */
+/** The handler of each operation, named after its operationId. */
 export const HANDLERS: Readonly<Record<OperationId, Handler>> = {
   ...catalogue,
   ...cluster,

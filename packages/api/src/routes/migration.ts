@@ -11,7 +11,9 @@ interface TargetBody {
   readonly allowWeaker?: boolean;
 }
 
-/** DESIGN 8: before a cluster forms a choice counts; later it takes a migration, and the refusal says which. */
+/**
+ * Selects the mechanism before the cluster forms. A running cluster needs a migration, and the error gives its command.
+ */
 export const selectMechanism: Handler = async ({ body, caller }, surroundings) => {
   const { mechanism, config = {} } = body as Partial<Selection> & { readonly mechanism: string };
   const { nodeOrNull, select, audit } = surroundings;
@@ -20,13 +22,13 @@ export const selectMechanism: Handler = async ({ body, caller }, surroundings) =
     if (isThere(node, { mechanism, config })) return { mechanism, config: node.epoch.config, effect: 'unchanged' };
     const flags = Object.keys(config).length === 0 ? '' : ` --protocol-config '${JSON.stringify(config)}'`;
     const command = `hypersync migrate start --to ${mechanism}${flags}`;
-    const present = `The cluster runs ${node.descriptor.id} in epoch ${node.epoch.number}`;
-    throw new HyperSyncError(codes.migrationRequired, `${present}; this leads to ${mechanism}: ${command}`, {
+    const present = `The cluster already runs ${node.descriptor.id} in epoch ${node.epoch.number}`;
+    throw new HyperSyncError(codes.migrationRequired, `${present}. To switch to ${mechanism}, run: ${command}`, {
       details: { command, request: 'POST /v1/cluster/migration', from: node.descriptor.id, to: mechanism },
     });
   }
   if (select === null)
-    throw new HyperSyncError(codes.nodeNotReady, 'The node is starting with the mechanism that was chosen for it.');
+    throw new HyperSyncError(codes.nodeNotReady, 'The node is starting with a mechanism that has already been chosen.');
   const by = caller.name;
   await audit?.record({ by, event: 'mechanism.selected', facts: { mechanism, config } });
   try {
@@ -52,7 +54,7 @@ export const getMigration: Handler = async (_call, { node }) => {
 export const cancelMigration: Handler = async ({ caller }, { node, audit }) => {
   const { epoch, migration } = node();
   const act = { by: caller.name, facts: { epoch: epoch.number } };
-  // Whether it is in time shows only once this is durable.
+  // The audit entry must be durable first, and only then can `cancel` tell whether it is still in time.
   await audit?.record({ ...act, event: 'migration.cancelling' });
   const cancelled = migration.cancel();
   if (cancelled) await audit?.record({ ...act, event: 'migration.cancelled' });
@@ -67,10 +69,10 @@ export const startMigration: Handler = async ({ body, caller }, surroundings) =>
   const { fromEpoch, allowWeaker = false, ...wanted } = body as TargetBody;
   const target = targetOf(node, wanted);
   const { number } = node.epoch;
-  // A repetition finds the cluster where the first one has brought it.
+  // A retry finds that the cluster already matches the target.
   if (isThere(node, target)) return { epoch: number, mechanism: target.mechanism, effect: 'unchanged' };
   if (fromEpoch !== undefined && fromEpoch !== number)
-    throw new HyperSyncError(codes.staleEpoch, `The cluster is in epoch ${number}, not in ${fromEpoch}.`, {
+    throw new HyperSyncError(codes.staleEpoch, `The cluster is in epoch ${number}, not epoch ${fromEpoch}.`, {
       details: { epoch: number, fromEpoch },
     });
   const administrator = { by: caller.name, audit: surroundings.audit };
@@ -93,7 +95,7 @@ function targetOf(node: Node, { mechanism, config, members }: TargetBody): Migra
   };
 }
 
-/** Whether the present epoch has all that is wanted of the next. */
+/** Whether the current epoch already matches the target. */
 function isThere({ epoch }: Node, { mechanism, config = {}, members }: MigrationTarget): boolean {
   const sameMembers = members === undefined || isDeepStrictEqual(members, epoch.members);
   const sameConfig = Object.entries(config).every(([key, value]) => epoch.config[key] === value);

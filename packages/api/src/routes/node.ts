@@ -1,6 +1,7 @@
 import { codes, describeError, HyperSyncError } from '@hypersync/base';
 import type { Host } from '@hypersync/host';
-import { Plain, type Handler } from '../call.ts';
+import type { Handler } from '../call.ts';
+import { Plain } from '../raw-response.ts';
 import { openApi30 } from '../contract/document-30.ts';
 import { openApi31 } from '../contract/document.ts';
 
@@ -10,25 +11,30 @@ export const livez: Handler = async () => OK;
 
 export const startupz: Handler = async (_call, { node }) => {
   if (node().isMember) return OK;
-  throw new HyperSyncError(codes.nodeNotReady, 'The node waits to be let into the cluster.');
+  throw new HyperSyncError(codes.nodeNotReady, 'The node is waiting to be added to the cluster.');
 };
 
 export const readyz: Handler = async (_call, { node }) => {
   const { id, isMember, ended } = node();
-  if (!isMember) throw new HyperSyncError(codes.nodeNotReady, `${id} waits to be let into the cluster.`);
+  if (!isMember) throw new HyperSyncError(codes.nodeNotReady, `Node "${id}" is waiting to be added to the cluster.`);
   const { fault, member } = node();
   const why = ended ?? fault;
-  if (why !== null) throw new HyperSyncError(codes.nodeNotReady, `${id} does not take part: ${why.message}`);
-  if (member.driver.lastStatus?.ready !== true) throw new HyperSyncError(codes.nodeNotReady, `${id} sees no quorum.`);
+  if (why !== null) throw new HyperSyncError(codes.nodeNotReady, `Node "${id}" is not participating: ${why.message}`);
+  if (member.driver.lastStatus?.ready !== true)
+    throw new HyperSyncError(codes.nodeNotReady, `Node "${id}" cannot reach a quorum.`);
   return OK;
 };
 
 export const leaderz: Handler = async (_call, { node }) => {
   const { id, leader } = node();
   if (leader === id) return OK;
-  throw new HyperSyncError(codes.nodeNotReady, `${id} does not lead; ${leader ?? 'nobody'} does.`, {
-    details: { leader },
-  });
+  throw new HyperSyncError(
+    codes.nodeNotReady,
+    `Node "${id}" is not the leader; ${leader === null ? 'no leader is known' : `node "${leader}" is`}.`,
+    {
+      details: { leader },
+    },
+  );
 };
 
 export const getInstallation: Handler = async (_call, { host, nodeOrNull, audit }) => {
@@ -62,11 +68,12 @@ export const getInstallation: Handler = async (_call, { host, nodeOrNull, audit 
 export const getMetrics: Handler = async (_call, { metrics, nodeOrNull }) =>
   new Plain('text/plain; version=0.0.4; charset=utf-8', await metrics.text(nodeOrNull()));
 
-/** Throws HS-2303 for a code that there is none of. */
+/** @throws HS-2303 for an unknown code. */
 export const explainError: Handler = async ({ parameters }) => {
   const code = String(parameters['code']);
   const entry = describeError(code);
-  if (entry === null) throw new HyperSyncError(codes.routeNotFound, `There is no code ${JSON.stringify(code)}.`);
+  if (entry === null)
+    throw new HyperSyncError(codes.routeNotFound, `The error code ${JSON.stringify(code)} does not exist.`);
   const { title, cause, hint, exit, http } = entry;
   return { code, title, cause, hint, status: http, exit };
 };
@@ -74,7 +81,7 @@ export const explainError: Handler = async ({ parameters }) => {
 export const getOpenApi = madeOnce(openApi31);
 export const getOpenApi30 = madeOnce(openApi30);
 
-/** Everybody may ask for it, and making it keeps the node from its work for milliseconds. */
+/** Caches a document. Its route is public, and building it blocks the node for milliseconds. */
 function madeOnce(make: () => unknown): Handler {
   let made: Plain | undefined;
   return async () => (made ??= new Plain('application/json; charset=utf-8', Buffer.from(JSON.stringify(make()))));

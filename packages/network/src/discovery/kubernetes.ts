@@ -119,7 +119,9 @@ async function withTimeLimit<T>(
     return await body(AbortSignal.any([signal, late.signal]));
   } catch (cause) {
     if (!late.signal.aborted) throw cause;
-    throw new HyperSyncError(codes.discoveryFailed, `the Kubernetes API did not answer within ${ms / 1000} s`, { cause });
+    throw new HyperSyncError(codes.discoveryFailed, `the Kubernetes API did not answer within ${ms / 1000} s`, {
+      cause,
+    });
   } finally {
     cancel();
   }

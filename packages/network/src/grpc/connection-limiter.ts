@@ -29,7 +29,10 @@ export class Places {
       // Node.js reports a handshake timeout but leaves the socket open.
       socket.destroy();
       if (error === CROWDED) return;
-      refused(authorizationError ? `certificate rejected: ${String(authorizationError)}` : error.message, remoteAddress);
+      refused(
+        authorizationError ? `certificate rejected: ${String(authorizationError)}` : error.message,
+        remoteAddress,
+      );
     });
   }
 

@@ -75,7 +75,10 @@ class MemoryTransport implements Transport {
     return this.#peers.map((peer) => {
       const other = this.#network.reach(this.self, peer.id);
       const connected = other !== null && other.#knows(this.self);
-      const refusal = other === null ? 'the peer is unreachable' : `HS-2205: node "${peer.id}" does not list node "${this.self}" as a member`;
+      const refusal =
+        other === null
+          ? 'the peer is unreachable'
+          : `HS-2205: node "${peer.id}" does not list node "${this.self}" as a member`;
       const problem = connected ? null : refusal;
       const silent = this.#heard.has(peer.id) ? SUSPECT_PHI : Number.POSITIVE_INFINITY;
       const phi = connected ? 0 : silent;

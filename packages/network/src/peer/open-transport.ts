@@ -90,7 +90,10 @@ const LOOKS = 4;
  */
 export async function openTransport(options: TransportOptions): Promise<GrpcTransport> {
   if (options.credentials === undefined && options.insecure !== true) {
-    throw new HyperSyncError(codes.plaintextRejected, 'No TLS credentials were given, and plaintext was not enabled with `insecure`.');
+    throw new HyperSyncError(
+      codes.plaintextRejected,
+      'No TLS credentials were given, and plaintext was not enabled with `insecure`.',
+    );
   }
   const tls = options.credentials === undefined ? null : memberTlsOptions(options.self, options.credentials);
   const transport = new MemberTransport(options, tls);
@@ -253,11 +256,19 @@ class MemberTransport implements GrpcTransport {
       return false;
     };
     if (from === null || from !== said('from'))
-      return refuse(codes.peerIdentityMismatch, `the certificate names ${describeNode(from)}, not node "${said('from')}"`);
-    if (said('to') !== this.self) return refuse(codes.peerIdentityMismatch, `the call is addressed to node "${said('to')}" but reached node "${this.self}"`);
+      return refuse(
+        codes.peerIdentityMismatch,
+        `the certificate names ${describeNode(from)}, not node "${said('from')}"`,
+      );
+    if (said('to') !== this.self)
+      return refuse(
+        codes.peerIdentityMismatch,
+        `the call is addressed to node "${said('to')}" but reached node "${this.self}"`,
+      );
     if (said('cluster') !== this.#cluster)
       return refuse(codes.clusterMismatch, `nodes "${this.self}" and "${from}" belong to different clusters`);
-    if (link === undefined) return refuse(codes.peerNotAMember, `node "${this.self}" does not list node "${from}" as a member`);
+    if (link === undefined)
+      return refuse(codes.peerNotAMember, `node "${this.self}" does not list node "${from}" as a member`);
     if (lane === 'knock' && from > this.self) {
       call.end();
       this.#discovery?.miss();
@@ -265,7 +276,10 @@ class MemberTransport implements GrpcTransport {
       return false;
     }
     if (from > this.self)
-      return refuse(codes.protocolViolation, `node "${from}" must not dial node "${this.self}": the node with the smaller ID dials`);
+      return refuse(
+        codes.protocolViolation,
+        `node "${from}" must not dial node "${this.self}": the node with the smaller ID dials`,
+      );
     if (lane !== 'control' && lane !== 'bulk') return refuse(codes.protocolViolation, `lane "${lane}" does not exist`);
     link.accept(lane, call, () => socket.destroy());
     return true;

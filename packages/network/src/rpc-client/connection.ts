@@ -59,11 +59,20 @@ export function connectClient(options: ClientOptions): NodeConnection {
   // A token read from a file ends with a newline.
   const token = options.token?.trim();
   if (addresses.length === 0)
-    throw new HyperSyncError(codes.invalidConfiguration, 'addresses: the list must contain the client_address of at least one node.');
+    throw new HyperSyncError(
+      codes.invalidConfiguration,
+      'addresses: the list must contain the client_address of at least one node.',
+    );
   if (token !== undefined && !/^[!-~]+$/.test(token))
-    throw new HyperSyncError(codes.invalidConfiguration, 'token: the value is empty or contains spaces, control characters or non-ASCII characters.');
+    throw new HyperSyncError(
+      codes.invalidConfiguration,
+      'token: the value is empty or contains spaces, control characters or non-ASCII characters.',
+    );
   if (credentials === undefined && options.insecure !== true) {
-    throw new HyperSyncError(codes.plaintextRejected, 'No TLS credentials were given, and plaintext was not enabled with `insecure`.');
+    throw new HyperSyncError(
+      codes.plaintextRejected,
+      'No TLS credentials were given, and plaintext was not enabled with `insecure`.',
+    );
   }
   return new Connection(
     { ...options, ...(token === undefined ? {} : { token }) },
@@ -181,7 +190,10 @@ class Connection implements NodeConnection {
     if (this.#closed || open >= LIMITS.clientRequests) {
       const error = this.#closed
         ? closedError()
-        : new HyperSyncError(codes.inFlightLimitReached, `In-flight limit reached: this client has ${open} open requests.`);
+        : new HyperSyncError(
+            codes.inFlightLimitReached,
+            `In-flight limit reached: this client has ${open} open requests.`,
+          );
       queueMicrotask(() => taker(error));
       return 0;
     }
@@ -214,5 +226,8 @@ function take<T>(answer: Answer | HyperSyncError, read: (answer: Answer) => T | 
   } catch {
     // Invalid JSON is reported below.
   }
-  return new HyperSyncError(codes.protocolViolation, 'The reply from the node is malformed or does not match the request.');
+  return new HyperSyncError(
+    codes.protocolViolation,
+    'The reply from the node is malformed or does not match the request.',
+  );
 }

@@ -27,7 +27,12 @@ export class ClientWatch implements AsyncIterableIterator<ClientNews> {
     this.#bytes += costOf(news);
     if (this.#bytes <= HELD_BYTES) return;
     this.#stop();
-    this.fail(new HyperSyncError(codes.inFlightLimitReached, 'The watch was closed because its events were consumed too slowly.'));
+    this.fail(
+      new HyperSyncError(
+        codes.inFlightLimitReached,
+        'The watch was closed because its events were consumed too slowly.',
+      ),
+    );
   }
 
   /** Ends the watch. The consumer receives the buffered events first, then the error, if any. */

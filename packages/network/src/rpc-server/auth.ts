@@ -113,5 +113,8 @@ function identityOf({ name, role }: ClientToken): ClientIdentity | null {
 /** @throws HS-2211 if the client's role is below `needed`. */
 export function demandRole({ name, role }: ClientIdentity, needed: Role): void {
   if (ROLES.indexOf(role) >= ROLES.indexOf(needed)) return;
-  throw new HyperSyncError(codes.clientForbidden, `Client "${name}" has the role ${role}, but this request requires ${needed}.`);
+  throw new HyperSyncError(
+    codes.clientForbidden,
+    `Client "${name}" has the role ${role}, but this request requires ${needed}.`,
+  );
 }

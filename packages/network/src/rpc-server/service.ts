@@ -90,7 +90,10 @@ class Accounts {
 export async function openClientService(options: ClientServiceOptions): Promise<ClientService> {
   const { credentials, tokens, handler, time = systemTime } = options;
   if (credentials === undefined && options.insecure !== true) {
-    throw new HyperSyncError(codes.plaintextRejected, 'No TLS credentials were given, and plaintext was not enabled with `insecure`.');
+    throw new HyperSyncError(
+      codes.plaintextRejected,
+      'No TLS credentials were given, and plaintext was not enabled with `insecure`.',
+    );
   }
   const access = new ClientAccess(tokens);
   const accounts = new Accounts({ ...USUAL_LIMITS, ...options.limits }, time);

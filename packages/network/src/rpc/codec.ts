@@ -120,20 +120,14 @@ export function readRequest({ key, level, after }: Read): ReadRequest {
 function seenPosition(json: string): Position {
   const position = saidBy(json) as Partial<Position> | null;
   if (typeof position?.class === 'string') return position as Position;
-  throw new HyperSyncError(
-    codes.protocolViolation,
-    'Invalid proposal: `seen` is not a valid position.',
-  );
+  throw new HyperSyncError(codes.protocolViolation, 'Invalid proposal: `seen` is not a valid position.');
 }
 
 function sessionToken(json: string): SessionToken {
   const token = saidBy(json) as Partial<SessionToken> | null;
   if (Number.isSafeInteger(token?.epoch) && typeof token?.seen === 'object' && token.seen !== null)
     return token as SessionToken;
-  throw new HyperSyncError(
-    codes.protocolViolation,
-    'Invalid request: `after` is not a valid session token.',
-  );
+  throw new HyperSyncError(codes.protocolViolation, 'Invalid request: `after` is not a valid session token.');
 }
 
 /** Parses JSON from a client; null if it is invalid. The mechanism validates the contents. */

@@ -26,9 +26,13 @@ export function tlsOptions(credentials: ClientCredentials): SecureContextOptions
     createSecureContext(options);
     return options;
   } catch (cause) {
-    throw new HyperSyncError(codes.invalidCredentials, `The TLS credentials are invalid: ${(cause as Error).message}.`, {
-      cause,
-    });
+    throw new HyperSyncError(
+      codes.invalidCredentials,
+      `The TLS credentials are invalid: ${(cause as Error).message}.`,
+      {
+        cause,
+      },
+    );
   }
 }
 
@@ -38,7 +42,8 @@ export function tlsOptions(credentials: ClientCredentials): SecureContextOptions
  */
 function demandAuthorities(ca: string): void {
   const blocks = ca.split(/(?=-----BEGIN )/).filter((block) => /^-----BEGIN [A-Z ]*CERTIFICATE-/.test(block));
-  if (blocks.map((block) => new X509Certificate(block)).length === 0) throw new RangeError('ca contains no certificate');
+  if (blocks.map((block) => new X509Certificate(block)).length === 0)
+    throw new RangeError('ca contains no certificate');
 }
 
 /**

@@ -3,14 +3,14 @@ import type { Operation, Parameter } from '../operation.ts';
 
 const TIER: Parameter = {
   in: 'path',
-  description: 'Name of a tier; case, spaces, hyphens and underscores do not matter.',
+  description: 'Tier name. Case, spaces, hyphens and underscores are ignored.',
   schema: { type: 'string', maxLength: 40 },
   example: 'pro',
 };
 
 const MECHANISM: Parameter = {
   in: 'path',
-  description: 'Id of a mechanism.',
+  description: 'Mechanism ID.',
   schema: { type: 'string', maxLength: 64 },
   example: 'raft',
 };
@@ -23,97 +23,117 @@ const query = (description: string, schema: Parameter['schema'], example: Parame
 });
 const whole = (least: number): Parameter['schema'] => ({ type: 'integer', minimum: least, maximum: 1e15 });
 
-/** What there is to choose from. The same on every node of the same release. */
+/** Operations on the catalog of tiers and mechanisms, which is the same on every node of a release. */
 export const CATALOGUE = {
   listTiers: {
     method: 'GET',
     path: '/v1/tiers',
     tag: 'catalogue',
-    summary: 'All tiers',
+    summary: 'List all tiers',
     role: 'read',
-    answers: { 200: { description: 'What each offers and demands.', schema: 'Tiers' } },
+    answers: { 200: { description: 'The features and requirements of each tier.', schema: 'Tiers' } },
   },
   getTier: {
     method: 'GET',
     path: '/v1/tiers/{tier}',
     tag: 'catalogue',
-    summary: 'Capabilities of a tier',
+    summary: 'Get the capabilities of a tier',
     role: 'read',
     parameters: { tier: TIER },
-    answers: { 200: { description: 'What it offers and demands.', schema: 'Tier' } },
+    answers: { 200: { description: 'The features and requirements of the tier.', schema: 'Tier' } },
     errors: [codes.unknownTier],
   },
   listMechanisms: {
     method: 'GET',
     path: '/v1/tiers/{tier}/mechanisms',
     tag: 'catalogue',
-    summary: 'The mechanisms of a tier',
+    summary: 'List the mechanisms of a tier',
     role: 'read',
     parameters: { tier: TIER },
-    answers: { 200: { description: 'All of them, installed here or not.', schema: 'TierMechanisms' } },
+    answers: {
+      200: {
+        description: 'All mechanisms of the tier, whether installed on this host or not.',
+        schema: 'TierMechanisms',
+      },
+    },
     errors: [codes.unknownTier],
   },
   getMechanism: {
     method: 'GET',
     path: '/v1/mechanisms/{mechanism}',
     tag: 'catalogue',
-    summary: 'All about a mechanism',
+    summary: 'Get the details of a mechanism',
     role: 'read',
     parameters: { mechanism: MECHANISM },
-    answers: { 200: { description: 'With the defaults of the installed tier.', schema: 'MechanismInfo' } },
+    answers: {
+      200: {
+        description: 'The mechanism, with the default configuration of the installed tier.',
+        schema: 'MechanismInfo',
+      },
+    },
     errors: [codes.unknownMechanism],
   },
   validateConfiguration: {
     method: 'POST',
     path: '/v1/mechanisms/{mechanism}/validate',
     tag: 'catalogue',
-    summary: 'Whether a configuration would be accepted',
-    description: 'Asks the plugin itself, in a confined realm of its own; nothing changes.',
+    summary: 'Validate a mechanism configuration',
+    description: "Runs the plugin's own validation in a separate sandbox. Changes nothing.",
     role: 'read',
     parameters: { mechanism: MECHANISM },
     body: { schema: 'ConfigurationToValidate', example: { config: { electionTimeoutMs: 500 }, nodes: 5 } },
     guards: ['tier'],
-    answers: { 200: { description: 'Also for one that would be refused.', schema: 'Validation' } },
+    answers: {
+      200: { description: 'The validation result, for both valid and invalid configurations.', schema: 'Validation' },
+    },
     errors: [codes.unknownMechanism],
   },
   compareMechanisms: {
     method: 'GET',
     path: '/v1/comparison',
     tag: 'catalogue',
-    summary: 'The same questions to several mechanisms',
+    summary: 'Compare mechanisms',
     role: 'read',
     parameters: {
-      mechanisms: query('Two ids or more, with commas.', { type: 'string', maxLength: 400 }, 'raft,pbft'),
-      nodes: query('Size of the cluster; default: the smallest that all can do.', whole(1), 5),
+      mechanisms: query(
+        'Two or more mechanism IDs, separated by commas.',
+        { type: 'string', maxLength: 400 },
+        'raft,pbft',
+      ),
+      nodes: query(
+        'Cluster size. Defaults to the smallest size that meets the minimum of every mechanism.',
+        whole(1),
+        5,
+      ),
     },
-    answers: { 200: { description: 'With measured costs.', schema: 'Comparison' } },
+    answers: { 200: { description: 'The comparison, including measured costs.', schema: 'Comparison' } },
     errors: [codes.unknownMechanism],
   },
   recommendMechanism: {
     method: 'GET',
     path: '/v1/recommendation',
     tag: 'catalogue',
-    summary: 'Which mechanism does what is needed',
+    summary: 'Recommend a mechanism for a set of requirements',
     role: 'read',
     parameters: {
-      nodes: query('Size of the cluster; default 3.', whole(1), 5),
+      nodes: query('Cluster size. Defaults to 3.', whole(1), 5),
       consistency: query(
-        'What clients rely on; default: order.',
+        'Required consistency model. Defaults to `order` (total order).',
         { type: 'string', enum: ['order', 'linearizable', 'causal', 'eventual', 'approximate'] },
         'order',
       ),
       faults: query(
-        'Whether members may lie; default: crash.',
+        'Fault model to tolerate. Defaults to `crash`.',
         { type: 'string', enum: ['crash', 'byzantine'] },
         'crash',
       ),
-      failures: query('So many members may fail at once; default 1.', whole(0), 1),
-      roundTripMs: query('Between the farthest members.', whole(0), 20),
-      memoryBytes: query('Of one machine.', whole(0), 2_147_483_648),
-      cpuCores: query('Of one machine.', whole(1), 2),
-      tier: query('The tier at hand.', { type: 'string', maxLength: 40 }, 'pro'),
+      failures: query('Number of simultaneous member failures to tolerate. Defaults to 1.', whole(0), 1),
+      roundTripMs: query('Round-trip time between the most distant members, in milliseconds.', whole(0), 20),
+      memoryBytes: query('Memory per machine, in bytes.', whole(0), 2_147_483_648),
+      cpuCores: query('CPU cores per machine.', whole(1), 2),
+      tier: query('The tier that is available to you.', { type: 'string', maxLength: 40 }, 'pro'),
     },
-    answers: { 200: { description: 'The best first, with reasons.', schema: 'Recommendation' } },
+    answers: { 200: { description: 'All mechanisms with reasons, best match first.', schema: 'Recommendation' } },
     errors: [codes.unknownTier],
   },
 } as const satisfies Readonly<Record<string, Operation>>;

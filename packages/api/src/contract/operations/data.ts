@@ -12,77 +12,90 @@ const CALL_ERRORS = [
   codes.nodeNotReady,
 ] as const;
 
-/** What the cluster holds. */
+/** Operations on the cluster's data. */
 export const DATA = {
   propose: {
     method: 'POST',
     path: '/v1/proposals',
     tag: 'data',
-    summary: 'Have the cluster decide a value',
+    summary: 'Propose a value and wait for the decision',
     description:
-      'With an Idempotency-Key a repetition takes effect once where the mechanism has one order of all operations (raft, paxos, pbft, ...), also at another node. Elsewhere it may write the same value again, over what came in between.',
+      'With an Idempotency-Key, a total-order mechanism (raft, paxos, pbft, ...) applies a retried request once, even at another node. Other mechanisms may write the value again and overwrite writes made in between.',
     role: 'write',
     body: { schema: 'Proposal', example: { key: 'color', value: 'blue' } },
     idempotent: 'cluster',
-    answers: { 200: { description: 'Decided.', schema: 'Committed' } },
+    answers: { 200: { description: 'The proposal was decided.', schema: 'Committed' } },
     errors: [...CALL_ERRORS, codes.writeOutcomeUnknown, codes.stateFull],
   },
   read: {
     method: 'GET',
     path: '/v1/values/{key}',
     tag: 'data',
-    summary: 'What a key holds',
+    summary: 'Read a key',
     role: 'read',
     parameters: {
       key: {
         in: 'path',
-        description: 'The key.',
+        description: 'The key to read.',
         schema: { type: 'string', maxLength: LIMITS.keyBytes },
         example: 'color',
       },
       level: {
         in: 'query',
-        description: 'How fresh the answer is; default: the strongest that the mechanism has.',
+        description: 'Consistency level. Defaults to the strongest that the mechanism supports.',
         schema: { type: 'string', enum: ['linearizable', 'lease', 'sequential', 'causal', 'eventual'] },
         example: 'linearizable',
       },
       timeoutMs: {
         in: 'query',
-        description: 'For all attempts together; default 10,000.',
+        description: 'Timeout including retries, in milliseconds. Defaults to 10,000.',
         schema: { type: 'integer', minimum: 1, maximum: 60_000 },
         example: 2000,
       },
     },
-    answers: { 200: { description: 'Also for a key that holds nothing.', schema: 'Reading' } },
+    answers: { 200: { description: 'The values of the key; an empty list if it has none.', schema: 'Reading' } },
     errors: CALL_ERRORS,
   },
   getSnapshot: {
     method: 'GET',
     path: '/v1/snapshot',
     tag: 'data',
-    summary: 'Everything that the cluster holds, as of one decision',
-    description: 'A line of JSON for each key; the last line counts and digests all before it.',
+    summary: 'Download a snapshot of all keys and values as of one decision',
+    description:
+      'The snapshot has one JSON line per key. The last line holds the count and digest of the preceding lines.',
     role: 'admin',
-    answers: { 200: { description: 'No older than the request.', schema: null, type: 'application/x-ndjson' } },
+    answers: {
+      200: {
+        description: 'A snapshot that is at least as recent as the request.',
+        schema: null,
+        type: 'application/x-ndjson',
+      },
+    },
     errors: [...CALL_ERRORS, codes.storageFailed],
   },
   watchDecisions: {
     method: 'GET',
     path: '/v1/decisions',
     tag: 'data',
-    summary: 'Every decision from now on, or after one',
+    summary: 'Stream decisions, starting now or after a given one',
     description:
-      'In a total order each decision has an id, and a stream goes on after `Last-Event-ID`, as browsers send it, at any node. Where decisions are missing, because the node does not keep them any more or has no order of them, `event: gap` says from where it goes on (`next`): read what you need, the state holds them.',
+      'Under total order each decision has an ID, and any node resumes the stream after the `Last-Event-ID` header, which browsers send automatically. If decisions are missing, because the node no longer retains them or the mechanism has no total order, an `event: gap` gives the position at which the stream continues (`next`). The state includes the missed decisions, so read the keys you need.',
     role: 'read',
     parameters: {
       after: {
         in: 'query',
-        description: 'Id of a decision, `<epoch>-<index>`: the same as `Last-Event-ID`, which counts more.',
+        description: 'Resume after this decision ID, `<epoch>-<index>`. The `Last-Event-ID` header takes precedence.',
         schema: { type: 'string', pattern: '^\\d{1,15}-\\d{1,15}$' },
         example: '1-1',
       },
     },
-    answers: { 200: { description: 'As this node delivers them.', schema: null, stream: 'Decision' } },
+    answers: {
+      200: {
+        description: 'The decisions, in the order in which this node delivers them.',
+        schema: null,
+        stream: 'Decision',
+      },
+    },
     errors: [codes.nodeNotReady, codes.rateLimited, codes.nodeNotRunning],
   },
 } as const satisfies Readonly<Record<string, Operation>>;

@@ -3,7 +3,7 @@ import { CLUSTER } from './cluster.ts';
 import { DATA } from './data.ts';
 import { NODE } from './node.ts';
 
-/** Everything that the server answers, by the name that clients generate methods from. */
+/** All operations by operationId, from which code generators derive method names. */
 export const OPERATIONS = { ...CATALOGUE, ...CLUSTER, ...DATA, ...NODE } as const;
 
 export type OperationId = keyof typeof OPERATIONS;

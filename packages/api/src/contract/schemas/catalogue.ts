@@ -2,38 +2,41 @@ import type { Schema } from '../operation.ts';
 import { amount, choice, CONFIG, count, flag, GUARANTEE, list, object, orNull, ref, TIER, text } from '../schema.ts';
 
 const FACTS = {
-  id: text('How requests name it.'),
-  title: text('How people name it.'),
+  id: text('Mechanism ID, as used in requests.'),
+  title: text('Display name.'),
   guarantee: GUARANTEE,
-  weight: choice(['lightweight', 'light', 'moderate', 'heavy', 'very-heavy'], 'What it asks of a machine.'),
+  weight: choice(
+    ['lightweight', 'light', 'moderate', 'heavy', 'very-heavy'],
+    'How resource-intensive the mechanism is.',
+  ),
   firstTier: TIER,
-  installed: orNull(text('Version of the plugin on this host; null where it is not installed.')),
+  installed: orNull(text('Plugin version on this host; null if it is not installed.')),
 };
 
-const PROFILE = object('What one node needs.', {
-  cpuCores: amount('Cores.'),
-  memoryBytes: count('Memory.'),
-  diskBytes: count('Disk.'),
-  networkMbps: amount('Mbit/s.'),
-  latencyMs: amount('Largest round trip between members that the defaults are for.'),
-  minNodes: count('Smallest sensible cluster.'),
-  maxNodes: count('Largest one; 0: no limit of its own.'),
+const PROFILE = object('Resource requirements of one node.', {
+  cpuCores: amount('CPU cores.'),
+  memoryBytes: count('Memory, in bytes.'),
+  diskBytes: count('Disk space, in bytes.'),
+  networkMbps: amount('Network bandwidth, in Mbit/s.'),
+  latencyMs: amount('Largest round-trip time between members that the defaults are tuned for, in milliseconds.'),
+  minNodes: count('Minimum cluster size.'),
+  maxNodes: count('Maximum cluster size; 0 if the mechanism sets no limit.'),
 });
 
-const CAPABILITIES = object('What it can do.', {
-  faults: choice(['crash', 'byzantine'], 'Whether members may also lie.'),
-  tolerates: choice(['any', 'under-half', 'under-third', 'none'], 'The share that may fail.'),
-  timing: choice(['asynchronous', 'partially-synchronous', 'synchronous-slots'], 'What it assumes of time.'),
-  finality: choice(['immediate', 'economic', 'stable-cut', 'epsilon', 'none'], 'When a decision is final.'),
-  leader: flag('Whether one member leads.'),
-  linearizable: flag('Whether reads can see every write before them.'),
-  weights: flag('Whether votes can differ.'),
+const CAPABILITIES = object('Fault model and features of the mechanism.', {
+  faults: choice(['crash', 'byzantine'], 'Fault model: crash faults only, or Byzantine faults too.'),
+  tolerates: choice(['any', 'under-half', 'under-third', 'none'], 'Fraction of the members that may fail.'),
+  timing: choice(['asynchronous', 'partially-synchronous', 'synchronous-slots'], 'Timing assumption.'),
+  finality: choice(['immediate', 'economic', 'stable-cut', 'epsilon', 'none'], 'When a decision becomes final.'),
+  leader: flag('Whether the mechanism has a leader.'),
+  linearizable: flag('Whether it supports linearizable reads.'),
+  weights: flag('Whether members can have different voting weights.'),
 });
 
-/** What there is to choose from, whether it is installed or not. */
+/** Schemas for the catalog of tiers and mechanisms. */
 export const CATALOGUE_SCHEMAS: Readonly<Record<string, Schema>> = {
-  Mechanism: object('A mechanism in a few words.', FACTS),
-  MechanismInfo: object('All about a mechanism.', {
+  Mechanism: object('Summary of a mechanism.', FACTS),
+  MechanismInfo: object('Details of a mechanism.', {
     ...FACTS,
     profile: PROFILE,
     capabilities: CAPABILITIES,
@@ -41,81 +44,84 @@ export const CATALOGUE_SCHEMAS: Readonly<Record<string, Schema>> = {
   }),
   TierMechanisms: object('The mechanisms of a tier.', {
     tier: TIER,
-    mechanisms: list(ref('Mechanism'), 'In the order of the catalogue, inherited ones included.'),
+    mechanisms: list(ref('Mechanism'), 'In catalog order, including those inherited from lower tiers.'),
   }),
-  Tier: object('What a tier offers and demands.', {
+  Tier: object('Features and requirements of a tier.', {
     id: TIER,
-    title: text('How people name it.'),
-    audience: text('Whom it is for.'),
-    maxNodes: count('Of one cluster; 0: no limit.'),
-    support: text('What help comes with it.'),
-    evidence: object('What is checked before a plugin is admitted.', {
-      bundle: flag('A signature by a key of the vendor.'),
-      provenance: flag('Where and from what it was built.'),
-      license: flag('A license.'),
+    title: text('Display name.'),
+    audience: text('Intended audience.'),
+    maxNodes: count('Maximum nodes per cluster; 0 for no limit.'),
+    support: text('Included support.'),
+    evidence: object('Evidence that is verified before a plugin is loaded.', {
+      bundle: flag('Whether a vendor signature is required.'),
+      provenance: flag('Whether build provenance is required.'),
+      license: flag('Whether a license is required.'),
     }),
-    mechanisms: list(text('Id of a mechanism.'), 'Inherited ones included.'),
-    installed: flag('Whether it is the tier of this installation.'),
+    mechanisms: list(text('Mechanism ID.'), 'The mechanisms of the tier, including those inherited from lower tiers.'),
+    installed: flag('Whether this is the installed tier.'),
   }),
-  Tiers: object('All tiers.', { tiers: list(ref('Tier'), 'From the smallest to the largest.') }),
+  Tiers: object('All tiers.', { tiers: list(ref('Tier'), 'From the lowest tier to the highest.') }),
   ConfigurationToValidate: object(
-    'A configuration that somebody thinks of.',
+    'A proposed configuration.',
     {
       config: CONFIG,
       nodes: {
         type: 'integer',
         minimum: 1,
         maximum: 10_000,
-        description: 'Size of the cluster; default: the smallest.',
+        description: "Cluster size. Defaults to the mechanism's minimum.",
       },
     },
     ['config', 'nodes'],
   ),
-  Validation: object('What speaks against a configuration.', {
-    valid: flag('Whether nothing does.'),
+  Validation: object('Result of validating a configuration.', {
+    valid: flag('Whether the configuration has no problems.'),
     problems: list(
-      object('One thing that is wrong.', {
-        key: text('The key; or `nodes`.'),
-        message: text('What is allowed, and why.'),
+      object('One problem.', {
+        key: text('The configuration key, or `nodes` for the cluster size.'),
+        message: text('The allowed values and the reason for the restriction.'),
       }),
-      'All that were found.',
+      'All problems found.',
     ),
-    warnings: list(text('What this machine lacks.'), 'Nothing that would be refused.'),
+    warnings: list(
+      text('A resource of which this machine has less than recommended.'),
+      'Warnings, which do not make the configuration invalid.',
+    ),
     config: CONFIG,
     judge: choice(
       ['plugin', 'rules'],
-      'Who judged: the plugin itself, or, where it is not installed, the rules of the catalogue.',
+      'The validator: the plugin itself, or the catalog rules if the plugin is not installed.',
     ),
   }),
-  Comparison: object('The same questions to several mechanisms.', {
-    nodes: count('Size of the cluster that the answers are for.'),
-    mechanisms: list(text('Id.'), 'In the order asked.'),
+  Comparison: object('A side-by-side comparison of mechanisms.', {
+    nodes: count('Cluster size that the comparison assumes.'),
+    mechanisms: list(text('Mechanism ID.'), 'The compared mechanisms, in the requested order.'),
     aspects: list(
-      object('One question.', {
-        title: text('What is compared.'),
+      object('One compared aspect.', {
+        title: text('Name of the aspect.'),
         values: list(
-          object('The answer for one mechanism.', {
-            text: text('For people.'),
-            best: flag('Better than another one here.'),
+          object('The value for one mechanism.', {
+            text: text('Human-readable value.'),
+            best: flag('Whether this value is the best among differing values.'),
           }),
-          'In the order of the mechanisms.',
+          'In the same order as `mechanisms`.',
         ),
       }),
-      'All questions.',
+      'All compared aspects.',
     ),
   }),
-  Recommendation: object('All mechanisms, the best first.', {
+  Recommendation: object('All mechanisms, best match first.', {
     mechanisms: list(
-      object('One mechanism, held against the requirements.', {
-        mechanism: text('Id.'),
-        title: text('How people name it.'),
-        fits: flag('Whether it does all that was asked.'),
-        reasons: list(text('A reason.'), 'Why it fits, or all that is in the way.'),
+      object('One mechanism, evaluated against the requirements.', {
+        mechanism: text('Mechanism ID.'),
+        title: text('Display name.'),
+        fits: flag('Whether it meets all requirements.'),
+        reasons: list(text('A reason.'), 'Why it fits, or every requirement that it fails.'),
         tier: { ...orNull(TIER), enum: [...(TIER['enum'] as string[]), null] },
-        survives: count('So many of the nodes may fail at once.'),
-        messages: orNull(amount('Of all nodes together for one decision, as measured.')),
+        survives: count('Number of simultaneous node failures that it tolerates.'),
+        messages: orNull(amount('Measured number of messages per decision, over all nodes.')),
       }),
-      'Those that fit, then the others.',
+      'Mechanisms that fit come first.',
     ),
   }),
 };

@@ -16,169 +16,207 @@ import {
   text,
 } from '../schema.ts';
 
-const LEADER = orNull(text('Null for mechanisms without one, and while there is none.'));
+const LEADER = orNull(
+  text('Node ID of the leader; null if the mechanism is leaderless or there is currently no leader.'),
+);
 const PHASE = choice(
   ['idle', 'preparing', 'sealing', 'draining'],
-  'How far a migration is: asked, ending the epoch, or waiting for members that are on their way.',
+  'Migration phase: none, checking that members are ready, ending the epoch, or waiting for members to enter the new epoch.',
 );
 
 const NEW_MEMBER = object(
   'A member of the next epoch.',
   {
-    id: { type: 'string', pattern: '^[a-z0-9._-]{1,64}$', description: 'Its name.' },
-    address: text('`host:port`; empty for members that are there already.'),
-    weight: { type: 'integer', minimum: 1, maximum: 2 ** 32, description: 'What its vote counts.' },
-    publicKey: { type: 'string', pattern: '^([0-9a-f]{64})?$', description: 'Ed25519, hex; empty where nobody signs.' },
+    id: { type: 'string', pattern: '^[a-z0-9._-]{1,64}$', description: 'Node ID.' },
+    address: text('`host:port`. For an existing member, an empty string keeps the current address.'),
+    weight: { type: 'integer', minimum: 1, maximum: 2 ** 32, description: 'Voting weight.' },
+    publicKey: {
+      type: 'string',
+      pattern: '^([0-9a-f]{64})?$',
+      description: 'Ed25519 public key in hex; empty if the members do not sign.',
+    },
   },
   ['weight', 'publicKey'],
 );
 
-const STATUS = object('What the mechanism says of itself.', {
-  role: text('In the word of the protocol: leader, follower, replica, validator.'),
+const STATUS = object('Status reported by the mechanism.', {
+  role: text("Role in the protocol's own terms, such as leader, follower, replica or validator."),
   leader: LEADER,
-  term: count('Term, ballot, view or slot: grows when leadership may change.'),
-  position: refOrNull('Position', 'Null before the first decision.'),
-  ready: flag('False while it knows that it cannot go on.'),
-  detail: table({ type: ['number', 'string', 'boolean'] }, 'What this mechanism has to tell beside that.'),
+  term: count('Term, ballot, view or slot. It increases whenever leadership may change.'),
+  position: refOrNull('Position', 'Current position; null before the first decision.'),
+  ready: flag('False while the mechanism knows that it cannot make progress.'),
+  detail: table({ type: ['number', 'string', 'boolean'] }, 'Additional mechanism-specific status.'),
 });
 
-/** What runs, and how it changes. */
+/** Schemas for cluster status, migration and events. */
 export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
   Member: object('A member of the cluster.', {
-    id: text('Its name.'),
-    weight: count('What its vote counts.'),
-    peer: refOrNull('Peer', 'Null for the node that answers.'),
+    id: text('Node ID.'),
+    weight: count('Voting weight.'),
+    peer: refOrNull('Peer', 'Connection state; null for the responding node.'),
   }),
-  Peer: object('How this node sees another one.', {
-    connected: flag('Whether messages go there.'),
-    phi: orNull(amount('Suspicion (phi accrual), 8 is much; null for a peer never heard.')),
-    roundTripMicros: orNull(amount('Of the last heartbeat.')),
-    queuedBytes: count('Waiting to leave.'),
-    droppedMessages: count('Not sent: the queue was full, or the peer away.'),
-    problem: orNull(text('Why it is not connected, or takes no part.')),
+  Peer: object('State of the connection from this node to a peer.', {
+    connected: flag('Whether the peer is connected.'),
+    phi: orNull(
+      amount(
+        'Phi accrual suspicion level; by default a peer is suspected from 8. Null if it has never sent a heartbeat.',
+      ),
+    ),
+    roundTripMicros: orNull(amount('Round-trip time of the last heartbeat, in microseconds.')),
+    queuedBytes: count('Bytes queued for sending.'),
+    droppedMessages: count('Messages dropped because the queue was full or the peer was unreachable.'),
+    problem: orNull(text('Why the peer is not connected or not participating.')),
   }),
   Status: STATUS,
-  Cluster: object('What one node knows of itself and its cluster.', {
-    node: text('Who answers.'),
-    at: moment('When this was true.'),
-    epoch: count('Reign of one mechanism, counted from 1.'),
-    mechanism: object('What runs.', { id: text('Its id.'), version: text('Of the plugin.'), guarantee: GUARANTEE }),
+  Cluster: object('Status of a node and its cluster.', {
+    node: text('ID of the responding node.'),
+    at: moment('Time of the report.'),
+    epoch: count('Epoch number, starting at 1. An epoch is a period with one mechanism, configuration and membership.'),
+    mechanism: object('The running mechanism.', {
+      id: text('Mechanism ID.'),
+      version: text('Plugin version.'),
+      guarantee: GUARANTEE,
+    }),
     leader: LEADER,
-    status: refOrNull('Status', 'Null while the mechanism does not run.'),
-    fault: refOrNull('Fault', 'Null while it runs.'),
-    applied: count('Total order: decisions of this epoch that are in the state.'),
-    members: list(ref('Member'), 'Sorted by name.'),
-    mayStillFail: { type: 'integer', description: 'So many members may still go; below 0 the cluster has stopped.' },
+    status: refOrNull('Status', 'Null while the mechanism is not running.'),
+    fault: refOrNull('Fault', 'Null while the mechanism is running.'),
+    applied: count('Under total order, the number of decisions of this epoch that have been applied to the state.'),
+    members: list(ref('Member'), 'Sorted by node ID.'),
+    mayStillFail: {
+      type: 'integer',
+      description:
+        'Remaining fault tolerance: how many more members may fail. Negative if the cluster has lost its quorum.',
+    },
     migration: PHASE,
   }),
-  Fault: object('Why a mechanism does not run.', { code: text('HS-nnnn.'), message: text('What happened.') }),
-  CurrentMechanism: object('The mechanism of the cluster.', {
-    mechanism: text('Its id.'),
-    version: text('Of the plugin on this node.'),
-    epoch: count('Since this epoch.'),
+  Fault: object('Why the mechanism is not running.', {
+    code: text('Error code, of the form HS-nnnn.'),
+    message: text('Error message.'),
+  }),
+  CurrentMechanism: object('The mechanism that the cluster runs.', {
+    mechanism: text('Mechanism ID.'),
+    version: text('Plugin version on this node.'),
+    epoch: count('Current epoch.'),
     config: CONFIG,
   }),
-  Selection: object('The mechanism that is wanted.', { mechanism: text('Its id.'), config: CONFIG }, ['config']),
-  Selected: object('What became of a selection.', {
-    mechanism: text('Its id.'),
+  Selection: object('The mechanism to select.', { mechanism: text('Mechanism ID.'), config: CONFIG }, ['config']),
+  Selected: object('Result of a selection.', {
+    mechanism: text('Mechanism ID.'),
     config: CONFIG,
-    effect: choice(['at-forming', 'unchanged'], 'Whether it takes effect when the cluster forms, or runs already.'),
+    effect: choice(
+      ['at-forming', 'unchanged'],
+      'Whether the selection takes effect when the cluster forms, or the cluster already runs it.',
+    ),
   }),
-  Members: object('Who takes part.', {
-    epoch: count('Members change with the epoch.'),
-    members: list(ref('Member'), 'Sorted by name.'),
-    mayStillFail: { type: 'integer', description: 'So many of them may still go.' },
-    haveKeys: flag('Whether each has a public key: whoever is added needs one, too.'),
+  Members: object('The members of the cluster.', {
+    epoch: count('Current epoch. Membership changes only between epochs.'),
+    members: list(ref('Member'), 'Sorted by node ID.'),
+    mayStillFail: { type: 'integer', description: 'Remaining fault tolerance: how many more members may fail.' },
+    haveKeys: flag('Whether every member has a public key. If so, a new member needs one too.'),
   }),
-  Leader: object('Who leads.', {
+  Leader: object('The current leader.', {
     leader: LEADER,
-    term: count('In which term.'),
-    self: flag('Whether it is this node.'),
+    term: count('Current term.'),
+    self: flag('Whether the responding node is the leader.'),
   }),
-  Migration: object('How far a migration is, as this node sees it.', {
+  Migration: object('Progress of a migration, as seen by this node.', {
     phase: PHASE,
-    epoch: count('The present one.'),
-    mechanism: text('The present one.'),
-    behind: list(text('A member.'), 'On their way into the present epoch.'),
+    epoch: count('Current epoch.'),
+    mechanism: text('Current mechanism.'),
+    behind: list(text('Node ID.'), 'Members that have not yet entered the current epoch.'),
     agreement: table(
-      orNull(flag('Whether; null: it has not said.')),
-      'Whether each other member began the epoch with the same state as this one.',
+      orNull(flag('True if the states match; null if the member has not reported.')),
+      'For each other member, whether it started the epoch with the same state as this node.',
     ),
-    certificate: refOrNull('EpochCertificate', 'Null until enough members have signed, and where they have no keys.'),
-  }),
-  EpochCertificate: object('How the present epoch began, signed by members with more than two thirds of the votes.', {
-    epoch: count('The present one.'),
-    mechanism: text('The present one.'),
-    record: text('SHA-512 of what describes the epoch: mechanism, configuration, members and weights. Hex.'),
-    beginning: text('SHA-512 of all that it began with, the state included. Hex.'),
-    confidence: choice(['normal', 'elevated', 'high'], 'Signed by more than two thirds, 75 % or 82 % of the weight.'),
-    signatures: list(
-      object('Of one member.', {
-        member: text('Its name.'),
-        plugin: text('SHA-512 of the plugin that it runs, hex.'),
-        signature: text('Ed25519, hex, over the text that the migration guide gives.'),
-      }),
-      'Sorted by name.',
+    certificate: refOrNull(
+      'EpochCertificate',
+      'Null until enough members have signed, or if the members have no keys.',
     ),
   }),
-  Cancelled: object('What became of the wish.', {
-    cancelled: flag('False: there was nothing to give up, or the epoch ends already.'),
+  EpochCertificate: object(
+    'Certificate of the initial record and state of the current epoch, signed by members with more than two thirds of the voting weight.',
+    {
+      epoch: count('Current epoch.'),
+      mechanism: text('Current mechanism.'),
+      record: text('SHA-512 of the epoch record (mechanism, configuration, members and weights), in hex.'),
+      beginning: text('SHA-512 of everything the epoch started with, including the state, in hex.'),
+      confidence: choice(
+        ['normal', 'elevated', 'high'],
+        'Share of the voting weight that signed: more than two thirds, 75% or 82%.',
+      ),
+      signatures: list(
+        object('Signature of one member.', {
+          member: text('Node ID.'),
+          plugin: text('SHA-512 of the plugin that the member runs, in hex.'),
+          signature: text('Ed25519 signature in hex, over the text specified in the migration guide.'),
+        }),
+        'Sorted by node ID.',
+      ),
+    },
+  ),
+  Cancelled: object('Result of a cancellation request.', {
+    cancelled: flag('False if there was no migration to cancel, or the epoch is already ending.'),
   }),
   MigrationTarget: object(
-    'What the cluster is to go on with.',
+    'Target of a migration.',
     {
-      mechanism: text('Its id; the present one where only members or configuration change.'),
+      mechanism: text('Mechanism ID. Give the current one to change only the members or the configuration.'),
       config: CONFIG,
-      members: list(NEW_MEMBER, 'All members of the next epoch; absent: the present ones.'),
+      members: list(NEW_MEMBER, 'All members of the next epoch. Defaults to the current members.'),
       fromEpoch: {
         type: 'integer',
         minimum: 1,
-        description: 'The epoch that the plan was made for: a cluster that has gone on since is left alone.',
+        description:
+          'The epoch that the migration was planned for. The request is rejected if the cluster is in another epoch.',
       },
-      allowWeaker: flag('Whether to go on where something is lost; the plan says what.'),
+      allowWeaker: flag(
+        'Accept a migration that weakens guarantees or loses data, as listed in the `losses` of the plan.',
+      ),
     },
     ['config', 'members', 'fromEpoch', 'allowWeaker'],
   ),
-  MigrationPlan: object('What a migration would do; nothing has changed yet.', {
-    from: object('The present epoch.', { epoch: count('Its number.'), mechanism: text('Its mechanism.') }),
-    to: object('The next one.', {
-      epoch: count('Its number.'),
-      mechanism: text('Its mechanism.'),
+  MigrationPlan: object('What a migration would do. Planning changes nothing.', {
+    from: object('The current epoch.', { epoch: count('Epoch number.'), mechanism: text('Mechanism ID.') }),
+    to: object('The next epoch.', {
+      epoch: count('Epoch number.'),
+      mechanism: text('Mechanism ID.'),
       config: CONFIG,
-      members: list(text('A member.'), 'Sorted by name.'),
+      members: list(text('Node ID.'), 'Sorted by node ID.'),
     }),
     kind: choice(
       ['direct', 'consent', 'refused'],
-      'Whether it promises as much as before, loses something, or cannot be.',
+      '`direct` keeps all guarantees, `consent` loses some and requires `allowWeaker`, and `refused` is not possible.',
     ),
-    losses: list(text('What is given up.'), 'Empty unless it needs consent.'),
-    askers: count('So many members have to be asked to start it, at least: more than one where members may lie.'),
-    problems: table(text('Why not.'), 'Members that are not ready.'),
-    possible: flag('Whether it can begin.'),
-    reason: orNull(text('What is in the way.')),
+    losses: list(text('Something that the migration gives up.'), 'Empty unless `kind` is `consent`.'),
+    askers: count(
+      'Minimum number of members that must receive the start request. More than one under the Byzantine fault model.',
+    ),
+    problems: table(text('Why the member is not ready.'), 'Members that are not ready, by node ID.'),
+    possible: flag('Whether the migration can start.'),
+    reason: orNull(text('What prevents the migration; null if it is possible.')),
   }),
-  Migrated: object('The epoch that the cluster is in now.', {
-    epoch: count('Its number.'),
-    mechanism: text('Its mechanism.'),
-    effect: choice(['migrated', 'unchanged'], 'Unchanged: the cluster was there already.'),
+  Migrated: object('The epoch in which the cluster now runs.', {
+    epoch: count('Epoch number.'),
+    mechanism: text('Mechanism ID.'),
+    effect: choice(['migrated', 'unchanged'], '`unchanged` means that the cluster already matched the target.'),
   }),
-  Event: object('Something that happened on this node.', {
-    number: count('From 1 on, since the node was started.'),
-    at: moment('When.'),
-    id: text('Stable: `leader.changed`, `peer.lost`, ...'),
-    level: choice(['info', 'warn', 'error'], 'How bad it is.'),
-    text: text('In one sentence.'),
-    facts: { type: 'object', description: 'For machines; which, depends on the id.' },
+  Event: object('An event on this node.', {
+    number: count('Sequence number, starting at 1 each time the node starts.'),
+    at: moment('Time of the event.'),
+    id: text('Stable event ID, such as `leader.changed` or `peer.lost`.'),
+    level: choice(['info', 'warn', 'error'], 'Severity.'),
+    text: text('One-sentence description.'),
+    facts: { type: 'object', description: 'Machine-readable details. The fields depend on `id`.' },
   }),
-  Events: object('The latest events.', { events: list(ref('Event'), 'Oldest first.') }),
-  Activity: object('The last five minutes.', {
+  Events: object('The recent events.', { events: list(ref('Event'), 'Oldest first.') }),
+  Activity: object('Activity in the last five minutes.', {
     seconds: list(
-      object('One second.', {
-        at: moment('Its beginning.'),
-        decisions: count('Delivered here.'),
-        proposals: count('Answered here.'),
-        median: orNull(amount('Of their latency, seconds.')),
-        p99: orNull(amount('99 % were faster, seconds.')),
+      object('Activity in one second.', {
+        at: moment('Start of the second.'),
+        decisions: count('Decisions delivered on this node.'),
+        proposals: count('Proposals answered by this node.'),
+        median: orNull(amount('Median proposal latency, in seconds.')),
+        p99: orNull(amount('99th percentile of proposal latency, in seconds.')),
       }),
       'Oldest first.',
     ),

@@ -4,7 +4,7 @@ import { CLUSTER_SCHEMAS } from './cluster.ts';
 import { NODE_SCHEMAS } from './node.ts';
 import { VALUE_SCHEMAS } from './values.ts';
 
-/** The components of the published documents, and what bodies are checked against. */
+/** All schema components. They appear in the published documents and validate request bodies. */
 export const SCHEMAS: Readonly<Record<string, Schema>> = {
   ...NODE_SCHEMAS,
   ...VALUE_SCHEMAS,

@@ -1,63 +1,65 @@
 import type { Schema } from '../operation.ts';
 import { choice, count, list, moment, object, orNull, ref, refOrNull, TIER, text } from '../schema.ts';
 
-/** The installation behind a node, its health, and what goes wrong. */
+/** Schemas for a node's installation, health and errors. */
 export const NODE_SCHEMAS: Readonly<Record<string, Schema>> = {
   Problem: object(
-    'A refusal or a failure (RFC 9457). Programs compare `code`.',
+    'An error response (RFC 9457). Programs should compare `code`.',
     {
-      type: text('Address of a page about the code, on this server.'),
-      title: text('The situation in a few words.'),
-      status: { type: 'integer', minimum: 400, maximum: 599, description: 'The status of the answer.' },
-      detail: text('What happened, and where.'),
-      code: { type: 'string', pattern: '^HS-\\d{4}$', description: 'Stable.' },
-      hint: text('What to do next.'),
-      details: { type: 'object', description: 'Facts for machines; which, depends on the code.' },
+      type: text('Path of a page on this server that explains the code.'),
+      title: text('Short description of the error code.'),
+      status: { type: 'integer', minimum: 400, maximum: 599, description: 'HTTP status of the response.' },
+      detail: text('Description of this occurrence.'),
+      code: { type: 'string', pattern: '^HS-\\d{4}$', description: 'Stable error code.' },
+      hint: text('Suggested next step.'),
+      details: { type: 'object', description: 'Machine-readable details. The fields depend on `code`.' },
     },
     ['details'],
   ),
-  ErrorInfo: object('What a code means.', {
-    code: { type: 'string', pattern: '^HS-\\d{4}$', description: 'Stable.' },
-    title: text('The situation in a few words.'),
-    cause: text('Why it happens.'),
-    hint: text('What to do.'),
-    status: count('Of HTTP.'),
-    exit: count('Exit code of programs.'),
+  ErrorInfo: object('Explanation of an error code.', {
+    code: { type: 'string', pattern: '^HS-\\d{4}$', description: 'Stable error code.' },
+    title: text('Short description of the error code.'),
+    cause: text('Why the error occurs.'),
+    hint: text('Suggested remedy.'),
+    status: count('HTTP status.'),
+    exit: count('Exit code of the command-line programs.'),
   }),
-  Installation: object('What is installed, and who vouched for it.', {
-    node: orNull(text('Null while it starts.')),
-    generation: count('Number of the generation that runs.'),
+  Installation: object('The installation of a node and the signers of its plugins.', {
+    node: orNull(text('Node ID; null while the node is starting.')),
+    generation: count('Number of the running generation.'),
     tier: TIER,
-    title: text('The tier as people write it.'),
-    release: count('Of the signed tier manifest.'),
+    title: text('Display name of the tier.'),
+    release: count('Release number of the signed tier manifest.'),
     issued: moment('When the manifest was signed.'),
-    runtime: text('Version of the runtime.'),
-    maxNodes: count('Of a cluster, by tier and license; 0: no limit.'),
-    license: refOrNull('License', 'Null where the tier needs none.'),
-    plugins: list(ref('Plugin'), 'Sorted by id.'),
-    audit: refOrNull('AuditHead', 'Null where no audit log is kept.'),
+    runtime: text('Runtime version.'),
+    maxNodes: count('Maximum nodes per cluster under the tier and license; 0 for no limit.'),
+    license: refOrNull('License', 'Null if the tier requires no license.'),
+    plugins: list(ref('Plugin'), 'Sorted by mechanism ID.'),
+    audit: refOrNull('AuditHead', 'Null if the node keeps no audit log.'),
   }),
   License: object('The license of this installation. Its expiry never stops a running cluster.', {
-    customer: text('Whose it is.'),
-    serial: text('Its number.'),
-    tier: text('What it covers.'),
-    expires: moment('New installations end then, and after the grace.'),
-    graceDays: count('Days after the expiry.'),
+    customer: text('Licensee.'),
+    serial: text('Serial number.'),
+    tier: text('Licensed tier.'),
+    expires: moment('Expiry time. New installations are blocked once the grace period after it has ended.'),
+    graceDays: count('Length of the grace period, in days.'),
   }),
-  Plugin: object('A plugin that was admitted.', {
-    mechanism: text('Its id.'),
-    version: text('Its version.'),
-    sha512: text('Of its archive, hex.'),
-    keys: list(text('Id of a key.'), 'Whose signatures were checked.'),
-    mode: text('How it was signed.'),
+  Plugin: object('A verified plugin.', {
+    mechanism: text('Mechanism ID.'),
+    version: text('Plugin version.'),
+    sha512: text('SHA-512 of the package archive, in hex.'),
+    keys: list(text('Key ID.'), 'Keys whose signatures were verified.'),
+    mode: text('Signing mode.'),
     provenance: orNull({
       type: 'object',
-      description: 'Where it was built and from what; null where nothing says so.',
+      description: 'Builder and source of the plugin; null if there is no provenance.',
     }),
   }),
-  AuditHead: object('The last entry. Written down elsewhere, it shows later that nothing was cut off.', {
-    number: count('Its number.'),
-    hash: text('Its hash, hex.'),
+  AuditHead: object('The last entry of the audit log. Record it elsewhere to detect truncation later.', {
+    number: count('Entry number.'),
+    hash: text('Entry hash, in hex.'),
   }),
-  Health: object('The answer to a probe.', { status: choice(['ok'], 'Anything else is a problem.') }),
+  Health: object('Response to a successful probe.', {
+    status: choice(['ok'], 'Always `ok`. A failed probe returns a problem document.'),
+  }),
 };

@@ -2,43 +2,48 @@ import { LIMITS } from '@hypersync/base';
 import type { Schema } from '../operation.ts';
 import { amount, count, flag, list, object, orNull, ref, refOrNull, table, text } from '../schema.ts';
 
-const VECTOR = table({ type: 'integer' }, 'Node to the number of its events that are included.');
+const VECTOR = table({ type: 'integer' }, 'Version vector: the number of included events for each node.');
 
 const position = (kind: string, description: string, properties: Readonly<Record<string, Schema>>): Schema =>
   object(description, {
     class: { type: 'string', const: kind },
-    epoch: count('Reign of one mechanism.'),
+    epoch: count('Epoch number.'),
     ...properties,
   });
 
 const POSITION: Schema = {
-  description: 'Where a decision stands, as precisely as the class of the mechanism can say.',
+  description: 'Position of a decision. Its form depends on the guarantee class of the mechanism.',
   oneOf: [
-    position('total-order', 'One place in one sequence.', { index: count('From 1, without gaps.') }),
-    position('register', 'The tag of a write.', {
-      key: text('The register.'),
-      ts: count('Orders writes.'),
-      writer: text('Orders writes with the same number.'),
+    position('total-order', 'A position in the totally ordered log.', {
+      index: count('Index within the epoch, starting at 1, without gaps.'),
     }),
-    position('causal', 'An event and what it had seen.', {
-      dot: object('The event.', { node: text('Its author.'), counter: count('Its number there.') }),
+    position('register', 'The tag of a register write.', {
+      key: text('Key of the register.'),
+      ts: count('Logical timestamp that orders writes.'),
+      writer: text('Writer ID, which breaks ties between equal timestamps.'),
+    }),
+    position('causal', 'An event and its causal context.', {
+      dot: object('Identifier of the event.', {
+        node: text('Node that created the event.'),
+        counter: count('Sequence number of the event at that node.'),
+      }),
       context: VECTOR,
     }),
-    position('convergent', 'What the state contains.', {
-      root: text('Digest of the state, hex; empty where none is kept.'),
+    position('convergent', 'The updates that a replica includes.', {
+      root: text('Digest of the state, in hex; empty if the mechanism keeps none.'),
       frontier: VECTOR,
     }),
-    position('approximate', 'An agreement on a point.', {
-      round: count('Agreements of this epoch.'),
-      epsilon: amount('Largest distance between two outputs.'),
+    position('approximate', 'A round of approximate agreement.', {
+      round: count('Round number within the epoch.'),
+      epsilon: amount('Maximum distance between any two outputs.'),
     }),
   ],
 };
 
-/** One schema rather than a choice of two, so that a refusal can name the place. */
+/** A single schema rather than `oneOf`, so that a validation error can name the exact field. */
 const VALUE: Schema = {
   type: ['string', 'object'],
-  description: 'Bytes: text where they are UTF-8, else {"base64": "..."}.',
+  description: 'Bytes: a string if they are valid UTF-8, otherwise {"base64": "..."}.',
   properties: { base64: { type: 'string', pattern: '^[A-Za-z0-9+/]*={0,2}$' } },
   required: ['base64'],
   additionalProperties: false,
@@ -48,50 +53,59 @@ const TIMEOUT: Schema = {
   type: 'integer',
   minimum: 1,
   maximum: 60_000,
-  description: 'For all attempts together, milliseconds; default 10,000.',
+  description: 'Timeout including retries, in milliseconds. Defaults to 10,000.',
 };
 
-/** What is proposed, decided and read. */
+/** Schemas for proposals, decisions and reads. */
 export const VALUE_SCHEMAS: Readonly<Record<string, Schema>> = {
   Value: VALUE,
   Position: POSITION,
   Proposal: object(
-    'What the cluster is to decide.',
+    'A value for the cluster to decide.',
     {
-      key: { type: 'string', maxLength: LIMITS.keyBytes, description: 'Absent: the value stands for itself.' },
-      value: { ...VALUE, type: ['string', 'object', 'null'], description: 'As Value; null takes the key away.' },
+      key: {
+        type: 'string',
+        maxLength: LIMITS.keyBytes,
+        description: 'Key to write. If absent, the value is proposed without a key.',
+      },
+      value: {
+        ...VALUE,
+        type: ['string', 'object', 'null'],
+        description: 'The value to write, in the form of Value. Null deletes the key.',
+      },
       expected: {
         ...VALUE,
         type: ['string', 'object', 'null'],
-        description: 'Total order: only if the key holds this; null for nothing.',
+        description:
+          'Compare-and-set: write only if the key holds this value, or, for null, only if it has no value. Requires total order.',
       },
       mutates: flag(
-        'Crdt: the value is an encoded mutation of the object under the key, such as an addition to a counter.',
+        'For the crdt mechanism: the value is an encoded mutation of the object under the key, such as a counter increment.',
       ),
       timeoutMs: TIMEOUT,
     },
     ['key', 'expected', 'mutates', 'timeoutMs'],
   ),
-  Committed: object('A proposal that the promise of the mechanism now covers.', {
-    success: flag('False only where the key did not hold what was expected.'),
-    value: refOrNull('Value', 'As it was proposed.'),
-    answer: refOrNull('Value', 'What the state machine of the application said.'),
+  Committed: object('A proposal that has been committed under the guarantee of the mechanism.', {
+    success: flag('False only if the `expected` comparison failed.'),
+    value: refOrNull('Value', 'The proposed value.'),
+    answer: refOrNull('Value', "Result from the application's state machine."),
     position: ref('Position'),
-    certificate: orNull(text('Base64: what convinces others, where the mechanism has such a proof.')),
-    node: text('Who answered.'),
-    attempts: count('How often it was proposed; it was decided once.'),
+    certificate: orNull(text('Transferable proof of the decision, in base64; null if the mechanism has none.')),
+    node: text('ID of the responding node.'),
+    attempts: count('Number of attempts that the node made. The proposal was decided once.'),
   }),
-  Reading: object('What a key holds.', {
-    key: text('As asked.'),
-    values: list(ref('Value'), 'None where the key is unknown, several where the class has siblings.'),
+  Reading: object('Result of a read.', {
+    key: text('The requested key.'),
+    values: list(ref('Value'), 'Empty if the key has no value. There are several if the mechanism keeps siblings.'),
     position: ref('Position'),
-    node: text('Who answered.'),
+    node: text('ID of the responding node.'),
   }),
-  Decision: object('One decision, as this node delivered it.', {
-    key: orNull(text('Null where the value stands for itself.')),
-    value: refOrNull('Value', 'Null where the key was taken away.'),
+  Decision: object('A decision, as delivered by this node.', {
+    key: orNull(text('Null if the value was proposed without a key.')),
+    value: refOrNull('Value', 'Null if the key was deleted.'),
     position: ref('Position'),
     proposer: text('The member that proposed it.'),
-    applied: flag('False where it changed nothing: a comparison that did not hold, a repetition.'),
+    applied: flag('False if the decision did not change the state: a failed comparison or a duplicate.'),
   }),
 };

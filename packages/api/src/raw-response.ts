@@ -1,0 +1,12 @@
+import type { Readable } from 'node:stream';
+
+/** A response body that is sent as is, without JSON encoding. */
+export class Plain {
+  readonly type: string;
+  readonly body: string | Buffer | Readable;
+
+  constructor(type: string, body: Plain['body']) {
+    this.type = type;
+    this.body = body;
+  }
+}
