@@ -1,4 +1,7 @@
 import type { TrustAnchor } from '@hypersync/host';
 
-/** Whom this program trusts. The publisher replaces this module with the vendor's anchor; from source it trusts nobody. */
+/**
+ * The trust anchor of this program. The publisher replaces this module with the vendor's anchor. Run from source, the
+ * program has none and opens no installation.
+ */
 export const anchor: TrustAnchor | null = null;

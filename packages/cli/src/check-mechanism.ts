@@ -5,8 +5,8 @@ import type { NodeConfiguration } from '@hypersync/manifest';
 import { hasEpochs } from './data-directory.ts';
 
 /**
- * Refuses a mechanism that would keep this node from starting; the plugin itself judges its configuration. Throws HS-2012 to HS-2016,
- * and HS-2056 for members without keys.
+ * Checks that this node can start with a mechanism. The plugin validates its own configuration.
+ * @throws HS-2012 to HS-2016, or HS-2056 if members lack required keys.
  */
 export async function checkMechanism(
   host: Host,
@@ -16,7 +16,7 @@ export async function checkMechanism(
 ): Promise<void> {
   const members = configuration.peers.length + 1;
   const { entry, descriptor } = host.plugin(mechanism);
-  // A cluster that was founded has the members that it has, whatever the file says.
+  // Once the cluster is bootstrapped, its stored membership overrides the configuration file.
   if (!hasEpochs(dataDir)) {
     checkNodes(members, entry, host.limits);
     demandKeys(descriptor, keylessIn(configuration));
@@ -26,11 +26,11 @@ export async function checkMechanism(
   const { key, allowed, reason } = problem;
   throw new HyperSyncError(
     codes.invalidMechanismConfig,
-    `${mechanism} refuses protocol.config.${key}: allowed is ${allowed} (${reason}).`,
+    `${mechanism} rejects protocol.config.${key}: it must be ${allowed} (${reason}).`,
   );
 }
 
-/** This node's public key follows from its private one. */
+/** Returns the members without a public key. This node's public key is derived from its signing key. */
 function keylessIn({ nodeId, signingKey, peers }: NodeConfiguration): readonly string[] {
   const others = peers.filter(({ publicKey }) => publicKey === null).map(({ id }) => id);
   return signingKey === null ? [nodeId, ...others] : others;

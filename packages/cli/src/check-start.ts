@@ -8,8 +8,8 @@ import { readCredentials, readSigningKey } from './configuration.ts';
 import { readBytes } from './files.ts';
 
 /**
- * Refuses what would keep a node from starting, as far as the configuration and its files show it: `serve` asks before it begins
- * anything, `validate` asks nothing else.
+ * Checks the configuration and the files it names for anything that would prevent startup. `serve` runs it before doing
+ * anything else, and `validate` runs it too.
  */
 export function checkStart(configuration: NodeConfiguration): void {
   const { nodeId, bindAddress, clientAddress, apiAddress } = configuration;
@@ -27,17 +27,23 @@ export function checkStart(configuration: NodeConfiguration): void {
   ]);
 }
 
-/** Whether callers of the REST API must say who they are: where others reach it, certificates do for that without any token. */
+/**
+ * Whether REST API callers must authenticate. On a non-loopback address with TLS, client certificates suffice without a
+ * token file.
+ */
 export function isApiGuarded({ apiAddress, apiTokens, tls }: NodeConfiguration): boolean {
   return apiTokens !== null || (tls !== null && apiAddress !== null && isBeyondLoopback(apiAddress));
 }
 
-/** Null where nobody needs one. */
+/** Reads the access list; null if no token file is configured. */
 export function readTokens({ apiTokens: path }: NodeConfiguration): readonly ClientToken[] | null {
   return path === null ? null : parseTokens(Buffer.from(readBytes(path, LIMITS.configBytes)).toString(), path);
 }
 
-/** The others check this node's signatures with the key in their lists: with another one it would be a stranger to them. */
+/**
+ * Checks that the signing key matches this node's configured public key, with which the other members verify its
+ * signatures.
+ */
 function checkSigningKey(configuration: NodeConfiguration): void {
   const { publicKey, signingKey: path } = configuration;
   const signingKey = readSigningKey(configuration);
@@ -45,17 +51,17 @@ function checkSigningKey(configuration: NodeConfiguration): void {
   if (!isEd25519(signingKey))
     throw new HyperSyncError(
       codes.invalidConfiguration,
-      `${path} holds no signing key: a private one, Ed25519, in PEM.`,
+      `${path} does not contain an Ed25519 private key in PEM format.`,
       {
-        hint: 'Correct signing_key_file; hypersync certs makes such keys.',
+        hint: 'Correct signing_key_file. hypersync certs generates suitable keys.',
       },
     );
   if (publicKey === null || publicKeyOf(signingKey) === publicKey) return;
   throw new HyperSyncError(
     codes.invalidConfiguration,
-    `${path} is not the key that the list of peers states for this node.`,
+    `The key in ${path} does not match the public_key of this node in the peers list.`,
     {
-      hint: 'Correct signing_key_file, or the public_key of this node in the peers of every member.',
+      hint: 'Correct signing_key_file, or the public_key of this node in the peers list of every member.',
     },
   );
 }
@@ -78,17 +84,13 @@ const EVERYWHERE = ['0.0.0.0', '::'];
 
 const meet = (a: string, b: string): boolean => a === b || EVERYWHERE.includes(a) || EVERYWHERE.includes(b);
 
-/** Port 0 is a free one each time. */
+/** Rejects listeners that share a port. Port 0 never conflicts, because it picks a free port. */
 function checkPorts(listeners: readonly Listener[]): void {
   for (const [i, one] of listeners.entries()) {
     const other = listeners.slice(0, i).find(({ host, port }) => port === one.port && meet(host, one.host));
     if (other === undefined || one.port === 0) continue;
-    throw new HyperSyncError(
-      codes.invalidConfiguration,
-      `${one.key} and ${other.key} have the same port, ${one.port}.`,
-      {
-        hint: `Give ${one.key} a port of its own.`,
-      },
-    );
+    throw new HyperSyncError(codes.invalidConfiguration, `${one.key} and ${other.key} both use port ${one.port}.`, {
+      hint: `Choose a different port for ${one.key}.`,
+    });
   }
 }

@@ -5,14 +5,14 @@ import { issueCertificates, type ClientIdentity, type KeyPair } from '@hypersync
 
 export interface NewMember {
   readonly id: string;
-  /** `host:port`, as the others reach it. */
+  /** `host:port` at which the other members reach it. */
   readonly address: string;
-  /** Where it serves clients, and the REST API; null for nowhere. */
+  /** Addresses of the client service and the REST API; null to disable. */
   readonly clientAddress: string | null;
   readonly apiAddress: string | null;
-  /** PEM; null makes a new one. */
+  /** Signing key as PEM; null to generate one. */
   readonly signingKey: string | null;
-  /** The cluster runs without it already. */
+  /** Whether it joins a cluster that is already running. */
   readonly joins: boolean;
 }
 
@@ -22,14 +22,14 @@ export interface ClusterFile {
 }
 
 /**
- * Everything that the members need to find and believe each other, by path: the authority's key and certificate, a folder for each
- * member that can be copied to its host as it is, and one for each client, `clients/<name>`.
+ * Generates the files of a cluster, keyed by relative path: the CA's key and certificate, a self-contained directory
+ * per member to copy to its host, and `clients/<name>` per client.
  */
 export function clusterFiles(options: {
   readonly members: readonly NewMember[];
   readonly clients?: readonly ClientIdentity[];
   readonly mechanism: string;
-  /** Null makes a new one. */
+  /** Existing CA; null to generate one. */
   readonly authority: KeyPair | null;
   readonly clock: Clock;
   readonly random: Random;
@@ -70,14 +70,14 @@ function configurationText(member: NewMember, mechanism: string, peers: readonly
   const { id, address, clientAddress, apiAddress } = member;
   return [
     '# Start this node with: hypersync serve --config node.yaml',
-    '# Paths count from this file. Every member has the same peers and protocol.',
+    '# Paths are relative to this file. Use the same peers and protocol on every member.',
     'consensus:',
     `  node_id: ${id}`,
     `  bind_address: "${listeningAt(address)}"`,
     ...(clientAddress === null ? [] : [`  client_address: "${clientAddress}"`]),
     ...(apiAddress === null ? [] : [`  api_address: "${apiAddress}"`]),
     '  data_dir: data',
-    ...(member.joins ? ['  join: true # until hypersync members add takes it in'] : []),
+    ...(member.joins ? ['  join: true # wait to be added with hypersync members add'] : []),
     '  peers:',
     ...peers,
     '  protocol:',
@@ -97,7 +97,10 @@ function partsOf(address: string): { readonly host: string; readonly port: numbe
   return { host: address.slice(0, cut), port: Number(address.slice(cut + 1)) };
 }
 
-/** Where to listen for who comes to `address`, `above` ports higher; a name may stand for any address of the host. */
+/**
+ * Returns the listen address for an advertised address, with `above` added to the port. A host name may resolve to any
+ * interface, so it becomes 0.0.0.0.
+ */
 export function listeningAt(address: string, above = 0): string {
   const { host, port } = partsOf(address);
   const bare = host.replace(/^\[(.*)\]$/, '$1');
@@ -113,7 +116,7 @@ function hostsOf(address: string): readonly string[] {
 const newSigningKey = (): string =>
   generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' }) as string;
 
-/** 64 hex digits, as the lists of peers have it. */
+/** Returns the public key as 64 hex digits, the format of the peers list. */
 export function publicKeyOf(signingKey: string): string {
   const { x = '' } = createPublicKey(signingKey).export({ format: 'jwk' });
   return Buffer.from(x, 'base64url').toString('hex');

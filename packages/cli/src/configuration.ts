@@ -6,10 +6,13 @@ import { readNodeConfiguration, type MechanismOffer, type NodeConfiguration } fr
 import { absolute, type Context } from './context.ts';
 import { readBytes } from './files.ts';
 
-/** Where the settings of a node come from, beside the environment; the settings are called as commander calls them. */
+/** The configuration file and the settings given as flags, under commander's camelCase names. */
 export type ConfigurationFlags = { readonly config?: string } & Readonly<Record<string, unknown>>;
 
-/** What the node is to be started with. Throws HS-1004, HS-1007 and others for what is wrong, with its place. */
+/**
+ * Reads a node's configuration from file, environment and flags.
+ * @throws HS-1004, HS-1007 and others, with the location of the error.
+ */
 export function readConfiguration(
   { environment }: Context,
   flags: ConfigurationFlags,
@@ -26,7 +29,9 @@ export function readConfiguration(
 
 const kebab = (name: string): string => name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 
-/** A file that was named must be there; the usual places may be empty. */
+/**
+ * Returns the path of the configuration file. An explicitly named file must exist; the default locations are optional.
+ */
 export function findConfiguration(
   { environment }: Pick<Context, 'environment'>,
   { config }: { readonly config?: string },
@@ -38,19 +43,22 @@ export function findConfiguration(
   return [`${home}/hypersync/node.yaml`, '/etc/hypersync/node.yaml'].find((path) => existsSync(path)) ?? null;
 }
 
-/** What an installation can run, with the defaults that were signed with it. */
+/** Returns the installed mechanisms with their signed defaults. */
 export function offerOf(host: Host, { environment }: Context): MechanismOffer {
   const mechanisms = host.mechanisms.map(({ id }) => [id, host.plugin(id).entry.config] as const);
   return { mechanisms: new Map(mechanisms), rules: environment.catalog().rules };
 }
 
-/** What the vendor offers, for a host where nothing has to be installed. */
+/** Returns the vendor's mechanisms and defaults, for commands that need no installation. */
 export function offerOfVendor({ environment }: Context): MechanismOffer {
   const { mechanisms, rules } = environment.catalog();
   return { mechanisms: new Map(mechanisms.map(({ id, defaults }) => [id, defaults])), rules };
 }
 
-/** Null for plain text. Throws HS-1004. */
+/**
+ * Reads the TLS files; null for plaintext.
+ * @throws HS-1004 if a file is unreadable.
+ */
 export function readCredentials({ tls }: NodeConfiguration): Credentials | null {
   if (tls === null) return null;
   const text = (path: string): string => Buffer.from(readBytes(path, LIMITS.keyFileBytes)).toString();
@@ -61,7 +69,10 @@ export function readSigningKey({ signingKey }: NodeConfiguration): string | null
   return signingKey === null ? null : Buffer.from(readBytes(signingKey, LIMITS.keyFileBytes)).toString();
 }
 
-/** This node and its peers, as the host wants them. Throws HS-1004. */
+/**
+ * Returns this node and its peers as bootstrap members for the host.
+ * @throws HS-1004 if the signing key is unreadable.
+ */
 export function foundersOf(configuration: NodeConfiguration): Founders {
   const signingKey = readSigningKey(configuration);
   const peers = configuration.peers.map(({ id, weight, address, publicKey }) => ({

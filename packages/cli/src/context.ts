@@ -2,46 +2,55 @@ import { codes, HyperSyncError, LIMITS, parseJson, toUtf8 } from '@hypersync/bas
 import type { Environment } from './environment.ts';
 import type { OutputForm, Reporter } from './report.ts';
 
-/** Flags that every command has. */
+/** Flags common to all commands. */
 export interface CommonFlags {
   readonly root?: string;
   readonly output?: OutputForm;
   readonly verbose?: boolean;
 }
 
-/** What every command has at hand. */
+/** Dependencies available to every command. */
 export interface Context {
   readonly environment: Environment;
   readonly report: Reporter;
-  /** The installation: `--root`, `HYPERSYNC_ROOT`, or the one that this program lies in; null where there is none. */
+  /**
+   * Installation root: `--root`, `HYPERSYNC_ROOT`, or the installation that contains this program. Null if there is
+   * none.
+   */
   readonly root: string | null;
 }
 
-/** A path as it was meant on the command line. */
+/** Resolves a command-line path against the working directory. */
 export function absolute({ cwd }: Environment, path: string): string {
   return path.startsWith('/') ? path : `${cwd}/${path.replace(/^\.\//, '')}`;
 }
 
-/** A whole number of a flag. Throws HS-1002. */
+/**
+ * Parses a flag's value as an integer in a range.
+ * @throws HS-1002 otherwise.
+ */
 export function whole(text: string, flag: string, { least = 1, most = 100_000 } = {}): number {
   const value = Number(text);
   if (/^\d+$/.test(text) && value >= least && value <= most) return value;
-  throw wrongUsage(`${flag} ${JSON.stringify(text.slice(0, 40))}: a whole number from ${least} to ${most}.`);
+  throw wrongUsage(`${flag} must be an integer from ${least} to ${most}, not ${JSON.stringify(text.slice(0, 40))}.`);
 }
 
-/** A JSON object of a flag. Throws HS-1002, HS-1003. */
+/**
+ * Parses a flag's value as a JSON object.
+ * @throws HS-1002 or HS-1003 otherwise.
+ */
 export function objectOf(text: string, flag: string): Readonly<Record<string, unknown>> {
   const value = parseJson(toUtf8(text), { maxBytes: LIMITS.configBytes, maxDepth: 8, source: flag });
   if (typeof value === 'object' && value !== null && !Array.isArray(value))
     return value as Readonly<Record<string, unknown>>;
-  throw wrongUsage(`${flag}: a JSON object.`);
+  throw wrongUsage(`${flag} must be a JSON object.`);
 }
 
 export function wrongUsage(message: string, hint?: string): HyperSyncError {
   return new HyperSyncError(codes.invalidUsage, message, hint === undefined ? {} : { hint });
 }
 
-/** Resolves when the process is told to stop. */
+/** Resolves when the signal aborts. */
 export function aborted(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     if (signal.aborted) resolve();

@@ -2,12 +2,12 @@ import { readdirSync } from 'node:fs';
 import type { NodeConfiguration } from '@hypersync/manifest';
 import type { Context } from './context.ts';
 
-/** Where a node keeps what it has promised and decided. */
+/** Returns a node's data directory. */
 export function dataDirOf({ root }: Context, { dataDir, nodeId }: NodeConfiguration): string {
   return dataDir ?? `${root}/nodes/${nodeId}`;
 }
 
-/** Whether the node was in a cluster; one that failed to start leaves an empty folder. */
+/** Whether the node has been part of a cluster. A failed first start leaves an empty directory. */
 export function hasEpochs(dataDir: string): boolean {
   try {
     return readdirSync(`${dataDir}/epochs`).length > 0;

@@ -1,6 +1,9 @@
 import { recommend, type Catalog } from '@hypersync/manifest';
 
-/** For who names none: the strongest promise that so many nodes can keep, at the lowest price; with one or two none may fail. */
+/**
+ * Returns the cheapest mechanism with the strongest guarantee for this cluster size. It must tolerate one crash if
+ * there are more than two nodes.
+ */
 export function usualMechanism(catalog: Catalog, nodes: number): string {
   const failures = nodes > 2 ? 1 : 0;
   const anything = {

@@ -2,35 +2,37 @@ import type { Clock, Random } from '@hypersync/base';
 import type { openHost, TrustAnchor } from '@hypersync/host';
 import type { Catalog } from '@hypersync/manifest';
 
-/** A stream of text; `isTTY` decides about colour. */
+/** A text output stream. `isTTY` enables color. */
 export interface Output {
   write(text: string): unknown;
   readonly isTTY?: boolean;
 }
 
-/** Everything that the program takes from outside. `system.ts` is the only place that gives it the real things. */
+/**
+ * Everything that the program takes from its process and machine. Only `system.ts` supplies the real implementations.
+ */
 export interface Environment {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly cwd: string;
   readonly stdout: Output;
   readonly stderr: Output;
-  /** Opened only by who reads it; fails when interrupted. */
+  /** Opens standard input on demand. Reading fails when the program is interrupted. */
   readonly stdin: () => AsyncIterable<Uint8Array>;
   readonly clock: Clock;
   readonly random: Random;
   readonly anchor: TrustAnchor | null;
-  /** The installation that this program lies in; null where it lies in none. */
+  /** Root of the installation that contains this program; null if there is none. */
   readonly ownRoot: string | null;
-  /** How this program is started again: the interpreter and the script. */
+  /** Command that starts this program again: the interpreter and the script. */
   readonly self: readonly string[];
-  /** For whoever is to help: versions and sizes. */
+  /** Versions and hardware facts for the support bundle. */
   readonly machine: Readonly<Record<string, string | number>>;
-  /** What the vendor offers. */
+  /** Loads the vendor's catalog of tiers and mechanisms. */
   readonly catalog: () => Catalog;
-  /** Default: the real one. */
+  /** Defaults to the real `openHost`. */
   readonly openHost?: typeof openHost;
-  /** Aborted by SIGINT, SIGTERM and, but for a node, SIGHUP. */
+  /** Aborted by SIGINT and SIGTERM, and by SIGHUP except in `serve`. */
   readonly interrupted: AbortSignal;
-  /** Calls back at every SIGHUP; returns what ends that. */
+  /** Registers a SIGHUP listener. Returns a function that removes it. */
   readonly onHangUp: (listener: () => void) => () => void;
 }

@@ -2,7 +2,7 @@ import { LOG_LEVELS, openLog, type Log, type LogLevel } from '@hypersync/host';
 import type { Context } from './context.ts';
 import { plain } from './report.ts';
 
-/** What a node tells on stderr: lines for people who sit before it, JSON for everything that collects logs. */
+/** Opens a node's log on stderr: text lines in a terminal, and JSON otherwise for log collectors. */
 export async function openEventLog({ environment, report }: Context, node: string, level: LogLevel): Promise<Log> {
   const { stderr, clock } = environment;
   if (stderr.isTTY !== true || report.form === 'json') return openLog({ node, level, out: stderr });

@@ -1,3 +1,3 @@
-/** @file The program `hypersync` for who wants to run it in process, with an environment of their own. */
+/** @file Runs the `hypersync` command in process, with a caller-supplied environment. */
 export { runProgram } from './run.ts';
 export type { Environment } from './environment.ts';

@@ -1,12 +1,18 @@
 import { openHost, type Host } from '@hypersync/host';
 import { whole, wrongUsage, type Context } from './context.ts';
 
-/** The verified generation of this installation. Throws HS-2001 without an anchor, HS-1002 without a root, as `openHost`. */
+/**
+ * Opens and verifies a generation of the installation.
+ * @throws HS-2001 without a trust anchor, HS-1002 without a root, and the errors of `openHost`.
+ */
 export async function openInstallation(context: Context, generation?: string): Promise<Host> {
   const { environment, root } = context;
   const { anchor } = environment;
   if (anchor !== null && root === null)
-    throw wrongUsage('This program lies in no installation.', 'Name one with --root DIR; hyper-install makes one.');
+    throw wrongUsage(
+      'This program is not running from an installation.',
+      'Pass an installation with --root DIR. hyper-install creates one.',
+    );
   return (environment.openHost ?? openHost)({
     root: root ?? '/',
     anchor,
@@ -14,7 +20,7 @@ export async function openInstallation(context: Context, generation?: string): P
   });
 }
 
-/** Lets go of the installation when `body` has ended. */
+/** Runs `body` with the installation open, and closes it afterwards. */
 export async function withInstallation<T>(
   context: Context,
   generation: string | undefined,

@@ -5,10 +5,10 @@ const refused = refuseOldNode('hypersync', process);
 process.exitCode = refused ?? (await start());
 
 async function start(): Promise<number> {
-  // A reader that has seen enough (`| head`) is no failure of ours.
+  // A closed pipe (`| head`) is not an error.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   const { readCommandLine } = await import('./program.ts');
-  // Only the command line is loaded before it is known that there is something to do: help answers in the time of an empty Node.
+  // Load only the argument parser first, so that help is about as fast as an empty Node.js process.
   const line = readCommandLine(process.argv.slice(2), process.stdout, process.stderr);
   return typeof line === 'number' ? line : (await import('./system.ts')).runOnThisMachine(line);
 }

@@ -15,9 +15,9 @@ import { isApiGuarded, readTokens } from './check-start.ts';
 import { readCredentials } from './configuration.ts';
 import type { Context } from './context.ts';
 
-/** What the node shows to others: read when it starts, and again at every SIGHUP. */
+/** The credentials that the node currently presents. Read at startup and again on SIGHUP. */
 export interface Shown {
-  /** Null for plain text. */
+  /** Null for plaintext. */
   credentials: Credentials | null;
 }
 
@@ -26,11 +26,14 @@ export interface ApiParts {
   readonly shown: Shown;
   readonly audit: AuditLog;
   readonly log: Log;
-  /** Absent where the configuration has chosen. */
+  /** Absent if a mechanism is already chosen. */
   readonly select?: (selection: Selection) => Promise<void>;
 }
 
-/** Null where none is configured. Where it is guarded it speaks TLS, with the certificate of the node, and takes those of clients. */
+/**
+ * Opens the REST API; null if none is configured. If it requires authentication and the node has TLS, it serves the
+ * node's certificate and accepts client certificates.
+ */
 export async function startApi(
   { environment }: Context,
   configuration: NodeConfiguration,
@@ -56,8 +59,8 @@ export async function startApi(
 }
 
 /**
- * On a listener of its own. Lets in the tokens that the REST API knows, and any certificate of the cluster's authority, as what its
- * role says.
+ * Opens the client service; null if none is configured. It accepts the same tokens as the REST API, and any certificate
+ * from the cluster's CA with the role it names.
  */
 export async function serveClients(
   node: Node,
@@ -75,10 +78,10 @@ export async function serveClients(
   });
 }
 
-/** Whoever counts those that it refused; null where there is no such listener. */
+/** A listener that counts rejections; null if the listener is not configured. */
 type Refusing = { refusals(): ReadonlyMap<ErrorCode, Refusal> } | null;
 
-/** By the names of the listeners, in the log and in the audit log. Returns what ends that. */
+/** Reports each listener's rejections to the log and the audit log. Returns a function that stops reporting. */
 export function tellRefusals(
   listeners: Readonly<Record<string, Refusing>>,
   { audit, log }: Pick<ApiParts, 'audit' | 'log'>,
@@ -98,7 +101,7 @@ export interface Reloadable {
   readonly audit: AuditLog;
 }
 
-/** Certificates for connections from now on, and who may use the node. Where one of them is bad, all stay as they were. */
+/** Reloads the certificates, for new connections, and the access list. If either is invalid, both stay unchanged. */
 export function reloadAccess(
   log: Log,
   configuration: NodeConfiguration,
@@ -115,9 +118,12 @@ export function reloadAccess(
     if (tokens !== null) for (const service of [clients, api]) service?.changeTokens(tokens);
     const access = (tokens ?? []).map(({ name, role }) => `${role} ${name}`);
     audit.note({ by: 'local', event: 'access.read', facts: { access } });
-    log.info({ event: 'access.read' }, 'Certificates and tokens were read again');
+    log.info({ event: 'access.read' }, 'The node reloaded its certificates and tokens.');
   } catch (thrown) {
     const { code, message } = errorFrom(thrown);
-    log.error({ event: 'access.refused', code }, `Certificates and tokens stay as they were. ${code}: ${message}`);
+    log.error(
+      { event: 'access.refused', code },
+      `The reload failed, and the previous certificates and tokens stay in use. ${code}: ${message}`,
+    );
   }
 }

@@ -9,20 +9,23 @@ import type { CommandWords } from './commands/completion.ts';
 import type { CommonFlags, Context } from './context.ts';
 import type { Output } from './environment.ts';
 
-/** What was asked for. Nothing else is loaded before that is known: help must be there in the time of an empty Node. */
+/**
+ * A parsed command line. Nothing else is loaded before parsing, so that help is about as fast as an empty Node.js
+ * process.
+ */
 export interface CommandLine {
-  /** The command's. */
+  /** Name of the command. */
   readonly name: string;
   readonly flags: CommonFlags;
   /** Resolves to the exit code. */
   readonly perform: (context: Context) => Promise<number>;
 }
 
-/** The exit code instead, where help, the version or commander's words about wrong usage were all there is to say. */
+/** Parses the arguments. Returns an exit code instead if it has already printed help, the version or a usage error. */
 export function readCommandLine(argv: readonly string[], out: Output, err: Output): CommandLine | number {
   let found: CommandLine | null = null;
   const program = new Command('hypersync')
-    .description('Runs clusters that agree, with the mechanisms that hyper-install has put onto this host.')
+    .description('Runs consensus clusters with the mechanisms that hyper-install has installed on this host.')
     .version(about.version, '-V, --version')
     .showSuggestionAfterError()
     .showHelpAfterError('(add --help for usage)')
@@ -40,18 +43,18 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
   addCatalogue(add);
   program.commandsGroup('Run a cluster:');
   addNodes(add);
-  program.commandsGroup('Work with it:');
+  program.commandsGroup('Work with a cluster:');
   addCluster(add);
-  program.commandsGroup('Look and try:');
+  program.commandsGroup('Test, diagnose and recover:');
   addTrials(add);
-  add('completion <shell>', 'what bash, zsh or fish needs to complete all this', async (context, _, [shell]) =>
+  add('completion <shell>', 'print the completion script for bash, zsh or fish', async (context, _, [shell]) =>
     (await import('./commands/offline.ts')).completion(context, wordsOf(program), shell!),
   );
   for (const command of program.commands) {
     command
-      .option('--root <dir>', 'the installation (default: the one that this program lies in)')
-      .addOption(new Option('--output <form>', 'form of the result').choices(['text', 'json']))
-      .option('--verbose', 'more about errors');
+      .option('--root <dir>', 'installation root (default: the installation that contains this program)')
+      .addOption(new Option('--output <form>', 'output format').choices(['text', 'json']))
+      .option('--verbose', 'print stack traces for errors');
   }
   for (const command of [program, ...program.commands]) {
     command.exitOverride();
@@ -66,10 +69,10 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
   return found ?? 0;
 }
 
-/** As in base's table, which this module must not load. */
+/** Duplicated from the exit code table in base, which this module must not load. */
 const EXIT_USAGE = 64;
 
-/** For shells, without what every command has. */
+/** Extracts the completion data of all commands. */
 function wordsOf({ commands }: Command): readonly CommandWords[] {
   return commands.map((command) => ({
     name: command.name(),
@@ -81,10 +84,10 @@ function wordsOf({ commands }: Command): readonly CommandWords[] {
 
 const EXAMPLES = `
 Examples:
-  hypersync demo --nodes 3                              a cluster of processes, and what to try with it
-  hypersync recommend --nodes 5 --consistency order     which mechanism, and why
-  hypersync compare raft pbft --nodes 4                 side by side
-  hypersync run --mechanism raft --propose hello        try one in this process
+  hypersync demo --nodes 3                              # run a temporary local cluster
+  hypersync recommend --nodes 5 --consistency order     # choose a mechanism
+  hypersync compare raft pbft --nodes 4                 # compare two mechanisms
+  hypersync run --mechanism raft --propose hello        # try a mechanism in this process
 
 Exit codes: 0 ok, 64 usage, 65 bad data, 69 node unavailable, 70 bug or failed self-test, 73 cannot create, 75 try again,
 77 not entitled, 78 configuration, 80 trust failure, 83 no quorum, 130 interrupted.

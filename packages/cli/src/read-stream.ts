@@ -2,19 +2,26 @@ import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 
 type Chunks = AsyncIterable<Uint8Array>;
 
-/** Everything up to the end. Throws HS-1008 as soon as there is more than `maxBytes`. */
+/**
+ * Reads a stream to its end.
+ * @throws HS-1008 as soon as it exceeds `maxBytes`.
+ */
 export async function allOf(chunks: Chunks, maxBytes: number, source: string): Promise<Uint8Array> {
   const all: Uint8Array[] = [];
   let size = 0;
   for await (const chunk of chunks) {
     size += chunk.length;
-    if (size > maxBytes) throw new HyperSyncError(codes.limitExceeded, `${source} has more than ${maxBytes} bytes.`);
+    if (size > maxBytes)
+      throw new HyperSyncError(codes.limitExceeded, `${source} exceeds the limit of ${maxBytes} bytes.`);
     all.push(chunk);
   }
   return Buffer.concat(all);
 }
 
-/** Line by line, without their breaks. Throws HS-1008 within a line that is longer than any that a node writes. */
+/**
+ * Yields the lines of a stream, without line breaks.
+ * @throws HS-1008 as soon as a line is longer than any that a node writes.
+ */
 export async function* linesOf(chunks: Chunks, source: string): AsyncGenerator<string> {
   let begun: Uint8Array[] = [];
   let size = 0;
@@ -27,7 +34,10 @@ export async function* linesOf(chunks: Chunks, source: string): AsyncGenerator<s
     begun.push(chunk.subarray(from));
     size += chunk.length - from;
     if (size > LIMITS.answerBytes)
-      throw new HyperSyncError(codes.limitExceeded, `${source} has a line of more than ${LIMITS.answerBytes} bytes.`);
+      throw new HyperSyncError(
+        codes.limitExceeded,
+        `${source} contains a line that exceeds the limit of ${LIMITS.answerBytes} bytes.`,
+      );
   }
   if (size > 0) yield Buffer.concat(begun).toString();
 }

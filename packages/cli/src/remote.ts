@@ -15,22 +15,25 @@ import type { ClientCredentials } from '@hypersync/network';
 import { allOf, linesOf } from './read-stream.ts';
 
 export interface RemoteOptions {
-  /** `http://127.0.0.1:8080`. */
+  /** Base URL, such as `http://127.0.0.1:8080`. */
   readonly api: string;
   readonly token: string | null;
-  /** Whom to believe, and as whom to come, where it speaks TLS; null: the authorities that Node knows. */
+  /** CA and client certificate for TLS. Null uses the default CAs of Node.js. */
   readonly credentials: ClientCredentials | null;
   readonly interrupted: AbortSignal;
-  /** Milliseconds that a caller has for a node that says nothing; default: as long as it usually needs at most. */
+  /** Lowers the idle timeout to this many ms. */
   readonly patienceMs?: number;
 }
 
-/** Milliseconds without a byte after which nothing more is to be expected: of what a node knows by itself ... */
+/** Idle timeout for requests that a node answers locally. */
 const KNOWN_MS = 10_000;
-/** ... and of what it has to ask the others: a migration takes half a minute at most, and the look at every member before. */
+/**
+ * Idle timeout for requests that involve other members. A migration takes up to 30 s, after the readiness check of
+ * every member.
+ */
 const ASKED_MS = 60_000;
 
-/** The REST API of a node. A refusal comes back as the error that it was there, with the same code. */
+/** Client for a node's REST API. An error response is thrown as an error with the same code. */
 export class Remote {
   readonly #options: RemoteOptions;
 
@@ -42,18 +45,21 @@ export class Remote {
     return this.#options.api;
   }
 
-  /** The same node, for who has no more time than this for its silence. */
+  /** Returns a client for the same node with a shorter idle timeout. */
   within(patienceMs: number): Remote {
     return new Remote({ ...this.#options, patienceMs });
   }
 
-  /** Throws HS-2213 where no node answers, or one falls silent. */
+  /**
+   * Sends a request and parses the JSON response.
+   * @throws HS-2213 if the node is unreachable or stops responding.
+   */
   async ask<T>(method: 'GET' | 'POST' | 'PUT', path: string, body?: object): Promise<T> {
     const patience = this.#patience(method === 'GET' ? KNOWN_MS : ASKED_MS);
     return (await this.#json(await this.#send(method, path, patience, body), path, patience)) as T;
   }
 
-  /** An answer that is text, line by line, as it comes. */
+  /** Streams a text response line by line. */
   async *lines(path: string): AsyncGenerator<string> {
     const patience = this.#patience(ASKED_MS);
     const answer = await this.#send('GET', path, patience);
@@ -98,7 +104,7 @@ export class Remote {
   }
 }
 
-/** Waits for a node, but not for ever: a process that is frozen still has its connections. */
+/** Idle timeout for a node. A frozen process keeps its connections open, so they would never fail on their own. */
 class Patience {
   readonly #api: string;
   readonly #ms: number;
@@ -108,7 +114,10 @@ class Patience {
     this.#ms = ms;
   }
 
-  /** What comes next from `source`. Throws HS-2213 where it fails, or has nothing in time, and then ends it. */
+  /**
+   * Awaits the next result from `source`, and destroys `source` on timeout.
+   * @throws HS-2213 on failure or timeout.
+   */
   async with<T>(next: Promise<T>, source: ClientRequest | IncomingMessage): Promise<T> {
     const timer = setTimeout(() => source.destroy(silent(this.#api, this.#ms)), this.#ms);
     try {
@@ -121,7 +130,7 @@ class Patience {
   }
 }
 
-/** Time counts only while the node is waited for, not what its reader does in between. */
+/** Yields the chunks of a response. Only time spent waiting for the node counts toward the timeout. */
 async function* chunksOf(answer: IncomingMessage, patience: Patience): AsyncGenerator<Buffer> {
   const chunks = (answer as AsyncIterable<Buffer>)[Symbol.asyncIterator]();
   try {
@@ -142,25 +151,25 @@ function tlsOf(credentials: ClientCredentials | null): SecureContextOptions {
 }
 
 function silent(api: string, ms: number): HyperSyncError {
-  return new HyperSyncError(codes.connectionLost, `${api} says nothing for ${ms / 1000} s.`, {
-    hint: 'Its process may be frozen or its machine overloaded: look at its log, and restart it if it stays so. --api URL asks another node. What was to be changed may still come.',
+  return new HyperSyncError(codes.connectionLost, `The node at ${api} has not responded for ${ms / 1000} s.`, {
+    hint: 'Its process may be frozen or its machine overloaded. Check its log, and restart it if the problem persists, or use --api URL to reach another node. A requested change may still take effect.',
   });
 }
 
 function unreachable(api: string, thrown: unknown): HyperSyncError {
   if (isHyperSyncError(thrown)) return thrown;
   const { message, code = '' } = thrown as NodeJS.ErrnoException;
-  return new HyperSyncError(codes.connectionLost, `${api} does not answer: ${message || code}.`, {
+  return new HyperSyncError(codes.connectionLost, `The node at ${api} is unreachable: ${message || code}.`, {
     cause: thrown,
-    hint: 'Is the node running (hypersync serve), and is this its api_address? --api URL asks another one.',
+    hint: 'Check that the node is running (hypersync serve) and that this is its api_address, or use --api URL to reach another node.',
   });
 }
 
-/** RFC 9457, with a code of ours; anything else comes from a program that is no node. */
+/** Converts an RFC 9457 problem to an error. A response without a known code is not from a node. */
 function problemFrom(value: JsonValue, source: string): HyperSyncError {
   const { code, detail, hint, details } = Object(value) as Readonly<Record<string, unknown>>;
   if (typeof code !== 'string' || describeError(code) === null || typeof detail !== 'string')
-    return new HyperSyncError(codes.connectionLost, `${source} answers like no node of HyperSync.`);
+    return new HyperSyncError(codes.connectionLost, `The response from ${source} is not from a HyperSync node.`);
   return new HyperSyncError(code as ErrorCode, detail, {
     ...(typeof hint === 'string' ? { hint } : {}),
     ...(typeof details === 'object' && details !== null ? { details: details as Record<string, unknown> } : {}),

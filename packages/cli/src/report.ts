@@ -4,16 +4,16 @@ import type { Environment } from './environment.ts';
 
 export type OutputForm = 'text' | 'json';
 
-/** A result for machines: `kind` names its schema, `output-<kind>`. */
+/** A JSON result. `kind` names its schema, `output-<kind>`. */
 export type Result = Readonly<Record<string, unknown>> & { readonly schemaVersion: 1; readonly kind: string };
 
 export interface Reporter {
   readonly form: OutputForm;
-  /** The outcome, on stdout: JSON, or the text for people. */
+  /** Prints the command's result to stdout, as JSON or text. */
   result(value: Result, text: string): void;
-  /** One of many, as they come: a line of JSON, or a line of text. */
+  /** Prints one item of a stream to stdout, as a line of JSON or text. */
   item(value: Result, text: string): void;
-  /** What is no result, on stderr. */
+  /** Prints a progress or diagnostic message to stderr. */
   note(text: string): void;
   error(error: HyperSyncError, verbose?: boolean): void;
   readonly style: Style;
@@ -34,7 +34,7 @@ export function createReporter({ stdout, stderr, env }: Environment, form: Outpu
     note: (text) => void stderr.write(ended(text)),
     error: (error, verbose = false) => {
       const value = { schemaVersion: 1, kind: 'error', error: { ...error.toJSON(), exitCode: error.exitCode } };
-      // A line, as what may have come before it.
+      // A single line, because stream items may precede it.
       if (form === 'json') stdout.write(`${JSON.stringify(value)}\n`);
       stderr.write(errorText(error, errorStyle, verbose));
     },
@@ -56,12 +56,12 @@ function errorText(error: HyperSyncError, style: Style, verbose: boolean): strin
 
 const ended = (text: string): string => (text === '' || text.endsWith('\n') ? text : `${text}\n`);
 
-/** Names and values come from others, who must not steer the terminal of who reads them. */
+/** Removes escape sequences and control characters, so that untrusted names and values cannot control the terminal. */
 export function plain(text: string): string {
   return stripVTControlCharacters(text).replaceAll(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/g, '\uFFFD');
 }
 
-/** no-color.org, and FORCE_COLOR for pipes. */
+/** Honors NO_COLOR (no-color.org), and FORCE_COLOR for pipes. */
 function wantsColour(stream: Environment['stdout'], env: Environment['env']): boolean {
   if (env['NO_COLOR'] !== undefined && env['NO_COLOR'] !== '') return false;
   if (env['FORCE_COLOR'] !== undefined && env['FORCE_COLOR'] !== '0') return true;
@@ -76,7 +76,7 @@ function styleFor(colour: boolean): Style {
   return { bold: wrap(1, 22), dim: wrap(2, 22), red: wrap(31, 39), green: wrap(32, 39), yellow: wrap(33, 39) };
 }
 
-/** Columns as wide as their widest cell, two spaces apart. */
+/** Formats rows as aligned columns, two spaces apart. */
 export function table(rows: readonly (readonly string[])[]): string {
   const widths = (rows[0] ?? []).map((_, column) =>
     Math.max(...rows.map((row) => stripVTControlCharacters(row[column] ?? '').length)),
@@ -91,4 +91,12 @@ export function table(rows: readonly (readonly string[])[]): string {
         .trimEnd(),
     )
     .join('\n');
+}
+
+/** Formats node IDs as a quoted list, so that a short ID stands out in a sentence. */
+export const quotedList = (ids: readonly string[]): string => ids.map((id) => `"${id}"`).join(', ');
+
+/** Formats the remaining fault tolerance, such as "1 more failure". */
+export function moreFailures(count: number): string {
+  return `${count === 0 ? 'no' : count} more ${count === 1 ? 'failure' : 'failures'}`;
 }

@@ -4,13 +4,13 @@ import type { Environment } from './environment.ts';
 import { readCommandLine, type CommandLine } from './program.ts';
 import { createReporter } from './report.ts';
 
-/** One run of the program; resolves to its exit code and never throws. */
+/** Runs the program once. Resolves to its exit code and never throws. */
 export async function runProgram(argv: readonly string[], environment: Environment): Promise<number> {
   const line = readCommandLine(argv, environment.stdout, environment.stderr);
   return typeof line === 'number' ? line : runCommand(line, environment);
 }
 
-/** The same from a command line that was read already. */
+/** Runs a parsed command line, like `runProgram`. */
 export async function runCommand({ flags, perform }: CommandLine, environment: Environment): Promise<number> {
   const { env, ownRoot } = environment;
   const report = createReporter(environment, flags.output ?? (env['HYPERSYNC_OUTPUT'] === 'json' ? 'json' : 'text'));
@@ -25,11 +25,15 @@ export async function runCommand({ flags, perform }: CommandLine, environment: E
   }
 }
 
-/** Whoever is interrupted gives up waiting: that is no failure of the node. */
+/** Reports an aborted wait as an interruption rather than a failure of the node. */
 function interruption(thrown: unknown): HyperSyncError {
   const error = errorFrom(thrown);
   if (error.code !== codes.connectionLost && (thrown as Error | null)?.name !== 'AbortError') return error;
-  return new HyperSyncError(codes.interrupted, 'Interrupted. What was to be changed may still come.', {
-    cause: thrown,
-  });
+  return new HyperSyncError(
+    codes.interrupted,
+    'The command was interrupted. A requested change may still take effect.',
+    {
+      cause: thrown,
+    },
+  );
 }

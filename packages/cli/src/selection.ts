@@ -6,12 +6,12 @@ import type { NodeConfiguration } from '@hypersync/manifest';
 
 const FILE = 'selection.json';
 
-/** The mechanism that the configuration names; null for none. */
+/** Returns the mechanism that the configuration names; null if there is none. */
 export function configuredSelection({ protocol: { type, config } }: NodeConfiguration): Selection | null {
   return type === null ? null : { mechanism: type, config: config as Selection['config'] };
 }
 
-/** The mechanism that was selected for a cluster that has not formed; null where nobody has. */
+/** Reads the mechanism selected for a cluster that has not formed; null if there is none. */
 export function readSelection(dataDir: string): Selection | null {
   const source = join(dataDir, FILE);
   let bytes: Uint8Array;
@@ -26,7 +26,7 @@ export function readSelection(dataDir: string): Selection | null {
   return parseJson(bytes, { maxBytes: LIMITS.configBytes, maxDepth: 4, source }) as unknown as Selection;
 }
 
-/** Durable when it returns: who selected was told that it counts. Throws where it is not. */
+/** Stores a selection atomically and durably, because the caller then acknowledges it. Throws if that fails. */
 export function keepSelection(dataDir: string, selection: Selection): void {
   const path = join(dataDir, FILE);
   try {

@@ -5,14 +5,17 @@ import { readNodeConfiguration, type MechanismOffer } from '@hypersync/manifest'
 import type { NewMember } from './cluster-files.ts';
 import { readBytes } from './files.ts';
 
-/** Who a folder of `hypersync certs` is for already. */
+/** The members that already have files in an output directory of `hypersync certs`. */
 export interface PresentMembers {
   readonly members: readonly NewMember[];
-  /** As their configurations have it; null where nobody is there, or it was left open. */
+  /** The mechanism in their configurations; null if there are no members or it is not set. */
   readonly mechanism: string | null;
 }
 
-/** A newcomer has to know the others, who need not be named again. Throws HS-1007 for a configuration that is wrong. */
+/**
+ * Reads the existing members, so that a new node's configuration lists them without the user naming them again.
+ * @throws HS-1007 for an invalid configuration.
+ */
 export function membersIn(folder: string, except: ReadonlySet<string>, offer: MechanismOffer): PresentMembers {
   const ids = readdirSync(folder).filter(
     (id) => !except.has(id) && ['node.yaml', 'signing.key'].every((name) => existsSync(join(folder, id, name))),
@@ -22,7 +25,7 @@ export function membersIn(folder: string, except: ReadonlySet<string>, offer: Me
     const file = { path, bytes: readBytes(path, LIMITS.configBytes) };
     return readNodeConfiguration({ file, environment: {}, flags: {}, cwd: folder }, offer);
   });
-  // Each knows where the others are; of itself it only knows where it listens.
+  // A configuration has only the node's own listen address, so advertised addresses come from the others' peers lists.
   const addresses = new Map(configurations.flatMap(({ peers }) => peers.map(({ id, address }) => [id, address])));
   const members = configurations.map(({ nodeId: id, bindAddress, clientAddress, apiAddress }) => ({
     id,

@@ -8,13 +8,13 @@ import { offer } from './offer.ts';
 import type { CommandLine } from './program.ts';
 import { runCommand } from './run.ts';
 
-/** The composition root: the real clock, terminal and signals. */
+/** Composition root: runs a command with the real clock, terminal and signals. */
 export function runOnThisMachine(line: CommandLine): Promise<number> {
   const interrupted = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => interrupted.abort());
-  // A terminal that closes ends what runs in it, and may say so twice. A node reads its certificates again.
+  // A closing terminal sends SIGHUP, possibly twice, which ends a command. `serve` reloads its certificates instead.
   if (line.name !== 'serve') process.on('SIGHUP', () => interrupted.abort());
-  // Without a reader (`| head`) there is nobody to go on for; but a node is there for its cluster, whoever reads its log.
+  // A closed pipe (`| head`) ends a command, but `serve` keeps running without a reader for its log.
   for (const stream of [process.stdout, process.stderr]) {
     stream.on('error', () => void (line.name === 'serve' || interrupted.abort()));
   }
@@ -44,7 +44,7 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
   });
 }
 
-/** `<root>/store/sha512-<hex>/runtime.mjs` belongs to `<root>`. */
+/** Derives `<root>` from this module's path, `<root>/store/sha512-<hex>/runtime.mjs`. */
 function ownRoot(): string | null {
   const store = dirname(dirname(fileURLToPath(import.meta.url)));
   return basename(store) === 'store' ? dirname(store) : null;

@@ -2,8 +2,9 @@ import { spawn } from 'node:child_process';
 import type { Environment } from './environment.ts';
 
 /**
- * Tells systemd how the service is, where it asked (Type=notify). Node has no sockets of that kind, so systemd's own program
- * sends it; the unit needs NotifyAccess=all for that. Never fails: a service without a manager is a service.
+ * Reports the service state to systemd if NOTIFY_SOCKET is set (Type=notify). Node.js has no Unix datagram sockets, so
+ * this runs systemd-notify, which requires NotifyAccess=all in the unit. Failures are ignored, because the service
+ * works without a manager.
  */
 export async function tellSystemd({ env }: Environment, state: 'ready' | 'stopping', status: string): Promise<void> {
   if (env['NOTIFY_SOCKET'] === undefined || env['NOTIFY_SOCKET'] === '') return;

@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
 import type { CommonFlags, Context } from '../context.ts';
 
-/** What a command does, given its flags and arguments. It loads its own code. */
+/** Runs a command with its flags and arguments, and resolves to the exit code. It imports its implementation lazily. */
 export type Perform<F> = (context: Context, flags: F & CommonFlags, args: readonly string[]) => Promise<number>;
 
-/** Adds a command; its own flags are added to what is returned. */
+/** Registers a command and returns it, so that flags can be added. */
 export type Add = <F = CommonFlags>(usage: string, summary: string, perform: Perform<F>) => Command;
 
-/** For flags that may be repeated. */
+/** Collects the values of a repeatable flag. */
 export const collect = (value: string, before: readonly string[] = []): readonly string[] => [...before, value];

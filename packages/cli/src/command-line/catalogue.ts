@@ -2,45 +2,49 @@ import { Option } from 'commander';
 import type { Needs } from '../commands/advice.ts';
 import type { Add } from './add.ts';
 
-/** What helps to choose a mechanism; needs no node, and but for `list` no installation. */
+/** Registers the commands for choosing a mechanism. None needs a node, and only `list` needs an installation. */
 export function addCatalogue(add: Add): void {
   const offline = () => import('../commands/offline.ts');
   add<{ tier?: string; generation?: string }>(
     'list',
-    'the mechanisms that are installed, or those of a tier',
+    'list the installed mechanisms, or those of a tier',
     async (context, flags) =>
       flags.tier === undefined
         ? (await import('../commands/list.ts')).listInstalled(context, flags)
         : (await offline()).listOfTier(context, flags.tier),
   )
-    .option('--tier <tier>', 'what this tier has, installed or not')
-    .option('--generation <number>', 'another generation than the current one');
+    .option('--tier <tier>', 'list the mechanisms of this tier, whether installed or not')
+    .option('--generation <number>', 'use this generation instead of the current one');
   add<{ tier?: string }>(
     'info <mechanism>',
-    'what it promises, needs and can be set to',
+    'show the guarantees, requirements and settings of a mechanism',
     async (context, flags, [id]) => (await offline()).info(context, flags, id!),
-  ).option('--tier <tier>', 'with the defaults of this tier');
+  ).option('--tier <tier>', 'show the defaults of this tier');
   add(
     'tier-info [tier]',
-    'mechanisms, node limit, evidence and support of a tier, or of all',
+    'show the mechanisms, node limit, required evidence and support of one tier or all',
     async (context, _, [id]) => (await offline()).tierInfo(context, id),
   );
-  add<{ nodes?: string }>('compare <mechanism...>', 'two or more, side by side', async (context, flags, ids) =>
-    (await offline()).compare(context, flags, ids),
-  ).option('--nodes <count>', 'for a cluster of this size (default: the smallest that all of them allow)');
-  add<Needs>('recommend', 'which mechanism fits what you need, and why the others do not', async (context, flags) =>
+  add<{ nodes?: string }>(
+    'compare <mechanism...>',
+    'compare two or more mechanisms side by side',
+    async (context, flags, ids) => (await offline()).compare(context, flags, ids),
+  ).option('--nodes <count>', 'cluster size (default: the smallest that meets the minimum of each)');
+  add<Needs>('recommend', 'recommend a mechanism for your requirements, with reasons', async (context, flags) =>
     (await offline()).recommendation(context, flags),
   )
-    .option('--nodes <count>', 'members of the cluster', '3')
+    .option('--nodes <count>', 'cluster size', '3')
     .addOption(
-      new Option('--consistency <kind>', 'what the application relies on')
+      new Option('--consistency <kind>', 'required consistency model')
         .choices(['order', 'linearizable', 'causal', 'eventual', 'approximate'])
         .default('order'),
     )
-    .addOption(new Option('--faults <kind>', 'what a member may do').choices(['crash', 'byzantine']).default('crash'))
-    .option('--failures <count>', 'so many may be gone at once', '1')
-    .option('--latency <ms>', 'round trip between the farthest members')
-    .option('--memory <MiB>', 'of one machine')
-    .option('--cores <count>', 'of one machine')
-    .option('--tier <tier>', 'only with this tier');
+    .addOption(
+      new Option('--faults <kind>', 'fault model to tolerate').choices(['crash', 'byzantine']).default('crash'),
+    )
+    .option('--failures <count>', 'simultaneous member failures to tolerate', '1')
+    .option('--latency <ms>', 'round-trip time between the most distant members')
+    .option('--memory <MiB>', 'memory per machine')
+    .option('--cores <count>', 'CPU cores per machine')
+    .option('--tier <tier>', 'consider only the mechanisms of this tier');
 }

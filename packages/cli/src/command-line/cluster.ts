@@ -7,7 +7,7 @@ import type { Add } from './add.ts';
 
 const online = () => import('../commands/online.ts');
 
-/** What a running cluster is asked. */
+/** Registers the commands that talk to a running cluster. */
 export function addCluster(add: Add): void {
   addValues(add);
   addAdministration(add);
@@ -15,36 +15,32 @@ export function addCluster(add: Add): void {
 
 function addValues(add: Add): void {
   viaApi(
-    add<StatusFlags>('status', 'what is wanted, what is installed, and what really runs', async (context, flags) =>
+    add<StatusFlags>('status', 'show the desired, installed and running state of a node', async (context, flags) =>
       (await online()).status(context, flags),
-    ).option('--wait <seconds>', 'so long for the node to work'),
+    ).option('--wait <seconds>', 'wait up to this long for the node to become ready'),
   );
   viaClients(
     add<ProposeFlags>(
       'propose <key> <value>',
-      'have the cluster decide a value; - reads it from stdin',
+      'write a value and wait for the decision; - reads the value from stdin',
       async (context, flags, args) => (await online()).propose(context, flags, args),
     )
-      .option('--expected <value>', 'only if the key holds this; empty: only if it holds nothing')
-      .option('--timeout <seconds>', 'for all attempts together', '10'),
+      .option('--expected <value>', 'write only if the key holds this value; if empty, only if it has no value')
+      .option('--timeout <seconds>', 'timeout including retries', '10'),
   );
   viaClients(
-    add<ReadFlags>('read <key>', 'what a key holds', async (context, flags, [key]) =>
+    add<ReadFlags>('read <key>', 'read the value of a key', async (context, flags, [key]) =>
       (await online()).read(context, flags, key!),
     )
       .addOption(
-        new Option('--level <level>', 'how fresh (default: the strongest that the mechanism has)').choices([
-          'linearizable',
-          'lease',
-          'sequential',
-          'causal',
-          'eventual',
-        ]),
+        new Option('--level <level>', 'consistency level (default: the strongest that the mechanism supports)').choices(
+          ['linearizable', 'lease', 'sequential', 'causal', 'eventual'],
+        ),
       )
-      .option('--timeout <seconds>', 'for all attempts together', '10'),
+      .option('--timeout <seconds>', 'timeout including retries', '10'),
   );
   viaClients(
-    add<NodeFlags>('watch', 'decisions and events as they come', async (context, flags) =>
+    add<NodeFlags>('watch', 'stream decisions and node events', async (context, flags) =>
       (await online()).watch(context, flags),
     ),
   );
@@ -54,54 +50,54 @@ function addAdministration(add: Add): void {
   viaApi(
     add<MembersFlags>(
       'members [action] [member]',
-      'who takes part; add name=host:port, remove name',
+      'list the members, or change them: add name=host:port, remove name',
       async (context, flags, args) => (await online()).members(context, flags, args),
     )
-      .option('--public-key <hex>', 'of the new member, where the mechanism signs')
-      .option('--weight <votes>', 'of the new member')
-      .option('--allow-weaker', 'remove a member that is gone for good, with what only it had heard of'),
+      .option('--public-key <hex>', 'public key of the new member, required if the members have keys')
+      .option('--weight <votes>', 'voting weight of the new member')
+      .option('--allow-weaker', 'remove a permanently lost member, losing any writes that only it had'),
   );
   viaApi(
     add<NodeFlags>(
       'snapshot <action> <file>',
-      'everything that the cluster holds: save, verify, restore',
+      'back up all keys and values: save, verify or restore a snapshot file',
       async (context, flags, args) => (await online()).snapshot(context, flags, args),
-    ).option('--clients <list>', 'restore: host:port of clients’ services, with commas between them'),
+    ).option('--clients <list>', 'for restore: comma-separated host:port of client services'),
   );
   viaApi(
     add<SelectFlags>(
       'select <mechanism>',
-      'what a cluster that has not formed is to begin with',
+      'select the mechanism for a cluster that has not formed yet',
       async (context, flags, [id]) => (await online()).select(context, flags, id!),
-    ).option('--protocol-config <json>', 'keys over the defaults of the mechanism'),
+    ).option('--protocol-config <json>', 'overrides for the default configuration of the mechanism'),
   );
   viaApi(
     add<MigrateFlags>(
       'migrate <action>',
-      'move a running cluster to another mechanism: plan, start, status, verify, cancel',
+      'migrate a running cluster to another mechanism: plan, start, status, verify, cancel',
       async (context, flags, [action]) => (await online()).migrate(context, flags, action!),
     )
-      .option('--to <mechanism>', 'where to')
-      .option('--protocol-config <json>', 'keys over the defaults of the mechanism')
-      .option('--allow-weaker', 'go on where something is lost; the plan says what'),
+      .option('--to <mechanism>', 'target mechanism')
+      .option('--protocol-config <json>', 'overrides for the default configuration of the mechanism')
+      .option('--allow-weaker', 'accept the losses that migrate plan lists'),
   );
 }
 
-/** Over the REST API, where administrators have names and their acts are written down. */
+/** Adds the flags of a command that uses the REST API, which authenticates administrators and audits their actions. */
 export function viaApi(command: Command): Command {
-  return common(command.option('--api <url>', 'address of a node’s REST API (default: of the node on this host)'));
+  return common(command.option('--api <url>', 'REST API URL of a node (default: the node configured on this host)'));
 }
 
-/** Over the clients' service, which repeats what was lost without doing it twice. */
+/** Adds the flags of a command that uses the client service, which deduplicates retries. */
 function viaClients(command: Command): Command {
-  return common(command.option('--clients <list>', 'host:port of clients’ services, with commas between them'));
+  return common(command.option('--clients <list>', 'comma-separated host:port of client services'));
 }
 
 function common(command: Command): Command {
   return command
-    .option('--config <file>', 'configuration of the node on this host: says where it is, and lets you in')
-    .option('--token-file <file>', 'who you are, from elsewhere')
-    .option('--cert <file>', 'PEM: certificate of a client, in place of a token')
-    .option('--key <file>', 'PEM: its key')
-    .option('--ca <file>', 'PEM: the authority of the cluster');
+    .option('--config <file>', 'configuration file of the local node, which supplies address and credentials')
+    .option('--token-file <file>', 'file that contains a bearer token')
+    .option('--cert <file>', 'client certificate (PEM), as an alternative to a token')
+    .option('--key <file>', 'private key of the client certificate (PEM)')
+    .option('--ca <file>', 'CA certificate of the cluster (PEM)');
 }

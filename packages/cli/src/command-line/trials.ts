@@ -6,76 +6,84 @@ import type { BundleFlags } from '../commands/support-bundle.ts';
 import { collect, type Add } from './add.ts';
 import { viaApi } from './cluster.ts';
 
-/** What tries things out, and what finds out why they went wrong. */
+/** Registers the commands for testing, diagnosis and recovery. */
 export function addTrials(add: Add): void {
   const installed = () => import('../commands/installed.ts');
   const online = () => import('../commands/online.ts');
-  add<SelfTestFlags>('self-test', 'load every plugin and have a small cluster of each agree', async (context, flags) =>
-    (await installed()).selfTestInstalled(context, flags),
+  add<SelfTestFlags>(
+    'self-test',
+    'load every plugin and check that a small cluster of each reaches agreement',
+    async (context, flags) => (await installed()).selfTestInstalled(context, flags),
   )
-    .option('--mechanism <id>', 'only this one (may be repeated)', collect)
-    .option('--timeout <seconds>', 'for all together', '60')
-    .option('--generation <number>', 'another generation than the current one');
+    .option('--mechanism <id>', 'test only this mechanism (repeatable)', collect)
+    .option('--timeout <seconds>', 'timeout for the whole test', '60')
+    .option('--generation <number>', 'use this generation instead of the current one');
   add<RunFlags>(
     'run',
-    'a cluster in this process: propose values, print what each node decided',
+    'run a cluster in this process, propose values and print the decisions of each node',
     async (context, flags) => (await installed()).run(context, flags),
   )
-    .option('--mechanism <id>', 'which one', collect)
-    .option('--nodes <count>', 'how many (default: the smallest sensible cluster)')
-    .option('--propose <value>', 'may be repeated', collect)
+    .option('--mechanism <id>', 'mechanism to run', collect)
+    .option('--nodes <count>', 'number of nodes (default: the minimum for the mechanism)')
+    .option('--propose <value>', 'value to propose (repeatable)', collect)
     .option('--key <key>', 'propose the values under this key')
-    .option('--config <json>', 'keys over the defaults of the mechanism, as one JSON object')
-    .option('--timeout <seconds>', 'for each proposal', '30')
-    .option('--generation <number>', 'another generation than the current one');
-  add('explain <code>', 'what an error code means and what to do', async (context, _, [code]) =>
+    .option('--config <json>', 'overrides for the default configuration of the mechanism, as a JSON object')
+    .option('--timeout <seconds>', 'timeout for each proposal', '30')
+    .option('--generation <number>', 'use this generation instead of the current one');
+  add('explain <code>', 'show the cause and remedy of an error code', async (context, _, [code]) =>
     (await import('../commands/offline.ts')).explain(context, code!),
   );
   add<AuditFlags>(
     'audit <action> [data-dir]',
-    'verify: whether the audit log of a node is as it was written',
+    'verify: check the audit log of a node for tampering',
     async (context, flags, args) => (await online()).audit(context, flags, args),
   )
-    .option('--config <file>', 'configuration of the node, in place of its data folder')
-    .option('--head <number:hash>', 'an entry that was written down elsewhere, and must be there');
-  add<RecoverFlags>('recover', 'go on from one member, after the others are lost for good', async (context, flags) =>
-    (await online()).recover(context, flags),
+    .option('--config <file>', 'configuration file of the node, instead of its data directory')
+    .option('--head <number:hash>', 'an entry that you recorded earlier and that the log must contain');
+  add<RecoverFlags>(
+    'recover',
+    'restart a cluster from one member after its quorum is permanently lost',
+    async (context, flags) => (await online()).recover(context, flags),
   )
-    .option('--config <file>', 'configuration of the node that is left; its peers are the new members')
-    .option('--data-dir <dir>', 'where its data is, if it was started with this flag, as services are')
-    .option('--force-new-cluster', 'that the others will never come back')
+    .option('--config <file>', 'configuration file of the surviving node; its peers become the new members')
+    .option('--data-dir <dir>', 'data directory, if the node runs with --data-dir (services do)')
+    .option('--force-new-cluster', 'confirm that the lost members will never return')
     .addHelpText('after', RECOVER);
   add<ReplayFlags>(
     'replay [file-or-data-dir...]',
-    'ask the mechanism again what nodes asked it, tell the story, and check what it promises',
+    'replay recorded mechanism calls, print the trace and check the guarantees',
     async (context, flags, named) => (await online()).replay(context, flags, named),
   )
-    .option('--config <file>', 'configuration of the node, in place of its data folder')
-    .option('--epoch <number>', 'of a data folder (default: the newest that was recorded)')
-    .option('--incarnation <number>', 'which start of the mechanism in that epoch (default: the last)')
-    .option('--generation <number>', 'take the plugin of another generation than the current one')
-    .option('--save <file>', 'replay nothing: write the record as one file, to be replayed elsewhere')
+    .option('--config <file>', 'configuration file of the node, instead of its data directory')
+    .option('--epoch <number>', 'epoch to read from a data directory (default: the newest recorded)')
+    .option('--incarnation <number>', 'which start of the mechanism within the epoch to replay (default: the last)')
+    .option('--generation <number>', 'use the plugin of this generation instead of the current one')
+    .option('--save <file>', 'save the recording as one file, to replay elsewhere, instead of replaying it')
     .addHelpText('after', REPLAY);
   viaApi(
-    add<BundleFlags>('support-bundle', 'one readable file for whoever is to help', async (context, flags) =>
-      (await online()).supportBundle(context, flags),
-    ).option('--out <file>', 'where to'),
+    add<BundleFlags>(
+      'support-bundle',
+      'write diagnostic information to one JSON file for support',
+      async (context, flags) => (await online()).supportBundle(context, flags),
+    ).option('--out <file>', 'output file'),
   );
 }
 
 const RECOVER = `
-Stop the node first. Its copy of the log becomes the beginning of a later epoch, with the members that its configuration names now;
-what only the lost ones knew is gone. The other members then start with empty data folders and --join true.
+Stop the node first. Its copy of the log becomes the initial state of a later epoch, with the members that its
+configuration now lists. Decisions that only the lost members had are discarded. Then start the other members with
+empty data directories and --join true.
 
-Example:
+Examples:
   hypersync recover --config node.yaml --force-new-cluster
-  hypersync recover --config /etc/hypersync/a/node.yaml --data-dir /var/lib/hypersync-nodes/a --force-new-cluster    a service
+  hypersync recover --config /etc/hypersync/a/node.yaml --data-dir /var/lib/hypersync-nodes/a --force-new-cluster    # a service
 `;
 
 const REPLAY = `
-A node records only with record: true. A record holds keys and values of the cluster, and cannot be redacted.
+A node records calls only if its configuration has record: true. A recording contains keys and values of the cluster
+and cannot be redacted.
 
 Examples:
-  hypersync replay --save a.record /var/lib/hypersync-nodes/a    on the host of the node
-  hypersync replay a.record b.record                             wherever the same version of the plugin is installed
+  hypersync replay --save a.record /var/lib/hypersync-nodes/a    # on the host of the node
+  hypersync replay a.record b.record                             # on any host with the same plugin version
 `;

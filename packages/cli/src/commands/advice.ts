@@ -11,13 +11,14 @@ import {
 import { whole, wrongUsage, type Context } from '../context.ts';
 import { table, type Style } from '../report.ts';
 
-/** The same questions to two or more mechanisms. */
+/** Compares two or more mechanisms side by side. */
 export async function compare(
   { environment, report }: Context,
   flags: { readonly nodes?: string },
   ids: readonly string[],
 ): Promise<number> {
-  if (new Set(ids).size < 2) throw wrongUsage('Two different mechanisms at least: hypersync compare raft pbft.');
+  if (new Set(ids).size < 2)
+    throw wrongUsage('At least two different mechanisms are required, for example: hypersync compare raft pbft');
   const catalog = environment.catalog();
   const mechanisms = ids.map((id) => mechanismOf(catalog, id));
   const smallest = Math.max(...mechanisms.map(({ profile }) => profile.minNodes));
@@ -35,10 +36,10 @@ function comparisonText(ids: readonly string[], nodes: number, aspects: readonly
   ]);
   const better = ids.map((id, i) => {
     const strong = aspects.filter(({ values }) => values[i]?.best).map(({ title }) => title);
-    return strong.length === 0 ? `${id} is better in nothing here.` : `${id} is better in: ${strong.join(', ')}.`;
+    return strong.length === 0 ? `${id} is not the best in any aspect.` : `${id} is the best in: ${strong.join(', ')}.`;
   });
   const head = [`with ${nodes} nodes`, ...ids.map((id) => style.bold(id))];
-  return `${table([head, ...rows])}\n\n${better.join('\n')}\n(* better than another one here)`;
+  return `${table([head, ...rows])}\n\n${better.join('\n')}\n(* best value in this row)`;
 }
 
 export interface Needs {
@@ -52,7 +53,7 @@ export interface Needs {
   readonly tier?: string;
 }
 
-/** The mechanisms that do what is needed, the cheapest first, and what is in the way of the others. */
+/** Lists the mechanisms that meet the requirements, cheapest first, and why the others do not. */
 export async function recommendation({ environment, report }: Context, flags: Needs): Promise<number> {
   const amount = (text: string | undefined, flag: string): number | null =>
     text === undefined ? null : whole(text, flag, { most: 1e9 });
@@ -79,15 +80,15 @@ function recommendationText(mechanisms: readonly Judgement[], style: Style): str
   const [best, ...alternatives] = fit;
   const lines =
     best === undefined
-      ? ['No mechanism does all of that. Nearest first:']
+      ? ['No mechanism meets all of these requirements. The closest come first:']
       : [
           `${style.green(best.mechanism)}${tierWords(best)}`,
           ...best.reasons.map((reason) => `  ${reason}`),
-          ...(alternatives.length === 0 ? [] : ['', 'These would do, too:']),
+          ...(alternatives.length === 0 ? [] : ['', 'Also suitable:']),
           ...rowsOf(alternatives),
-          ...(others.length === 0 ? [] : ['', 'These would not:']),
+          ...(others.length === 0 ? [] : ['', 'Not suitable:']),
         ];
-  const next = best === undefined ? [] : ['', `More: hypersync info ${best.mechanism}`];
+  const next = best === undefined ? [] : ['', `For details, run: hypersync info ${best.mechanism}`];
   return [...lines, ...rowsOf(others), ...next].join('\n');
 }
 

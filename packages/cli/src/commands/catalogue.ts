@@ -11,7 +11,7 @@ import {
 import type { Context } from '../context.ts';
 import { table } from '../report.ts';
 
-/** What a tier has, installed here or not. */
+/** Lists the mechanisms of a tier, whether installed or not. */
 export async function listOfTier({ environment, report }: Context, name: string): Promise<number> {
   const tier = parseTier(name);
   const offered = environment.catalog().mechanisms.filter(({ firstTier }) => tierCovers(tier, firstTier));
@@ -29,7 +29,7 @@ export function nodeRange({ minNodes, maxNodes }: { readonly minNodes: number; r
   return `${minNodes}${maxNodes === 0 ? '+' : `-${maxNodes}`} nodes`;
 }
 
-/** One mechanism: what it promises and needs, and what can be set. */
+/** Shows a mechanism's guarantees, requirements and settings. */
 export async function info(context: Context, flags: { readonly tier?: string }, id: string): Promise<number> {
   const { environment, report } = context;
   const catalog = environment.catalog();
@@ -52,27 +52,27 @@ function factsText({ id, title, guarantee, weight, firstTier, capabilities, prof
   };
   return table([
     [title, `(${id}, ${weight})`],
-    ['promises', PROMISES[guarantee]],
-    ['survives', `${share[tolerates]} the members, which may ${faults === 'byzantine' ? 'crash or lie' : 'crash'}`],
+    ['guarantee', PROMISES[guarantee]],
+    ['tolerates', `${faults === 'byzantine' ? 'Byzantine' : 'crash'} faults in ${share[tolerates]} the members`],
     ['timing', timing],
     ['finality', finality],
     ['leader', leader ? 'one at a time' : 'none'],
-    ['votes', weights ? 'can have weights' : 'one each'],
+    ['votes', weights ? 'weighted' : 'one per member'],
     ['cluster', nodeRange(profile)],
-    ['a node needs', `${profile.cpuCores} cores, ${profile.memoryBytes / 2 ** 20} MiB, ${profile.networkMbps} Mbit/s`],
-    ['round trips', `up to ${profile.latencyMs} ms with the defaults`],
+    ['per node', `${profile.cpuCores} cores, ${profile.memoryBytes / 2 ** 20} MiB, ${profile.networkMbps} Mbit/s`],
+    ['round-trip time', `up to ${profile.latencyMs} ms with the defaults`],
     ['tier', `${tierName(firstTier)} and above`],
   ]);
 }
 
 function configText(config: Readonly<Record<string, unknown>>, tier: string): string {
   const rows = Object.entries(config).map(([key, value]) => [`  ${key}`, JSON.stringify(value)]);
-  return `protocol.config, with the defaults of ${tier}\n${table(rows)}`;
+  return `protocol.config defaults in tier ${tier}\n${table(rows)}`;
 }
 
-const nextSteps = (id: string): string => `Try it: hypersync run --mechanism ${id} --propose hello`;
+const nextSteps = (id: string): string => `To try it, run: hypersync run --mechanism ${id} --propose hello`;
 
-/** One tier, or all seven. */
+/** Shows one tier, or all of them. */
 export async function tierInfo({ environment, report }: Context, name: string | undefined): Promise<number> {
   const catalog = environment.catalog();
   const id = name === undefined ? null : parseTier(name);
@@ -93,9 +93,9 @@ function tierText({ title, audience, maxNodes, support, evidence, mechanisms }: 
     [title, audience],
     ['nodes', limitText(maxNodes)],
     ['mechanisms', `${mechanisms.length}: ${mechanisms.join(', ')}`],
-    ['each plugin needs', demanded.join(', ')],
+    ['plugins require', demanded.join(', ')],
     ['support', support],
-    ['install it', `hyper-install --tier ${title.includes(' ') ? `"${title}"` : title}`],
+    ['install with', `hyper-install --tier ${title.includes(' ') ? `"${title}"` : title}`],
   ]);
 }
 

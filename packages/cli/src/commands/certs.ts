@@ -18,8 +18,9 @@ export interface CertsFlags {
 }
 
 /**
- * Certificates, keys and a configuration for every node, certificates and keys for clients. In a folder that has an authority already, that one signs, and keys
- * and configurations that are there stay: so certificates are renewed, and a cluster grows.
+ * Generates certificates, keys and a configuration for each node, and certificates and keys for clients. If the
+ * directory already has a CA, that CA signs and existing signing keys and configurations are kept, so the same command
+ * renews certificates and adds nodes.
  */
 export async function certs(context: Context, flags: CertsFlags): Promise<number> {
   const wanted = wantedOf(context, flags);
@@ -36,26 +37,27 @@ export async function certs(context: Context, flags: CertsFlags): Promise<number
   return 0;
 }
 
-/** Whom there is something to be made for. */
+/** The nodes and clients to generate files for. */
 interface Wanted {
   readonly folder: string;
-  /** Of a cluster that is there already. */
+  /** Whether the directory already holds the CA of a cluster. */
   readonly hasAuthority: boolean;
   readonly members: readonly NewMember[];
   readonly clients: readonly ClientIdentity[];
-  /** Null where nobody named one. */
+  /** Null if `--mechanism` was not given. */
   readonly mechanism: string | null;
 }
 
-/** Throws HS-1002. */
+/**
+ * Parses the flags.
+ * @throws HS-1002 for invalid usage.
+ */
 function wantedOf({ environment }: Context, { out, nodes, clients: names, mechanism }: CertsFlags): Wanted {
   const folder = absolute(environment, out);
   const clients = clientsOf(names);
   const hasAuthority = existsSync(join(folder, 'ca.key'));
   if (nodes === undefined && (clients.length === 0 || !hasAuthority))
-    throw wrongUsage(
-      `--nodes says for whom. Without it there are only certificates for --clients, of a cluster whose ca.key is in ${folder}.`,
-    );
+    throw wrongUsage(`--nodes is required, unless you only add --clients to a cluster whose ca.key is in ${folder}.`);
   return {
     folder,
     hasAuthority,
@@ -72,7 +74,7 @@ interface Made {
   readonly kept: readonly string[];
 }
 
-/** Writes what is wanted; what is there for other members stays as it is. */
+/** Writes the requested files, and leaves those of other members unchanged. */
 function make(context: Context, wanted: Wanted): Made & { readonly mechanism: string } {
   const { folder, hasAuthority, members, clients } = wanted;
   const { clock, random, catalog } = context.environment;
@@ -95,7 +97,7 @@ function make(context: Context, wanted: Wanted): Made & { readonly mechanism: st
   };
 }
 
-/** What somebody tells the cluster once the newcomer runs. */
+/** Returns the command that adds a new node to the cluster once it is running. */
 function letIn(folder: string, { id, address }: NewMember): string {
   const publicKey = publicKeyOf(read(join(folder, id, 'signing.key')));
   return `hypersync members add ${id}=${address} --public-key ${publicKey}`;
@@ -103,26 +105,29 @@ function letIn(folder: string, { id, address }: NewMember): string {
 
 function textOf({ folder, configurations, clients, kept }: Made, invitations: readonly string[]): string {
   const forNodes = [
-    `${folder} has an authority (ca.key: keep it safe) and a folder for each node.`,
-    ...(kept.length === 0 ? [] : [`What was there stays as it is: ${kept.join(', ')}.`]),
-    'Copy each folder to its host and start the node there, or all of them here:',
+    `${folder} contains the CA (keep ca.key secret) and a directory for each node.`,
+    ...(kept.length === 0 ? [] : [`These existing files were kept: ${kept.join(', ')}.`]),
+    'Copy each directory to its host and start the node there, or start all of them here:',
     ...configurations.map((path) => `  hypersync serve --config ${quoted(path)}`),
     ...(invitations.length === 0
       ? []
-      : ['Then, where a member runs, let in who is new:', ...invitations.map(indented)]),
+      : ['Then add the new nodes, on the host of an existing member:', ...invitations.map(indented)]),
   ];
   return [
     ...(configurations.length === 0 ? [] : forNodes),
     ...(clients.length === 0
       ? []
-      : ['For applications: ca.crt, client.crt and client.key in', ...clients.map(indented)]),
+      : ['Client credentials (ca.crt, client.crt and client.key) are in:', ...clients.map(indented)]),
   ].join('\n');
 }
 
 const quoted = (path: string): string => (/^[\w./-]+$/.test(path) ? path : JSON.stringify(path));
 const indented = (line: string): string => `  ${line}`;
 
-/** `name=role,name=role`. Throws HS-1002. */
+/**
+ * Parses `name=role,name=role`.
+ * @throws HS-1002 if it is malformed.
+ */
 function clientsOf(text: string | undefined): readonly ClientIdentity[] {
   if (text === undefined) return [];
   const clients = text.split(',').map((part): ClientIdentity => {
@@ -130,35 +135,40 @@ function clientsOf(text: string | undefined): readonly ClientIdentity[] {
     const role = ROLES.find((one) => one === word);
     if (role !== undefined && !/^\.+$/.test(name)) return { name, role };
     throw wrongUsage(
-      `--clients: ${JSON.stringify(part.slice(0, 80))} is not name=role.`,
-      `For example: --clients shop=write,grafana=read. Roles are ${ROLES.join(', ')}; names are of a-z 0-9 . _ -`,
+      `--clients: ${JSON.stringify(part.slice(0, 80))} is not of the form name=role.`,
+      `For example: --clients shop=write,grafana=read. Roles are ${ROLES.join(', ')}. Names may contain a-z 0-9 . _ -`,
     );
   });
-  if (new Set(clients.map(({ name }) => name)).size < clients.length) throw wrongUsage('--clients has a name twice.');
+  if (new Set(clients.map(({ name }) => name)).size < clients.length)
+    throw wrongUsage('--clients contains a duplicate name.');
   return clients;
 }
 
-/** `a=host:port,b=host:port`. Throws HS-1002. */
+/**
+ * Parses `a=host:port,b=host:port`.
+ * @throws HS-1002 if it is malformed.
+ */
 function membersOf(text: string, folder: string): readonly NewMember[] {
   const members = text.split(',').map((part): NewMember => {
     const [, id = '', address = ''] =
       /^([a-z0-9._-]{1,64})=((?:\[[0-9A-Fa-f:.]+\]|[^\s:[\]]+):\d{1,5})$/.exec(part.trim()) ?? [];
     if (id === '' || /^\.+$/.test(id))
       throw wrongUsage(
-        `--nodes: ${JSON.stringify(part.slice(0, 80))} is not name=host:port.`,
-        'For example: --nodes a=127.0.0.1:7001,b=127.0.0.1:7002,c=127.0.0.1:7003. Names are of a-z 0-9 . _ -',
+        `--nodes: ${JSON.stringify(part.slice(0, 80))} is not of the form name=host:port.`,
+        'For example: --nodes a=127.0.0.1:7001,b=127.0.0.1:7002,c=127.0.0.1:7003. Names may contain a-z 0-9 . _ -',
       );
     const key = join(folder, id, 'signing.key');
     const signingKey = existsSync(key) ? read(key) : null;
     return { id, address, ...servicesBeside(address), signingKey, joins: existsSync(join(folder, 'ca.key')) };
   });
-  if (new Set(members.map(({ id }) => id)).size < members.length) throw wrongUsage('--nodes has a name twice.');
+  if (new Set(members.map(({ id }) => id)).size < members.length)
+    throw wrongUsage('--nodes contains a duplicate name.');
   if (new Set(members.map(({ address }) => address)).size < members.length)
-    throw wrongUsage('--nodes has an address twice.');
+    throw wrongUsage('--nodes contains a duplicate address.');
   return members;
 }
 
-/** Clients a hundred above the port for peers; a thousand above it the API, for this machine only. */
+/** Derives the service addresses: clients on the peer port + 100, and the API on loopback at the peer port + 1000. */
 function servicesBeside(address: string): Pick<NewMember, 'clientAddress' | 'apiAddress'> {
   const port = Number(address.slice(address.lastIndexOf(':') + 1));
   if (port > 64_000) return { clientAddress: null, apiAddress: null };
@@ -167,7 +177,11 @@ function servicesBeside(address: string): Pick<NewMember, 'clientAddress' | 'api
 
 const read = (path: string): string => Buffer.from(readBytes(path, LIMITS.keyFileBytes)).toString();
 
-/** Certificates are replaced; keys and configurations that are there are not: others rely on them. Returns the latter. */
+/**
+ * Writes the files. Certificates and their TLS keys are replaced. Existing signing keys, the CA key and configurations
+ * are kept, because other nodes depend on them.
+ * @returns The configurations that were kept.
+ */
 export function writeFiles(folder: string, files: ReadonlyMap<string, ClusterFile>): readonly string[] {
   const kept: string[] = [];
   try {

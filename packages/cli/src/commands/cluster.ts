@@ -2,7 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { objectOf, wrongUsage, type Context } from '../context.ts';
 import { remotesOf, type NodeFlags } from '../endpoints.ts';
 import type { Remote } from '../remote.ts';
-import { plain, table } from '../report.ts';
+import { moreFailures, plain, quotedList, table } from '../report.ts';
 
 interface Member {
   readonly id: string;
@@ -28,7 +28,7 @@ export interface MembersFlags extends NodeFlags {
   readonly allowWeaker?: boolean;
 }
 
-/** Lists who takes part; `add name=host:port` and `remove name` change it, by the cluster's next epoch. */
+/** Lists the members. `add name=host:port` and `remove name` change them by starting a new epoch. */
 export async function members(context: Context, flags: MembersFlags, args: readonly string[]): Promise<number> {
   const remotes = remotesOf(context, flags);
   const remote = remotes[0]!;
@@ -41,10 +41,10 @@ export async function members(context: Context, flags: MembersFlags, args: reado
     return 0;
   }
   if (more !== undefined || who === undefined || !['add', 'remove'].includes(action))
-    throw wrongUsage('members, members add name=host:port, or members remove name.');
+    throw wrongUsage('The command must be one of: members, members add name=host:port, members remove name.');
   const known = present.members.map(({ id, weight }) => ({ id, weight, address: '' }));
   const next = action === 'add' ? [...known, newMember(who, flags, present)] : known.filter(({ id }) => id !== who);
-  if (next.length === known.length) throw wrongUsage(`There is no member ${JSON.stringify(who)}.`);
+  if (next.length === known.length) throw wrongUsage(`Node ${JSON.stringify(who)} is not a member.`);
   const { mechanism } = await remote.ask<{ readonly mechanism: string }>('GET', '/v1/cluster/mechanism');
   const target = { mechanism, members: next, fromEpoch: present.epoch };
   return moveTo(context, remotes, flags.allowWeaker === true ? { ...target, allowWeaker: true } : target);
@@ -52,13 +52,14 @@ export async function members(context: Context, flags: MembersFlags, args: reado
 
 function newMember(text: string, { publicKey, weight }: MembersFlags, { members: all, haveKeys }: Members): object {
   const [, id, address] = /^([a-z0-9._-]{1,64})=(\S+:\d{1,5})$/.exec(text) ?? [];
-  if (id === undefined || address === undefined) throw wrongUsage(`${JSON.stringify(text)} is not name=host:port.`);
-  if (all.some((member) => member.id === id)) throw wrongUsage(`${id} is a member already.`);
-  // One without would end the certificates of epochs, and the way to mechanisms that sign.
+  if (id === undefined || address === undefined)
+    throw wrongUsage(`${JSON.stringify(text)} is not of the form name=host:port.`);
+  if (all.some((member) => member.id === id)) throw wrongUsage(`Node "${id}" is already a member.`);
+  // A member without a key would disable epoch certificates and block migration to mechanisms that sign.
   if (haveKeys && publicKey === undefined)
     throw wrongUsage(
-      `All members have public keys, and ${id} needs one, too: --public-key.`,
-      `Its node.yaml has the key among the peers, as public_key of ${id}; hypersync certs prints the whole command.`,
+      `Node "${id}" needs --public-key, because all current members have public keys.`,
+      `The key is the public_key of node "${id}" in the peers list of its node.yaml. hypersync certs prints the complete command.`,
     );
   return {
     id,
@@ -72,12 +73,15 @@ function membersText({ epoch, members: all, mayStillFail }: Members): string {
   const rows = all.map(({ id, weight, peer }) => [
     id,
     String(weight),
-    peer === null ? 'answers this' : peer.connected ? 'connected' : `away: ${peer.problem ?? 'never seen'}`,
+    peer === null ? 'this node' : peer.connected ? 'connected' : `unreachable: ${peer.problem ?? 'never connected'}`,
     peer?.roundTripMicros == null ? '' : `${(peer.roundTripMicros / 1000).toFixed(1)} ms`,
     peer?.phi == null ? '' : peer.phi.toFixed(1),
   ]);
-  const head = ['member', 'votes', 'state', 'round trip', 'suspicion'];
-  const spare = mayStillFail < 0 ? 'Too many are away: nothing is decided.' : `${mayStillFail} more may fail.`;
+  const head = ['member', 'weight', 'state', 'round trip', 'suspicion'];
+  const spare =
+    mayStillFail < 0
+      ? 'The cluster has lost its quorum and makes no decisions.'
+      : `The cluster tolerates ${moreFailures(mayStillFail)}.`;
   return `${table([head, ...rows].map((row) => row.map(plain)))}\n\nEpoch ${epoch}. ${spare}`;
 }
 
@@ -99,8 +103,9 @@ interface Plan {
 }
 
 /**
- * `plan` changes nothing, `start` moves the running cluster, `status` says how far it is, `verify` whether all members began alike, `cancel`
- * gives it up while that is possible.
+ * Runs a migration subcommand. `plan` is a dry run, `start` migrates the running cluster, `status` shows progress,
+ * `verify` checks that all members started the epoch with the same state, and `cancel` aborts while that is still
+ * possible.
  */
 export async function migrate(context: Context, flags: MigrateFlags, action: string): Promise<number> {
   const remotes = remotesOf(context, flags);
@@ -108,8 +113,9 @@ export async function migrate(context: Context, flags: MigrateFlags, action: str
   if (action === 'status') return migrationStatus(context, remote);
   if (action === 'verify') return verifyMigration(context, remote);
   if (action === 'cancel') return cancelMigration(context, remote);
-  if (action !== 'plan' && action !== 'start') throw wrongUsage('migrate plan, start, status, verify or cancel.');
-  if (flags.to === undefined) throw wrongUsage('To which mechanism? --to says.');
+  if (action !== 'plan' && action !== 'start')
+    throw wrongUsage('The action of migrate must be plan, start, status, verify or cancel.');
+  if (flags.to === undefined) throw wrongUsage('The target mechanism is missing. Pass it with --to.');
   const target = wantedOf(flags.to, flags);
   if (action === 'start')
     return moveTo(context, remotes, { ...target, ...(flags.allowWeaker === true ? { allowWeaker: true } : {}) });
@@ -125,12 +131,12 @@ interface Migrated {
   readonly effect: string;
 }
 
-/** The cluster works on meanwhile; the answer comes when the nodes that were asked are in the next epoch. */
+/** Starts a migration while the cluster keeps serving. Resolves when the contacted nodes are in the next epoch. */
 async function moveTo({ report }: Context, remotes: readonly Remote[], target: object): Promise<number> {
-  report.note('Every member is asked; then the epoch ends and the next one begins');
+  report.note('Checking that every member is ready, then switching to the next epoch.');
   const asked = remotes.map((remote) => remote.ask<Migrated>('POST', '/v1/cluster/migration', target));
   const { epoch, mechanism, effect } = (await Promise.all(asked))[0]!;
-  const words = effect === 'unchanged' ? 'The cluster was there already' : 'Done';
+  const words = effect === 'unchanged' ? 'The cluster already matches the target' : 'The migration is complete';
   report.result(
     { schemaVersion: 1, kind: 'migrated', epoch, mechanism, effect },
     `${words}: ${mechanism}, epoch ${epoch}.`,
@@ -157,10 +163,10 @@ async function verifyMigration({ report }: Context, remote: Remote): Promise<num
   const [other, silent] = [saying(false), saying(null)];
   const words =
     other.length > 0
-      ? `${other.join(', ')} began with another state. That is right only between two epochs of quorum.`
+      ? `These members started with a different state: ${quotedList(other)}. That is expected only between two epochs of the quorum mechanism.`
       : silent.length > 0
-        ? `Nobody began otherwise; ${silent.join(', ')} did not say yet.`
-        : 'Every member began with the same state.';
+        ? `No member reported a different state, but these have not reported yet: ${quotedList(silent)}.`
+        : 'Every member started with the same state.';
   report.result(
     { schemaVersion: 1, kind: 'migration', ...found },
     `Epoch ${found.epoch} of ${found.mechanism}: ${words}${signedBy(found)}`,
@@ -170,15 +176,15 @@ async function verifyMigration({ report }: Context, remote: Remote): Promise<num
 
 function signedBy({ certificate }: Progress): string {
   if (certificate === null) return '';
-  const names = certificate.signatures.map(({ member }) => member).join(', ');
-  return ` Signed by ${names}: ${certificate.confidence} confidence.`;
+  const names = quotedList(certificate.signatures.map(({ member }) => member));
+  return ` The epoch certificate is signed by ${names} (${certificate.confidence} confidence).`;
 }
 
 async function cancelMigration({ report }: Context, remote: Remote): Promise<number> {
   const { cancelled } = await remote.ask<{ readonly cancelled: boolean }>('POST', '/v1/cluster/migration/cancel');
   const words = cancelled
-    ? 'The migration is given up; nothing has changed.'
-    : 'There is nothing to give up at this node: no migration, or one whose epoch ends already. The way back is another migration.';
+    ? 'The migration was canceled. Nothing has changed.'
+    : 'Nothing was canceled: this node has no migration in progress, or its epoch is already ending. To revert, start another migration.';
   report.result({ schemaVersion: 1, kind: 'migration-cancelled', cancelled }, words);
   return 0;
 }
@@ -186,11 +192,11 @@ async function cancelMigration({ report }: Context, remote: Remote): Promise<num
 async function migrationStatus({ report }: Context, remote: Remote): Promise<number> {
   const found = await remote.ask<Progress>('GET', '/v1/cluster/migration');
   const { phase, epoch, mechanism, behind } = found;
-  const late = behind.length === 0 ? '' : `; on their way into it: ${behind.join(', ')}`;
-  // `draining` is also a cluster that has just begun, and a node that has just started.
+  const late = behind.length === 0 ? '' : `; members still entering it: ${quotedList(behind)}`;
+  // `draining` also occurs just after a cluster forms or a node starts.
   const words =
-    { idle: 'No migration is under way', draining: 'Not every member has said yet that it is here' }[phase] ??
-    `The migration is ${phase}`;
+    { idle: 'No migration is in progress', draining: 'Not every member has confirmed the current epoch yet' }[phase] ??
+    `The migration is in the ${phase} phase`;
   report.result(
     { schemaVersion: 1, kind: 'migration', ...found },
     `${words}. Epoch ${epoch} runs ${mechanism}${late}.`,
@@ -199,14 +205,16 @@ async function migrationStatus({ report }: Context, remote: Remote): Promise<num
 }
 
 function planText({ from, to, kind, losses, askers, problems, possible, reason }: Plan): string {
-  const notReady = Object.entries(problems).map(([member, why]) => `  ${member} ${why}`);
+  const notReady = Object.entries(problems).map(([member, why]) => `  node "${member}" ${why}`);
   return [
     `${from.mechanism} (epoch ${from.epoch}) -> ${to.mechanism} (epoch ${to.epoch}): ${possible ? 'possible' : `not possible: ${reason}`}`,
-    ...(kind === 'consent' ? [`Given up: ${losses.join('; ')}. That needs --allow-weaker.`] : []),
-    ...(notReady.length === 0 ? ['Every member is ready.'] : ['Not ready:', ...notReady]),
+    ...(kind === 'consent'
+      ? [`This migration requires --allow-weaker because of these losses: ${losses.join('; ')}.`]
+      : []),
+    ...(notReady.length === 0 ? ['Every member is ready.'] : ['These members are not ready:', ...notReady]),
     ...(possible
       ? [
-          `Do it: hypersync migrate start --to ${to.mechanism}${kind === 'consent' ? ' --allow-weaker' : ''}`,
+          `To migrate, run: hypersync migrate start --to ${to.mechanism}${kind === 'consent' ? ' --allow-weaker' : ''}`,
           ...toWhom(askers),
         ]
       : []),
@@ -214,15 +222,18 @@ function planText({ from, to, kind, losses, askers, problems, possible, reason }
 }
 
 function toWhom(askers: number): readonly string[] {
-  const why = 'Its members may lie, so none believes another that you want this';
-  return askers === 1 ? [] : [`${why}: name at least ${askers} of them with --api, with commas between them.`];
+  const why = 'Byzantine members do not trust relayed migration requests';
+  return askers === 1 ? [] : [`${why}. Pass at least ${askers} of them to --api, separated by commas.`];
 }
 
 export interface SelectFlags extends NodeFlags {
   readonly protocolConfig?: string;
 }
 
-/** For a cluster that has not formed: what it is to begin with. A live one answers with the migration that leads there. */
+/**
+ * Selects the initial mechanism of a cluster that has not formed. A running cluster responds with the equivalent
+ * migration command.
+ */
 export async function select(context: Context, flags: SelectFlags, mechanism: string): Promise<number> {
   const wanted = wantedOf(mechanism, flags);
   const selected: { readonly api: string; readonly effect: string }[] = [];
@@ -231,11 +242,13 @@ export async function select(context: Context, flags: SelectFlags, mechanism: st
     selected.push({ api: remote.address, effect });
   }
   const lines = selected.map(({ api, effect }) =>
-    effect === 'unchanged' ? `${api} runs ${mechanism} already.` : `${api} begins with ${mechanism}.`,
+    effect === 'unchanged'
+      ? `The node at ${api} already runs ${mechanism}.`
+      : `The node at ${api} will start with ${mechanism}.`,
   );
   context.report.result({ schemaVersion: 1, kind: 'selection', mechanism, nodes: selected }, lines.join('\n'));
   if (selected.some(({ effect }) => effect === 'at-forming'))
-    context.report.note('Every member has to be told the same: --api takes several, with commas between them.');
+    context.report.note('Select the same mechanism on every member. --api accepts several URLs, separated by commas.');
   return 0;
 }
 

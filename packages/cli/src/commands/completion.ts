@@ -1,21 +1,22 @@
 import { wrongUsage, type Context } from '../context.ts';
 
-/** A command as a shell completes it. */
+/** Completion data for one command. */
 export interface CommandWords {
   readonly name: string;
   readonly summary: string;
-  /** With their dashes. */
+  /** Long flags, including the dashes. */
   readonly flags: readonly string[];
-  /** Whether it takes the id of a mechanism. */
+  /** Whether it takes a mechanism ID. */
   readonly takesMechanism: boolean;
 }
 
-/** What a shell evaluates to complete commands, flags and mechanisms. */
+/** Prints a shell script that completes commands, flags and mechanisms. */
 export async function completion(context: Context, commands: readonly CommandWords[], shell: string): Promise<number> {
   const { environment, report } = context;
   const mechanisms = environment.catalog().mechanisms.map(({ id }) => id);
   const make = { bash, zsh: (...args: Parameters<typeof bash>) => `${ZSH}${bash(...args)}`, fish }[shell];
-  if (make === undefined) throw wrongUsage(`${JSON.stringify(shell.slice(0, 40))}: bash, zsh or fish.`);
+  if (make === undefined)
+    throw wrongUsage(`The shell ${JSON.stringify(shell.slice(0, 40))} is not supported. Use bash, zsh or fish.`);
   const script = make(commands, mechanisms);
   report.result({ schemaVersion: 1, kind: 'completion', shell, script }, script);
   return 0;

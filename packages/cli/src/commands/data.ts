@@ -12,7 +12,8 @@ export interface ProposeFlags extends NodeFlags {
 
 /** Writes a value and waits until the cluster has agreed on it. `-` reads it from standard input. */
 export async function propose(context: Context, flags: ProposeFlags, [key, value]: readonly string[]): Promise<number> {
-  if (key === undefined || value === undefined) throw wrongUsage('A key and a value: hypersync propose color blue.');
+  if (key === undefined || value === undefined)
+    throw wrongUsage('A key and a value are required, for example: hypersync propose color blue');
   const { expected } = flags;
   const { stdin } = context.environment;
   const timeoutMs = 1000 * whole(flags.timeout, '--timeout');
@@ -25,14 +26,14 @@ export async function propose(context: Context, flags: ProposeFlags, [key, value
   if (!success)
     throw new HyperSyncError(
       codes.operationRejected,
-      `${JSON.stringify(key)} holds something else than --expected says.`,
+      `Key ${JSON.stringify(key)} does not hold the --expected value.`,
       {
-        hint: 'hypersync read shows what. Nothing was changed.',
+        hint: 'Nothing was changed. Run hypersync read to see the current value.',
       },
     );
   const certificate = Buffer.from(written.certificate).toString('base64');
   const body = { schemaVersion: 1, kind: 'proposal', key, position, certificate, node } as const;
-  context.report.result(body, `decided: ${plain(key)} = ${value === '-' ? 'what was read' : plain(value)}`);
+  context.report.result(body, `decided: ${plain(key)} = ${value === '-' ? '(standard input)' : plain(value)}`);
   return 0;
 }
 
@@ -41,7 +42,7 @@ export interface ReadFlags extends NodeFlags {
   readonly timeout: string;
 }
 
-/** What a key holds; several values where writes were concurrent. */
+/** Prints the value of a key, or several values if concurrent writes left siblings. */
 export async function read(context: Context, flags: ReadFlags, key: string): Promise<number> {
   const { level } = flags;
   const options = { timeoutMs: 1000 * whole(flags.timeout, '--timeout'), ...(level === undefined ? {} : { level }) };
@@ -52,11 +53,11 @@ export async function read(context: Context, flags: ReadFlags, key: string): Pro
     { schemaVersion: 1, kind: 'reading', key, values, position, node },
     values.map(plain).join('\n'),
   );
-  if (values.length === 0) context.report.note(`${plain(key)} holds nothing.`);
+  if (values.length === 0) context.report.note(`Key "${plain(key)}" has no value.`);
   return 0;
 }
 
-/** Decisions and events as they come, until the process is told to stop. */
+/** Streams decisions and events until the process is interrupted. */
 export async function watch(context: Context, flags: NodeFlags): Promise<number> {
   const client = clientOf(context, flags);
   const { interrupted } = context.environment;
@@ -69,12 +70,12 @@ export async function watch(context: Context, flags: NodeFlags): Promise<number>
         const { key, position, proposer, applied } = item;
         const value = item.value === null ? null : asText(item.value);
         const body = { schemaVersion: 1, kind: 'decision', key, value, position, proposer, applied } as const;
-        const what = value === null ? 'taken away' : plain(value);
-        const words = key === '' ? what : `${plain(key)} ${value === null ? 'is' : '='} ${what}`;
-        report.item(body, applied ? words : report.style.dim(`${words}: changed nothing`));
+        const what = value === null ? 'deleted' : plain(value);
+        const words = key === '' ? what : `${plain(key)} ${value === null ? 'was' : '='} ${what}`;
+        report.item(body, applied ? words : report.style.dim(`${words} (not applied)`));
       } else if (item.type === 'gap') {
         const { epoch, index } = item.next;
-        const text = `Decisions are missing here; it goes on with epoch ${epoch}, decision ${index}`;
+        const text = `Some decisions were missed. The watch continues at epoch ${epoch}, decision ${index}.`;
         const event = { id: 'watch.gap', level: 'warn', text, facts: { epoch, index } };
         report.item({ schemaVersion: 1, kind: 'event', event }, report.style.yellow(text));
       } else {
@@ -91,5 +92,5 @@ export async function watch(context: Context, flags: NodeFlags): Promise<number>
   }
 }
 
-/** Bytes that are no text show as U+FFFD. */
+/** Decodes UTF-8, with U+FFFD for invalid bytes. */
 const asText = (bytes: Uint8Array): string => Buffer.from(bytes).toString();

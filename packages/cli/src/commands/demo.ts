@@ -21,17 +21,17 @@ export interface DemoFlags {
 interface DemoNode {
   readonly id: string;
   readonly pid: number;
-  /** Address of its REST API. */
+  /** URL of its REST API. */
   readonly api: string;
 }
 
-/** Of `serve`, as JSON. */
+/** The first line that `serve --output json` prints. */
 interface FirstWords {
   readonly api?: string;
   readonly error?: { readonly code: ErrorCode; readonly message: string; readonly hint: string };
 }
 
-/** A cluster of real processes on this machine, until it is interrupted. Nothing of it stays. */
+/** Runs a cluster of real processes on this machine until interrupted, then deletes its files. */
 export async function demo(context: Context, flags: DemoFlags): Promise<number> {
   const { environment, report } = context;
   const count = whole(flags.nodes, '--nodes', { most: 16 });
@@ -41,7 +41,7 @@ export async function demo(context: Context, flags: DemoFlags): Promise<number> 
   try {
     const members = await writeCluster(context, { folder, count, mechanism });
     const ids = members.map(({ id }) => id);
-    report.note(`Starting ${count} nodes with ${mechanism}: a process each, mutual TLS between them`);
+    report.note(`Starting ${count} nodes with ${mechanism}, each in its own process, connected by mutual TLS.`);
     for (const id of ids) processes.push(startNode(context, join(folder, id, 'node.yaml')));
     const nodes = await Promise.all(processes.map((process, i) => ready(process, ids[i]!)));
     const value = await firstDecision(nodes[0]!.api);
@@ -62,7 +62,7 @@ export async function demo(context: Context, flags: DemoFlags): Promise<number> 
   }
 }
 
-/** What was asked for, or the strongest of what is installed. */
+/** Returns the requested mechanism, or else the installed one with the strongest guarantee. */
 function chooseMechanism(context: Context, wanted: string | undefined, nodes: number): Promise<string> {
   return withInstallation(context, undefined, async (host) => {
     if (wanted !== undefined) return host.plugin(wanted).id;
@@ -97,17 +97,20 @@ function startNode({ environment, root }: Context, configuration: string): Child
   return spawn(interpreter, [...program, ...flags], { stdio: ['ignore', 'pipe', 'pipe'] });
 }
 
-/** Resolves with its first line, which it prints once it runs. Throws what keeps it from that; HS-2020 when it ends without a word. */
+/**
+ * Waits for the line that a node prints once it runs.
+ * @throws The node's startup error, or HS-2020 if it exits without output.
+ */
 async function ready(process: ChildProcess, id: string): Promise<DemoNode> {
   let said = '';
   process.stderr?.setEncoding('utf8').on('data', (text: string) => (said = (said + text).slice(-2000)));
   const ended = once(process, 'close').then(([code]) => {
-    throw new HyperSyncError(codes.nodeNotRunning, `${id} ended with ${code}:\n${said}`);
+    throw new HyperSyncError(codes.nodeNotRunning, `Node "${id}" exited with code ${code}:\n${said}`);
   });
   const lines = createInterface({ input: process.stdout! });
   const [line] = await Promise.race([once(lines, 'line') as Promise<[string]>, ended]);
   const { api = '', error } = JSON.parse(line) as FirstWords;
-  if (error !== undefined) throw new HyperSyncError(error.code, `${id}: ${error.message}`, { hint: error.hint });
+  if (error !== undefined) throw new HyperSyncError(error.code, `Node "${id}": ${error.message}`, { hint: error.hint });
   return { id, pid: process.pid ?? 0, api };
 }
 
@@ -121,7 +124,7 @@ async function firstDecision(api: string): Promise<string> {
   if (answer.ok && value !== undefined) return value;
   throw new HyperSyncError(
     codes.requestTimeout,
-    `The cluster runs, but decided nothing: ${code ?? answer.status} ${detail ?? ''}`,
+    `The cluster started, but its first proposal failed: ${code ?? answer.status} ${detail ?? ''}`,
   );
 }
 
@@ -129,7 +132,7 @@ interface Shown {
   readonly mechanism: string;
   readonly folder: string;
   readonly nodes: readonly DemoNode[];
-  /** For programs: where they find the cluster, and what lets them in. */
+  /** Client addresses and the directory with client credentials, for applications. */
   readonly client: { readonly addresses: readonly string[]; readonly folder: string };
   readonly value: string;
 }
@@ -138,7 +141,7 @@ function demoText({ root }: Context, { mechanism, folder, nodes, client, value }
   const launcher = `${root}/bin/hypersync`;
   const hypersync = root !== null && existsSync(launcher) ? launcher : 'hypersync';
   return [
-    `${nodes.length} nodes agree with ${mechanism}. The first decision: hello = ${value}`,
+    `${nodes.length} nodes are running ${mechanism}. First decision: hello = ${value}`,
     '',
     table(nodes.map(({ id, pid, api }) => [`  ${id}`, `process ${pid}`, `dashboard ${api}`])),
     '',
@@ -147,12 +150,12 @@ function demoText({ root }: Context, { mechanism, folder, nodes, client, value }
     `  ${hypersync} status`,
     `  ${hypersync} propose color blue`,
     `  ${hypersync} read color`,
-    ...(nodes.length > 2 ? [`  kill -9 ${nodes.at(-1)?.pid}    # the others go on`] : []),
+    ...(nodes.length > 2 ? [`  kill -9 ${nodes.at(-1)?.pid}    # the other nodes keep running`] : []),
     '',
-    'For a program of yours:',
+    'Client address and credentials for your own program:',
     `  ${client.addresses[0]} ${client.folder}`,
     '',
-    'Ctrl-C ends it and leaves nothing behind.',
+    'Press Ctrl-C to stop the cluster and delete its files.',
   ].join('\n');
 }
 

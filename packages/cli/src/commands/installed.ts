@@ -10,7 +10,10 @@ export interface SelfTestFlags {
   readonly generation?: string;
 }
 
-/** Also what the installer starts after it has switched; its exit code decides whether the generation stays. */
+/**
+ * Runs the self-test. The installer runs it after switching generations, and keeps the new one only if the exit code is
+ * 0.
+ */
 export function selfTestInstalled(context: Context, flags: SelfTestFlags): Promise<number> {
   const { report } = context;
   return withInstallation(context, flags.generation, async (host) => {
@@ -36,7 +39,7 @@ function lineOf({ mechanism, version, guarantee, nodes, ok, decided, ms, error }
 function verdict({ ok, mechanisms, generation, tier, ms }: SelfTestResult): string {
   const good = mechanisms.filter((result) => result.ok).length;
   const word = ok ? 'passed' : 'FAILED';
-  return `self-test ${word}: ${good} of ${mechanisms.length} mechanisms of generation ${generation} (${tier}) agreed, ${ms} ms`;
+  return `self-test ${word}: ${good} of ${mechanisms.length} mechanisms of generation ${generation} (${tier}) reached agreement in ${ms} ms`;
 }
 
 export interface RunFlags {
@@ -49,11 +52,12 @@ export interface RunFlags {
   readonly generation?: string;
 }
 
-/** A cluster in this process, for as long as it takes to decide what was proposed. */
+/** Runs an in-process cluster until the proposed values are decided. */
 export function run(context: Context, flags: RunFlags): Promise<number> {
   const { report, environment } = context;
   const [mechanism, second] = flags.mechanism ?? [];
-  if (mechanism === undefined || second !== undefined) throw wrongUsage('run needs one --mechanism.');
+  if (mechanism === undefined || second !== undefined)
+    throw wrongUsage('The run command requires exactly one --mechanism.');
   const config = flags.config === undefined ? {} : objectOf(flags.config, '--config');
   return withInstallation(context, flags.generation, async (host) => {
     const plugin = host.plugin(mechanism);

@@ -3,7 +3,7 @@ import { withInstallation } from '../installation.ts';
 import { table } from '../report.ts';
 import { nodeRange } from './catalogue.ts';
 
-/** What the current generation holds. */
+/** Lists the mechanisms of the current generation. */
 export function listInstalled(context: Context, flags: { readonly generation?: string }): Promise<number> {
   return withInstallation(context, flags.generation, async (host) => {
     const { generation, tier, runtimeVersion: runtime, mechanisms } = host;

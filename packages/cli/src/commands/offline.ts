@@ -1,4 +1,7 @@
-/** @file What needs no node and no installation, loaded as one: each file more costs a start, and an installation a flush. */
+/**
+ * @file Commands that need no node or installation, bundled as one chunk: each extra file slows startup and costs the
+ * installer an fsync.
+ */
 export { compare, recommendation } from './advice.ts';
 export { info, listOfTier, tierInfo } from './catalogue.ts';
 export { certs } from './certs.ts';

@@ -1,4 +1,4 @@
-/** @file What works with a node or with what it left behind, loaded as one. */
+/** @file Commands that work with a node or its data directory, bundled as one chunk. */
 export { members, migrate, select } from './cluster.ts';
 export { propose, read, watch } from './data.ts';
 export { demo } from './demo.ts';

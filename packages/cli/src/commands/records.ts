@@ -7,30 +7,29 @@ export interface RecordFlags {
   readonly config?: string;
 }
 
-/** The folder that was named, or that of the node on this host. */
+/** Returns the given path, or else the data directory of the node configured on this host. */
 export function folderOf(context: Context, flags: RecordFlags, folder: string | undefined): string {
   if (folder !== undefined) return absolute(context.environment, folder);
   const configuration = ownNode(context, flags);
   if (configuration !== null) return dataDirOf(context, configuration);
-  throw wrongUsage('Whose? Name the data folder of a node, or its configuration with --config.');
+  throw wrongUsage('No node was specified. Pass its data directory, or its configuration file with --config.');
 }
 
 export interface AuditFlags extends RecordFlags {
   readonly head?: string;
 }
 
-/** Reads the whole audit log of a node; fails where an entry was changed, removed or added. */
+/** Verifies a node's whole audit log. Fails if an entry was changed, removed or inserted. */
 export async function audit(context: Context, flags: AuditFlags, [action, folder]: readonly string[]): Promise<number> {
-  if (action !== 'verify') throw wrongUsage('audit verify is all that can be done with it.');
+  if (action !== 'verify') throw wrongUsage('The action of audit must be verify.');
   const directory = `${folderOf(context, flags, folder)}/audit`;
   const known = headOf(flags.head);
   const summary = await verifyAudit(directory, known === undefined ? {} : { known });
   const { entries, first, head, from, to, decisions, torn } = summary;
-  const cut = torn === 0 ? '' : `\nA crash tore ${torn} lines; nothing had been said of them.`;
+  const cut = torn === 0 ? '' : `\n${torn} lines were left incomplete by a crash; they had not been acknowledged.`;
   const absent =
-    first <= 1 ? '' : `\nEntries 1 to ${first - 1} are not here: unless they were archived, somebody removed them.`;
-  const text = `${entries} entries from ${from ?? '-'} to ${to ?? '-'}, ${decisions} decisions: nothing was changed.
-Head ${head.number}:${head.hash}. Written down elsewhere, it shows later that nothing was cut off (--head).${absent}${cut}`;
+    first <= 1 ? '' : `\nEntries 1 to ${first - 1} are missing. Unless they were archived, someone deleted them.`;
+  const text = `The audit log is intact: ${entries} entries from ${from ?? '-'} to ${to ?? '-'}, covering ${decisions} decisions.\nHead ${head.number}:${head.hash}. Record it elsewhere and pass it to --head later to detect truncation.${absent}${cut}`;
   context.report.result({ schemaVersion: 1, kind: 'audit', directory, ...summary }, text);
   return 0;
 }
@@ -38,6 +37,7 @@ Head ${head.number}:${head.hash}. Written down elsewhere, it shows later that no
 function headOf(text: string | undefined): { readonly number: number; readonly hash: string } | undefined {
   if (text === undefined) return undefined;
   const [, number, hash] = /^(\d{1,15}):([0-9a-f]{64})$/.exec(text) ?? [];
-  if (hash === undefined) throw wrongUsage('--head: number:hash, as audit verify prints it.');
+  if (hash === undefined)
+    throw wrongUsage('--head must be of the form number:hash, as printed by hypersync audit verify.');
   return { number: Number(number), hash };
 }

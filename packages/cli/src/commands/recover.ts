@@ -5,31 +5,35 @@ import { foundersOf, offerOf, readConfiguration, type ConfigurationFlags } from 
 import { wrongUsage, type Context } from '../context.ts';
 import { dataDirOf, hasEpochs } from '../data-directory.ts';
 import { withInstallation } from '../installation.ts';
+import { quotedList } from '../report.ts';
 
 export interface RecoverFlags extends ConfigurationFlags {
   readonly forceNewCluster?: boolean;
 }
 
-/** The one way out when a majority is gone for good: what this member has becomes the beginning of a later epoch. */
+/**
+ * Recovers from the permanent loss of a majority by making this member's local state the initial state of a later
+ * epoch.
+ */
 export async function recover(context: Context, flags: RecoverFlags): Promise<number> {
   if (flags.forceNewCluster !== true)
     throw wrongUsage(
-      'This is for a cluster that lost its majority for good; --force-new-cluster says that it has.',
-      'While the others may come back, wait for them: what they have decided would be lost.',
+      'Recovery is only for a cluster that has permanently lost its majority. Confirm this with --force-new-cluster.',
+      'If the other members may return, wait for them. Recovery discards any decisions that only they have.',
     );
   return withInstallation(context, undefined, async (host) => {
     const configuration = readConfiguration(context, flags, offerOf(host, context));
     const self = configuration.nodeId;
     const dataDir = dataDirOf(context, configuration);
     if (!hasEpochs(dataDir))
-      throw new HyperSyncError(codes.invalidEpoch, `${dataDir} holds no epoch to recover.`, {
-        hint: 'A service, as any node that was started with --data-dir, has its data there: name the folder here, too.',
+      throw new HyperSyncError(codes.invalidEpoch, `${dataDir} contains no epoch to recover.`, {
+        hint: 'If the node runs as a service, or otherwise with --data-dir, pass the same --data-dir here.',
       });
-    // While this is still root: the key may be nobody else's to read.
+    // Read the signing key before dropping privileges, because it may be readable only by root.
     const founders = foundersOf(configuration);
     using acting = new DisposableStack();
     acting.defer(actAsOwnerOf(dataDir));
-    context.report.note('Reading what this member has; its data folder stays as it is until that is done');
+    context.report.note('Reading the state of this member. Its data directory is not changed until that succeeds.');
     const { epoch, kept } = await recoverNode({ ...founders, host, dataDir });
     const ids = epoch.members.map(({ id }) => id);
     const body = {
@@ -42,18 +46,19 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
     context.report.result(
       { ...body, members: ids, kept },
       [
-        `Epoch ${epoch.number} of ${epoch.mechanism} begins with what ${self} had. Its members: ${ids.join(', ')}.`,
+        `Epoch ${epoch.number} of ${epoch.mechanism} starts from the state of node "${self}". Its members are ${quotedList(ids)}.`,
         `The old data is in ${kept}.`,
-        `Now start this node, and the others with empty data folders: hypersync serve --config node.yaml --join true${
-          configuration.protocol.type === null ? ` --protocol-type ${epoch.mechanism}` : ''
-        }`,
+        `Now start this node, and start the others with empty data directories: hypersync serve --config node.yaml --join true${configuration.protocol.type === null ? ` --protocol-type ${epoch.mechanism}` : ''}`,
       ].join('\n'),
     );
     return 0;
   });
 }
 
-/** What root made in the folder of a service, the service could not use. Returns how to be root again. */
+/**
+ * When run as root, switches to the directory's owner, so that the service can use the files created there. Returns a
+ * function that switches back.
+ */
 function actAsOwnerOf(folder: string): () => void {
   if (process.geteuid?.() !== 0) return () => {};
   const [{ uid, gid }, ownGroup] = [statSync(folder), process.getegid!()];
@@ -65,7 +70,11 @@ function actAsOwnerOf(folder: string): () => void {
   };
   if (hasEpochs(folder)) return back;
   back();
-  throw new HyperSyncError(codes.storageFailed, `${folder} belongs to user ${uid}, who cannot reach it here.`, {
-    hint: 'Run this where the node runs: of a volume, in a container that has it.',
-  });
+  throw new HyperSyncError(
+    codes.storageFailed,
+    `${folder} belongs to user ${uid}, who cannot access it at this path.`,
+    {
+      hint: 'Run this command where the node runs. For a volume, run it in a container that mounts the volume.',
+    },
+  );
 }

@@ -24,8 +24,8 @@ export interface ReplayFlags extends RecordFlags {
 }
 
 /**
- * Asks the installed plugin again what nodes asked it, and tells the story. Fails where an answer is another one, breaks a promise of the interface, or
- * contradicts what another of these nodes decided.
+ * Replays recorded calls against the installed plugin and prints the execution trace. Fails if a result differs from
+ * the recording, violates the plugin interface, or contradicts a decision of another replayed node.
  */
 export async function replay(context: Context, flags: ReplayFlags, named: readonly string[]): Promise<number> {
   const { report, environment } = context;
@@ -41,7 +41,7 @@ export async function replay(context: Context, flags: ReplayFlags, named: readon
       const record = await recordAt(source, flags);
       const summary = await summarizeRecord(record);
       const told = which.incarnation ?? summary.incarnations.at(-1);
-      report.note(plain(`${source} holds ${contents(summary)}. This is incarnation ${told}:`));
+      report.note(plain(`${source} contains ${contents(summary)}. Replaying incarnation ${told}:`));
       for await (const call of replayNode(host, record, { decided, ...which })) {
         if (environment.interrupted.aborted) break;
         counts[call.verdict]++;
@@ -50,25 +50,26 @@ export async function replay(context: Context, flags: ReplayFlags, named: readon
       }
     }
     const { same, different, unchecked } = counts;
-    report.note(`${same} answers are the same, ${different} differ, ${unchecked} could not be compared.`);
-    report.note(broken === 0 ? 'No promise is broken.' : `Promises are broken: ${broken}.`);
-    // The same questions have one answer, or the plugin has a bug.
+    report.note(`${same} results match the recording, ${different} differ, and ${unchecked} could not be compared.`);
+    report.note(broken === 0 ? 'No guarantee was violated.' : `Guarantee violations: ${broken}.`);
+    // Mechanisms are deterministic, so a different result is a bug in the plugin.
     return different === 0 && broken === 0 ? 0 : ERRORS[codes.pluginViolatedInterface].exit;
   });
 }
 
 const NUMBERS = { most: 1e9 };
 
-/** Of a data folder, or of a file that was saved. */
+/** Loads a recording from a data directory or a saved file. */
 async function recordAt(source: string, { epoch }: ReplayFlags): Promise<EpochRecord> {
   if (isFolder(source))
     return recordInFolder(source, epoch === undefined ? undefined : whole(epoch, '--epoch', NUMBERS));
   const bytes = readBytes(source, LIMITS.savedRecordBytes);
-  if (epoch !== undefined) throw wrongUsage(`${source} holds one epoch: --epoch is for a data folder.`);
+  if (epoch !== undefined)
+    throw wrongUsage(`--epoch applies only to a data directory; ${source} is a file with a single epoch.`);
   return unpackRecord(source, bytes);
 }
 
-/** Why something cannot be looked at, `readBytes` says. */
+/** Returns false on any error, which `readBytes` then reports. */
 function isFolder(path: string): boolean {
   try {
     return statSync(path).isDirectory();
@@ -77,26 +78,27 @@ function isFolder(path: string): boolean {
   }
 }
 
-/** Needs no installation, and no node that runs or is stopped. */
+/** Saves a recording as one file. Needs no installation, and works whether or not the node is running. */
 async function save(context: Context, flags: ReplayFlags, sources: readonly string[], file: string): Promise<number> {
   const [source = ''] = sources;
   if (sources.length > 1 || flags.incarnation !== undefined)
     throw wrongUsage(
-      '--save takes all that one node recorded in one epoch.',
-      'Save a file for each node; replay takes several.',
+      '--save writes all incarnations of one epoch of one node, so it takes one source and no --incarnation.',
+      'Save one file per node. hypersync replay accepts several files.',
     );
   const bytes = await packRecord(await recordAt(source, flags));
   const summary = await summarizeRecord(unpackRecord(source, bytes));
   writePrivately(file, bytes);
   context.report.result(
     { schemaVersion: 1, kind: 'saved-record', file, bytes: bytes.length, ...summary },
-    plain(`${file} holds ${contents(summary)}, in ${bytes.length} bytes.
-It is NOT redacted: keys and values of the cluster are in it. Give it only to whom you would give the data folder.`),
+    plain(
+      `${file} contains ${contents(summary)} (${bytes.length} bytes).\nIt is NOT redacted and includes keys and values of the cluster. Protect it like the data directory.`,
+    ),
   );
   return 0;
 }
 
-/** Never over another file, and no part of it stays. */
+/** Creates a file that only its owner can read. Never overwrites a file or leaves a partial one. */
 function writePrivately(file: string, bytes: Uint8Array): void {
   let descriptor: number | null = null;
   try {
@@ -104,7 +106,7 @@ function writePrivately(file: string, bytes: Uint8Array): void {
     writeFileSync(descriptor, bytes);
   } catch (cause) {
     if (descriptor !== null) rmSync(file, { force: true });
-    throw cannotWrite(file, cause, 'Name a new file in a folder that may be written to and has room.');
+    throw cannotWrite(file, cause, 'Choose a new file name in a writable directory with enough free space.');
   } finally {
     if (descriptor !== null) closeSync(descriptor);
   }
@@ -115,12 +117,12 @@ function contents({ plugin, version, incarnations }: Awaited<ReturnType<typeof s
     incarnations.length === 1
       ? `incarnation ${incarnations[0]}`
       : `incarnations ${incarnations[0]} to ${incarnations.at(-1)}`;
-  return `what ${plugin} ${version} was asked, ${which}`;
+  return `the recorded calls to ${plugin} ${version}, ${which}`;
 }
 
 function replayedText({ report: { style } }: Context, { now, verdict, story, broken }: ReplayedCall): string {
   const time = style.dim(`${(now / 1e6).toFixed(6)} s`);
-  const marks = verdict === 'different' ? ['answered differently', ...broken] : broken;
+  const marks = verdict === 'different' ? ['the result differs from the recording', ...broken] : broken;
   return [...marks.map((mark) => style.red(plain(mark))), ...story.map((line) => `${time} ${plain(line)}`)]
     .map((line) => `${line}\n`)
     .join('');

@@ -1,6 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Position } from '@hypersync/interface';
 import { proposed, startCluster, type Cluster, type Host } from '@hypersync/host';
+import { quotedList } from '../report.ts';
 
 export interface RunRequest {
   readonly host: Host;
@@ -8,21 +9,21 @@ export interface RunRequest {
   readonly nodes: number;
   readonly config: Readonly<Record<string, unknown>>;
   readonly values: readonly string[];
-  /** Propose the values under this key; null without one. */
+  /** Key to write the values to; null for none. */
   readonly key: string | null;
-  /** For each proposal. */
+  /** Timeout for each proposal, in ms. */
   readonly timeoutMs: number;
   readonly interrupted: AbortSignal;
   readonly onProgress: (line: string) => void;
 }
 
-/** What one node decided. */
+/** A decision on one node. */
 export interface DecisionReport {
   readonly node: string;
   readonly position: Position;
   /** Empty for a value without a key. */
   readonly key: string;
-  /** As text; bytes that are none show as U+FFFD. */
+  /** Decoded as UTF-8, with U+FFFD for invalid bytes. */
   readonly value: string;
 }
 
@@ -34,17 +35,20 @@ export interface RunResult {
   readonly decisions: readonly DecisionReport[];
 }
 
-/** The other nodes are given so long to show what is committed already. */
+/** How long to wait for the other nodes to deliver the committed values. */
 const FOLLOW_MS = 2000;
 
-/** Starts a cluster, proposes the values one after the other, stops it. Throws as `startCluster`, `propose`; HS-1006 when interrupted. */
+/**
+ * Starts a cluster, proposes the values in order, and stops the cluster.
+ * @throws The errors of `startCluster` and `propose`, or HS-1006 if interrupted.
+ */
 export async function runOnce(request: RunRequest): Promise<RunResult> {
   const { host, mechanism, nodes, config, interrupted, onProgress } = request;
   const cluster = await startCluster({ host, mechanism, nodes, config });
   const stop = (): void => void cluster.stop({ drainMs: 0 });
   interrupted.addEventListener('abort', stop, { once: true });
   try {
-    onProgress(`${mechanism}: ${cluster.nodes.join(', ')} are running`);
+    onProgress(`${mechanism} is running on nodes ${quotedList(cluster.nodes)}.`);
     const decisions = await proposeAll(cluster, request);
     return { schemaVersion: 1, kind: 'run', mechanism, nodes, decisions };
   } catch (error) {
@@ -69,7 +73,7 @@ async function proposeAll(cluster: Cluster, request: RunRequest): Promise<readon
   })();
   const one = async (value: string, at: { readonly node?: string }): Promise<void> => {
     const { node, position } = await cluster.propose(key === null ? value : { key, value }, { timeoutMs, ...at });
-    onProgress(`${node} committed ${JSON.stringify(value)} at ${placeOf(position)}`);
+    onProgress(`Node "${node}" committed ${JSON.stringify(value)} at ${placeOf(position)}`);
   };
   if (cluster.descriptor.guarantee === 'approximate') await everyNode(cluster, values, one);
   else for (const value of values) await one(value, {});
@@ -80,7 +84,7 @@ async function proposeAll(cluster: Cluster, request: RunRequest): Promise<readon
   return decisions;
 }
 
-/** They agree on where all of them are: each has its own reading, the values in turn. */
+/** Approximate agreement needs an input from every node, so the values are assigned round-robin. */
 async function everyNode(
   cluster: Cluster,
   values: readonly string[],
@@ -90,18 +94,21 @@ async function everyNode(
   await Promise.all(cluster.nodes.map(async (node, i) => one(values[i % values.length]!, { node })));
 }
 
-/** A register is decided where it is written; in the other classes every node comes to deliver it. */
+/**
+ * Number of decision events to expect. A register decides only at the writing node; in the other classes every node
+ * delivers.
+ */
 function decisionsOf({ descriptor, nodes }: Cluster, values: number): number {
   if (descriptor.guarantee === 'register') return values;
   return descriptor.guarantee === 'approximate' ? nodes.length : values * nodes.length;
 }
 
-/** One line for people: node, place, value. */
+/** Formats a decision as one line: node, position and value. */
 export function decisionLine({ node, position, key, value }: DecisionReport): string {
   return `${node}\t${placeOf(position)}\t${key === '' ? '' : `${key} = `}${value}\n`;
 }
 
-/** A position in a few characters. */
+/** Formats a position compactly. */
 function placeOf(position: Position): string {
   switch (position.class) {
     case 'total-order':

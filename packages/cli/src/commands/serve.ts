@@ -22,10 +22,11 @@ import type { Environment } from '../environment.ts';
 import { openEventLog } from '../event-log.ts';
 import { withInstallation } from '../installation.ts';
 import { reloadAccess, serveClients, startApi, tellRefusals } from '../node-services.ts';
+import { quotedList } from '../report.ts';
 import { configuredSelection, keepSelection, readSelection } from '../selection.ts';
 import { tellSystemd } from '../systemd.ts';
 
-/** One node, until SIGTERM or SIGINT. */
+/** Runs one node until SIGTERM or SIGINT. */
 export function serve(context: Context, flags: ConfigurationFlags): Promise<number> {
   const { environment } = context;
   return withInstallation(context, undefined, async (host) => {
@@ -41,7 +42,7 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     opened.defer(() => audit.close());
     const choice = choiceOf(host, configuration, dataDir);
     const shown = { credentials: readCredentials(configuration) };
-    // Before the node: whoever probes it hears that it is starting. It closes last, for the same reason.
+    // The API opens before the node and closes after it, so that probes are answered throughout.
     const api = await startApi(context, configuration, { host, shown, audit, log, ...choice });
     if (api !== null) opened.defer(() => api.close());
     const chosen = choice.made ?? (await selected(context, api, choice.later));
@@ -69,8 +70,8 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     const forget = environment.onHangUp(() => reloadAccess(log, configuration, services));
     await aborted(environment.interrupted);
     forget();
-    log.info({ event: 'node.stopping' }, 'Stopping: leadership is handed on, open calls are answered');
-    await tellSystemd(environment, 'stopping', 'Handing over');
+    log.info({ event: 'node.stopping' }, 'The node is stopping: transferring leadership and answering open requests.');
+    await tellSystemd(environment, 'stopping', 'Transferring leadership');
     return 0;
   });
 }
@@ -82,14 +83,14 @@ function tracesOf({ tracesEndpoint: endpoint, nodeId: node }: NodeConfiguration,
 }
 
 interface Choice {
-  /** By the configuration, or by somebody before; null while nobody has chosen. */
+  /** The mechanism from the configuration or an earlier selection; null if there is none yet. */
   readonly made: Selection | null;
   readonly later: Promise<Selection>;
-  /** Only then. */
+  /** Present only if `made` is null. */
   readonly select?: (selection: Selection) => Promise<void>;
 }
 
-/** What the cluster is founded with. */
+/** Determines the mechanism to bootstrap the cluster with. */
 function choiceOf(host: Host, configuration: NodeConfiguration, dataDir: string): Choice {
   const { promise: later, resolve } = Promise.withResolvers<Selection>();
   const made = configuredSelection(configuration) ?? readSelection(dataDir);
@@ -97,7 +98,7 @@ function choiceOf(host: Host, configuration: NodeConfiguration, dataDir: string)
   let isMade = false;
   const select = async (selection: Selection): Promise<void> => {
     await checkMechanism(host, configuration, dataDir, selection);
-    if (isMade) throw new HyperSyncError(codes.nodeNotReady, 'The node is starting with what was selected before.');
+    if (isMade) throw new HyperSyncError(codes.nodeNotReady, 'The node is already starting with an earlier selection.');
     keepSelection(dataDir, selection);
     isMade = true;
     resolve(selection);
@@ -105,7 +106,7 @@ function choiceOf(host: Host, configuration: NodeConfiguration, dataDir: string)
   return { made, later, select };
 }
 
-/** Null when the process was told to stop before anybody selected. */
+/** Waits for a selection through the API. Returns null if the process is interrupted first. */
 async function selected(
   { environment, report }: Context,
   api: Api | null,
@@ -114,12 +115,12 @@ async function selected(
   if (api === null)
     throw new HyperSyncError(
       codes.invalidConfiguration,
-      'The configuration names no mechanism, and without an API nobody can select one.',
+      'The configuration names no mechanism, and there is no API through which to select one.',
       {
-        hint: 'Set protocol.type, or api_address and then run hypersync select.',
+        hint: 'Set protocol.type, or set api_address and then run hypersync select.',
       },
     );
-  const words = `No mechanism is selected yet: hypersync select <mechanism> --api ${api.address}`;
+  const words = `No mechanism is selected yet. Run: hypersync select <mechanism> --api ${api.address}`;
   report.note(words);
   await tellSystemd(environment, 'ready', words);
   return Promise.race([later, aborted(environment.interrupted).then(() => null)]);
@@ -151,16 +152,16 @@ function nodeOptions(
   };
 }
 
-/** Throws HS-1007 for Kubernetes outside of a pod. */
+/** @throws HS-1007 for Kubernetes discovery outside a pod. */
 function sourceOf({ discovery }: NodeConfiguration, environment: Environment['env']): DiscoverySource | null {
   if (discovery?.kind !== 'kubernetes') return discovery;
   const api = podApi(environment);
   if (api !== null) return { ...discovery, port: 'peers', api };
   throw new HyperSyncError(
     codes.invalidConfiguration,
-    'discovery asks Kubernetes, and this is no pod: KUBERNETES_SERVICE_HOST is not set.',
+    'Kubernetes discovery is configured, but the node is not running in a pod: KUBERNETES_SERVICE_HOST is not set.',
     {
-      hint: 'Outside of Kubernetes use dns:name:port or srv:name, or state the address of each member in peers.',
+      hint: 'Outside Kubernetes, set discovery to dns:name:port or srv:name, or give the address of each member in peers.',
     },
   );
 }
@@ -178,8 +179,8 @@ async function announce(
   const { mechanism, epoch, members } = part;
   const words = [
     mechanism === null
-      ? `${node.id} waits to be taken into the cluster`
-      : `${node.id} serves ${mechanism.id} ${mechanism.version}, epoch ${epoch}, members ${members.join(', ')}`,
+      ? `Node "${node.id}" is waiting to be added to the cluster`
+      : `Node "${node.id}" is running ${mechanism.id} ${mechanism.version}, epoch ${epoch}, members ${quotedList(members)}`,
     `peers at ${peers}`,
     ...(clients === null ? [] : [`clients at ${clients}`]),
     ...(api === null ? [] : [`API at ${api}`]),

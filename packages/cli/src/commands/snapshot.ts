@@ -7,18 +7,18 @@ import { absolute, wrongUsage, type Context } from '../context.ts';
 import { remoteOf, withClient, type NodeFlags } from '../endpoints.ts';
 import { linesOf } from '../read-stream.ts';
 
-/** `save` everything that the cluster holds, `verify` a file, `restore` it into a cluster that runs. */
+/** Runs a snapshot subcommand: `save` all keys and values, `verify` a file, or `restore` it into a running cluster. */
 export async function snapshot(context: Context, flags: NodeFlags, args: readonly string[]): Promise<number> {
   const [action, name = ''] = args;
   const file = absolute(context.environment, name);
   const perform = { save, verify, restore }[action ?? ''];
-  if (perform === undefined) throw wrongUsage('snapshot save FILE, snapshot verify FILE or snapshot restore FILE.');
+  if (perform === undefined) throw wrongUsage('The action of snapshot must be save, verify or restore.');
   const { head, entries, words } = await perform(context, flags, file);
   const { mechanism, position, at } = head;
   const body = { schemaVersion: 1, kind: 'snapshot', action, file, entries, mechanism, position, at };
   context.report.result(
     { ...body, schemaVersion: 1, kind: 'snapshot' },
-    `${file} ${words}: ${entries === 1 ? 'one key' : `${entries} keys`} of ${at}.`,
+    `${file} ${words}: ${entries === 1 ? '1 key' : `${entries} keys`} as of ${at}.`,
   );
   return 0;
 }
@@ -29,14 +29,14 @@ interface Done {
   readonly words: string;
 }
 
-/** Beside its name until it is whole: what is there under the name is never a part. */
+/** Writes to `<file>.partial` and renames it when complete, so that the target is never incomplete. */
 async function save(context: Context, flags: NodeFlags, file: string): Promise<Done> {
   const remote = remoteOf(context, flags);
   const partial = `${file}.partial`;
   const reader = new SnapshotReader(remote.address);
   const out = createWriteStream(partial, { mode: 0o600, flush: true });
   const failed = once(out, 'error').then(([cause]: Error[]) => {
-    throw cannotWrite(partial, cause, 'Name a file in a folder that is there, may be written to and has room.');
+    throw cannotWrite(partial, cause, 'Choose a file in an existing, writable directory with enough free space.');
   });
   failed.catch(() => {});
   try {
@@ -49,7 +49,7 @@ async function save(context: Context, flags: NodeFlags, file: string): Promise<D
     out.end();
     await Promise.race([closed, failed]);
     renameSync(partial, file);
-    return { head, entries: reader.entries, words: 'is saved' };
+    return { head, entries: reader.entries, words: 'was saved' };
   } catch (thrown) {
     out.destroy();
     rmSync(partial, { force: true });
@@ -58,15 +58,15 @@ async function save(context: Context, flags: NodeFlags, file: string): Promise<D
 }
 
 async function verify(context: Context, _flags: NodeFlags, file: string): Promise<Done> {
-  return { ...(await readSnapshot(context, file, async () => {})), words: 'is whole' };
+  return { ...(await readSnapshot(context, file, async () => {})), words: 'is intact' };
 }
 
-/** So many writes are open at once. */
+/** Maximum number of concurrent writes. */
 const AT_ONCE = 64;
 
 /**
- * Writes every key of the file; others stay as they are. Verified to its end before the first is written. Repeated after it broke
- * off, it goes over the same keys again.
+ * Writes every key of the file and leaves other keys unchanged. The whole file is verified before the first write.
+ * After an interruption, running it again rewrites the same keys.
  */
 async function restore(context: Context, flags: NodeFlags, file: string): Promise<Done> {
   await readSnapshot(context, file, async () => {});
@@ -91,9 +91,8 @@ async function restore(context: Context, flags: NodeFlags, file: string): Promis
     });
     await Promise.all(open);
     demandSuccess();
-    if (crowded > 0)
-      context.report.note(`Several values under one key: ${crowded} times; the last of each was written`);
-    return { ...done, words: 'is restored' };
+    if (crowded > 0) context.report.note(`Keys with several values: ${crowded}. The last value of each was restored.`);
+    return { ...done, words: 'was restored' };
   });
 }
 

@@ -4,19 +4,19 @@ import { whole, type Context } from '../context.ts';
 import { ownNode, remoteOf, type NodeFlags } from '../endpoints.ts';
 import { withInstallation } from '../installation.ts';
 import type { Remote } from '../remote.ts';
-import { plain, table, type Style } from '../report.ts';
+import { moreFailures, plain, quotedList, table, type Style } from '../report.ts';
 
 export interface StatusFlags extends NodeFlags {
   readonly wait?: string;
 }
 
-/** What the configuration of this host wants. */
+/** What this host's configuration specifies. */
 interface Desired {
   readonly node: string;
   readonly mechanism: string | null;
 }
 
-/** What is on its disk. */
+/** What is installed on this host. */
 interface Installed {
   readonly generation: number;
   readonly tier: string;
@@ -24,7 +24,7 @@ interface Installed {
   readonly mechanisms: Readonly<Record<string, string>>;
 }
 
-/** What the node says of itself. */
+/** What the running node reports. */
 interface Running {
   readonly node: string;
   readonly generation: number;
@@ -38,7 +38,7 @@ interface Running {
   readonly fault: string | null;
 }
 
-/** Desired, installed and running: three things that agree only when all is well. Fails where the node does not work. */
+/** Shows the desired, installed and running state side by side. Exits with an error if the node is not ready. */
 export async function status(context: Context, flags: StatusFlags): Promise<number> {
   const remote = remoteOf(context, flags);
   const seconds = flags.wait === undefined ? 0 : whole(flags.wait, '--wait');
@@ -56,10 +56,10 @@ export async function status(context: Context, flags: StatusFlags): Promise<numb
   return problem.exitCode;
 }
 
-/** Who waits still has so long for the last answer. */
+/** Minimum timeout for the last request of `--wait`. */
 const LAST_LOOK_MS = 1000;
 
-/** Until the node works, or the time is over. */
+/** Polls the node until it is ready or `waitMs` has elapsed. */
 async function look(
   remote: Remote,
   waitMs: number,
@@ -85,23 +85,23 @@ async function look(
 function problemOf(running: Running): HyperSyncError | null {
   const { node, ready, fault } = running;
   if (fault !== null)
-    return new HyperSyncError(codes.nodeNotRunning, `The mechanism of ${node} does not run: ${fault}`, {
-      hint: `hypersync explain ${fault.split(':', 1)[0]} says what to do; the log of ${node} says what came before.`,
+    return new HyperSyncError(codes.nodeNotRunning, `The mechanism on node "${node}" is not running: ${fault}`, {
+      hint: `Run hypersync explain ${fault.split(':', 1)[0]} for the remedy, and check the log of node "${node}" for the cause.`,
     });
   if (ready) return null;
   const away = awayFrom(running);
   const hint =
     away.length === 0
-      ? 'Wait a moment: all members are here, and have to agree on who leads.'
-      : `Start ${away.join(', ')}, or mend the network to there; hypersync members says what is wrong with each.`;
-  return new HyperSyncError(codes.requestTimeout, `${node} sees no quorum.`, { hint });
+      ? 'All members are reachable. Wait a moment for them to elect a leader.'
+      : `Start the unreachable members (${quotedList(away)}) or repair the network to them. hypersync members shows the problem with each.`;
+  return new HyperSyncError(codes.requestTimeout, `Node "${node}" cannot reach a quorum.`, { hint });
 }
 
-/** A node that runs has a part in an epoch to tell of, unless it is a newcomer. */
+/** Adds the remedy for a node that is waiting to join, the only case in which a running node has no epoch to report. */
 function whyNot(problem: HyperSyncError): HyperSyncError {
   if (problem.code !== codes.nodeNotRunning) return problem;
   return new HyperSyncError(codes.nodeNotReady, problem.message, {
-    hint: 'At a member: hypersync members add NAME=HOST:PORT --public-key KEY, as hypersync certs printed it. Who is a member already is let in by the others.',
+    hint: 'On the host of a member, run the command that hypersync certs printed: hypersync members add NAME=HOST:PORT --public-key KEY. A node that is already a member rejoins automatically.',
   });
 }
 
@@ -145,7 +145,7 @@ function desiredOf(context: Context, flags: NodeFlags): Desired | null {
   return configuration === null ? null : { node: configuration.nodeId, mechanism: configuration.protocol.type };
 }
 
-/** Null where there is none, or none that could be verified: the node may run all the same. */
+/** Returns null if there is no installation or it fails verification. The node may be running regardless. */
 async function installedOf(context: Context): Promise<Installed | null> {
   try {
     return await withInstallation(context, undefined, async ({ generation, tier, runtimeVersion, mechanisms }) => ({
@@ -188,34 +188,36 @@ const mechanismText = (running: Running | null): string =>
   running === null ? '-' : `${running.mechanism.id} ${running.mechanism.version}, epoch ${running.epoch}`;
 
 function clusterLines(running: Running | null, problem: HyperSyncError | null, style: Style): readonly string[] {
-  if (running === null) return ['', style.red(problem?.message ?? 'The node does not answer.')];
+  if (running === null) return ['', style.red(problem?.message ?? 'The node is not responding.')];
   const { node, leader, members, mayStillFail, ready } = running;
   const away = awayFrom(running);
-  const health = ready ? style.green('works') : style.red('does not work');
+  const health = ready ? style.green('is ready') : style.red('is not ready');
   return [
     '',
-    `${node} ${health}; ${leader === null ? 'nobody leads' : `${leader} leads`} ${members.length} members`,
-    ...(away.length === 0 ? [] : [style.yellow(`away: ${away.join(', ')}`)]),
-    mayStillFail < 0 ? style.red('too many are away: nothing is decided') : `${mayStillFail} more may fail`,
+    `Node "${node}" ${health}. The cluster has ${members.length === 1 ? '1 member' : `${members.length} members`} and ${leader === null ? 'no leader' : `is led by node "${leader}"`}.`,
+    ...(away.length === 0 ? [] : [style.yellow(`Unreachable members: ${quotedList(away)}.`)]),
+    mayStillFail < 0
+      ? style.red('The cluster has lost its quorum and makes no decisions.')
+      : `The cluster tolerates ${moreFailures(mayStillFail)}.`,
     ...migrationLines(running),
   ];
 }
 
-/** `draining` is also a cluster that has just begun, and a node that has just started. */
+/** `draining` also occurs just after a cluster forms or a node starts. */
 function migrationLines({ migration, epoch }: Running): readonly string[] {
   if (migration === 'idle') return [];
-  if (migration !== 'draining') return [`a migration is ${migration}`];
-  return [`not every member has said yet that it is in epoch ${epoch}`];
+  if (migration !== 'draining') return [`A migration is in the ${migration} phase.`];
+  return [`Not every member has confirmed epoch ${epoch} yet.`];
 }
 
-/** Where the three differ, and what makes them one. */
+/** Describes any drift between the desired, installed and running state, and how to fix it. */
 function advice({ desired, installed, running }: Parts, style: Style): readonly string[] {
   const lines: string[] = [];
   if (installed !== null && running !== null && installed.generation !== running.generation)
-    lines.push(`The node runs generation ${running.generation}: restart it to run ${installed.generation}.`);
+    lines.push(`The node runs generation ${running.generation}. Restart it to run generation ${installed.generation}.`);
   if (desired?.mechanism != null && running !== null && desired.mechanism !== running.mechanism.id)
     lines.push(
-      `The configuration names ${desired.mechanism}, which counted when the cluster was founded: hypersync migrate start --to ${desired.mechanism}, or correct the file.`,
+      `The configuration names ${desired.mechanism}, but that setting applies only when a cluster first forms. Run hypersync migrate start --to ${desired.mechanism}, or correct the file.`,
     );
   return lines.length === 0 ? [] : ['', ...lines.map(style.yellow)];
 }

@@ -9,14 +9,14 @@ export interface BundleFlags extends NodeFlags {
   readonly out?: string;
 }
 
-/** Who may know it is for the one who sends the file to decide; these are never in it. */
+/** Fields that are always redacted. The sender reviews the rest before sharing the file. */
 const REDACTED = new Set(['customer', 'serial', 'token', 'key']);
-/** Whom an address is asked as, and what it is asked with: collectors of traces take their passwords there. */
+/** Matches the user info and query string of URLs, where trace collectors take their credentials. */
 const SECRETS_OF_ADDRESSES = /(?<=\bhttps?:\/\/)[^\s/?#]*(?=@)|(?<=\bhttps?:\/\/[^\s?#]*\?)[^\s#]+/gi;
 
 /**
- * One readable file for whoever is to help: what is configured, installed and running. Works without a license, without a node
- * that answers, and without a network; it sends nothing.
+ * Writes the configured, installed and running state to one readable file for support. Works without a license, a
+ * responding node or a network, and uploads nothing.
  */
 export async function supportBundle(context: Context, flags: BundleFlags): Promise<number> {
   const { environment, report } = context;
@@ -28,7 +28,7 @@ export async function supportBundle(context: Context, flags: BundleFlags): Promi
       (path) => [path, () => remoteOf(context, flags).ask<JsonValue>('GET', `/v1/${path}`)] as const,
     ),
   ];
-  // At once: a node that says nothing is waited for only once.
+  // Collect concurrently, so that an unresponsive node costs only one timeout.
   const sections = Object.fromEntries(
     await Promise.all(parts.map(async ([name, take]) => [name, redacted(await takenOrMissing(take))] as const)),
   );
@@ -47,12 +47,12 @@ export async function supportBundle(context: Context, flags: BundleFlags): Promi
   const rows = contents.map(({ name, bytes }) => [`  ${name}`, `${bytes} bytes`]);
   report.result(
     { schemaVersion: 1, kind: 'support-bundle', file, contents },
-    `${file} holds, as text that you can read before you send it:\n${table(rows)}\nNo keys, no tokens, no values of the cluster, no names of the license.`,
+    `Wrote ${file}, a JSON file that you can review before sending it:\n${table(rows)}\nIt contains no private keys, tokens, stored values, licensee name or license serial number.`,
   );
   return 0;
 }
 
-/** What is missing is often the reason for the question. */
+/** Records a failure in place of the section, because it is often the reason for the support request. */
 async function takenOrMissing(take: () => unknown): Promise<unknown> {
   try {
     return await take();

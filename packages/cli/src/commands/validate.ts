@@ -8,15 +8,15 @@ import { withInstallation } from '../installation.ts';
 import { configuredSelection } from '../selection.ts';
 
 /**
- * Everything that would keep `serve` from starting with this file, the plugin's own opinion of its configuration included where
- * it is installed.
+ * Checks for anything that would prevent `serve` from starting with a file. If the plugin is installed, it validates
+ * its own configuration too.
  */
 export async function validate(context: Context, file: string | undefined): Promise<number> {
   const flags = file === undefined ? {} : { config: file };
   const path = findConfiguration(context, flags);
-  if (path === null) throw wrongUsage('Which file? None was named, and none is in the usual places.');
+  if (path === null) throw wrongUsage('No configuration file was given, and none exists in the default locations.');
   const { configuration, askedPlugin } = await examine(context, flags);
-  // With the REST API, which no other command of this file's bundle needs.
+  // Imported lazily, because it pulls in the REST API, which no other command in this chunk needs.
   (await import('../check-start.ts')).checkStart(configuration);
   const { nodeId: node, protocol, peers } = configuration;
   const members = peers.length + 1;
@@ -29,11 +29,11 @@ export async function validate(context: Context, file: string | undefined): Prom
     members,
     askedPlugin,
   };
-  const mechanism = protocol.type ?? 'a mechanism that is yet to be selected';
-  const remark = askedPlugin ? '' : ' The plugin itself was not asked: it is not installed here.';
+  const mechanism = protocol.type ?? 'a mechanism that has not been selected yet';
+  const remark = askedPlugin ? '' : ' The plugin did not check its settings, because it is not installed here.';
   context.report.result(
     { ...body, schemaVersion: 1 },
-    `${path} is fine: ${node} is one of ${members} members with ${mechanism}.${remark}`,
+    `${path} is valid: node "${node}" is one of ${members} members, with ${mechanism}.${remark}`,
   );
   return 0;
 }
@@ -44,7 +44,7 @@ interface Examined {
 }
 
 async function examine(context: Context, flags: { readonly config?: string }): Promise<Examined> {
-  // From a checkout, or before anything is installed, the vendor's catalog judges alone.
+  // In a checkout, or before anything is installed, only the vendor's catalog rules apply.
   const alone = (): Examined => ({
     configuration: readConfiguration(context, flags, offerOfVendor(context)),
     askedPlugin: false,

@@ -1,2 +1,2 @@
-/** @file `@hypersync/runtime/client`: a cluster from outside. */
+/** @file `@hypersync/runtime/client`: the cluster client. */
 export * from '@hypersync/client';

@@ -1,3 +1,3 @@
-/** @file `@hypersync/runtime/governance`: who may be trusted how far, and what many sign together, for programs of your own. */
+/** @file `@hypersync/runtime/governance`: voting weights, reputation and multi-signatures for your own programs. */
 export { WeightTable } from '@hypersync/consensus-kit';
 export * from '@hypersync/governance';

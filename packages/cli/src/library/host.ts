@@ -1,4 +1,4 @@
-/** @file `@hypersync/runtime/host`: a node, or a whole cluster, inside a process of yours. */
+/** @file `@hypersync/runtime/host`: embeds a node, or a whole cluster, in your process. */
 export {
   createNode,
   multiSignatureDriver,
@@ -18,5 +18,5 @@ export {
   type StateMachine,
   type TrustAnchor,
 } from '@hypersync/host';
-/** Whom this installation trusts. */
+/** The trust anchor of this installation. */
 export { anchor } from '../anchor.ts';
