@@ -1,30 +1,34 @@
 import { codes, HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
+import { TokenBucket, type TransportTime } from '@hypersync/network';
 
-/** So many callers are remembered; a new one takes the place of whoever asked longest ago. */
-const MOST_CALLERS = 10_000;
+/** Maximum number of buckets. The least recently used one is evicted first. */
+const MAX_CALLERS = 10_000;
 
-/** A bucket of requests for each caller, filled evenly; full, it holds those of one second. */
+/** Limits the request rate with one token bucket per caller. */
 export class RateLimit {
-  readonly #clock: Clock;
-  readonly #buckets = new Map<string, { left: number; at: number }>();
+  readonly #time: Pick<TransportTime, 'monotonic'>;
+  readonly #buckets = new Map<string, TokenBucket>();
 
   constructor(clock: Clock) {
-    this.#clock = clock;
+    this.#time = { monotonic: () => clock.now() * 1000 };
   }
 
-  /** `price`: how many requests this one counts for. Throws HS-2305. */
-  take(caller: string, price = 1): void {
-    const full = LIMITS.requestsPerSecond;
-    const now = this.#clock.now();
-    const known = this.#buckets.get(caller) ?? { left: full, at: now };
-    const left = Math.min(full, known.left + (Math.max(0, now - known.at) * full) / 1000);
-    // Put in again, it is the last to be forgotten.
+  /**
+   * Charges a request to a caller. A rejected request still uses up the caller's remaining tokens.
+   * @param cost Number of requests that this one counts as.
+   * @throws HS-2305 if the caller is over its limit.
+   */
+  take(caller: string, cost = 1): void {
+    const perSecond = LIMITS.requestsPerSecond;
+    const bucket = this.#buckets.get(caller) ?? new TokenBucket(perSecond, this.#time);
+    // Reinserting makes it the most recently used entry.
     this.#buckets.delete(caller);
-    this.#buckets.set(caller, { left: Math.max(0, left - price), at: now });
-    if (this.#buckets.size > MOST_CALLERS) this.#buckets.delete(this.#buckets.keys().next().value!);
-    if (left >= price) return;
-    throw new HyperSyncError(codes.rateLimited, `More than ${full} requests in a second.`, {
-      details: { perSecond: full },
+    this.#buckets.set(caller, bucket);
+    if (this.#buckets.size > MAX_CALLERS) this.#buckets.delete(this.#buckets.keys().next().value!);
+    if (bucket.take(cost)) return;
+    bucket.drain();
+    throw new HyperSyncError(codes.rateLimited, `The caller exceeded the limit of ${perSecond} requests per second.`, {
+      details: { perSecond },
     });
   }
 }

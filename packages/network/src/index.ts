@@ -35,3 +35,4 @@ export { decodeWrite, demandKey, encodeWrite, type KeyWrite } from './rpc/key-wr
 export { Deadline, within, type Waiter } from './primitives/deadline.ts';
 export { OpenCalls } from './primitives/pending-calls.ts';
 export { Places } from './grpc/connection-limiter.ts';
+export { TokenBucket } from './primitives/token-bucket.ts';
