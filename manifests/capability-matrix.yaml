@@ -1,9 +1,10 @@
-# What each mechanism can do, for people and programs that choose one without loading it. The signed descriptor of the
-# plugin is the authority; a test holds the two together.
+# The capabilities of each mechanism, for choosing one without loading it. The plugin's signed descriptor is
+# authoritative; a test checks that the two agree.
 #
-# faults: crash or byzantine. tolerates: the largest share of faulty weight at which it stays safe and live; any, under-half,
-# under-third or none.
-# finality: when a decision is final. linearizable: has reads that never see the past.
+# faults: the fault model, crash or byzantine.
+# tolerates: the largest share of faulty voting weight at which it stays safe and live.
+# finality: when a decision becomes final.
+# linearizable: whether it offers linearizable reads.
 schemaVersion: 1
 kind: capability-matrix
 mechanisms:

@@ -1,5 +1,5 @@
-# What must hold between the files of this folder, and between the keys of one configuration. Every rule is one row of
-# data; packages/manifest/src/rules.ts knows how each kind of check is made.
+# Consistency rules across the files in this directory, and between the keys of one configuration.
+# packages/manifest/src/rules.ts implements each kind of check.
 schemaVersion: 1
 kind: validation-rules
 catalog:
@@ -10,21 +10,21 @@ catalog:
   - { check: tier-has, tier: qm-venture, mechanisms: 14, maxNodes: 0 }
   - { check: tier-has, tier: qm-campaign, mechanisms: 14, maxNodes: 0 }
   - { check: tier-has, tier: qm-imperium, mechanisms: 14, maxNodes: 0 }
-  - { check: tiers-grow, field: maxNodes, why: "who pays for more may not run fewer nodes" }
-  - { check: tiers-grow, field: evidence, why: "a higher tier may not prove less" }
-  - { check: profile-order, field: cpuCores, why: "a heavier mechanism may not claim less" }
-  - { check: profile-order, field: memoryBytes, why: "a heavier mechanism may not claim less" }
-  - { check: profile-range, why: "minNodes may not exceed maxNodes, nor the node limit of the first tier that has the mechanism" }
+  - { check: tiers-grow, field: maxNodes, why: "a higher tier must not allow fewer nodes" }
+  - { check: tiers-grow, field: evidence, why: "a higher tier must not require less evidence" }
+  - { check: profile-order, field: cpuCores, why: "a heavier mechanism must not require fewer resources" }
+  - { check: profile-order, field: memoryBytes, why: "a heavier mechanism must not require fewer resources" }
+  - { check: profile-range, why: "minNodes must not exceed maxNodes or the node limit of the lowest tier that includes the mechanism" }
   - { check: byzantine-nodes, minNodes: 4, why: "n >= 3f + 1 with f = 1" }
 configuration:
-  - { mechanism: gossip, key: probeIntervalMs, atLeast: 2, times: probeTimeoutMs, why: "indirect probes need the other half of the interval to come back" }
-  - { mechanism: crdt, key: maxTransferBytes, atLeast: 2, times: maxStateBytes, why: "a whole state, encoded, must fit into one transfer" }
-  - { mechanism: merkle-tree, key: maxTransferBytes, atLeast: 2, times: maxStateBytes, why: "a whole state, encoded, must fit into one transfer" }
+  - { mechanism: gossip, key: probeIntervalMs, atLeast: 2, times: probeTimeoutMs, why: "indirect probes need the second half of the interval to complete" }
+  - { mechanism: crdt, key: maxTransferBytes, atLeast: 2, times: maxStateBytes, why: "the entire encoded state must fit into one transfer" }
+  - { mechanism: merkle-tree, key: maxTransferBytes, atLeast: 2, times: maxStateBytes, why: "the entire encoded state must fit into one transfer" }
   - { mechanism: simple-bft, key: maxBlockBytes, atLeast: 1.01, times: maxValueBytes, why: "the largest value and its signatures must fit into a block" }
   - { mechanism: raft, key: electionTimeoutMs, atLeast: 5, times: heartbeatIntervalMs, why: "a few lost heartbeats must not start an election" }
   - { mechanism: paxos, key: electionTimeoutMs, atLeast: 3, times: heartbeatIntervalMs, why: "a few lost heartbeats must not start an election" }
   - { mechanism: proof-of-stake, key: maxBlockBytes, atLeast: 1.01, times: maxValueBytes, why: "the largest value and its signatures must fit into a block" }
-  - { mechanism: pbft, key: watermarkWindow, atLeast: 2, times: checkpointInterval, why: "the log must go on while a checkpoint becomes stable" }
+  - { mechanism: pbft, key: watermarkWindow, atLeast: 2, times: checkpointInterval, why: "ordering must continue while a checkpoint becomes stable" }
   - { mechanism: tendermint, key: maxBlockBytes, atLeast: 1.01, times: maxValueBytes, why: "the largest value and its signatures must fit into a block" }
-  - { mechanism: tendermint, key: timeoutMaxMs, atLeast: 1, times: timeoutProposeMs, why: "timeouts grow, they never shrink" }
-  - { mechanism: hotstuff, key: maxTimeoutMs, atLeast: 1, times: baseTimeoutMs, why: "timeouts grow, they never shrink" }
+  - { mechanism: tendermint, key: timeoutMaxMs, atLeast: 1, times: timeoutProposeMs, why: "the maximum timeout must not be below the initial timeout" }
+  - { mechanism: hotstuff, key: maxTimeoutMs, atLeast: 1, times: baseTimeoutMs, why: "the maximum timeout must not be below the initial timeout" }

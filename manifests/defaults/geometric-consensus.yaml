@@ -5,8 +5,8 @@ mechanism: geometric-consensus
 config:
   dimension: 2 # at most 5
   epsilon: 0.001 # largest distance between outputs
-  validity: auto # the hull of the honest readings where that costs no tolerated fault, else their box
-  diameterBound: 1000 # readings lie within half of it of zero in each coordinate
+  validity: auto # convex hull of the honest inputs if that keeps the fault tolerance, else their bounding box
+  diameterBound: 1000 # each input coordinate must be within half this distance of zero
   maxRounds: 64
-  retransmitMs: 50 # how long a member that lacks something waits before it asks
-  heartbeatMs: 1000 # resting members find out that they lag behind
+  retransmitMs: 50 # delay before a member requests missing messages
+  heartbeatMs: 1000 # lets idle members detect that they are behind

@@ -4,10 +4,10 @@ kind: mechanism-defaults
 mechanism: hotstuff
 config:
   chainLength: 2 # 2: Jolteon, decides a round earlier; 3: chained HotStuff
-  baseTimeoutMs: 1000 # a round with work is given up after this; doubles while nothing is committed
+  baseTimeoutMs: 1000 # timeout of a round with pending work; doubles while nothing commits
   maxTimeoutMs: 60000
-  heartbeatMs: 2000 # resting nodes find out that they lag behind
+  heartbeatMs: 2000 # lets idle nodes detect that they are behind
   maxValueBytes: 1048576 # 1 MiB
-  maxBlockBytes: 2097152 # 2 MiB; payload named by one block
+  maxBlockBytes: 2097152 # 2 MiB; total payload that one block references
   maxPending: 4096
-  ticketTimeoutMs: 30000 # then the outcome of an operation is unknown
+  ticketTimeoutMs: 30000 # request timeout; the outcome is unknown after it expires

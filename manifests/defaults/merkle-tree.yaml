@@ -6,7 +6,7 @@ config:
   antiEntropyIntervalMs: 100
   idleIntervalMs: 2000
   repairDelayMs: 40
-  collectIntervalMs: 5000 # how often tombstones that all have seen are collected
+  collectIntervalMs: 5000 # interval for collecting tombstones that every member has seen
   maxEarlyRows: 1024
   maxPartBytes: 262144 # 256 KiB
   maxTransferBytes: 134217728 # 128 MiB

@@ -5,7 +5,7 @@ mechanism: paxos
 config:
   electionTimeoutMs: 500
   heartbeatIntervalMs: 100
-  proposalTimeoutMs: 10000 # then the outcome of a proposal is unknown
+  proposalTimeoutMs: 10000 # request timeout; the outcome is unknown after it expires
   maxAcceptBytes: 262144 # 256 KiB
   maxInflightBytes: 8388608 # 8 MiB; per follower
   maxUndecidedBytes: 33554432 # 32 MiB

@@ -6,11 +6,11 @@ config:
   slotMs: 1000 # a block must reach all members within a third of it
   slotsPerEpoch: 4
   proposerBoostPercent: 40
-  leakAfterEpochs: 0 # 0: absent stake never leaks, so a partition cannot finalize twice
-  weighting: capped # 40 % stake, 40 % reputation, 20 % uptime; 'stake' is the paper's
+  leakAfterEpochs: 0 # 0 disables the inactivity leak, so two sides of a partition cannot both finalize
+  weighting: capped # 40 % stake, 40 % reputation, 20 % uptime; 'stake' uses stake alone, as in the Gasper paper
   activationDelayEpochs: 4
   exitDelayEpochs: 16
-  weakSubjectivityEpochs: 0 # 0: a node that was away for long is not refused
+  weakSubjectivityEpochs: 0 # 0 lets a node rejoin however long it was unreachable
   heartbeatMs: 2000
   maxValueBytes: 1048576 # 1 MiB
   maxBlockBytes: 2097152 # 2 MiB

@@ -7,8 +7,8 @@ config:
   retransmitMs: 100
   sealGraceMs: 2000
   maxPending: 4096
-  repairIntervalMs: 1000 # members that missed a write are brought up to date this often
+  repairIntervalMs: 1000 # interval for repairing members that missed a write
   maxHints: 4096
   maxKeys: 1048576
   maxBytes: 268435456 # 256 MiB
-  faultyStores: 0 # members whose stores may lie; above 0, values are signed
+  faultyStores: 0 # number of Byzantine stores to tolerate; above 0, values are signed

@@ -3,13 +3,13 @@ schemaVersion: 1
 kind: mechanism-defaults
 mechanism: vector-clock
 config:
-  antiEntropyIntervalMs: 100 # digests to peers while somebody lacks something
-  idleIntervalMs: 2000 # the same while nobody does
-  repairDelayMs: 40 # how long a reordered event may be late before its loss is assumed
-  contextWaitMs: 2000 # how long a put waits until its context has arrived here
+  antiEntropyIntervalMs: 100 # interval between digests while any peer is behind
+  idleIntervalMs: 2000 # the same interval while all peers are up to date
+  repairDelayMs: 40 # time to wait for a reordered event before treating it as lost
+  contextWaitMs: 2000 # time a put waits for its causal context to reach this node
   maxPendingEvents: 4096
-  maxPendingBytes: 16777216 # 16 MiB; held back until their causes arrive
+  maxPendingBytes: 16777216 # 16 MiB; events buffered until their causal dependencies arrive
   maxUnstableEvents: 65536
-  maxUnstableBytes: 33554432 # 32 MiB; own events that some member lacks
+  maxUnstableBytes: 33554432 # 32 MiB; this node's events that have not reached every member
   maxSiblings: 64 # concurrent values of one key
   maxBatchBytes: 262144 # 256 KiB

@@ -1,4 +1,4 @@
-# What one node of CRDT needs. Converges over any latency; disk holds the state and its deltas.
+# Per-node resources of CRDT. Converges over any latency; disk holds the state and its deltas.
 schemaVersion: 1
 kind: resource-profile
 mechanism: crdt
@@ -6,6 +6,6 @@ cpuCores: 0.25
 memoryBytes: 268435456 # 256 MiB
 diskBytes: 268435456 # 256 MiB
 networkMbps: 1
-latencyMs: 1000 # largest round trip between peers at which the defaults work
+latencyMs: 1000 # highest peer round-trip time that the defaults support
 minNodes: 2
-maxNodes: 0 # no limit of its own
+maxNodes: 0 # unlimited

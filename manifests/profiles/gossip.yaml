@@ -1,4 +1,4 @@
-# What one node of Gossip Protocol needs. Load per node does not grow with the cluster (SWIM).
+# Per-node resources of Gossip Protocol. Load per node does not grow with the cluster (SWIM).
 schemaVersion: 1
 kind: resource-profile
 mechanism: gossip
@@ -6,6 +6,6 @@ cpuCores: 0.25
 memoryBytes: 67108864 # 64 MiB
 diskBytes: 67108864 # 64 MiB
 networkMbps: 1
-latencyMs: 500 # largest round trip between peers at which the defaults work
+latencyMs: 500 # highest peer round-trip time that the defaults support
 minNodes: 2
-maxNodes: 0 # no limit of its own
+maxNodes: 0 # unlimited

@@ -1,4 +1,4 @@
-# What one node of HotStuff needs. O(n) per round; the leader verifies every vote.
+# Per-node resources of HotStuff. O(n) per round; the leader verifies every vote.
 schemaVersion: 1
 kind: resource-profile
 mechanism: hotstuff
@@ -6,6 +6,6 @@ cpuCores: 2
 memoryBytes: 536870912 # 512 MiB
 diskBytes: 8589934592 # 8192 MiB
 networkMbps: 50
-latencyMs: 200 # largest round trip between peers at which the defaults work
+latencyMs: 200 # highest peer round-trip time that the defaults support
 minNodes: 4
 maxNodes: 256

@@ -1,4 +1,4 @@
-# What one node of Paxos needs. As Raft; ballots are exchanged between all nodes.
+# Per-node resources of Paxos. As Raft; ballots are exchanged between all nodes.
 schemaVersion: 1
 kind: resource-profile
 mechanism: paxos
@@ -6,6 +6,6 @@ cpuCores: 1
 memoryBytes: 536870912 # 512 MiB
 diskBytes: 2147483648 # 2048 MiB
 networkMbps: 10
-latencyMs: 100 # largest round trip between peers at which the defaults work
+latencyMs: 100 # highest peer round-trip time that the defaults support
 minNodes: 3
 maxNodes: 25

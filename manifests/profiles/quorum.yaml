@@ -1,4 +1,4 @@
-# What one node of Quorum-based needs. 4n messages per operation.
+# Per-node resources of Quorum-based. 4n messages per operation.
 schemaVersion: 1
 kind: resource-profile
 mechanism: quorum
@@ -6,6 +6,6 @@ cpuCores: 0.5
 memoryBytes: 268435456 # 256 MiB
 diskBytes: 536870912 # 512 MiB
 networkMbps: 5
-latencyMs: 200 # largest round trip between peers at which the defaults work
+latencyMs: 200 # highest peer round-trip time that the defaults support
 minNodes: 3
 maxNodes: 64

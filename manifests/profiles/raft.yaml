@@ -1,4 +1,4 @@
-# What one node of Raft needs. The leader sends to everyone; latency must stay well below the election timeout.
+# Per-node resources of Raft. The leader sends to everyone; latency must stay well below the election timeout.
 schemaVersion: 1
 kind: resource-profile
 mechanism: raft
@@ -6,6 +6,6 @@ cpuCores: 1
 memoryBytes: 536870912 # 512 MiB
 diskBytes: 2147483648 # 2048 MiB
 networkMbps: 10
-latencyMs: 100 # largest round trip between peers at which the defaults work
+latencyMs: 100 # highest peer round-trip time that the defaults support
 minNodes: 3
 maxNodes: 25

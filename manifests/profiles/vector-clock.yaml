@@ -1,4 +1,4 @@
-# What one node of Vector Clock needs. Metadata grows with n: 64 authors keep a message header near 1 KiB.
+# Per-node resources of Vector Clock. Metadata grows with n: 64 authors keep a message header near 1 KiB.
 schemaVersion: 1
 kind: resource-profile
 mechanism: vector-clock
@@ -6,6 +6,6 @@ cpuCores: 0.25
 memoryBytes: 134217728 # 128 MiB
 diskBytes: 134217728 # 128 MiB
 networkMbps: 1
-latencyMs: 500 # largest round trip between peers at which the defaults work
+latencyMs: 500 # highest peer round-trip time that the defaults support
 minNodes: 2
 maxNodes: 64

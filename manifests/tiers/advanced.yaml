@@ -1,10 +1,10 @@
-# Source of the tier manifest of Advanced. Its node limit, and where each mechanism starts: tier-mapping.json.
+# Source of the tier manifest of Advanced. See tier-mapping.json for its node limit and mechanisms.
 schemaVersion: 1
 kind: tier-source
 id: advanced
 audience: Enterprise, mission-critical
 support: "Enterprise: e-mail and telephone around the clock, answer within four hours."
-# Only what installer and host really check today may stand here.
+# List only evidence that the installer and host actually verify.
 evidence:
   bundle: true
   provenance: true

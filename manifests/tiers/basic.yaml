@@ -1,10 +1,10 @@
-# Source of the tier manifest of Basic. Its node limit, and where each mechanism starts: tier-mapping.json.
+# Source of the tier manifest of Basic. See tier-mapping.json for its node limit and mechanisms.
 schemaVersion: 1
 kind: tier-source
 id: basic
 audience: Small production, startups
 support: "Standard: e-mail, answer within two working days."
-# Only what installer and host really check today may stand here.
+# List only evidence that the installer and host actually verify.
 evidence:
   bundle: true
   provenance: false

@@ -5,7 +5,10 @@ export function toUtf8(text: string): Uint8Array {
   return encoder.encode(text);
 }
 
-/** Strict: throws TypeError on bytes that are not UTF-8, so that no two byte strings read as one text. */
+/**
+ * Decodes UTF-8 strictly, so that different byte strings never decode to the same text.
+ * @throws TypeError if the bytes are not valid UTF-8.
+ */
 export function fromUtf8(bytes: Uint8Array): string {
   return strictDecoder.decode(bytes);
 }
@@ -18,7 +21,10 @@ export function toHex(bytes: Uint8Array): string {
   return text;
 }
 
-/** Throws RangeError unless the text is lower-case hex of even length. */
+/**
+ * Decodes a hex string.
+ * @throws RangeError unless the text is lower-case hex of even length.
+ */
 export function fromHex(text: string): Uint8Array {
   if (text.length % 2 !== 0 || !/^[0-9a-f]*$/.test(text)) throw new RangeError('not lower-case hex');
   const bytes = new Uint8Array(text.length / 2);

@@ -4,21 +4,22 @@ export interface JsonObject {
 }
 
 /**
- * JSON Canonicalization Scheme (RFC 8785): keys in UTF-16 order, numbers as ECMAScript prints them, no white space.
- * Throws TypeError on what JSON cannot say (NaN, Infinity, functions, lone surrogates); undefined members are left out.
+ * Serializes a value with the JSON Canonicalization Scheme (RFC 8785): keys in UTF-16 order, ECMAScript number
+ * formatting, no whitespace. Members whose value is undefined are omitted.
+ * @throws TypeError for NaN, Infinity, functions and lone surrogates.
  */
 export function canonicalJson(value: JsonValue): string {
   if (value === null || typeof value === 'boolean') return String(value);
   if (typeof value === 'number') {
-    if (!Number.isFinite(value)) throw new TypeError('canonical JSON has no NaN or Infinity');
+    if (!Number.isFinite(value)) throw new TypeError('canonical JSON cannot represent NaN or Infinity');
     return JSON.stringify(value);
   }
   if (typeof value === 'string') {
-    if (!value.isWellFormed()) throw new TypeError('canonical JSON has no lone surrogates');
+    if (!value.isWellFormed()) throw new TypeError('canonical JSON cannot represent lone surrogates');
     return JSON.stringify(value);
   }
   if (isArray(value)) return `[${value.map((item) => canonicalJson(item)).join(',')}]`;
-  if (typeof value !== 'object') throw new TypeError(`canonical JSON has no ${typeof value}`);
+  if (typeof value !== 'object') throw new TypeError(`canonical JSON cannot represent a ${typeof value}`);
   const members: string[] = [];
   for (const key of Object.keys(value).sort()) {
     const member = value[key];

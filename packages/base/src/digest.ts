@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 
-/** 128 lower-case hex digits. */
+/** A SHA-512 digest as 128 lower-case hex digits. */
 export type Sha512Hex = string & { readonly __sha512?: never };
 
 export function sha512Hex(bytes: Uint8Array): Sha512Hex {
@@ -15,12 +15,12 @@ export function isSha512Hex(value: unknown): value is Sha512Hex {
   return typeof value === 'string' && /^[0-9a-f]{128}$/.test(value);
 }
 
-/** The form of npm and Subresource Integrity: `sha512-<base64>`. */
+/** Converts a digest to the Subresource Integrity format that npm uses: `sha512-<base64>`. */
 export function sha512Integrity(hex: Sha512Hex): string {
   return `sha512-${Buffer.from(hex, 'hex').toString('base64')}`;
 }
 
-/** The inverse; null for any other algorithm or form. */
+/** The inverse of {@link sha512Integrity}. Returns null for any other algorithm or format. */
 export function hexFromIntegrity(integrity: string): Sha512Hex | null {
   const match = /^sha512-([A-Za-z0-9+/]{86}==)$/.exec(integrity);
   return match?.[1] === undefined ? null : Buffer.from(match[1], 'base64').toString('hex');

@@ -1,12 +1,12 @@
 import { codes } from './errors/codes.ts';
 import { ERRORS, type ErrorCode, type ExitCode } from './errors/table.ts';
 
-/** Facts for machines: printed under `details` in JSON output. Never put a secret here. */
+/** Machine-readable context of an error, printed under `details` in JSON output. It must not contain secrets. */
 export type ErrorDetails = Readonly<Record<string, unknown>>;
 
 /**
- * The one error class of the project. `message` says what happened and where, `hint` what to do next; the code is
- * stable and decides exit code and HTTP status through the table. Compare `code`, never the message or the class.
+ * The error class of all HyperSync packages. `message` says what happened and where, and `hint` gives the next step.
+ * `code` is stable and determines the exit code and HTTP status, so match on it instead of the message or the class.
  */
 export class HyperSyncError extends Error {
   readonly code: ErrorCode;
@@ -33,7 +33,7 @@ export class HyperSyncError extends Error {
     return ERRORS[this.code].http;
   }
 
-  /** The form that `--output json` and problem+json share. */
+  /** Returns the fields shared by `--output json` and `application/problem+json` responses. */
   toJSON(): { code: ErrorCode; title: string; message: string; hint: string; details: ErrorDetails } {
     return {
       code: this.code,
@@ -45,7 +45,7 @@ export class HyperSyncError extends Error {
   }
 }
 
-/** True for our errors, also when they come from another copy of this module (bundles, workers). */
+/** Checks for a HyperSyncError, including one from another copy of this module, such as in a bundle or worker. */
 export function isHyperSyncError(value: unknown): value is HyperSyncError {
   return (
     value instanceof Error && value.name === 'HyperSyncError' && typeof (value as { code?: unknown }).code === 'string'
@@ -55,7 +55,7 @@ export function isHyperSyncError(value: unknown): value is HyperSyncError {
 const NO_SPACE = new Set<unknown>(['ENOSPC', 'EDQUOT', 'EROFS', 'EMLINK']);
 const PATH = new Set<unknown>(['EACCES', 'EPERM', 'EEXIST', 'ENOENT', 'ENOTDIR', 'EISDIR', 'ENAMETOOLONG']);
 
-/** Which of ours it is that the system did not write a file: no space, a path that cannot be written to, or the disk itself. */
+/** Maps a failed write's system error to an error code: no space, unwritable path, or disk error. */
 export function writeErrorCode(
   thrown: unknown,
 ): typeof codes.noSpace | typeof codes.fileUnwritable | typeof codes.diskError {
@@ -64,14 +64,17 @@ export function writeErrorCode(
   return PATH.has(system) ? codes.fileUnwritable : codes.diskError;
 }
 
-/** Why a file or folder was not written, for people. `hint`: instead of the one of its code. */
+/**
+ * Creates the error for a failed write to `path`.
+ * @param hint Replaces the default hint of the error code.
+ */
 export function cannotWrite(path: string, cause: unknown, hint?: string): HyperSyncError {
   const message = cause instanceof Error ? cause.message : String(cause);
   const options = hint === undefined ? { cause } : { cause, hint };
-  return new HyperSyncError(writeErrorCode(cause), `${path} cannot be written: ${message}.`, options);
+  return new HyperSyncError(writeErrorCode(cause), `Cannot write ${path}: ${message}.`, options);
 }
 
-/** Anything thrown, as one of ours: an unknown error becomes HS-1001 with the original as its cause. */
+/** Converts any thrown value to a HyperSyncError. Unknown errors become HS-1001, with the original as the cause. */
 export function errorFrom(thrown: unknown): HyperSyncError {
   if (isHyperSyncError(thrown)) return thrown;
   const message = thrown instanceof Error ? thrown.message : String(thrown);

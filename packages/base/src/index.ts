@@ -1,4 +1,4 @@
-/** @file What every room stands on: the error class and its table, digests, canonical JSON, limits, clock and random seams. */
+/** @file Shared foundations: errors, digests, canonical JSON, input limits, and injectable clocks and randomness. */
 export {
   HyperSyncError,
   isHyperSyncError,

@@ -1,7 +1,7 @@
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** Every bound on input from outside, in one place. Bytes unless the name says otherwise. */
+/** All limits on untrusted input. Values are in bytes unless the name gives another unit. */
 export const LIMITS = {
   manifestBytes: 1 * MIB,
   manifestDepth: 32,
@@ -14,7 +14,7 @@ export const LIMITS = {
   tufTargetsBytes: 5 * MIB,
   tufRootRotations: 256,
   tufDelegations: 32,
-  /** Entries of any one list in a TUF document: signatures, keys, roles, targets. */
+  /** Entries in any one list of a TUF document: signatures, keys, roles or targets. */
   tufListed: 256,
   bundleBytes: 128 * KIB,
   packumentBytes: 4 * MIB,
@@ -27,53 +27,56 @@ export const LIMITS = {
   configBytes: 256 * KIB,
   keyFileBytes: 64 * KIB,
   generationsKept: 1000,
-  /** Milliseconds without a byte, and the least average rate after the first five seconds. */
+  /** Idle timeout of a download. The minimum average rate below applies after the first five seconds. */
   downloadIdleMs: 20_000,
   downloadMinBytesPerSecond: 1024,
   downloadRetries: 4,
   downloadParallel: 6,
   messageBytes: 4 * MIB,
-  /** Waiting for one peer, on one lane. */
+  /** Outgoing messages queued for one peer on one lane. */
   peerQueueBytes: 16 * MIB,
-  /** Connections that a listener of the network holds at once, and how long one may take to say who it is. */
+  /** Concurrent connections per listener. Each must authenticate within `handshakeMs`. */
   connections: 1024,
   handshakeMs: 10_000,
-  /** One client: requests it may have open, their bytes, answers it has not read, proposals a second. */
+  /** Per client: in-flight requests, their total size, unread replies, and proposals per second. */
   clientRequests: 10_000,
   clientRequestBytes: 64 * MIB,
   clientAnswerBytes: 64 * MIB,
   clientProposalsPerSecond: 100_000,
-  /** What a source of addresses may answer. */
+  /** A response from a peer discovery source. */
   discoveryBytes: 4 * MIB,
   proposalBytes: 1 * MIB,
   /**
-   * A key, encoded: one bound for all mechanisms, so that each can hold what another held. With a prefix a key names a record of the durable
-   * image, whose keys have at most 256 bytes.
+   * An encoded key. All mechanisms share this limit so that state can migrate between them. It leaves space for a
+   * prefix within the 256 bytes that a storage record's key may have.
    */
   keyBytes: 240,
-  /** Body of a request to the REST API: the largest proposal, written as JSON. */
+  /** The body of a REST request. It fits the largest proposal encoded as JSON. */
   requestBytes: 2 * MIB,
-  /** Its answer, as the command line takes it; of a stream, each line. */
+  /** A REST response read by the CLI, or one line of a streamed response. */
   answerBytes: 16 * MIB,
-  /** Of one caller of the REST API. */
+  /** Per caller of the REST API. */
   requestsPerSecond: 2000,
-  /** Who follows events of a node at once. */
+  /** Concurrent subscribers to a node's events. */
   eventReaders: 256,
-  /** Idempotency-Keys that a node remembers; the cluster itself remembers those of proposals. */
+  /** Idempotency keys cached by one node. Those of proposals are also deduplicated by the cluster. */
   idempotencyKeys: 10_000,
-  /** What describes an epoch: mechanism, configuration, members. It travels in a stop sign. */
+  /**
+   * An epoch record (mechanism, configuration and members). It is carried in the stop sign that ends the previous
+   * epoch.
+   */
   epochBytes: 64 * KIB,
-  /** An epoch's beginning with the state that it takes over, when a peer sends it. */
+  /** An epoch's initial record and state, as received from a peer. */
   beginningBytes: 1024 * MIB,
-  /** The latest decisions and events of a node, for watches that come back or fall behind. */
+  /** A node's buffer of recent decisions and events, for watches that reconnect or lag. */
   journalBytes: 4 * MIB,
-  /** A file of the audit log before the next one begins, and an entry. */
+  /** The size at which an audit log file is rotated. `auditLineBytes` limits one entry. */
   auditFileBytes: 16 * MIB,
   auditLineBytes: 64 * KIB,
-  /** The record of an epoch as one file, and its parts: at least one for each start of the mechanism. */
+  /** An epoch's replay recording saved as one file. It has at least one part per start of the mechanism. */
   savedRecordBytes: 256 * MIB,
   recordParts: 1_000_000,
-  /** A history of operations to be checked, and one line of it. */
+  /** An operation history given to the linearizability checker. `historyLineBytes` limits one line. */
   historyBytes: 256 * MIB,
   historyLineBytes: 1 * MIB,
 } as const;

@@ -1,23 +1,29 @@
-/** @file For the first lines of a program. Imports nothing: in an old Node most of what comes after them cannot be loaded. */
+/**
+ * @file The Node.js version check that runs first in every program. It has no imports, because an old Node.js cannot
+ * load most other modules.
+ */
 
-/** Major and minor. */
+/** The oldest supported Node.js version, as major.minor. */
 export const OLDEST_NODE = '24.15';
 
-/** What a program needs of `process`. */
+/** The members of `process` that the check uses. */
 interface Surroundings {
   readonly versions: { readonly node: string };
   readonly execPath: string;
   readonly stderr: { write(text: string): unknown };
 }
 
-/** HS-1601, said without the table that it stands in: the exit code. Null where this Node will do. */
+/**
+ * Prints HS-1601 if Node.js is too old. The text is repeated here because the error table cannot be imported.
+ * @returns The exit code, or null if the version is supported.
+ */
 export function refuseOldNode(program: string, { versions, execPath, stderr }: Surroundings): number | null {
   const [major = 0, minor = 0] = versions.node.split('.').map(Number);
   const [oldestMajor = 0, oldestMinor = 0] = OLDEST_NODE.split('.').map(Number);
   if (major > oldestMajor || (major === oldestMajor && minor >= oldestMinor)) return null;
-  stderr.write(`error HS-1601 Node does not fit
-  ${program} needs Node ${OLDEST_NODE} or newer; ${execPath} is ${versions.node}.
-  What to do: Install the Node version that the message names, or ask your vendor for the installer that brings its own.
+  stderr.write(`error HS-1601 Unsupported Node.js version
+  ${program} requires Node.js ${OLDEST_NODE} or newer, but ${execPath} is version ${versions.node}.
+  What to do: Install the Node.js version given in the message, or ask your vendor for the installer that includes Node.js.
 `);
   return 78;
 }

@@ -6,26 +6,27 @@ import { fromUtf8 } from './bytes.ts';
 export interface JsonLimits {
   readonly maxBytes: number;
   readonly maxDepth: number;
-  /** Named in errors: a path, an address, a role. */
+  /** The path, URL or role to name in error messages. */
   readonly source: string;
 }
 
 /**
- * JSON from outside: strict UTF-8, bounded in size and depth, no key twice (two readers must not see two documents),
- * and no `__proto__`. Throws HS-1003, or HS-1008 for size and depth.
+ * Parses untrusted JSON. Requires strict UTF-8, and rejects `__proto__` and duplicate keys, which different parsers
+ * would resolve differently.
+ * @throws HS-1003 for malformed input, or HS-1008 if it exceeds the size or depth limit.
  */
 export function parseJson(bytes: Uint8Array, limits: JsonLimits): JsonValue {
   if (bytes.length > limits.maxBytes) {
     throw new HyperSyncError(
       codes.limitExceeded,
-      `${limits.source}: ${bytes.length} bytes of JSON, more than ${limits.maxBytes}.`,
+      `${limits.source}: the JSON is ${bytes.length} bytes long, which exceeds the limit of ${limits.maxBytes}.`,
     );
   }
   let text: string;
   try {
     text = fromUtf8(bytes);
   } catch (cause) {
-    throw new HyperSyncError(codes.malformedJson, `${limits.source}: not UTF-8.`, { cause });
+    throw new HyperSyncError(codes.malformedJson, `${limits.source}: the text is not valid UTF-8.`, { cause });
   }
   checkStructure(text, limits);
   try {
@@ -35,7 +36,7 @@ export function parseJson(bytes: Uint8Array, limits: JsonLimits): JsonValue {
   }
 }
 
-/** One pass over the text: depth, and keys seen per open object. JSON.parse then judges everything else. */
+/** Checks nesting depth and duplicate keys in one pass. All other validation is left to `JSON.parse`. */
 function checkStructure(text: string, limits: JsonLimits): void {
   const open: (Set<string> | null)[] = [];
   for (let i = 0; i < text.length; i++) {
@@ -43,7 +44,7 @@ function checkStructure(text: string, limits: JsonLimits): void {
     if (char === '{' || char === '[') {
       open.push(char === '{' ? new Set() : null);
       if (open.length > limits.maxDepth) {
-        throw new HyperSyncError(codes.limitExceeded, `${limits.source}: nested deeper than ${limits.maxDepth}.`);
+        throw new HyperSyncError(codes.limitExceeded, `${limits.source}: the document is nested deeper than ${limits.maxDepth} levels.`);
       }
     } else if (char === '}' || char === ']') {
       open.pop();
@@ -75,11 +76,11 @@ function addKey(keys: Set<string>, literal: string, source: string): void {
   try {
     key = JSON.parse(literal) as string;
   } catch (cause) {
-    throw new HyperSyncError(codes.malformedJson, `${source}: malformed key ${literal.slice(0, 40)}.`, { cause });
+    throw new HyperSyncError(codes.malformedJson, `${source}: the key ${literal.slice(0, 40)} is malformed.`, { cause });
   }
   if (key === '__proto__')
     throw new HyperSyncError(codes.malformedJson, `${source}: the key "__proto__" is not allowed.`);
   if (keys.has(key))
-    throw new HyperSyncError(codes.malformedJson, `${source}: the key ${JSON.stringify(key)} stands twice.`);
+    throw new HyperSyncError(codes.malformedJson, `${source}: the key ${JSON.stringify(key)} appears twice.`);
   keys.add(key);
 }

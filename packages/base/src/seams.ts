@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto';
 
-/** Wall-clock time, milliseconds since 1970 (UTC). */
+/** A source of wall-clock time, in milliseconds since the Unix epoch. */
 export interface Clock {
   now(): number;
 }
 
 export interface Random {
-  /** `length` bytes, unpredictable in `systemRandom`, reproducible in `seededRandom`. */
+  /** Returns `length` random bytes: unpredictable from `systemRandom`, reproducible from `seededRandom`. */
   bytes(length: number): Uint8Array;
 }
 
@@ -19,7 +19,7 @@ export function fixedClock(now: number): Clock & { set(now: number): void } {
 
 export const systemRandom: Random = { bytes: (length) => randomBytes(length) };
 
-/** splitmix64 in 32-bit halves would be overkill here: xorshift128 (Marsaglia 2003) is enough for tests and jitter. */
+/** Creates a reproducible generator for tests and jitter (xorshift128, Marsaglia 2003). Not for cryptographic use. */
 export function seededRandom(seed: number): Random {
   let [x, y, z, w] = [123456789 ^ seed, 362436069, 521288629, 88675123];
   const next = (): number => {

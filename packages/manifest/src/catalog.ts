@@ -9,23 +9,23 @@ import type { EvidenceDemand, MechanismFacts, ResourceProfile } from './tier-man
 import { TIERS, tierCovers, tierName, type TierId } from './tier.ts';
 import { validateDocument } from './validate.ts';
 
-/** A tier as `manifests/` states it. */
+/** A tier as defined in `manifests/`. */
 export interface TierSource {
   readonly id: TierId;
   readonly title: string;
   readonly audience: string;
-  /** 0: unlimited. */
+  /** 0 means unlimited. */
   readonly maxNodes: number;
   readonly support: string;
   readonly evidence: EvidenceDemand;
-  /** Ids of all mechanisms of the tier, inherited ones included, in their order. */
+  /** IDs of the tier's mechanisms, including those of lower tiers, in catalog order. */
   readonly mechanisms: readonly string[];
 }
 
-/** What a mechanism can do, for choosing one without loading it. The plugin's descriptor is the authority. */
+/** A mechanism's capabilities, for choosing one without loading it. The plugin's descriptor is authoritative. */
 export interface MechanismCapabilities {
   readonly faults: 'crash' | 'byzantine';
-  /** Largest share of faulty weight at which it stays safe and live. */
+  /** The largest share of faulty voting weight at which the mechanism stays safe and live. */
   readonly tolerates: 'any' | 'under-half' | 'under-third' | 'none';
   readonly timing: 'asynchronous' | 'partially-synchronous' | 'synchronous-slots';
   readonly finality: 'immediate' | 'economic' | 'stable-cut' | 'epsilon' | 'none';
@@ -34,34 +34,35 @@ export interface MechanismCapabilities {
   readonly weights: boolean;
 }
 
-/** Messages that all nodes together send for one decision. */
+/** The measured number of messages, summed over all nodes, for one decision at one cluster size. */
 export interface MeasuredCost {
   readonly nodes: number;
   readonly messages: number;
 }
 
-/** A mechanism as `manifests/` states it. */
+/** A mechanism as defined in `manifests/`. */
 export interface MechanismSource extends MechanismFacts {
   readonly number: number;
   readonly profile: ResourceProfile;
   readonly capabilities: MechanismCapabilities;
   readonly defaults: Readonly<Record<string, unknown>>;
-  /** From few nodes to many; empty where it has no sequence of decisions. */
+  /** In ascending order of cluster size. Empty for mechanisms that do not produce a sequence of decisions. */
   readonly costs: readonly MeasuredCost[];
 }
 
-/** Everything in `manifests/`, validated and cross-checked. */
+/** The contents of `manifests/`, validated and cross-checked. */
 export interface Catalog {
   readonly tiers: readonly TierSource[];
   readonly mechanisms: readonly MechanismSource[];
-  /** Tier to mechanism to configuration keys that replace the defaults. */
+  /** Configuration keys that override the defaults, by tier and then by mechanism. */
   readonly overrides: Readonly<Record<string, Readonly<Record<string, Config>>>>;
   readonly rules: Rules;
 }
 
 /**
- * Reads and checks the whole of `directory` (default: the manifests room). Throws HS-1004 for what cannot be read,
- * HS-1103 and HS-1104 for a malformed file, HS-1106 and HS-1107 for files that do not fit together; each names file and fix.
+ * Loads and validates all manifests in `directory`, by default the repository's `manifests/`.
+ * @throws HS-1004 for an unreadable file, HS-1103 or HS-1104 for a malformed one, and HS-1106 or HS-1107 for files that
+ * are inconsistent with each other.
  */
 export function loadCatalog(directory: string = manifestsRoom()): Catalog {
   const mapping = readSource(directory, 'tier-mapping.json', 'tier-mapping');
@@ -143,7 +144,10 @@ function readMechanism(
   return { ...facts, profile, capabilities, defaults: defaults.config, costs: costs[id] ?? [] };
 }
 
-/** Which tiers, in which order, and no mechanism twice. How many each tier has is a rule: a vendor may add some. */
+/**
+ * Checks the order of the tiers and that each mechanism appears once. The number of mechanisms per tier is checked by a
+ * rule instead, so that a vendor can add mechanisms.
+ */
 function checkMapping(mapping: TierMapping, directory: string): void {
   const source = join(directory, 'tier-mapping.json');
   const tiers = mapping.tiers.map((tier) => tier.id);
@@ -160,14 +164,14 @@ function checkMapping(mapping: TierMapping, directory: string): void {
     if (seen.has(mechanism.id)) {
       throw contradiction(
         source,
-        `${path}: the mechanism "${mechanism.id}" stands twice.`,
+        `${path}: the mechanism "${mechanism.id}" appears twice.`,
         'Each mechanism starts in exactly one tier; remove one of the two.',
       );
     }
     if (mechanism.number !== i + 1) {
       throw contradiction(
         source,
-        `${path}.number is ${mechanism.number}, but it stands at place ${i + 1}.`,
+        `${path}.number is ${mechanism.number}, but the mechanism is at position ${i + 1}.`,
         `Set ${path}.number to ${i + 1}.`,
       );
     }
@@ -175,7 +179,7 @@ function checkMapping(mapping: TierMapping, directory: string): void {
   }
 }
 
-/** One file per id, and nothing else: a misspelt file name must not silently count for nothing. */
+/** Requires exactly one file per ID, so that a misspelled file name is not silently ignored. */
 function checkFolder(folder: string, ids: readonly string[]): void {
   let names: string[];
   try {
@@ -185,8 +189,8 @@ function checkFolder(folder: string, ids: readonly string[]): void {
   }
   for (const name of names.sort()) {
     if (!ids.includes(name.replace(/\.yaml$/, '')) || !name.endsWith('.yaml')) {
-      throw new HyperSyncError(codes.manifestMisplaced, `${join(folder, name)}: nothing has this name.`, {
-        hint: `Rename or remove it; files here are ${ids.map((id) => `${id}.yaml`).join(', ')}.`,
+      throw new HyperSyncError(codes.manifestMisplaced, `${join(folder, name)}: the file name matches no known ID.`, {
+        hint: `Rename or remove the file. The expected files are ${ids.map((id) => `${id}.yaml`).join(', ')}.`,
         details: { source: join(folder, name) },
       });
     }
@@ -201,7 +205,7 @@ function checkKeys(source: string, keys: readonly string[], ids: readonly string
   if (extra !== undefined)
     throw contradiction(
       source,
-      `$.mechanisms has "${extra}", which is no mechanism.`,
+      `$.mechanisms contains the unknown mechanism "${extra}".`,
       `Remove it, or correct its name.`,
     );
 }
@@ -221,7 +225,7 @@ function checkOverrides(catalog: Catalog, source: string): void {
       for (const [key, value] of Object.entries(keys)) {
         const standard = mechanism.defaults[key];
         if (typeof standard !== typeof value) {
-          const reason = standard === undefined ? 'is no key of its defaults' : `must be a ${typeof standard}`;
+          const reason = standard === undefined ? 'is not a key of the default configuration' : `must be a ${typeof standard}`;
           throw contradiction(
             source,
             `${path}.${key} ${reason}.`,
@@ -248,7 +252,7 @@ function contradiction(source: string, message: string, hint: string): HyperSync
 }
 
 function unreadable(source: string, cause: unknown): HyperSyncError {
-  return new HyperSyncError(codes.fileUnreadable, `${source} cannot be read: ${(cause as Error).message}`, {
+  return new HyperSyncError(codes.fileUnreadable, `Cannot read ${source}: ${(cause as Error).message}`, {
     cause,
     details: { source },
   });

@@ -2,17 +2,17 @@ import type { MechanismSource } from './catalog.ts';
 import { figure, mebibytes, messagesPerDecision, PROMISES, survives } from './recommend.ts';
 import { TIERS, tierName } from './tier.ts';
 
-/** One thing to compare mechanisms by. */
+/** One row of a comparison of mechanisms. */
 export interface Aspect {
   readonly title: string;
-  /** In the order in which the mechanisms were named. `best`: better than another one here, and none is better. */
+  /** One value per mechanism, in the order given. `best` marks the best values, unless all values are equally good. */
   readonly values: readonly { readonly text: string; readonly best: boolean }[];
 }
 
 interface Measure {
   readonly title: string;
   readonly text: (mechanism: MechanismSource, nodes: number) => string;
-  /** Less is better; absent where it is a matter of taste. */
+  /** Lower is better. Absent for properties that have no ranking. */
   readonly cost?: (mechanism: MechanismSource, nodes: number) => number;
 }
 
@@ -20,17 +20,17 @@ const STRONGEST = ['total-order', 'register', 'causal', 'convergent'];
 
 const MEASURES: readonly Measure[] = [
   {
-    title: 'promises',
+    title: 'guarantee',
     text: ({ guarantee }) => PROMISES[guarantee],
     cost: ({ guarantee }) => (guarantee === 'approximate' ? Number.NaN : STRONGEST.indexOf(guarantee)),
   },
   {
-    title: 'members may',
-    text: ({ capabilities }) => (capabilities.faults === 'byzantine' ? 'crash or lie' : 'crash'),
+    title: 'fault model',
+    text: ({ capabilities }) => (capabilities.faults === 'byzantine' ? 'Byzantine faults' : 'crash faults'),
     cost: ({ capabilities }) => (capabilities.faults === 'byzantine' ? 0 : 1),
   },
   {
-    title: 'goes on without',
+    title: 'failures tolerated',
     text: (mechanism, nodes) => `${survives(mechanism, nodes)} of ${nodes}`,
     cost: (mechanism, nodes) => -survives(mechanism, nodes),
   },
@@ -43,39 +43,39 @@ const MEASURES: readonly Measure[] = [
     cost: (mechanism, nodes) => messagesPerDecision(mechanism, nodes) ?? Number.NaN,
   },
   {
-    title: 'round trips up to',
+    title: 'max round-trip time',
     text: ({ profile }) => `${profile.latencyMs} ms`,
     cost: ({ profile }) => -profile.latencyMs,
   },
   {
-    title: 'memory of a node',
+    title: 'memory per node',
     text: ({ profile }) => mebibytes(profile.memoryBytes),
     cost: ({ profile }) => profile.memoryBytes,
   },
   {
-    title: 'cores of a node',
+    title: 'cores per node',
     text: ({ profile }) => String(profile.cpuCores),
     cost: ({ profile }) => profile.cpuCores,
   },
-  { title: 'a decision is final', text: ({ capabilities }) => FINALITY[capabilities.finality] },
-  { title: 'has a leader', text: ({ capabilities }) => (capabilities.leader ? 'yes' : 'no') },
-  { title: 'votes can differ', text: ({ capabilities }) => (capabilities.weights ? 'yes' : 'no') },
+  { title: 'finality', text: ({ capabilities }) => FINALITY[capabilities.finality] },
+  { title: 'leader-based', text: ({ capabilities }) => (capabilities.leader ? 'yes' : 'no') },
+  { title: 'weighted voting', text: ({ capabilities }) => (capabilities.weights ? 'yes' : 'no') },
   {
-    title: 'from the tier',
+    title: 'lowest tier',
     text: ({ firstTier }) => tierName(firstTier),
     cost: ({ firstTier }) => TIERS.indexOf(firstTier),
   },
 ];
 
 const FINALITY = {
-  immediate: 'at once',
-  economic: 'after some epochs',
-  'stable-cut': 'once all have it',
-  epsilon: 'within a distance',
+  immediate: 'immediate',
+  economic: 'after several epochs',
+  'stable-cut': 'once all nodes have it',
+  epsilon: 'within epsilon',
   none: 'never',
 } as const;
 
-/** The same questions to each of them, for a cluster of so many nodes. */
+/** Compares mechanisms property by property, for a cluster of `nodes` nodes. */
 export function compareMechanisms(mechanisms: readonly MechanismSource[], nodes: number): readonly Aspect[] {
   return MEASURES.map(({ title, text, cost }) => {
     const costs = mechanisms.map((mechanism) => cost?.(mechanism, nodes) ?? Number.NaN);

@@ -4,14 +4,17 @@ import satisfies from 'semver/functions/satisfies.js';
 import valid from 'semver/functions/valid.js';
 
 /**
- * Whether a runtime that drives `range` may load a plugin built for `version` of the interface. Pre-releases are
- * accepted only where the range itself names one.
+ * Checks whether a runtime that supports the interface versions in `range` can load a plugin built for `version`. A
+ * prerelease matches only if the range itself names a prerelease.
  */
 export function interfaceAccepts(range: string, version: string): boolean {
   return valid(version) !== null && satisfies(version, range);
 }
 
-/** The highest release; the highest pre-release where there is no release; null for none. Versions must be valid  */
+/**
+ * Returns the highest release, or the highest prerelease if there is no release, or null for an empty list. All
+ * versions must be valid semver.
+ */
 export function newestVersion(versions: readonly string[]): string | null {
   const sorted = [...versions].sort(rcompare);
   return sorted.find((version) => prerelease(version) === null) ?? sorted[0] ?? null;

@@ -1,6 +1,6 @@
 /**
- * @file Turns `schemas/` into modules with ajv. Compiling at run time would cost an installer 60 ms at every start; the
- * generated module costs 2. Run `npm run docs` after changing a schema; a test fails while the two differ.
+ * @file Compiles `schemas/` into the validator modules in `generated/` with ajv, because compiling at run time would
+ * slow down every start of the installer. Run `npm run docs` after changing a schema; a test fails until you do.
  */
 import { Ajv2020, type AnySchemaObject } from 'ajv/dist/2020.js';
 import standalone from 'ajv/dist/standalone/index.js';
@@ -11,12 +11,12 @@ import { fileURLToPath } from 'node:url';
 
 const SUFFIX = '.schema.json';
 
-/** What an installation is made of: all that installer and host ever read, in a module of its own, since they parse it at every start. */
+/** The schemas that the installer and host need at every start. They get their own module to keep startup fast. */
 const INSTALLATION = new Set(['lock', 'revocations', 'signer-policy', 'tier-manifest']);
-/** What a person writes for a node. */
+/** The schema of the node configuration file. */
 const NODE = new Set(['node-configuration']);
 
-/** Schemas by name: those that input is checked against, or those of what programs print (`output-*`). */
+/** Reads the schemas of input documents, or of program output (`output-*`), keyed by name. */
 export function readSchemas(which: 'input' | 'output' = 'input'): ReadonlyMap<string, AnySchemaObject> {
   const require = createRequire(import.meta.url);
   const room = dirname(require.resolve('@hypersync/schemas/lock.schema.json'));
@@ -27,26 +27,26 @@ export function readSchemas(which: 'input' | 'output' = 'input'): ReadonlyMap<st
   return new Map(names.map((name) => [name.slice(0, -SUFFIX.length), read(name)]));
 }
 
-/** The options of the generator, which a test also uses to compile the same schemas at run time. */
+/** Creates an ajv instance with the generator's options. Tests use it to compile the same schemas at run time. */
 export function createAjv(schemas: ReadonlyMap<string, AnySchemaObject>): Ajv2020 {
   return new Ajv2020({
     strict: true,
     allowUnionTypes: true,
-    // Errors carry value and schema: the messages are made of them.
+    // Error messages are built from the value and schema that verbose errors include.
     verbose: true,
-    // Lengths in UTF-16 units: no helper module to import.
+    // Count lengths in UTF-16 units, so that the generated code imports no helper module.
     unicode: false,
     logger: false,
     // One function per $ref instead of a copy per use.
     inlineRefs: false,
-    // A default has one home, the schema, where editors show it and documents take it from.
+    // Defaults are defined only in the schema, where editors and the docs also read them.
     useDefaults: true,
     schemas: [...schemas.values()],
     code: { source: true, esm: true, lines: true },
   });
 }
 
-/** The generated modules by file name. One statement each, so that one comment keeps the formatter away. */
+/** Returns the generated modules by file name. Each is a single statement, so one comment disables the formatter. */
 export function generateValidators(): ReadonlyMap<string, string> {
   const schemas = readSchemas();
   const ajv = createAjv(schemas);

@@ -15,14 +15,14 @@ interface Head<K extends string> {
   readonly kind: K;
 }
 
-/** `license-keys.json`; its reader is the room entitlement. */
+/** The contents of `license-keys.json`, which `@hypersync/entitlement` reads. */
 interface LicenseKeys extends Head<'license-keys'> {
   readonly vendor: string;
   readonly keys: readonly { readonly kid: string; readonly kty: 'OKP'; readonly crv: 'Ed25519'; readonly x: string }[];
   readonly revokedSerials: readonly string[];
 }
 
-/** What an installation is made of: all that installer and host read. */
+/** The documents in an installation. The installer and host read no others. */
 export interface InstallationDocuments {
   readonly 'tier-manifest': TierManifest;
   readonly 'signer-policy': SignerPolicy;
@@ -30,12 +30,12 @@ export interface InstallationDocuments {
   readonly lock: LockFile;
 }
 
-/** What people write for a node; the schema has filled in its defaults. */
+/** The node configuration file, with schema defaults applied. */
 export interface NodeDocuments {
   readonly 'node-configuration': NodeConfigurationFile;
 }
 
-/** What a document is once its schema has accepted it. The keys are the names in `schemas/`, without `.schema.json`. */
+/** The type of each document after validation, keyed by schema name. */
 export interface Documents extends InstallationDocuments, NodeDocuments {
   readonly 'license-keys': LicenseKeys;
   readonly 'tier-mapping': Head<'tier-mapping'> & {

@@ -1,23 +1,23 @@
 import type { ErrorObject } from 'ajv';
 
-/** One violation of a schema in words: `path` like `$.plugins[3].tarball.size`. */
+/** A readable description of one schema violation. `path` has the form `$.plugins[3].tarball.size`. */
 export interface Problem {
   readonly path: string;
   readonly message: string;
   readonly fix: string;
 }
 
-/** Turns ajv's error into where, what is allowed and what to do. The error must come from an instance with `verbose`. */
+/** Converts an ajv error to a path, a message and a fix. The ajv instance must have the `verbose` option. */
 export function explainProblem(error: ErrorObject | undefined, root: unknown): Problem {
   if (error === undefined)
-    return { path: '$', message: 'does not obey the schema.', fix: 'Compare it with the schema.' };
+    return { path: '$', message: 'does not match the schema.', fix: 'Compare it with the schema.' };
   const path = pathText(error.instancePath, root);
   const params = error.params as Readonly<Record<string, unknown>>;
   if (error.propertyName !== undefined || error.keyword === 'propertyNames') {
     const name = quote(error.propertyName ?? params['propertyName']);
     return {
       path,
-      message: `has a key ${name}; allowed is ${describe(error.parentSchema)}.`,
+      message: `has the invalid key ${name}; expected ${describe(error.parentSchema)}.`,
       fix: `Correct the key ${name}, or remove it.`,
     };
   }
@@ -31,11 +31,11 @@ export function explainProblem(error: ErrorObject | undefined, root: unknown): P
     }
     case 'uniqueItems': {
       const places = `${String(params['j'])} and ${String(params['i'])}`;
-      return { path, message: `holds an item twice, at ${places}.`, fix: 'Remove one of the two.' };
+      return { path, message: `contains a duplicate item at positions ${places}.`, fix: 'Remove one of the two.' };
     }
     default: {
       const allowed = describe(error.parentSchema);
-      return { path, message: `is ${quote(error.data)}; allowed is ${allowed}.`, fix: `Set ${path} to ${allowed}.` };
+      return { path, message: `is ${quote(error.data)}; expected ${allowed}.`, fix: `Set ${path} to ${allowed}.` };
     }
   }
 }
@@ -58,14 +58,14 @@ const BOUNDS = [
   ['minimum', 'at least'],
   ['exclusiveMinimum', 'more than'],
   ['maximum', 'at most'],
-  ['minLength', 'characters at least'],
-  ['maxLength', 'characters at most'],
-  ['minItems', 'items at least'],
-  ['maxItems', 'items at most'],
-  ['maxProperties', 'keys at most'],
+  ['minLength', 'minimum length'],
+  ['maxLength', 'maximum length'],
+  ['minItems', 'minimum item count'],
+  ['maxItems', 'maximum item count'],
+  ['maxProperties', 'maximum key count'],
 ] as const;
 
-/** What a schema wants, in a few words. A pattern is shown only where nothing says it better. */
+/** Describes briefly what a schema accepts. A pattern is shown only if the schema has no description. */
 function describe(schema: unknown): string {
   if (typeof schema !== 'object' || schema === null) return 'a value';
   const facts = schema as Readonly<Record<string, unknown>>;
@@ -89,7 +89,7 @@ const TYPE_WORDS: Readonly<Record<string, string>> = {
   value: 'a value',
 };
 
-/** JSON pointer to `$.a[0].b`; only real array positions become `[n]`. */
+/** Converts a JSON pointer to the form `$.a[0].b`. Only indexes into actual arrays become `[n]`. */
 function pathText(pointer: string, root: unknown): string {
   let text = '$';
   let at: unknown = root;
@@ -102,15 +102,15 @@ function pathText(pointer: string, root: unknown): string {
   return text;
 }
 
-/** Remote text goes into terminals and logs: JSON quoting escapes control characters, and long values are cut. */
+/** Formats an untrusted value for terminals and logs: escapes control characters and truncates long values. */
 function quote(value: unknown): string {
-  if (Array.isArray(value)) return `a list of ${value.length}`;
+  if (Array.isArray(value)) return `a list of length ${value.length}`;
   if (typeof value === 'object' && value !== null) return 'an object';
   const text = JSON.stringify(value) ?? String(value);
   return text.length > 80 ? `${text.slice(0, 80)}...` : text;
 }
 
-/** The known word at most two edits (or a third of its length) away; null when none is close. */
+/** Returns the closest known word if it is within two edits or a third of its length, and null otherwise. */
 export function nearestOf(word: string, known: readonly string[]): string | null {
   let best: string | null = null;
   let bestDistance = Number.POSITIVE_INFINITY;
@@ -122,7 +122,7 @@ export function nearestOf(word: string, known: readonly string[]): string | null
   return best !== null && bestDistance <= Math.max(2, Math.floor(best.length / 3)) ? best : null;
 }
 
-/** Levenshtein, one row at a time. */
+/** Computes the Levenshtein distance, keeping one row at a time. */
 function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, i) => i);
   for (let i = 1; i <= a.length; i++) {

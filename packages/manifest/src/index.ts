@@ -1,4 +1,7 @@
-/** @file Untrusted YAML and JSON in, typed and validated manifests out; tier names; the plan from what is installed to what is wanted. */
+/**
+ * @file Parses and validates manifests and node configuration, names tiers, compares and recommends mechanisms, and
+ * computes installation plans.
+ */
 export { TIERS, nextTierFor, parseTier, tierCovers, tierName, tiersCoveredBy, type TierId } from './tier.ts';
 export type {
   ArtifactEntry,

@@ -2,21 +2,24 @@ import { canonicalJsonBytes, codes, HyperSyncError, type JsonValue, type Sha512H
 import { readInstallationDocument } from './read-installation-document.ts';
 import type { TierId } from './tier.ts';
 
-/** One admitted artifact: what it is, and what admitted it. */
+/** An installed artifact and the evidence that it was verified with. */
 export interface LockedArtifact {
   readonly name: string;
   readonly version: string;
-  /** Digest of the tarball; also names the tree in the store. */
+  /** The digest of the tarball. It is also the name of the unpacked tree in the store. */
   readonly sha512: Sha512Hex;
   readonly evidence: {
-    /** Ids of the policy keys whose signatures verified. */
+    /** IDs of the signer policy keys whose signatures were verified. */
     readonly keys: readonly string[];
     readonly mode: 'public-key';
     readonly provenance: { readonly builder: string; readonly source: string } | null;
   };
 }
 
-/** `lock.json` of a generation. Security rests on the signed manifest; the lock says how it was met. */
+/**
+ * The `lock.json` of a generation. It records how the signed manifest was satisfied; security depends on the manifest,
+ * not on this file.
+ */
 export interface LockFile {
   readonly schemaVersion: 1;
   readonly kind: 'lock';
@@ -24,7 +27,7 @@ export interface LockFile {
   readonly created: string;
   readonly tier: TierId;
   readonly registry: string;
-  /** TUF versions, the release counter and the digest of `manifest.json`. */
+  /** The TUF versions, release number and digest of `manifest.json`. */
   readonly manifest: {
     readonly role: string;
     readonly roleVersion: number;
@@ -34,7 +37,7 @@ export interface LockFile {
   };
   readonly license: { readonly serial: string; readonly customer: string; readonly tier: TierId } | null;
   readonly runtime: LockedArtifact;
-  /** Keyed by mechanism id. */
+  /** Keyed by mechanism ID. */
   readonly plugins: Readonly<Record<string, LockedArtifact>>;
 }
 
@@ -42,11 +45,14 @@ export function serializeLockFile(lock: LockFile): Uint8Array {
   return canonicalJsonBytes(lock as unknown as JsonValue);
 }
 
-/** Refuses anything but the exact canonical bytes (HS-1105), so that no byte can change unseen. */
+/**
+ * Parses a lock file.
+ * @throws HS-1105 unless the bytes are exactly the canonical encoding, so that no modification goes unnoticed.
+ */
 export function parseLockFile(bytes: Uint8Array, source: string): LockFile {
   const lock = readInstallationDocument('lock', bytes, source);
   if (!bytesEqual(serializeLockFile(lock), bytes)) {
-    throw new HyperSyncError(codes.lockFileNotCanonical, `${source}: not in canonical form; the file was edited.`);
+    throw new HyperSyncError(codes.lockFileNotCanonical, `${source} is not in canonical form, so it has been edited.`);
   }
   return lock;
 }

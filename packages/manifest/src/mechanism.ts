@@ -3,16 +3,22 @@ import type { Catalog, MechanismSource } from './catalog.ts';
 import type { Config } from './documents.ts';
 import { tierCovers, tierName, type TierId } from './tier.ts';
 
-/** Throws HS-1102, which names all. */
+/**
+ * Looks up a mechanism by ID.
+ * @throws HS-1102 if it is unknown.
+ */
 export function mechanismOf({ mechanisms }: Catalog, id: string): MechanismSource {
   const found = mechanisms.find((mechanism) => mechanism.id === id);
   if (found !== undefined) return found;
   throw new HyperSyncError(codes.unknownMechanism, `There is no mechanism ${JSON.stringify(id.slice(0, 64))}.`, {
-    hint: `There are: ${mechanisms.map((mechanism) => mechanism.id).join(', ')}.`,
+    hint: `Use one of: ${mechanisms.map((mechanism) => mechanism.id).join(', ')}.`,
   });
 }
 
-/** A mechanism's defaults with a tier's overrides. Throws HS-1102 where the tier has no such mechanism. */
+/**
+ * Returns a mechanism's default configuration with a tier's overrides applied.
+ * @throws HS-1102 if the tier does not include the mechanism.
+ */
 export function effectiveConfig(catalog: Catalog, tier: TierId, mechanism: string): Config {
   const source = catalog.mechanisms.find((candidate) => candidate.id === mechanism);
   if (source === undefined || !tierCovers(tier, source.firstTier)) {

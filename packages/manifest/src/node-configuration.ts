@@ -7,7 +7,7 @@ import { configurationProblems, type Rules } from './rules.ts';
 
 type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 
-/** The file as its schema accepted it, with the schema's defaults. Durations are texts such as `5s`. */
+/** The validated configuration file, with schema defaults applied. Durations are strings such as `5s`. */
 export interface NodeConfigurationFile {
   readonly consensus: {
     readonly node_id: string;
@@ -50,7 +50,7 @@ export interface NodeConfigurationFile {
   };
 }
 
-/** What a node is started with. Paths are absolute, times in milliseconds; null is what was not configured. */
+/** The resolved configuration of a node. Paths are absolute, durations are in ms, and unset options are null. */
 export interface NodeConfiguration {
   readonly nodeId: string;
   readonly clusterName: string;
@@ -63,20 +63,20 @@ export interface NodeConfiguration {
   readonly records: boolean;
   readonly joins: boolean;
   readonly weight: number;
-  /** The key that the list of members states for this node. */
+  /** This node's public key according to the member list. */
   readonly publicKey: string | null;
   /** The other members. */
   readonly peers: readonly PeerConfiguration[];
   readonly discovery: DiscoveryConfiguration | null;
   readonly protocol: {
-    /** Null: whoever selects one decides. */
+    /** Null if the mechanism is to be selected later. */
     readonly type: string | null;
     readonly timeoutMs: number;
     readonly retries: number;
-    /** Only what differs from the defaults. */
+    /** Only the keys that override the defaults. */
     readonly config: Config;
   };
-  /** Files with PEM texts; null where members talk in plain text. */
+  /** Paths of the PEM files, or null if TLS is disabled. */
   readonly tls: { readonly certificate: string; readonly key: string; readonly ca: string } | null;
   readonly signingKey: string | null;
   readonly apiTokens: string | null;
@@ -85,7 +85,7 @@ export interface NodeConfiguration {
   readonly maxClockErrorMs: number;
 }
 
-/** Where the addresses of members are looked up. */
+/** The source from which member addresses are discovered. */
 export type DiscoveryConfiguration =
   | { readonly kind: 'dns'; readonly name: string; readonly port: number }
   | { readonly kind: 'srv'; readonly name: string }
@@ -93,22 +93,23 @@ export type DiscoveryConfiguration =
 
 export interface PeerConfiguration {
   readonly id: string;
-  /** `host:port`; null where only `discovery` finds it. */
+  /** `host:port`, or null if the address comes from `discovery`. */
   readonly address: string | null;
   readonly weight: number;
   readonly publicKey: string | null;
 }
 
-/** What `protocol` may choose from. */
+/** The mechanisms that `protocol` can select, and the rules for their configuration. */
 export interface MechanismOffer {
-  /** Id to default configuration. */
+  /** The default configuration of each mechanism, by ID. */
   readonly mechanisms: ReadonlyMap<string, Config>;
   readonly rules: Rules;
 }
 
 /**
- * The configuration of a node from flags, environment and file, in this order of precedence. Throws HS-1007 (for a flag
- * HS-1002) for the first thing that is wrong, with file, line and column and what to do; HS-1104 for what is no YAML.
+ * Resolves a node's configuration from flags, environment variables and the file, in that order of precedence.
+ * @throws HS-1007 for the first invalid setting, with its file, line and column; HS-1002 if that setting is a flag;
+ * HS-1104 for malformed YAML.
  */
 export function readNodeConfiguration(sources: NodeSettingSources, offer: MechanismOffer): NodeConfiguration {
   const settings = new NodeSettings(sources);
@@ -156,15 +157,15 @@ type FileKey = 'signing_key_file' | 'api_tokens_file' | 'cert_file' | 'key_file'
 
 const UNITS = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 } as const;
 
-/** Of a duration that its schema accepted: `500ms`, `1.5s`. */
+/** Converts a validated duration such as `500ms` or `1.5s` to milliseconds. */
 function milliseconds(duration: string): number {
   const [, digits, unit] = /^([0-9.]+)(ms|s|m|h)$/.exec(duration) ?? [];
   return Math.round(Number(digits) * UNITS[unit as keyof typeof UNITS]);
 }
 
 /**
- * Who is a member is only ever stated here: found by itself, each node could found a cluster with others that it happened to see
- * first.
+ * Reads the member list. Membership is always explicit: if it were discovered, each node could bootstrap a separate
+ * cluster with whichever peers it saw first.
  */
 function membersOf(settings: NodeSettings): readonly PeerConfiguration[] {
   const { peers, node_id: self, discovery } = settings.document.consensus;
@@ -173,26 +174,26 @@ function membersOf(settings: NodeSettings): readonly PeerConfiguration[] {
     const refusal = (message: string, fix: string): HyperSyncError =>
       settings.refusal(['consensus', 'peers', i], { path: `$.consensus.peers[${i}]`, message, fix });
     if (id === null) {
-      const reason = address === null ? '.' : `, and ${address} has no host name to take it from.`;
-      throw refusal(`lacks the key "id"${reason}`, 'Add "id": the node_id of that member.');
+      const reason = address === null ? '.' : `, and ${address} has no host name to derive it from.`;
+      throw refusal(`lacks the key "id"${reason}`, 'Set "id" to the node_id of that member.');
     }
     if (address === null && discovery === undefined && id !== self)
       throw refusal(
-        'lacks the key "address", and there is no "discovery" that could find it.',
-        'Add "address": host:port where this node reaches that member.',
+        'lacks the key "address", and "discovery" is not configured.',
+        'Set "address" to the host:port at which this node can reach that member.',
       );
     const before = seen.get(id);
     if (before !== undefined)
       throw refusal(
-        `is ${id}, and so is peers[${before}].`,
-        'Give each member an "id" of its own, its node_id; without one it is the first label of the host name.',
+        `has the same ID as peers[${before}]: "${id}".`,
+        'Set each member\'s "id" to its node_id. The default is the first label of its host name.',
       );
     seen.set(id, i);
     return { id, address, weight, publicKey };
   });
 }
 
-/** Of a text that its schema accepted. */
+/** Parses a validated `discovery` setting. */
 function discoveryOf(text: string | undefined): DiscoveryConfiguration | null {
   if (text === undefined) return null;
   const [kind, name = '', port] = text.split(':');
@@ -200,7 +201,7 @@ function discoveryOf(text: string | undefined): DiscoveryConfiguration | null {
   return kind === 'srv' ? { kind, name } : { kind: 'kubernetes', service: name };
 }
 
-/** `node-2.cluster.local:7000` is `node-2`; an IP address names nobody. */
+/** Derives a node ID from an address: `node-2.cluster.local:7000` gives `node-2`. Returns null for an IP address. */
 function nameIn(address: string | null): string | null {
   if (address === null) return null;
   const host = address.slice(0, address.lastIndexOf(':')).toLowerCase();
@@ -216,14 +217,14 @@ function tlsFiles(
     const path = file(key);
     if (path !== null) return path;
     throw settings.refusal(['consensus', 'security'], {
-      message: `lacks the key "${key}", which mutual TLS needs.`,
-      fix: 'hypersync certs makes certificates and a configuration for every node. On one machine, tls_enabled: false does without.',
+      message: `lacks the key "${key}", which mutual TLS requires.`,
+      fix: 'Run hypersync certs to create certificates and a configuration for every node. If all nodes run on one machine, you can set tls_enabled: false instead.',
     });
   };
   return { certificate: need('cert_file'), key: need('key_file'), ca: need('ca_file') };
 }
 
-/** What the plugin itself checks comes on top; this has line and column. */
+/** Checks `protocol` against the defaults and rules, reporting line and column. The plugin validates it again later. */
 function checkProtocol(settings: NodeSettings, { mechanisms, rules }: MechanismOffer): void {
   const { type, config } = settings.document.consensus.protocol;
   if (type === undefined) return;
@@ -231,7 +232,7 @@ function checkProtocol(settings: NodeSettings, { mechanisms, rules }: MechanismO
   const defaults = mechanisms.get(type);
   if (defaults === undefined) {
     const message = `is "${type}"${suggestion(type, [...mechanisms.keys()])}`;
-    const fix = 'Choose one of these; hypersync recommend helps. hyper-install --tier T installs others.';
+    const fix = 'Choose one of these, or run hypersync recommend. To get other mechanisms, run hyper-install --tier TIER.';
     throw settings.refusal([...path, 'type'], { message, fix });
   }
   for (const [key, value] of Object.entries(config)) {
@@ -239,18 +240,18 @@ function checkProtocol(settings: NodeSettings, { mechanisms, rules }: MechanismO
     if (typeof standard === typeof value) continue;
     const message =
       standard === undefined
-        ? `is no key of ${type}${suggestion(key, Object.keys(defaults))}`
-        : `is ${JSON.stringify(value)}; allowed is a ${typeof standard}, by default ${JSON.stringify(standard)}.`;
-    const fix = `hypersync info ${type} shows every key with its default.`;
+        ? `is not a configuration key of ${type}${suggestion(key, Object.keys(defaults))}`
+        : `is ${JSON.stringify(value)}; expected a ${typeof standard} (default: ${JSON.stringify(standard)}).`;
+    const fix = `Run hypersync info ${type} to see every key and its default.`;
     throw settings.refusal([...path, 'config', key], { message, fix });
   }
   const [problem] = configurationProblems(rules, type, { ...defaults, ...config });
   if (problem === undefined) return;
-  const fix = `Correct ${problem.key}, or leave it out.`;
+  const fix = `Correct ${problem.key}, or remove it to use the default.`;
   throw settings.refusal([...path, 'config', problem.key], { message: `${problem.message}.`, fix });
 }
 
 function suggestion(word: string, known: readonly string[]): string {
   const nearest = nearestOf(word, known);
-  return `${nearest === null ? '.' : `; did you mean "${nearest}"?`} There is: ${known.join(', ')}.`;
+  return `${nearest === null ? '.' : `; did you mean "${nearest}"?`} Available: ${known.join(', ')}.`;
 }

@@ -1,11 +1,16 @@
-/** @file Imports nothing: a command line must know its flags before anything else is loaded. */
+/**
+ * @file The names of node settings. It has no imports, so that the CLI can define its flags before loading anything
+ * else.
+ */
 
-/** A key of the configuration file that has a flag and a variable, too: `--tls-cert` and `CONSENSUS_TLS_CERT`. */
+/**
+ * A configuration key that also has a flag and an environment variable, such as `--tls-cert` and `CONSENSUS_TLS_CERT`.
+ */
 export interface NodeSetting {
   readonly name: string;
-  /** From the top of the file. */
+  /** The key's path from the root of the configuration file. */
   readonly path: readonly string[];
-  /** `members`: `host:port`, `id=host:port` or `id`, with commas between them. */
+  /** How to parse the value. `members` is a comma-separated list of `host:port`, `id=host:port` or `id`. */
   readonly kind: 'text' | 'number' | 'switch' | 'members';
 }
 

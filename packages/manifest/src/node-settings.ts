@@ -5,27 +5,32 @@ import { NODE_VALIDATORS } from './node-validators.mjs';
 import { parsePlacedYaml, type PlacedYaml } from './parse-yaml.ts';
 import type { NodeConfigurationFile } from './node-configuration.ts';
 
-/** Where a node's settings come from: a flag counts more than a variable, a variable more than the file. */
+/** The sources of a node's settings. Flags override environment variables, which override the file. */
 export interface NodeSettingSources {
-  /** `path` is absolute. */
+  /** The configuration file, if any. `path` must be absolute. */
   readonly file: { readonly path: string; readonly bytes: Uint8Array } | null;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** By name of the setting. */
+  /** Flag values, keyed by setting name. */
   readonly flags: Readonly<Record<string, string | undefined>>;
-  /** Absolute; what relative paths in flags and variables count from. Those in the file count from its own folder. */
+  /**
+   * The absolute base of relative paths in flags and variables. Paths in the file are relative to the file's directory.
+   */
   readonly cwd: string;
 }
 
 export type SettingPath = readonly (string | number)[];
 
-/** The settings of all sources as one document that obeys its schema, and for each of them where it was said. */
+/** Merges all sources into one validated document, and tracks where each setting came from. */
 export class NodeSettings {
   readonly document: NodeConfigurationFile;
   readonly #sources: NodeSettingSources;
   readonly #text: PlacedYaml | null;
   readonly #given: readonly { readonly label: string; readonly path: SettingPath }[];
 
-  /** Throws HS-1104 and HS-1008 for what is no YAML, HS-1007 (a flag: HS-1002) for the first setting that is wrong. */
+  /**
+   * @throws HS-1104 or HS-1008 for malformed or oversized YAML, and HS-1007 (HS-1002 for a flag) for an invalid
+   * setting.
+   */
   constructor(sources: NodeSettingSources) {
     const { file } = sources;
     const limits = { maxBytes: LIMITS.configBytes, maxDepth: 8, source: file?.path ?? '' };
@@ -44,7 +49,7 @@ export class NodeSettings {
     this.document = document.root as unknown as NodeConfigurationFile;
   }
 
-  /** An error that begins with where the setting was said: file, line and column, or the flag or variable. */
+  /** Creates an error that starts with the setting's origin: its file, line and column, or its flag or variable. */
   refusal(path: SettingPath, { message, fix, path: named = `$.${path.join('.')}` }: Partial<Problem>): HyperSyncError {
     const label = this.#labelOf(path);
     const source = label ?? this.#placeOf(path);
@@ -55,7 +60,7 @@ export class NodeSettings {
     });
   }
 
-  /** A path as it was meant where it was written. */
+  /** Resolves a path against the base directory of the source that set it. */
   absolute(path: SettingPath, value: string): string {
     if (value.startsWith('/')) return value;
     const { file, cwd } = this.#sources;
@@ -78,14 +83,14 @@ export class NodeSettings {
 function nothingSaid(): HyperSyncError {
   return new HyperSyncError(
     codes.invalidConfiguration,
-    'Which node is this? No configuration was named, and none stands in the usual places.',
+    'No node configuration was given, and none was found in the default locations.',
     {
-      hint: 'hypersync certs --nodes a=host:port,b=host:port,c=host:port makes one for each: serve --config FILE. hypersync demo needs none.',
+      hint: 'Create one for each node with hypersync certs --nodes a=host:port,b=host:port,c=host:port, then run hypersync serve --config FILE. To try a cluster without configuration, run hypersync demo.',
     },
   );
 }
 
-/** Puts what flags and variables say into the document. Returns what they said, the strongest first. */
+/** Applies flags and environment variables to the document. Returns the settings applied, highest precedence first. */
 function overlay(
   document: { root: JsonValue },
   { environment, flags }: NodeSettingSources,
@@ -105,12 +110,12 @@ function put(into: object, [key = '', ...rest]: readonly string[], value: JsonVa
   if (rest.length === 0) record[key] = value;
   else {
     record[key] ??= {};
-    // Anything else than an object is the schema's to refuse.
+    // If this is not an object, schema validation reports it.
     if (typeof record[key] === 'object') put(record[key], rest, value);
   }
 }
 
-/** What cannot be read stays text, so that the schema says what is allowed. */
+/** Value parsers by kind. An unparsable value stays a string, so that schema validation reports what is allowed. */
 const READERS: Readonly<Record<NodeSetting['kind'], (text: string) => JsonValue>> = {
   text: (text) => text,
   number: (text) => (/^-?\d+(\.\d+)?$/.test(text) ? Number(text) : text),

@@ -4,8 +4,9 @@ import type { SchemaId } from './documents.ts';
 import { explainProblem } from './explain-problem.ts';
 
 /**
- * Checks a parsed document. Throws HS-1103; the message names source, path, what is allowed there, and the hint the fix.
- * Stops at the first problem: the document may come from an attacker who would make us list a million.
+ * Validates a parsed document. It stops at the first violation, because an attacker could craft a document with
+ * millions of them.
+ * @throws HS-1103 with the source, the path and the expected value.
  */
 export function obeySchema(
   validate: ValidateFunction,

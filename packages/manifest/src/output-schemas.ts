@@ -1,6 +1,6 @@
 /**
- * @file Holds what a program prints under `--output json` against the schema that its `kind` names. For tests of every
- * program, and an entry of its own: no program reads its own output, so none carries these schemas or ajv along.
+ * @file Validates `--output json` results in tests. It is a separate entry point so that programs bundle neither ajv
+ * nor the output schemas.
  */
 import { codes, HyperSyncError } from '@hypersync/base';
 import { createAjv, readSchemas } from './compile-validators.ts';
@@ -8,7 +8,10 @@ import { explainProblem } from './explain-problem.ts';
 
 let ajv: ReturnType<typeof createAjv> | undefined;
 
-/** Throws HS-1103 where there is no such schema, or where the value does not obey it. */
+/**
+ * Validates a result against the schema named by its `kind`.
+ * @throws HS-1103 if that schema does not exist or the value does not match it.
+ */
 export function checkOutput(value: unknown): void {
   const kind = String((value as { readonly kind?: unknown } | null)?.kind);
   ajv ??= createAjv(readSchemas('output'));

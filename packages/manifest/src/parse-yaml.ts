@@ -18,38 +18,39 @@ import {
 export interface YamlLimits {
   readonly maxBytes: number;
   readonly maxDepth: number;
-  /** Named in errors: a path. */
+  /** The path to name in error messages. */
   readonly source: string;
 }
 
-/** Counted from 1, as editors do. */
+/** A position in the text. Lines and columns start at 1. */
 export interface YamlPlace {
   readonly line: number;
   readonly column: number;
 }
 
-/** A document, and where in the text each part of it begins. */
+/** A parsed document with the source position of each node. */
 export interface PlacedYaml {
   readonly value: JsonValue;
-  /** By keys and positions in lists; where the path leads out of the document, of the last part that is there. */
+  /** Returns the position of the node at `path`, or of its nearest existing ancestor. */
   placeOf(path: readonly (string | number)[]): YamlPlace;
 }
 
 /**
- * YAML 1.2 core schema from outside, as plain JSON values: bounded in size and depth, one document, no key twice, no
- * aliases (a few lines of them unfold into gigabytes), no tags, no `__proto__`. Throws HS-1104, or HS-1008 for size and depth.
+ * Parses one untrusted YAML 1.2 document (core schema) into JSON values. Rejects duplicate keys, tags, `__proto__` and
+ * aliases, which can expand a few lines into gigabytes.
+ * @throws HS-1104 for malformed input, or HS-1008 if it exceeds the size or depth limit.
  */
 export function parseYaml(bytes: Uint8Array, limits: YamlLimits): JsonValue {
   return parsePlacedYaml(bytes, limits).value;
 }
 
-/** The same, for documents that people write: what is wrong with them is said with its place. */
+/** Like {@link parseYaml}, but keeps source positions for error messages. */
 export function parsePlacedYaml(bytes: Uint8Array, limits: YamlLimits): PlacedYaml {
   const { source, maxDepth } = limits;
   if (bytes.length > limits.maxBytes) {
     throw new HyperSyncError(
       codes.limitExceeded,
-      `${source}: ${bytes.length} bytes of YAML, more than ${limits.maxBytes}.`,
+      `${source}: the YAML is ${bytes.length} bytes long, which exceeds the limit of ${limits.maxBytes}.`,
     );
   }
   const text = decode(bytes, source);
@@ -57,7 +58,7 @@ export function parsePlacedYaml(bytes: Uint8Array, limits: YamlLimits): PlacedYa
   try {
     const document = parseDocument(text, { ...STRICT, lineCounter: lines });
     const problem = document.errors[0] ?? document.warnings[0];
-    // The parser is recursive: what exhausts its stack is nested deeper than any limit.
+    // The parser is recursive, so a stack overflow means that the depth limit was exceeded.
     if (problem?.code === 'RESOURCE_EXHAUSTION') throw tooDeep(source, maxDepth);
     if (problem !== undefined) throw malformed(source, wordsOf(problem), problem);
     refuseUnsafe(document, maxDepth, source, lines);
@@ -83,7 +84,7 @@ const STRICT = {
   logLevel: 'error',
 } as const;
 
-/** An entry begins with its key. */
+/** Returns the text offset of the node at `path`. A mapping entry starts at its key. */
 function offsetOf(root: Node | null, path: readonly (string | number)[]): number {
   let at: Node | Pair | null = root;
   let offset = startOf(root);
@@ -106,17 +107,17 @@ const startOf = (node: Node | null): number => node?.range?.[0] ?? 0;
 function refuseUnsafe(document: Document, maxDepth: number, source: string, lines: LineCounter): void {
   const refuse = (what: string, offset = 0): never => {
     const { line, col } = lines.linePos(offset);
-    throw malformed(source, `${what} is not accepted at line ${line}, column ${col}.`);
+    throw malformed(source, `${what} is not allowed at line ${line}, column ${col}.`);
   };
   visit(document, {
     Pair: (_, { key }) => {
       if (isScalar(key) && key.value === '__proto__') refuse('the key "__proto__"', key.range?.[0]);
     },
     Node: (_, node, path) => {
-      // A mapping adds two steps to the path (itself and the pair), a list one.
+      // `path` has two elements per mapping (the mapping and the pair) and one per list, so count collections only.
       const depth = path.filter((step) => isCollection(step)).length;
       if (depth > maxDepth) throw tooDeep(source, maxDepth);
-      // Without anchors there are no aliases.
+      // Rejecting anchors also rules out aliases.
       if ('anchor' in node && node.anchor !== undefined) refuse('an anchor', node.range?.[0]);
     },
   });
@@ -124,7 +125,7 @@ function refuseUnsafe(document: Document, maxDepth: number, source: string, line
 
 function wordsOf(problem: YAMLParseError | YAMLWarning): string {
   const [first = ''] = problem.message.split('\n');
-  if (problem.code === 'MULTIPLE_DOCS') return 'more than one document.';
+  if (problem.code === 'MULTIPLE_DOCS') return 'the file contains more than one document.';
   return first.replace(/:$/, '.');
 }
 
@@ -132,7 +133,7 @@ function decode(bytes: Uint8Array, source: string): string {
   try {
     return fromUtf8(bytes);
   } catch (cause) {
-    throw malformed(source, 'not UTF-8.', cause);
+    throw malformed(source, 'the text is not valid UTF-8.', cause);
   }
 }
 
@@ -141,5 +142,5 @@ function malformed(source: string, message: string, cause?: unknown): HyperSyncE
 }
 
 function tooDeep(source: string, maxDepth: number): HyperSyncError {
-  return new HyperSyncError(codes.limitExceeded, `${source}: nested deeper than ${maxDepth}.`, { details: { source } });
+  return new HyperSyncError(codes.limitExceeded, `${source}: the document is nested deeper than ${maxDepth} levels.`, { details: { source } });
 }

@@ -2,9 +2,9 @@ import compare from 'semver/functions/compare.js';
 import type { LockFile } from './lock-file.ts';
 import type { TierManifest } from './tier-manifest.ts';
 
-/** One artifact's way from what is installed to what is wanted. */
+/** The planned action for one artifact. */
 export interface PlanChange {
-  /** Mechanism id, or `runtime`. */
+  /** A mechanism ID, or `runtime`. */
   readonly id: string;
   readonly name: string;
   readonly action: 'add' | 'upgrade' | 'downgrade' | 'replace' | 'remove' | 'keep';
@@ -14,10 +14,13 @@ export interface PlanChange {
   readonly bytes: number;
 }
 
-/** Runtime first, then plugins by id. */
+/** The changes of a plan: the runtime first, then the plugins sorted by ID. */
 export type PlanChanges = readonly PlanChange[];
 
-/** Pure: compares the current lock (null on a new host) with the manifest. `replace` is the same version with other bytes. */
+/**
+ * Computes the changes from the current lock file (null on a new host) to a manifest. `replace` means that the version
+ * is the same but its digest differs.
+ */
 export function planChanges(current: LockFile | null, wanted: TierManifest): PlanChanges {
   const changes: PlanChange[] = [changeOf('runtime', current?.runtime ?? null, wanted.runtime)];
   const ids = new Set([...Object.keys(current?.plugins ?? {}), ...wanted.plugins.map((plugin) => plugin.mechanism.id)]);

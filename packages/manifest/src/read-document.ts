@@ -2,7 +2,10 @@ import { LIMITS, parseJson } from '@hypersync/base';
 import type { Documents, SchemaId } from './documents.ts';
 import { validateDocument } from './validate.ts';
 
-/** Bounded, strict JSON that obeys its schema, or a refusal. */
+/**
+ * Parses untrusted JSON and validates it against a schema.
+ * @throws HS-1003, HS-1008 or HS-1103.
+ */
 export function readDocument<S extends SchemaId>(schema: S, bytes: Uint8Array, source: string): Documents[S] {
   const value = parseJson(bytes, { maxBytes: LIMITS.manifestBytes, maxDepth: LIMITS.manifestDepth, source });
   validateDocument(schema, value, source);

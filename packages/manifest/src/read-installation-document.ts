@@ -3,7 +3,7 @@ import type { InstallationDocuments } from './documents.ts';
 import { INSTALLATION_VALIDATORS } from './installation-validators.mjs';
 import { obeySchema } from './obey-schema.ts';
 
-/** Bounded, strict JSON that obeys its schema, or a refusal. Knows only these schemas: a start reads no others. */
+/** Like `readDocument`, but loads only the validators that the installer and host need at startup. */
 export function readInstallationDocument<S extends keyof InstallationDocuments>(
   schema: S,
   bytes: Uint8Array,

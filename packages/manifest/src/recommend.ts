@@ -2,40 +2,40 @@ import type { Catalog, MechanismSource, TierSource } from './catalog.ts';
 import type { MechanismFacts } from './tier-manifest.ts';
 import { tierCovers, tierName, type TierId } from './tier.ts';
 
-/** What an application asks of its cluster. */
+/** What an application requires of its cluster. Requirements that are null exclude no mechanism. */
 export interface Requirements {
   readonly nodes: number;
   readonly consistency: Consistency;
-  /** `byzantine`: a member may lie. */
+  /** The fault model to tolerate. */
   readonly faults: 'crash' | 'byzantine';
-  /** So many members may be gone at once, and the others go on. */
+  /** The number of simultaneous member failures that the cluster must tolerate. */
   readonly failures: number;
-  /** What is not said (null) speaks against nothing. Between the farthest members, there and back. */
+  /** The round-trip time between the most distant members, in ms. */
   readonly roundTripMs: number | null;
-  /** Of one machine. */
+  /** The memory available on each machine. */
   readonly memoryBytes: number | null;
   readonly cpuCores: number | null;
   readonly tier: TierId | null;
 }
 
 /**
- * `order`: one order of all operations. `linearizable`: each read sees every write before it. `causal`: no effect shows before its
- * cause. `eventual`: all come to hold the same. `approximate`: points that lie close together.
+ * A consistency requirement: total order, linearizable reads and writes, causal consistency, eventual consistency, or
+ * approximate agreement on nearby points.
  */
 export type Consistency = 'order' | 'linearizable' | 'causal' | 'eventual' | 'approximate';
 
-/** One mechanism, held against the requirements. */
+/** The result of evaluating one mechanism against the requirements. */
 export interface Judgement {
   readonly mechanism: string;
   readonly title: string;
   readonly fits: boolean;
-  /** Reasons, as sentences without a full stop: why it fits, or all that is in the way. */
+  /** Why the mechanism fits, or every reason why it does not. Each is a phrase without a full stop. */
   readonly reasons: readonly string[];
-  /** The smallest tier with this mechanism and so many nodes. */
+  /** The lowest tier that includes this mechanism and allows the requested number of nodes. */
   readonly tier: TierId | null;
-  /** How many of the nodes may fail at once. */
+  /** The number of simultaneous node failures that it tolerates. */
   readonly survives: number;
-  /** Of all nodes together, for one decision; null where there is no sequence of decisions. */
+  /** Messages per decision, summed over all nodes. Null if the mechanism does not produce a sequence of decisions. */
   readonly messages: number | null;
 }
 
@@ -56,14 +56,14 @@ const WANTED: Readonly<Record<Consistency, number>> = {
 };
 
 export const PROMISES: Readonly<Record<MechanismFacts['guarantee'], string>> = {
-  'total-order': 'one order of all operations',
-  register: 'reads that see every write before them',
-  causal: 'no effect before its cause',
-  convergent: 'all come to hold the same',
-  approximate: 'points that lie close together',
+  'total-order': 'total order',
+  register: 'linearizable register',
+  causal: 'causal consistency',
+  convergent: 'eventual consistency',
+  approximate: 'approximate agreement',
 };
 
-/** All mechanisms, the best first; those that do not fit come last, with what is in the way. */
+/** Evaluates every mechanism against the requirements. Returns them best first, with those that do not fit last. */
 export function recommend(catalog: Catalog, wanted: Requirements): readonly Judgement[] {
   const judged = catalog.mechanisms.map((mechanism) => {
     const against = inTheWay(catalog, mechanism, wanted);
@@ -82,13 +82,16 @@ export function recommend(catalog: Catalog, wanted: Requirements): readonly Judg
   return judged.sort((a, b) => compare(a.price, b.price)).map(({ judgement }) => judgement);
 }
 
-/** How many of `nodes` members may fail at once, whoever they are. */
+/** Returns how many of `nodes` members can fail at the same time, whichever ones they are. */
 export function survives({ capabilities }: MechanismSource, nodes: number): number {
   const share = { any: 1, 'under-half': 2, 'under-third': 3, none: Infinity }[capabilities.tolerates];
   return Math.max(0, Math.floor((nodes - 1) / share));
 }
 
-/** Between the measured sizes, and beyond them, along the growth that was measured; null where nothing was. */
+/**
+ * Estimates the messages per decision by interpolating or extrapolating the measurements. Returns null if there are
+ * none.
+ */
 export function messagesPerDecision({ costs }: MechanismSource, nodes: number): number | null {
   const above = costs.findIndex((cost) => cost.nodes >= nodes);
   const upper = above < 0 ? costs.length - 1 : Math.max(1, above);
@@ -107,20 +110,20 @@ function inTheWay(catalog: Catalog, mechanism: MechanismSource, wanted: Requirem
   const { nodes, consistency, failures, roundTripMs, memoryBytes, cpuCores, tier } = wanted;
   const found: string[] = [];
   const apart = (guarantee === 'approximate') !== (consistency === 'approximate');
-  if (apart || STRENGTH[guarantee] < WANTED[consistency]) found.push(`promises only: ${PROMISES[guarantee]}`);
-  if (wanted.faults === 'byzantine' && capabilities.faults === 'crash') found.push('believes a member that lies');
-  if (nodes < profile.minNodes) found.push(`needs ${profile.minNodes} nodes`);
-  if (profile.maxNodes > 0 && nodes > profile.maxNodes) found.push(`is for at most ${profile.maxNodes} nodes`);
+  if (apart || STRENGTH[guarantee] < WANTED[consistency]) found.push(`provides only ${PROMISES[guarantee]}`);
+  if (wanted.faults === 'byzantine' && capabilities.faults === 'crash') found.push('does not tolerate Byzantine faults');
+  if (nodes < profile.minNodes) found.push(`needs at least ${profile.minNodes} nodes`);
+  if (profile.maxNodes > 0 && nodes > profile.maxNodes) found.push(`supports at most ${profile.maxNodes} nodes`);
   const spare = survives(mechanism, nodes);
-  if (spare < failures) found.push(`survives ${spare} of ${nodes} nodes, not ${failures}`);
+  if (spare < failures) found.push(`tolerates the loss of ${spare} of ${nodes} nodes, not ${failures}`);
   if (roundTripMs !== null && roundTripMs > profile.latencyMs)
-    found.push(`is set for round trips up to ${profile.latencyMs} ms`);
+    found.push(`is tuned for round-trip times up to ${profile.latencyMs} ms`);
   if (memoryBytes !== null && memoryBytes < profile.memoryBytes) found.push(`needs ${mebibytes(profile.memoryBytes)}`);
   if (cpuCores !== null && cpuCores < profile.cpuCores) found.push(`needs ${coresOf(mechanism)}`);
   const needed = tierFor(catalog, mechanism, nodes);
   if (tier !== null && needed !== undefined && !tierCovers(tier, needed.id))
     found.push(
-      `needs the tier ${tierName(needed.id)}${needed.id === mechanism.firstTier ? '' : ` for ${nodes} nodes`}`,
+      `needs the ${tierName(needed.id)} tier${needed.id === mechanism.firstTier ? '' : ` for ${nodes} nodes`}`,
     );
   return found;
 }
@@ -129,18 +132,21 @@ function inFavour(mechanism: MechanismSource, { nodes, faults }: Requirements): 
   const { guarantee, capabilities, profile } = mechanism;
   const messages = messagesPerDecision(mechanism, nodes);
   const spare = survives(mechanism, nodes);
-  const lies = capabilities.faults === 'byzantine' ? ', also while they lie' : '';
+  const lies = capabilities.faults === 'byzantine' ? ', including Byzantine faults' : '';
   return [
-    `promises ${PROMISES[guarantee]}`,
-    `goes on without ${spare} of ${nodes} nodes${lies}`,
-    ...(messages === null ? [] : [`about ${figure(messages)} messages per decision, as measured`]),
-    `${mebibytes(profile.memoryBytes)} and ${coresOf(mechanism)} a node`,
-    ...(capabilities.finality === 'economic' ? ['decisions are final only after some epochs'] : []),
-    ...(faults === 'crash' && lies !== '' ? ['pays for protection against liars that nobody asked for'] : []),
+    `provides ${PROMISES[guarantee]}`,
+    `tolerates the failure of ${spare} of ${nodes} nodes${lies}`,
+    ...(messages === null ? [] : [`sends about ${figure(messages)} messages per decision`]),
+    `needs ${mebibytes(profile.memoryBytes)} and ${coresOf(mechanism)} per node`,
+    ...(capabilities.finality === 'economic' ? ['finalizes decisions only after several epochs'] : []),
+    ...(faults === 'crash' && lies !== '' ? ['has the overhead of Byzantine fault tolerance, which you did not request'] : []),
   ];
 }
 
-/** What fits before what does not; then no more strength than asked for, because strength is paid for; then what it costs. */
+/**
+ * Returns a mechanism's sort key. Mechanisms that fit come first, then those with the least unneeded guarantees (which
+ * cost performance), then the cheapest.
+ */
 function priceOf(mechanism: MechanismSource, wanted: Requirements, problems: number): readonly number[] {
   const { guarantee, capabilities, profile, number } = mechanism;
   const liars = wanted.faults === 'crash' && capabilities.faults === 'byzantine' ? 1 : 0;
@@ -160,7 +166,7 @@ const coresOf = ({ profile }: MechanismSource): string =>
 
 export const mebibytes = (bytes: number): string => `${Math.round(bytes / 2 ** 20).toLocaleString('en-US')} MiB`;
 
-/** Two digits say what a figure between measurements is worth. */
+/** Formats an estimate to two significant digits, which is all the precision that interpolation gives. */
 export function figure(value: number): string {
   return Number(value.toPrecision(2)).toLocaleString('en-US');
 }

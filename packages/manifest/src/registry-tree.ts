@@ -1,25 +1,30 @@
 import { readDocument } from './read-document.ts';
 import type { TierId } from './tier.ts';
 
-/** `registry.json`, the first file that a server reads. */
+/** The contents of `registry.json`, the first file that a registry server reads. */
 export interface RegistryInfo {
   readonly schemaVersion: 1;
   readonly kind: 'registry';
   readonly vendor: string;
-  /** Public address without a trailing slash; `dist.tarball` of every packument begins with it. */
+  /** The public URL, without a trailing slash. Every packument's `dist.tarball` starts with it. */
   readonly origin: string;
-  /** Grows with every publication; 0 in a fresh tree. Written last, so that whoever sees it sees the rest. */
+  /**
+   * Increases with every publication, starting from 0. It is written last, so a reader that sees it sees the whole
+   * release.
+   */
   readonly release: number;
 }
 
-/** `access.json`: npm name to the lowest tier that holds the package. The server refuses to start without it. */
+/**
+ * The contents of `access.json`: the lowest tier that includes each npm package. The server cannot start without it.
+ */
 export interface AccessTable {
   readonly schemaVersion: 1;
   readonly kind: 'access';
   readonly packages: Readonly<Record<string, TierId>>;
 }
 
-/** `views/<slug>.json`: npm name to the versions that have been promoted to the tier. */
+/** The contents of `views/<slug>.json`: the versions of each npm package that have been promoted to the tier. */
 export interface TierView {
   readonly schemaVersion: 1;
   readonly kind: 'tier-view';

@@ -1,8 +1,11 @@
 import { readInstallationDocument } from './read-installation-document.ts';
 
 /**
- * How hard a version is withdrawn. hidden: new plans do not choose it. warn: the same, and whoever has it is told.
- * block: it is not installed anew, locks that hold it still work. quarantine: it is not served and not loaded.
+ * The severity of a yank.
+ * - `hidden`: new plans do not select the version.
+ * - `warn`: as `hidden`, and hosts that have the version get a warning.
+ * - `block`: the version cannot be newly installed, but existing lock files still work.
+ * - `quarantine`: the version is neither served nor loaded.
  */
 export type YankLevel = 'hidden' | 'warn' | 'block' | 'quarantine';
 

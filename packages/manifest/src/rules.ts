@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Catalog, MechanismSource, TierSource } from './catalog.ts';
 import { TIERS, type TierId } from './tier.ts';
 
-/** A check between files; which fields it uses depends on `check`. */
+/** A consistency rule across manifest files. The fields that it uses depend on `check`. */
 export interface CatalogRule {
   readonly check: 'tier-has' | 'tiers-grow' | 'profile-order' | 'profile-range' | 'byzantine-nodes';
   readonly tier?: TierId;
@@ -14,7 +14,7 @@ export interface CatalogRule {
   readonly why?: string;
 }
 
-/** `key >= atLeast * times` within one configuration of `mechanism`; not checked while either key is absent. */
+/** Requires `key >= atLeast * times` in a configuration of `mechanism`. It is skipped if either key is absent. */
 export interface ConfigurationRule {
   readonly mechanism: string;
   readonly key: string;
@@ -28,7 +28,10 @@ export interface Rules {
   readonly configuration: readonly ConfigurationRule[];
 }
 
-/** Throws HS-1106 for the first rule that does not hold. */
+/**
+ * Checks all rules in the catalog.
+ * @throws HS-1106 for the first violation.
+ */
 export function checkRules(catalog: Catalog, directory: string): void {
   for (const rule of catalog.rules.catalog) {
     const broken = brokenBy(rule, catalog);
@@ -60,7 +63,10 @@ export function checkRules(catalog: Catalog, directory: string): void {
   }
 }
 
-/** What is wrong with one configuration by the rules of `validation-rules.yaml`; the plugin's own validateConfig comes on top. */
+/**
+ * Returns the violations of `validation-rules.yaml` in one configuration. The plugin's `validateConfig` checks it
+ * further.
+ */
 export function configurationProblems(
   rules: Rules,
   mechanism: string,
@@ -135,7 +141,7 @@ function tiersGrow(rule: CatalogRule, catalog: Catalog): Broken | null {
       return {
         file,
         path: `$.evidence.${lost}`,
-        message: `$.evidence.${lost} is false, but ${below.title} demands it`,
+        message: `$.evidence.${lost} is false, but ${below.title} requires it`,
       };
     }
   }
@@ -178,7 +184,7 @@ function profileRange(catalog: Catalog): Broken | null {
       return {
         file,
         path: '$.minNodes',
-        message: `$.minNodes is ${profile.minNodes}, more than ${tier.title} allows, ${tier.maxNodes}`,
+        message: `$.minNodes is ${profile.minNodes}, more than the ${tier.maxNodes} that ${tier.title} allows`,
       };
     }
   }
@@ -191,7 +197,7 @@ function byzantineNodes(rule: CatalogRule, catalog: Catalog): Broken | null {
     ({ capabilities, profile }) => capabilities.faults === 'byzantine' && profile.minNodes < least,
   );
   if (found === undefined) return null;
-  const message = `$.minNodes is ${found.profile.minNodes}, but ${found.id} claims Byzantine faults and needs ${least}`;
+  const message = `$.minNodes is ${found.profile.minNodes}, but ${found.id} needs ${least} to tolerate Byzantine faults`;
   return { file: `profiles/${found.id}.yaml`, path: '$.minNodes', message };
 }
 

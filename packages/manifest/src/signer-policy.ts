@@ -1,22 +1,25 @@
 import { readInstallationDocument } from './read-installation-document.ts';
 
-/** A public key that may sign packages. `spki` is base64 DER; `revoked` keys verify nothing. */
+/** A public key that may sign packages. `spki` is base64-encoded DER. Signatures by a revoked key are rejected. */
 export interface SignerKey {
-  /** The hint in the Sigstore bundle: 1 to 64 of `a-z 0-9 -`. */
+  /** The key hint used in Sigstore bundles: 1 to 64 characters from `a-z`, `0-9` and `-`. */
   readonly id: string;
   readonly algorithm: 'ecdsa-p256-sha256' | 'ed25519' | 'ml-dsa-87';
   readonly spki: string;
   readonly revoked: boolean;
 }
 
-/** What a package's evidence must look like. Exact matches, no patterns. */
+/** The evidence required for one package. All values are matched exactly, without patterns. */
 export interface PackageRule {
-  /** npm name, exact. */
+  /** The npm package name. */
   readonly package: string;
   readonly mode: 'public-key';
-  /** Ids of keys that may sign it. */
+  /** IDs of the keys that may sign the package. */
   readonly keys: readonly string[];
-  /** Compared with SLSA `runDetails.builder.id` and `buildDefinition.externalParameters.source.uri` where provenance is demanded. */
+  /**
+   * If the tier requires provenance, `builder` must equal the SLSA `runDetails.builder.id`, and `source` must equal
+   * `buildDefinition.externalParameters.source.uri`.
+   */
   readonly builder: string;
   readonly source: string;
 }

@@ -2,25 +2,25 @@ import type { Sha512Hex } from '@hypersync/base';
 import type { TierId } from './tier.ts';
 import { readInstallationDocument } from './read-installation-document.ts';
 
-/** One file of an artifact's tree; `path` is relative, `/`-separated, without the leading `package/`. */
+/** One file in an artifact. `path` is relative and `/`-separated, without the leading `package/`. */
 export interface ArtifactFile {
   readonly path: string;
   readonly size: number;
   readonly sha512: Sha512Hex;
 }
 
-/** A tarball, its tree and its signature bundle, each by digest. */
+/** The sizes and digests of an artifact's tarball, unpacked files and signature bundle. */
 export interface ArtifactEntry {
-  /** npm name, `@hypersync/mechanism-raft`. */
+  /** The npm package name, such as `@hypersync/mechanism-raft`. */
   readonly name: string;
-  /** Semver. */
+  /** A semver version. */
   readonly version: string;
   readonly tarball: { readonly size: number; readonly sha512: Sha512Hex };
   readonly files: readonly ArtifactFile[];
   readonly bundle: { readonly size: number; readonly sha512: Sha512Hex };
 }
 
-/** CPU cores, bytes, Mbit/s, milliseconds. `maxNodes` 0 means no limit of its own. */
+/** The resources that one node needs to run a mechanism. A `maxNodes` of 0 means unlimited. */
 export interface ResourceProfile {
   readonly cpuCores: number;
   readonly memoryBytes: number;
@@ -31,7 +31,7 @@ export interface ResourceProfile {
   readonly maxNodes: number;
 }
 
-/** What people and programs are told about a mechanism without loading it. */
+/** The properties of a mechanism that are available without loading its plugin. */
 export interface MechanismFacts {
   readonly id: string;
   readonly title: string;
@@ -42,7 +42,7 @@ export interface MechanismFacts {
 
 export interface PluginEntry extends ArtifactEntry {
   readonly mechanism: MechanismFacts;
-  /** Version of the mechanism interface that it was built for. */
+  /** The version of the mechanism interface that the plugin was built for. */
   readonly interfaceVersion: string;
   readonly profile: ResourceProfile;
   /** Defaults with the tier's overrides already merged. */
@@ -50,15 +50,17 @@ export interface PluginEntry extends ArtifactEntry {
 }
 
 export interface RuntimeEntry extends ArtifactEntry {
-  /** Path of the entry file within the tree. */
+  /** The path of the entry file within the package. */
   readonly entry: string;
-  /** Semver range of interface versions that it can drive. */
+  /** The semver range of supported mechanism interface versions. */
   readonly interfaceRange: string;
-  /** Semver range of Node. */
+  /** The semver range of supported Node.js versions. */
   readonly node: string;
 }
 
-/** What must be proven before an artifact of this tier is admitted. Only what is really checked may be demanded. */
+/**
+ * The evidence that artifacts of a tier require. It lists only evidence that the installer and host actually verify.
+ */
 export interface EvidenceDemand {
   readonly bundle: true;
   readonly provenance: boolean;
@@ -70,7 +72,7 @@ export interface TierManifest {
   readonly kind: 'tier-manifest';
   readonly tier: TierId;
   readonly title: string;
-  /** Grows by one with every change of any tier; never goes back. */
+  /** The release number. It increases by one whenever any tier changes. */
   readonly release: number;
   readonly issued: string;
   /** 0 means unlimited. */
@@ -78,11 +80,14 @@ export interface TierManifest {
   readonly support: string;
   readonly evidence: EvidenceDemand;
   readonly runtime: RuntimeEntry;
-  /** Sorted by mechanism id. */
+  /** Sorted by mechanism ID. */
   readonly plugins: readonly PluginEntry[];
 }
 
-/** Throws HS-1003, HS-1008 or HS-1103 (names the path and the fix). */
+/**
+ * Parses and validates a tier manifest.
+ * @throws HS-1003, HS-1008 or HS-1103.
+ */
 export function parseTierManifest(bytes: Uint8Array, source: string): TierManifest {
   return readInstallationDocument('tier-manifest', bytes, source);
 }

@@ -1,18 +1,21 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import mapping from '@hypersync/manifests/tier-mapping.json' with { type: 'json' };
 
-/** The slug: how a tier is written in paths, roles and files. */
+/** A tier's slug, as used in paths, TUF role names and files. */
 export type TierId = 'core' | 'basic' | 'pro' | 'advanced' | 'qm-venture' | 'qm-campaign' | 'qm-imperium';
 
-/** From the smallest to the largest; each covers all before it. */
+/** All tiers, from lowest to highest. Each includes everything in the tiers before it. */
 export const TIERS: readonly TierId[] = mapping.tiers.map((tier) => tier.id as TierId);
 
-/** As people write it: `CORE`, `QM Venture`. */
+/** Returns a tier's display name, such as `CORE` or `QM Venture`. */
 export function tierName(tier: TierId): string {
   return mapping.tiers.find((candidate) => candidate.id === tier)?.name ?? tier;
 }
 
-/** Without regard to case, space, hyphen or underscore. Throws HS-1101, which names the seven. */
+/**
+ * Parses a tier name, ignoring case and treating spaces, hyphens and underscores alike.
+ * @throws HS-1101 if the tier is unknown.
+ */
 export function parseTier(text: string): TierId {
   const wanted = text
     .trim()
@@ -27,7 +30,7 @@ export function parseTier(text: string): TierId {
   });
 }
 
-/** Whether who is entitled to `held` may have what belongs to `wanted`. */
+/** Checks whether a license for the tier `held` also covers the tier `wanted`. */
 export function tierCovers(held: TierId, wanted: TierId): boolean {
   return TIERS.indexOf(wanted) <= TIERS.indexOf(held);
 }
@@ -36,7 +39,10 @@ export function tiersCoveredBy(held: TierId): readonly TierId[] {
   return TIERS.filter((tier) => tierCovers(held, tier));
 }
 
-/** Where to send who has outgrown `held`; null where no tier allows so many nodes. Advice only: what is allowed, a signed manifest says. */
+/**
+ * Returns the lowest tier above `held` that allows `nodes` nodes, or null. Use it only for hints: limits are enforced
+ * from the signed manifest.
+ */
 export function nextTierFor(held: TierId, nodes: number): TierId | null {
   const above = mapping.tiers.slice(TIERS.indexOf(held) + 1);
   return (above.find(({ maxNodes }) => maxNodes === 0 || nodes <= maxNodes)?.id ?? null) as TierId | null;

@@ -8,7 +8,10 @@ const VALIDATORS = { ...INSTALLATION_VALIDATORS, ...NODE_VALIDATORS, ...VENDOR_V
 
 export const SCHEMA_IDS = Object.keys(VALIDATORS) as readonly SchemaId[];
 
-/** Checks a parsed document against its schema. Throws HS-1103. */
+/**
+ * Validates a parsed document against a schema.
+ * @throws HS-1103 for the first violation.
+ */
 export function validateDocument(schema: SchemaId, value: unknown, source: string): void {
   obeySchema(VALIDATORS[schema], value, { schema, source });
 }
