@@ -74,5 +74,5 @@ export function generateValidators(): ReadonlyMap<string, string> {
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  for (const [name, text] of generateValidators()) writeFileSync(new URL(name, import.meta.url), text);
+  for (const [name, text] of generateValidators()) writeFileSync(new URL(`generated/${name}`, import.meta.url), text);
 }

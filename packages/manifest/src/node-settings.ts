@@ -1,7 +1,7 @@
 import { codes, HyperSyncError, LIMITS, type JsonValue } from '@hypersync/base';
 import { explainProblem, type Problem } from './explain-problem.ts';
 import { NODE_SETTINGS, type NodeSetting } from './node-setting-names.ts';
-import { NODE_VALIDATORS } from './node-validators.mjs';
+import { NODE_VALIDATORS } from './generated/node-validators.mjs';
 import { parsePlacedYaml, type PlacedYaml } from './parse-yaml.ts';
 import type { NodeConfigurationFile } from './node-configuration.ts';
 

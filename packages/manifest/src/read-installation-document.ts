@@ -1,6 +1,6 @@
 import { LIMITS, parseJson } from '@hypersync/base';
 import type { InstallationDocuments } from './documents.ts';
-import { INSTALLATION_VALIDATORS } from './installation-validators.mjs';
+import { INSTALLATION_VALIDATORS } from './generated/installation-validators.mjs';
 import { obeySchema } from './obey-schema.ts';
 
 /** Like `readDocument`, but loads only the validators that the installer and host need at startup. */

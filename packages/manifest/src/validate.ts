@@ -1,8 +1,8 @@
 import type { SchemaId } from './documents.ts';
-import { INSTALLATION_VALIDATORS } from './installation-validators.mjs';
-import { NODE_VALIDATORS } from './node-validators.mjs';
+import { INSTALLATION_VALIDATORS } from './generated/installation-validators.mjs';
+import { NODE_VALIDATORS } from './generated/node-validators.mjs';
 import { obeySchema } from './obey-schema.ts';
-import { VENDOR_VALIDATORS } from './vendor-validators.mjs';
+import { VENDOR_VALIDATORS } from './generated/vendor-validators.mjs';
 
 const VALIDATORS = { ...INSTALLATION_VALIDATORS, ...NODE_VALIDATORS, ...VENDOR_VALIDATORS };
 
