@@ -44,7 +44,10 @@ function checkStructure(text: string, limits: JsonLimits): void {
     if (char === '{' || char === '[') {
       open.push(char === '{' ? new Set() : null);
       if (open.length > limits.maxDepth) {
-        throw new HyperSyncError(codes.limitExceeded, `${limits.source}: the document is nested deeper than ${limits.maxDepth} levels.`);
+        throw new HyperSyncError(
+          codes.limitExceeded,
+          `${limits.source}: the document is nested deeper than ${limits.maxDepth} levels.`,
+        );
       }
     } else if (char === '}' || char === ']') {
       open.pop();
@@ -76,7 +79,9 @@ function addKey(keys: Set<string>, literal: string, source: string): void {
   try {
     key = JSON.parse(literal) as string;
   } catch (cause) {
-    throw new HyperSyncError(codes.malformedJson, `${source}: the key ${literal.slice(0, 40)} is malformed.`, { cause });
+    throw new HyperSyncError(codes.malformedJson, `${source}: the key ${literal.slice(0, 40)} is malformed.`, {
+      cause,
+    });
   }
   if (key === '__proto__')
     throw new HyperSyncError(codes.malformedJson, `${source}: the key "__proto__" is not allowed.`);

@@ -225,7 +225,8 @@ function checkOverrides(catalog: Catalog, source: string): void {
       for (const [key, value] of Object.entries(keys)) {
         const standard = mechanism.defaults[key];
         if (typeof standard !== typeof value) {
-          const reason = standard === undefined ? 'is not a key of the default configuration' : `must be a ${typeof standard}`;
+          const reason =
+            standard === undefined ? 'is not a key of the default configuration' : `must be a ${typeof standard}`;
           throw contradiction(
             source,
             `${path}.${key} ${reason}.`,

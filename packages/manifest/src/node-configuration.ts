@@ -232,7 +232,8 @@ function checkProtocol(settings: NodeSettings, { mechanisms, rules }: MechanismO
   const defaults = mechanisms.get(type);
   if (defaults === undefined) {
     const message = `is "${type}"${suggestion(type, [...mechanisms.keys()])}`;
-    const fix = 'Choose one of these, or run hypersync recommend. To get other mechanisms, run hyper-install --tier TIER.';
+    const fix =
+      'Choose one of these, or run hypersync recommend. To get other mechanisms, run hyper-install --tier TIER.';
     throw settings.refusal([...path, 'type'], { message, fix });
   }
   for (const [key, value] of Object.entries(config)) {

@@ -142,5 +142,7 @@ function malformed(source: string, message: string, cause?: unknown): HyperSyncE
 }
 
 function tooDeep(source: string, maxDepth: number): HyperSyncError {
-  return new HyperSyncError(codes.limitExceeded, `${source}: the document is nested deeper than ${maxDepth} levels.`, { details: { source } });
+  return new HyperSyncError(codes.limitExceeded, `${source}: the document is nested deeper than ${maxDepth} levels.`, {
+    details: { source },
+  });
 }

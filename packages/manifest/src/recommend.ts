@@ -111,7 +111,8 @@ function inTheWay(catalog: Catalog, mechanism: MechanismSource, wanted: Requirem
   const found: string[] = [];
   const apart = (guarantee === 'approximate') !== (consistency === 'approximate');
   if (apart || STRENGTH[guarantee] < WANTED[consistency]) found.push(`provides only ${PROMISES[guarantee]}`);
-  if (wanted.faults === 'byzantine' && capabilities.faults === 'crash') found.push('does not tolerate Byzantine faults');
+  if (wanted.faults === 'byzantine' && capabilities.faults === 'crash')
+    found.push('does not tolerate Byzantine faults');
   if (nodes < profile.minNodes) found.push(`needs at least ${profile.minNodes} nodes`);
   if (profile.maxNodes > 0 && nodes > profile.maxNodes) found.push(`supports at most ${profile.maxNodes} nodes`);
   const spare = survives(mechanism, nodes);
@@ -139,7 +140,9 @@ function inFavour(mechanism: MechanismSource, { nodes, faults }: Requirements): 
     ...(messages === null ? [] : [`sends about ${figure(messages)} messages per decision`]),
     `needs ${mebibytes(profile.memoryBytes)} and ${coresOf(mechanism)} per node`,
     ...(capabilities.finality === 'economic' ? ['finalizes decisions only after several epochs'] : []),
-    ...(faults === 'crash' && lies !== '' ? ['has the overhead of Byzantine fault tolerance, which you did not request'] : []),
+    ...(faults === 'crash' && lies !== ''
+      ? ['has the overhead of Byzantine fault tolerance, which you did not request']
+      : []),
   ];
 }
 
