@@ -10,20 +10,20 @@ import {
   type BundleLimits,
 } from '@hypersync/consensus-kit';
 
-/** What one sequence number orders: requests (bundles of client operations), or nothing. */
+/** The requests ordered at one sequence number. Each request is a signed bundle of client operations. May be empty. */
 export interface Batch {
   readonly bundles: readonly Bundle[];
-  /** Covers the ids of the requests, and so their contents. */
+  /** Hash of the request IDs, which are themselves content hashes. */
   readonly digest: Uint8Array;
   readonly key: string;
   readonly size: number;
 }
 
 const BATCH_TAG = 0x50;
-/** Requests in one batch, at most. */
+/** Maximum number of requests in a batch. */
 export const MAX_REQUESTS = 1024;
 
-/** Stands for the null request, which executes as a no-op (Castro, Liskov 1999, section 4.4). */
+/** Digest of the null request, which executes as a no-op (OSDI 1999, section 4.4). */
 export const NULL_DIGEST = new Uint8Array(32);
 export const NULL_KEY = hashKey(NULL_DIGEST);
 export const NULL_BATCH: Batch = { bundles: [], digest: NULL_DIGEST, key: NULL_KEY, size: 0 };
@@ -42,7 +42,7 @@ export function writeBatch(writer: ByteWriter, batch: Batch): void {
   writer.list(batch.bundles, writeBundle);
 }
 
-/** Bounded; the digest is computed, never taken from the wire. */
+/** Reads a batch of at most `maxBytes`. The digest is recomputed instead of being read from the wire. */
 export function readBatch(reader: ByteReader, limits: BundleLimits, maxBytes: number): Batch {
   let room = maxBytes;
   const bundles = reader.list(MAX_REQUESTS, (r) => {
@@ -54,7 +54,7 @@ export function readBatch(reader: ByteReader, limits: BundleLimits, maxBytes: nu
   return makeBatch(bundles);
 }
 
-/** The log up to a sequence number in 32 bytes: what checkpoints certify. */
+/** Extends the log's hash chain by one batch. Checkpoints certify this chain. */
 export function extendChain(chain: Uint8Array, digest: Uint8Array): Uint8Array {
   return sha256(new ByteWriter(64).raw(chain).raw(digest).finish());
 }

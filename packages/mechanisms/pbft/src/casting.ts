@@ -11,8 +11,8 @@ import { enterOffered, recordChange, spreadNewView } from './view-changing.ts';
 type PhaseCast = Extract<Cast, { t: Phase }>;
 
 /**
- * Ends a step: everything it wrote becomes one batch on disk, and every statement it made is signed; both must be done
- * before the statement leaves.
+ * Ends a step: persists its writes as one batch and requests signatures for its statements. A statement is sent only
+ * once it is both signed and durable.
  */
 export function settleStep(s: State): void {
   const { outbox, writes } = s;
@@ -44,7 +44,7 @@ function payloadOf(cast: Cast): Uint8Array {
   return encodeStatement({ t: 'NEW-VIEW', view, digest });
 }
 
-/** Our signature under one of our statements arrived. */
+/** Handles the host's signature for one of our statements. */
 export function castSigned(s: State, { payload, signature }: Signed): void {
   const key = hashKey(payload);
   const waiting = s.casting.get(key);
@@ -71,7 +71,7 @@ function finish(s: State, cast: Cast, token: Token, signature: Uint8Array): void
 
 function finishPhase(s: State, cast: PhaseCast, token: Token, signature: Uint8Array): void {
   const slot = s.slots.peek(cast.number);
-  if (slot === undefined || cast.view !== s.view) return; // overtaken by a checkpoint or a view change
+  if (slot === undefined || cast.view !== s.view) return; // A checkpoint or view change made it obsolete.
   const own: Own = { view: cast.view, digest: cast.digest, token, signature };
   slot.own[cast.t] = own;
   repeatOwn(s, cast.t, cast.number, 'all');
@@ -80,7 +80,7 @@ function finishPhase(s: State, cast: PhaseCast, token: Token, signature: Uint8Ar
   else countOwnCommit(s, cast.number, cast.view);
 }
 
-/** Sends what we said at a number in the current view, if we did: never before it is durable. */
+/** Sends our statement for a phase and sequence number in the current view, if we made one, once it is durable. */
 export function repeatOwn(s: State, t: Phase, number: number, to: NodeId): void {
   const slot = s.slots.peek(number);
   const own = slot?.own[t];
@@ -91,12 +91,15 @@ export function repeatOwn(s: State, t: Phase, number: number, to: NodeId): void 
   if (ids != null) sendGated(s, to, { t, view, number, ids, digest, signature }, token);
 }
 
-/** A statement leaves once the batch that holds it is on disk. */
+/** Sends a message once the write identified by `token` is durable. */
 export function sendGated(s: State, to: NodeId, message: Message, token: Token): void {
   s.fx.send(to, encodeMessage(message, s.setup.shape), { after: token });
 }
 
-/** Our own commit counts only once it is durable, or we could act on what a crash makes us forget. */
+/**
+ * Counts our own COMMITs that are now durable. Counting them earlier could execute a batch based on state that a crash
+ * loses.
+ */
 export function countDurable(s: State, token: Token): void {
   s.fx.noteDurable(token);
   const ripe = s.unsettled.filter((one) => one.token <= s.fx.durable);

@@ -21,7 +21,7 @@ import { encodeStatement, makeCertificate, type StableCheckpoint } from './state
 
 type CheckpointMessage = Extract<Message, { t: 'CHECKPOINT' }>;
 
-/** Every K numbers, and where the epoch ends: says what the log up to here is. */
+/** Takes a checkpoint. Called every `checkpointInterval` sequence numbers and at the end of the epoch. */
 export function takeCheckpoint(s: State, number: number, chain: Uint8Array): void {
   if (number > s.slots.low && s.speaks) s.outbox.push({ t: 'CHECKPOINT', number, digest: chain });
   else if (number === s.stable.statement.number) judgeChain(s);
@@ -37,7 +37,7 @@ export function isCheckpointWanted(s: State, from: NodeId, { number, digest }: C
   return earlier === undefined || hashKey(earlier.digest) !== hashKey(digest);
 }
 
-/** A checkpoint message whose signature is good. */
+/** Handles a CHECKPOINT with a verified signature. */
 export function onCheckpoint(s: State, from: NodeId, message: CheckpointMessage): void {
   const known = s.log.chainAt(message.number);
   if (known !== undefined && hashKey(known) !== hashKey(message.digest)) dispute(s, from);
@@ -73,7 +73,7 @@ export function recordCheckpoint(s: State, from: NodeId, message: Omit<Checkpoin
   becomeStable(s, makeCertificate({ t: 'CHECKPOINT', number, digest }, signatures));
 }
 
-/** Says again which checkpoints this replica has reached that are not stable. */
+/** Resends our CHECKPOINT messages that are not stable yet. */
 export function repeatCheckpoints(s: State, to: NodeId): void {
   for (const [number, votes] of s.checkpoints) {
     const own = votes.get(s.setup.self);
@@ -83,7 +83,7 @@ export function repeatCheckpoints(s: State, to: NodeId): void {
   }
 }
 
-/** Proof that members with more than two thirds of the weight have executed up to there: the low watermark rises. */
+/** Makes a checkpoint stable and advances the low watermark. `proof` holds signatures of over 2/3 of the weight. */
 export function becomeStable(s: State, proof: StableCheckpoint): void {
   const { number } = proof.statement;
   if (number <= s.slots.low) return;
@@ -96,7 +96,10 @@ export function becomeStable(s: State, proof: StableCheckpoint): void {
   judgeChain(s);
 }
 
-/** What was executed stays in the log; what may still have to be, as the checkpoint says, is kept at hand. */
+/**
+ * Discards a slot below the low watermark. Its batches are kept if they are in the log or may still have to be
+ * executed.
+ */
 function forgetSlot(s: State, slot: Slot): void {
   s.awaiting.delete(slot.number);
   for (const key of slot.bodies) {
@@ -107,23 +110,29 @@ function forgetSlot(s: State, slot: Slot): void {
   }
 }
 
-/** Our own log must be the one that was certified. If it is not, more than a third are faulty, or we are. */
+/**
+ * Stops signing if our log differs from the stable checkpoint, which means that over 1/3 of the weight or this replica
+ * is faulty.
+ */
 function judgeChain(s: State): void {
   const { number, digest } = s.stable.statement;
   const own = s.log.chainAt(number);
   if (own !== undefined && hashKey(own) !== hashKey(digest)) s.stopSigning();
 }
 
-// ---- snapshots: the application's state, by which the log itself becomes dispensable
+// Application snapshots, which allow the executed log to be truncated.
 
-/** The application's state after `index` is `state`: proposes to forget the log up to there. */
+/**
+ * Proposes a snapshot of `state`, the application state at decision `index`. The log is truncated once a quorum signs
+ * it.
+ */
 export function compact(s: State, index: number, state: Uint8Array): void {
   if (index <= s.compaction.stableIndex || index > s.ledger.index || !s.speaks) return;
   const statement = s.compaction.propose(snapshotAt(s, index, state));
   if (statement !== null) s.authenticator.sign(s.fx, statement);
 }
 
-/** The log where the snapshot of `index` ends, by replaying it from the savepoint before. */
+/** Builds the snapshot for decision `index` by replaying the log from the preceding savepoint. */
 function snapshotAt(s: State, index: number, state: Uint8Array): Snapshot {
   const start = s.savepoints.before(index);
   const ledger = start.ledger.clone();
@@ -140,7 +149,7 @@ function snapshotAt(s: State, index: number, state: Uint8Array): Snapshot {
   return { index, place: number, chain: encodeAccount({ chain, decided: guard.encodeDecided() }), ledger, state };
 }
 
-/** What a snapshot says beside ledger and state: the hash chain of the log, and what was decided of misbehaviour. */
+/** Protocol state in a snapshot: the log's hash chain and the committed accusations. */
 interface Account {
   readonly chain: Uint8Array;
   readonly decided: Uint8Array;
@@ -154,7 +163,7 @@ function accountIn({ chain }: Snapshot): Account {
   return { chain: chain.slice(0, 32), decided: chain.slice(32) };
 }
 
-/** Our signature under one of our own snapshots arrived. True when the statement was one. */
+/** Handles the host's signature for one of our snapshots. Returns false if the statement is of another kind. */
 export function snapshotSigned(s: State, statement: Signed): boolean {
   const message = s.compaction.signed(statement);
   if (message === null) return false;
@@ -163,7 +172,7 @@ export function snapshotSigned(s: State, statement: Signed): boolean {
   return true;
 }
 
-/** A message whose signatures are good. */
+/** Handles a SNAPSHOT message with verified signatures. */
 export function onSnapshot(s: State, from: NodeId, message: CompactionMessage): void {
   if (message.t === 'claim') {
     const snapshot = s.compaction.claim(from, message);
@@ -176,7 +185,7 @@ export function onSnapshot(s: State, from: NodeId, message: CompactionMessage): 
   }
 }
 
-/** Snapshots are made from here on; what lies below is kept for as long as `checkpointRetention` says. */
+/** Makes a stable snapshot the base for later ones and truncates the log, keeping `checkpointRetention` intervals. */
 function rebase(s: State, snapshot: Snapshot): void {
   const { place: number, ledger } = snapshot;
   s.savepoints.rebase({ number, ledger: ledger.clone(), ...accountIn(snapshot) });
@@ -194,7 +203,7 @@ function forgetLog(s: State, number: number): void {
   if (gone.length > 0) s.writes.push(...s.setup.journal.trim(number, s.stable.statement.number));
 }
 
-/** Tells a peer that has executed too little for our log that there is a snapshot. */
+/** Offers the snapshot to a peer that is behind the start of our log. */
 export function offerSnapshot(s: State, peer: NodeId, executed: number): void {
   sendPiece(s, peer, s.compaction.offer(executed));
 }
@@ -204,7 +213,7 @@ function sendPiece(s: State, peer: NodeId, message: CompactionMessage | null): v
   s.served.answer(s.fx, peer, s.now, () => encodeMessage({ t: 'SNAPSHOT', message }, s.setup.shape));
 }
 
-/** Replaces our state by a complete download. Waits for the next step when this one has delivered decisions already. */
+/** Installs a fully downloaded snapshot. If this step has already delivered decisions, it waits for the next step. */
 export function installDownload(s: State): void {
   if (!s.compaction.isComplete || s.delivered) return;
   const download = s.compaction.takeDownload();
@@ -226,7 +235,7 @@ export function installDownload(s: State): void {
   executeReady(s);
 }
 
-/** The snapshot takes the place of what we had; the application gets its state where it is behind. */
+/** Replaces the log and ledger with the snapshot, and passes its state to the application if that is behind. */
 function adopt(s: State, snapshot: Snapshot): void {
   for (const { batch } of s.log.reset(snapshot.place, accountIn(snapshot).chain)) s.batches.release(batch.key);
   s.ledger = snapshot.ledger.clone();
@@ -235,7 +244,10 @@ function adopt(s: State, snapshot: Snapshot): void {
   s.fx.install({ index: snapshot.index, state: snapshot.state });
 }
 
-/** From our own disk, hence trusted; throws RangeError when damaged. */
+/**
+ * Restores the snapshot from local storage, without verifying its signatures.
+ * @throws RangeError if it is corrupt.
+ */
 export function restoreSnapshot(s: State, encoded: Uint8Array): void {
   const restored = decodeStable(encoded, s.setup.ledger);
   const account = restored === null ? null : accountIn(restored.snapshot);

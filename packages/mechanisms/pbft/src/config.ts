@@ -1,34 +1,34 @@
 import type { ConfigProblem } from '@hypersync/interface';
 
-/** All times in milliseconds, sizes in bytes. */
+/** PBFT settings. Durations are in milliseconds and sizes in bytes. */
 export interface Config {
-  /** A request that is not executed for this long makes a backup vote for the next view; doubles while views fail. */
+  /** A backup starts a view change when a request waits this long. Doubles with each consecutive failed view. */
   readonly viewChangeTimeoutMs: number;
-  /** How often a replica that waits for something says what it lacks. */
+  /** Interval between STATUS messages while the replica is waiting for something. */
   readonly retransmitMs: number;
-  /** The same for one that waits for nothing. */
+  /** Interval between STATUS messages while the replica is idle. */
   readonly heartbeatMs: number;
-  /** K: a checkpoint every so many sequence numbers. */
+  /** K in the paper: the number of sequence numbers between checkpoints. */
   readonly checkpointInterval: number;
-  /** L: sequence numbers in use above the last stable checkpoint. */
+  /** L in the paper: the distance between the low and high watermarks. */
   readonly watermarkWindow: number;
-  /** Checkpoint intervals whose batches are kept for laggards although a snapshot covers them. */
+  /** Number of checkpoint intervals kept for lagging replicas after a snapshot covers them. */
   readonly checkpointRetention: number;
-  /** Requests (bundles of operations) in one batch. */
+  /** Maximum number of requests in a batch. */
   readonly maxBatch: number;
   readonly maxBatchBytes: number;
-  /** While others are in flight, a batch waits so long for company. */
+  /** How long the primary waits for a batch to fill while other batches are in flight. */
   readonly batchDelayMs: number;
-  /** Batches that the primary has in flight, at most. */
+  /** Maximum number of batches that the primary has in flight. */
   readonly maxPipeline: number;
-  /** From proposing to executing; flow control aims at it. */
+  /** Flow control's target for the time from proposal to execution. */
   readonly targetLatencyMs: number;
   readonly maxValueBytes: number;
   readonly maxPending: number;
   readonly ticketTimeoutMs: number;
-  /** A primary that takes so many times as long as its predecessors is replaced; 0 for never. */
+  /** A primary this many times slower than the best recent primary is replaced; 0 disables the check. */
   readonly slowPrimaryFactor: number;
-  /** What proves the sender of pre-prepares, prepares and commits: a signature each, or the transport's session MACs. */
+  /** How PRE-PREPARE, PREPARE and COMMIT are authenticated: by signature, or by the transport's session MACs. */
   readonly authentication: 'signatures' | 'channel';
 }
 
@@ -42,7 +42,8 @@ interface Rule {
 const WORDS = {
   authentication: {
     allowed: ['signatures', 'channel'],
-    reason: 'with "channel", the transport vouches for the normal case: faster, but lies of a primary are not provable',
+    reason:
+      '"channel" relies on the transport instead of signatures in the normal case, so equivocation cannot be proven',
   },
 } as const;
 
@@ -54,37 +55,72 @@ const RULES: { readonly [K in NumberKey]: Rule } = {
     byDefault: 2000,
     min: 10,
     max: 600_000,
-    reason: 'too small replaces honest primaries, too large waits long for dead ones',
+    reason: 'a short timeout replaces correct primaries, and a long one delays replacing a failed primary',
   },
-  retransmitMs: { byDefault: 250, min: 1, max: 60_000, reason: 'lost messages are made good this often' },
-  heartbeatMs: { byDefault: 2000, min: 10, max: 600_000, reason: 'resting replicas must find out that they lag' },
-  checkpointInterval: { byDefault: 128, min: 1, max: 4096, reason: 'how often the log can be garbage-collected' },
-  watermarkWindow: { byDefault: 256, min: 2, max: 8192, reason: 'bounds the log, and the size of a view change' },
-  checkpointRetention: { byDefault: 1, min: 0, max: 64, reason: 'batches kept in memory for laggards' },
-  maxBatch: { byDefault: 256, min: 1, max: 1024, reason: 'requests in one batch' },
+  retransmitMs: { byDefault: 250, min: 1, max: 60_000, reason: 'lost messages are retransmitted at this interval' },
+  heartbeatMs: {
+    byDefault: 2000,
+    min: 10,
+    max: 600_000,
+    reason: 'idle replicas exchange their status at this interval to detect that they are behind',
+  },
+  checkpointInterval: {
+    byDefault: 128,
+    min: 1,
+    max: 4096,
+    reason: 'a checkpoint is taken after this many batches, which allows the message log to be garbage-collected',
+  },
+  watermarkWindow: {
+    byDefault: 256,
+    min: 2,
+    max: 8192,
+    reason: 'the window bounds the message log and the size of a view change',
+  },
+  checkpointRetention: {
+    byDefault: 1,
+    min: 0,
+    max: 64,
+    reason: 'this many checkpoint intervals are kept in memory for lagging replicas',
+  },
+  maxBatch: { byDefault: 256, min: 1, max: 1024, reason: 'this limits the number of requests in a batch' },
   maxBatchBytes: {
     byDefault: 2_097_152,
     min: 16_384,
     max: 2_097_152,
-    reason: 'a batch must fit into one message of 4 MiB',
+    reason: 'a batch must fit in a 4 MiB message',
   },
-  batchDelayMs: { byDefault: 2, min: 0, max: 1000, reason: 'waiting for company costs latency' },
-  maxPipeline: { byDefault: 32, min: 1, max: 4096, reason: 'batches in flight at once' },
-  targetLatencyMs: { byDefault: 25, min: 1, max: 60_000, reason: 'flow control aims at it' },
-  maxValueBytes: { byDefault: 1_048_576, min: 1, max: 1_048_576, reason: 'the limit of one proposal' },
-  maxPending: { byDefault: 8192, min: 1, max: 100_000, reason: 'operations of own clients held in memory' },
+  batchDelayMs: { byDefault: 2, min: 0, max: 1000, reason: 'waiting for a batch to fill adds latency' },
+  maxPipeline: { byDefault: 32, min: 1, max: 4096, reason: 'this limits the number of batches in flight' },
+  targetLatencyMs: {
+    byDefault: 25,
+    min: 1,
+    max: 60_000,
+    reason: 'flow control targets this time from proposal to execution',
+  },
+  maxValueBytes: { byDefault: 1_048_576, min: 1, max: 1_048_576, reason: 'this limits the size of a proposed value' },
+  maxPending: {
+    byDefault: 8192,
+    min: 1,
+    max: 100_000,
+    reason: 'this limits the pending client operations that a replica holds in memory',
+  },
   ticketTimeoutMs: {
     byDefault: 30_000,
     min: 10,
     max: 3_600_000,
-    reason: 'when an operation without a decision is answered "unknown"',
+    reason: 'after this time, an undecided operation ends as "unknown"',
   },
-  slowPrimaryFactor: { byDefault: 8, min: 0, max: 1000, reason: '0 tolerates a primary that is just not silent' },
+  slowPrimaryFactor: {
+    byDefault: 8,
+    min: 0,
+    max: 1000,
+    reason: 'a primary this many times slower than the best recent one is replaced; 0 disables the check',
+  },
 };
 
-/** Bytes that a batch needs beside one value: the bundle's own fields and signature. */
+/** Bytes that a batch needs in addition to one value, for the request's header and signature. */
 const BATCH_ROOM = 10_240;
-/** Entries of all view changes in one NEW-VIEW; 80 bytes each must fit into one message. */
+/** Maximum number of entries across the VIEW-CHANGEs in a NEW-VIEW. At 80 bytes each, they must fit in one message. */
 const MAX_NEW_VIEW_ENTRIES = 40_000;
 
 export function checkConfig(config: Readonly<Record<string, unknown>>, nodes: number): ConfigProblem[] {
@@ -100,7 +136,7 @@ function keyProblem(key: string, value: unknown): ConfigProblem | null {
   }
   if (!Object.hasOwn(RULES, key)) {
     const allowed = [...Object.keys(RULES), ...Object.keys(WORDS)].join(', ');
-    return { key, allowed, reason: 'pbft has no such key' };
+    return { key, allowed, reason: 'PBFT has no such setting' };
   }
   const { min, max, reason } = RULES[key as NumberKey];
   if (Number.isInteger(value) && (value as number) >= min && (value as number) <= max) return null;
@@ -117,25 +153,25 @@ function relationProblems(config: Config, nodes: number): ConfigProblem[] {
     'watermarkWindow',
     2 * checkpointInterval,
     '2 * checkpointInterval',
-    'the log must go on while a checkpoint becomes stable',
+    'ordering must be able to continue while a checkpoint becomes stable',
   );
   atLeast(
     'maxBatchBytes',
     maxValueBytes + BATCH_ROOM,
     `maxValueBytes + ${BATCH_ROOM}`,
-    'the largest value must fit into a batch',
+    'the largest value must fit in a batch',
   );
   const most = Math.max(2, Math.floor(MAX_NEW_VIEW_ENTRIES / Math.max(1, nodes)));
   if (watermarkWindow > most)
     problems.push({
       key: 'watermarkWindow',
       allowed: `at most ${most} with ${nodes} nodes`,
-      reason: 'a NEW-VIEW must fit into one message',
+      reason: 'a NEW-VIEW must fit in one message',
     });
   return problems;
 }
 
-/** Defaults filled in; `config` has passed `checkConfig`. */
+/** Applies defaults. `config` must have passed `checkConfig`. */
 export function mergeConfig(config: Readonly<Record<string, unknown>>): Config {
   const numbers = Object.fromEntries(
     Object.entries(RULES).map(([key, { byDefault }]) => [key, config[key] ?? byDefault]),

@@ -1,7 +1,9 @@
 import { ByteReader } from '@hypersync/consensus-kit';
 import { MESSAGE_NAMES } from './messages.ts';
 
-/** One line for people. Reads only the head of the message, so that it needs no member list and never fails. */
+/**
+ * Describes a message in one human-readable line. Reads only its header, so it needs no member list and never throws.
+ */
 export function describeMessage(bytes: Uint8Array): string {
   const reader = new ByteReader(bytes);
   const name = MESSAGE_NAMES[reader.u8()];
@@ -23,7 +25,7 @@ export function describeMessage(bytes: Uint8Array): string {
   if (name === 'STATUS') {
     const [view, active, stable, executed] = [reader.varint(), reader.bool(), reader.varint(), reader.varint()];
     if (!reader.ok) return `damaged ${name}`;
-    return `${name} view ${view}${active ? '' : ' wanted'} stable ${stable} executed ${executed}`;
+    return `${name} view ${view}${active ? '' : ' pending'} stable ${stable} executed ${executed}`;
   }
   return `${name}, ${bytes.length} bytes`;
 }

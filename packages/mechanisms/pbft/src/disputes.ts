@@ -7,19 +7,21 @@ import { sizeOf, viewChangeStatement, type NewView, type ViewChange } from './vi
 import { newViewStatements } from './view-changing.ts';
 
 /**
- * Who is to blame when honest replicas have decided differently, which takes more than a third of liars (accountability;
- * after Sheng, Wang, Nayak, Kannan, Viswanath: BFT Protocol Forensics, CCS 2021). Either more than a third signed two
- * commits or two checkpoints of one place, or more than a third left a view without owning up to what they had committed
- * in it. The one half of the proof is on the one side, the other on the other: so the sides show each other what they have.
+ * @file Identifies the faulty replicas after a safety violation, which requires over 1/3 of the weight to be Byzantine
+ * (Sheng, Wang, Nayak, Kannan and Viswanath, "BFT Protocol Forensics", CCS 2021).
+ *
+ * Either over 1/3 signed conflicting COMMITs or CHECKPOINTs, or over 1/3 omitted a request that they had committed from
+ * a later VIEW-CHANGE. Each side of the fork holds half of the proof, so the two sides exchange their certificates in
+ * ACCOUNT messages.
  */
 export type Account = Extract<Message, { t: 'ACCOUNT' }>;
 
 const MIB = 1024 * 1024;
-/** A dispute with a peer is not repeated for so many retransmission times; twice as long each time, so many times. */
+/** Initial backoff between ACCOUNT messages to one peer, in units of `retransmitMs`. It doubles with each message. */
 const PATIENCE = 4;
 const MAX_DOUBLINGS = 10;
 
-/** A peer's log contradicts ours. It may be lying; then showing it what we have does no harm. */
+/** Sends our certificates to a peer whose log conflicts with ours. This is harmless even if the peer is Byzantine. */
 export function dispute(s: State, peer: NodeId): void {
   const { until, doublings } = s.disputes.get(peer) ?? { until: 0, doublings: 0 };
   if (s.now < until) return;
@@ -40,7 +42,10 @@ function ownCommits(s: State): Account['commits'] {
   return s.log.entries.flatMap(({ commit }) => commit ?? []);
 }
 
-/** Nobody needs the same account twice in a row, or any more once more than a third are convicted: that one shall have ours. */
+/**
+ * Rate-limits incoming ACCOUNTs to one per `retransmitMs` and peer. Once over 1/3 of the weight is proven faulty, no
+ * more are needed, and we only reply with our own.
+ */
 export function isAccountWanted(s: State, from: NodeId): boolean {
   if (s.setup.table.hasOneThird(s.guard.provenEvidence().map(({ culprit }) => culprit))) {
     dispute(s, from);
@@ -56,7 +61,7 @@ export function accountStatements(s: State, { proofs, commits, newViews }: Accou
   return [...certificates, ...newViews.flatMap((newView) => newViewStatements(s, newView))];
 }
 
-/** What a peer decided upon, its signatures known to be good, held against what we have; it shall have ours too. */
+/** Compares a peer's verified certificates with ours, reports the conflicts and replies with our own ACCOUNT. */
 export function onAccount(s: State, from: NodeId, theirs: Account): void {
   for (const proof of theirs.proofs) {
     const own = s.log.proofs.find(({ statement }) => statement.number === proof.statement.number);
@@ -73,7 +78,7 @@ export function onAccount(s: State, from: NodeId, theirs: Account): void {
   dispute(s, from);
 }
 
-/** Whoever signed both certificates. */
+/** Accuses every replica that signed both of two conflicting certificates. */
 function accuseBoth(s: State, one: Certificate, other: Certificate): void {
   const said = new Map(certificateStatements(one).map((statement) => [statement.signer, statement]));
   for (const statement of certificateStatements(other)) {
@@ -82,7 +87,7 @@ function accuseBoth(s: State, one: Certificate, other: Certificate): void {
   }
 }
 
-/** Whoever committed in one view and left it, or a later one, without a word of that. */
+/** Accuses every replica that signed a COMMIT and omitted that request from a later VIEW-CHANGE. */
 function accuseForgetful(s: State, commits: Account['commits'], changes: readonly ViewChange[]): void {
   for (const change of changes) {
     for (const { statement, signatures } of commits) {

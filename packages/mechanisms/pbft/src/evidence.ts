@@ -23,9 +23,9 @@ const OFFENCES = {
 } as const;
 
 /**
- * Two things that no honest replica signs: different digests at one place of the protocol, or a commit and a later
- * VIEW-CHANGE that does not own up to it. (Two VIEW-CHANGEs for one view are no offence: the second may know of a newer
- * checkpoint.)
+ * Returns the offense that two signed statements prove, or null. An honest replica never signs different digests for
+ * the same message type, view and sequence number, nor a COMMIT and a later VIEW-CHANGE that omits it. Two VIEW-CHANGEs
+ * for one view are allowed, because the second may carry a newer checkpoint.
  */
 export function conflictRule(first: Uint8Array, second: Uint8Array): string | null {
   const [a, b] = [readStatement(first), readStatement(second)];
@@ -44,7 +44,10 @@ function placeOf(statement: Statement): string {
   return `${view}/${'number' in statement ? statement.number : 0}`;
 }
 
-/** Whoever says COMMIT has it in P from then on, until a later view prepares something there or a checkpoint covers it. */
+/**
+ * Returns whether a VIEW-CHANGE omits a COMMIT. A committed request must stay in P until a later view prepares at that
+ * sequence number or a checkpoint covers it.
+ */
 function isForgotten(commit: Commit, change: Extract<Statement, { t: 'VIEW-CHANGE' }>): boolean {
   if (commit.view >= change.view || commit.number <= change.number) return false;
   const claim = change.prepared.find(({ number }) => number === commit.number);
@@ -77,12 +80,12 @@ function signedAt(signer: NodeId, { t, view, number }: Place, { digest, signatur
   return { signer, payload: encodeStatement({ t, view, number, digest }), signature };
 }
 
-/** Both signatures are known to be good: proof. */
+/** Reports proven equivocation. Both signatures must already be verified. */
 export function reportContradiction(s: State, culprit: NodeId, place: Place, one: Said, other: Said): void {
   s.guard.contradiction(s.now, culprit, signedAt(culprit, place, one), signedAt(culprit, place, other));
 }
 
-/** A vote that differs from an earlier one of the same voter: asks whether both were really signed. */
+/** Handles two conflicting votes from one replica by verifying both signatures. */
 export function suspectContradiction(s: State, from: NodeId, place: VoteMessage, one: Said, other: Said): void {
   if (!s.signs) return s.guard.suspect(s.now, from, 'equivocation');
   const conflict: Conflict = {

@@ -24,7 +24,9 @@ import {
 
 const EMPTY = new Uint8Array(0);
 
-/** Executes in the order of numbers as far as what is committed, or certified by a checkpoint, and at hand reaches. */
+/**
+ * Executes batches in sequence order while the next one is available and is committed or covered by the transfer plan.
+ */
 export function executeReady(s: State): void {
   for (;;) {
     const number = s.executed + 1;
@@ -51,7 +53,7 @@ function readyBatch(s: State, number: number, slot: Slot | undefined): Batch | n
   return s.batches.get(key) ?? s.fetched.get(key) ?? null;
 }
 
-/** What the way to a stable checkpoint holds at this number. */
+/** Returns the digest that the state transfer plan expects at `number`, or null. */
 export function plannedDigest({ plan }: State, number: number): Uint8Array | null {
   return plan?.digests[number - plan.first] ?? null;
 }
@@ -72,7 +74,9 @@ function execute(s: State, number: number, batch: Batch, commit: Certificate<Com
   if (number % s.setup.config.checkpointInterval === 0 || sealsNow) takeCheckpoint(s, number, chain);
 }
 
-/** Only `fresh` requests, not decided before, are progress: a primary could repeat old ones for ever. */
+/**
+ * Records progress. Only `fresh` (not previously decided) requests count, or a primary could repeat old ones forever.
+ */
 function noteProgress(s: State, number: number, batch: Batch, fresh: readonly Bundle[]): void {
   for (const { key } of batch.bundles) s.inFlight.delete(key);
   restartClocks(s, fresh);
@@ -84,7 +88,7 @@ function noteProgress(s: State, number: number, batch: Batch, fresh: readonly Bu
   s.flow.executed(number, s.now, s.pool.size - s.inFlight.size);
 }
 
-/** Hands the operations of an executed batch to the application, each once, and answers our clients. */
+/** Delivers each operation of an executed batch to the application once, and resolves local clients' tickets. */
 export function deliver(s: State, batch: Batch, certificate: Uint8Array): void {
   for (const bundle of batch.bundles) {
     const results = s.ledger.apply(bundle);
@@ -108,7 +112,10 @@ export function deliver(s: State, batch: Batch, certificate: Uint8Array): void {
   }
 }
 
-/** Convinces whoever knows the members that these requests were committed, in this order, at this number. */
+/**
+ * Proof that these requests were committed in this order at one sequence number. Anyone with the member list can verify
+ * it.
+ */
 export interface CommitProof {
   readonly requestIds: readonly Uint8Array[];
   readonly commit: Certificate<Commit>;
@@ -120,7 +127,10 @@ function encodeCommitProof(batch: Batch, commit: Certificate, table: WeightTable
   return writer.finish();
 }
 
-/** Checks everything but signatures and returns the statements whose signatures are left to check; null when it proves nothing. */
+/**
+ * Decodes a commit proof and checks everything except its signatures. Returns the statements that remain to be
+ * verified, or null if the proof is invalid.
+ */
 export function readCommitProof(
   bytes: Uint8Array,
   table: WeightTable,

@@ -2,12 +2,12 @@ import type { Micros, NodeId } from '@hypersync/interface';
 import type { Bundle, StateWriter } from '@hypersync/consensus-kit';
 import type { Config } from './config.ts';
 
-/** Fewer samples say nothing about a primary. */
+/** Minimum number of samples needed to assess a primary. */
 const LEAST_SAMPLES = 16;
-/** Requests whose arrival is remembered, the newest: some are never executed. */
+/** Maximum number of arrival times kept. The oldest are evicted, because some requests are never executed. */
 const MAX_ARRIVALS = 8192;
 
-/** Of one origin, in one window. */
+/** Latency samples of one origin in one window. */
 interface Waits {
   readonly sum: Micros;
   readonly count: number;
@@ -16,31 +16,34 @@ interface Waits {
 const meanOf = ({ sum, count }: Waits): Micros => Math.floor(sum / count);
 
 /**
- * What a primary must achieve to stay one, after Aardvark (Clement et al., NSDI 2009): one that is just not silent can
- * otherwise slow all clients down to the view-change time-out. The measure is how long requests wait here from arrival to
- * execution, averaged over windows of a quarter of the time-out, against the best of the last n views. When the network
- * itself has become slower, all primaries fail until the slow values are all that is remembered: the expectation adapts.
+ * Detects a slow primary, following Aardvark (Clement et al., NSDI 2009). Without this check, a Byzantine primary could
+ * delay every request until just before the view-change timeout.
  *
- * Members can keep their requests from the primary to blame it. So a replica judges by its own requests, which it has sent
- * the primary, unless more than may lie are served better; without any, by the member that is served best. That one member is
- * starved does not show there, so the worst service counts, too: how long something of a member waits from when this replica
- * said it again to the primary until something of that member is executed, whatever else it has in the queue. Nobody's flood
- * speaks against the primary.
+ * Two measures are compared with the best mean latency of the last n views:
+ *
+ * 1. Mean latency from arrival to execution, over windows of a quarter of the timeout. Other members could withhold
+ *    their requests from the primary to discredit it, so a replica measures its own requests, unless more than f other
+ *    origins are served faster. Without requests of its own, it measures the best-served origin.
+ * 2. Per-origin service time, which detects starvation of a single member: the time from when this replica forwarded an
+ *    origin's request to the primary until any request of that origin is executed. An origin that floods the primary
+ *    cannot inflate it.
+ *
+ * If the network itself slows down, primaries are replaced until the history contains only the slower values.
  */
 export class Expectation {
   readonly #config: Config;
   readonly #self: NodeId;
-  /** So many are there, and so many views are remembered: one round of primaries. */
+  /** Number of members, which is also the number of views kept in the history. */
   readonly #members: number;
   #arrivals = new Map<string, Micros>();
   #history: readonly Micros[] = [];
   #windowStart: Micros = 0;
   #waits = new Map<NodeId, Waits>();
-  /** What requests of each origin wait, averaged over the last ones: forgets an old value by an eighth with each new one. */
+  /** Exponential moving average of each origin's request latency, with weight 1/8. */
   #typical = new Map<NodeId, Micros>();
-  /** Of the last complete window in this view; null before there is one. */
+  /** Mean latency of the last complete window in this view; null until there is one. */
   #mean: Micros | null = null;
-  /** How long each origin waits in this view until something of it is executed, averaged. */
+  /** Average service time of each origin in this view. */
   #services = new Map<NodeId, Micros>();
 
   constructor(config: Config, self: NodeId, members: number) {
@@ -54,12 +57,15 @@ export class Expectation {
     if (this.#arrivals.size > MAX_ARRIVALS) this.#arrivals.delete(this.#arrivals.keys().next().value!);
   }
 
-  /** 0 when it is forgotten. */
+  /** Returns a request's arrival time, or 0 if it is not recorded. */
   arrivalOf({ key }: Bundle): Micros {
     return this.#arrivals.get(key) ?? 0;
   }
 
-  /** `counts` is false while this replica itself lags behind. */
+  /**
+   * Records the latency of executed requests.
+   * @param counts False while this replica is catching up, in which case the samples are discarded.
+   */
   executed(now: Micros, bundles: readonly Bundle[], counts: boolean): void {
     for (const { key, origin } of bundles) {
       const arrived = this.#arrivals.get(key);
@@ -78,19 +84,20 @@ export class Expectation {
     this.#startWindow(now);
   }
 
-  /** In this window; null as long as there are fewer samples than `least`. */
+  /** Returns the current window's mean latency, or null with fewer than `least` samples. */
   #meanOf(least: number): Micros | null {
     const own = this.#waits.get(this.#self);
     const others = [...this.#waits].filter(([origin]) => origin !== this.#self).map(([, waits]) => waits);
     if (!(own === undefined ? others : [own]).some(({ count }) => count >= least)) return null;
     const means = others.map(meanOf).sort((a, b) => a - b);
     if (own === undefined) return means[0]!;
-    // Where others are served well, it would leave alone and in vain. But as many as may lie can be friends of the primary.
+    // If other origins are served well, a view change by this replica alone would fail. Ignore the f fastest, which may
+    // be colluding with the primary.
     const friends = Math.floor((this.#members - 1) / 3);
     return Math.min(meanOf(own), means[friends] ?? Number.POSITIVE_INFINITY);
   }
 
-  /** Each wait weighs as much as it lasts: quick services after a slow one do not hide it. */
+  /** Records a service time, weighted by its duration so that later fast samples do not mask a slow one. */
   served(origin: NodeId, waited: Micros): void {
     const span = this.#config.viewChangeTimeoutMs * 8000;
     const average = this.#services.get(origin) ?? 0;
@@ -102,33 +109,33 @@ export class Expectation {
     this.#waits.clear();
   }
 
-  /** From arrival to execution, as of late, for who waits least: whatever takes several times as long was lost. */
+  /** Recent latency of the fastest origin. A request that takes several times as long was probably lost. */
   get typical(): Micros {
     return this.#typical.size === 0 ? 0 : Math.min(...this.#typical.values());
   }
 
-  /** What requests may wait on average; grows with what the best of the last primaries needed. */
+  /** The highest acceptable mean latency, derived from the best of the recent primaries. */
   get allowed(): Micros {
     const { viewChangeTimeoutMs, slowPrimaryFactor } = this.#config;
     if (this.#history.length === 0) return viewChangeTimeoutMs * 500;
     return Math.max(viewChangeTimeoutMs * 125, slowPrimaryFactor * Math.min(...this.#history));
   }
 
-  /** True when the primary of this view is not worth keeping. */
+  /** Whether the current primary is slow enough to be replaced. */
   get isDisappointed(): boolean {
     if (this.#config.slowPrimaryFactor === 0) return false;
     return Math.max(this.#mean ?? 0, ...this.#services.values()) > this.allowed;
   }
 
   leave(): void {
-    // Also of a primary that had no whole window: where all are slow, that is what is to be expected.
+    // Also record a primary that was replaced before a full window, so that the threshold adapts if all are slow.
     const mean = this.#mean ?? (this.isDisappointed ? this.#meanOf(1) : null);
     if (mean !== null) this.#history = [...this.#history, mean].slice(-this.#members);
     this.#mean = null;
     this.#services.clear();
   }
 
-  /** A view begins: its primary is measured from now on, and is not blamed for what waited before. */
+  /** Starts measuring a new view. Time that requests waited in earlier views is not counted against its primary. */
   enter(now: Micros): void {
     this.leave();
     this.#startWindow(now);

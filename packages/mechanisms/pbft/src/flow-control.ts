@@ -2,29 +2,30 @@ import type { Micros } from '@hypersync/interface';
 import type { StateWriter } from '@hypersync/consensus-kit';
 import type { Config } from './config.ts';
 
-/** A moving average forgets an old value by this share with each new one. */
+/** Each new sample has weight 1/SMOOTHING in the moving average. */
 const SMOOTHING = 8;
-/** Operations that a node accepts in any case, however slow the cluster is. */
+/** Minimum admission limit, in operations, however slow the cluster is. */
 const LEAST_ADMITTED = 64;
-/** A node accepts what the cluster, at its present pace, executes in so many target latencies. */
+/** The admission limit is the number of operations executed in this many target latencies at the current throughput. */
 const QUEUE_DEPTH = 16;
 
 /**
- * Adaptive batch size, pipeline depth and admission of one replica. The depth follows additive increase, multiplicative
- * decrease (Chiu, Jain 1989) on the time from proposing to executing; when it must shrink, batches grow, since what a
- * batch costs (signatures, flushes) hardly depends on its size. Integers only; decides nothing that must be agreed on.
+ * Adapts a replica's batch size, pipeline depth and admission limit. The depth follows additive increase,
+ * multiplicative decrease (Chiu and Jain, 1989) on the latency from proposal to execution. When the depth shrinks,
+ * batches grow, because a batch's cost in signatures and fsyncs barely depends on its size. It uses only integer
+ * arithmetic and affects nothing that replicas must agree on.
  */
 export class FlowControl {
   readonly #config: Config;
-  /** Batches in flight, in eighths, so that it can grow by less than one. */
+  /** Pipeline depth in eighths of a batch, so that it can grow in fractional steps. */
   #depth: number;
   #batch = 1;
   #latency = 0;
-  /** Operations of own clients per second, averaged. */
+  /** Average throughput of local clients, in operations per second. */
   #rate = 0;
   #windowStart: Micros = 0;
   #windowCount = 0;
-  /** As primary: when each number was proposed. */
+  /** Primary only: when each sequence number was proposed. */
   #proposed = new Map<number, Micros>();
   #lastCut: Micros = 0;
 
@@ -33,22 +34,25 @@ export class FlowControl {
     this.#depth = 8 * Math.min(4, config.maxPipeline);
   }
 
-  /** Batches that may be in flight now. */
+  /** Number of batches that may be in flight. */
   get depth(): number {
     return Math.max(1, this.#depth >> 3);
   }
 
-  /** Requests that a batch waits for, at most `batchDelayMs`, while others are in flight. */
+  /**
+   * Target number of requests per batch. While other batches are in flight, the primary waits up to `batchDelayMs` for
+   * it.
+   */
   get batchSize(): number {
     return this.#batch;
   }
 
-  /** From proposing to executing, averaged, microseconds. */
+  /** Average latency from proposal to execution, in microseconds. */
   get latency(): Micros {
     return this.#latency;
   }
 
-  /** Operations of own clients that may be pending. */
+  /** Maximum number of pending operations of local clients. */
   get admission(): number {
     const { maxPending, targetLatencyMs } = this.#config;
     const worth = Math.ceil((this.#rate * targetLatencyMs * QUEUE_DEPTH) / 1000);
@@ -59,7 +63,10 @@ export class FlowControl {
     this.#proposed.set(number, now);
   }
 
-  /** A number was executed; `backlog` requests were still waiting to be proposed. */
+  /**
+   * Records the execution of a sequence number.
+   * @param backlog Number of requests still waiting to be proposed.
+   */
   executed(number: number, now: Micros, backlog: number): void {
     const since = this.#proposed.get(number);
     if (since === undefined) return;
@@ -78,7 +85,7 @@ export class FlowControl {
     }
   }
 
-  /** Operations of own clients were executed: measures the pace over a tenth of a second and more. */
+  /** Records executed operations of local clients. Throughput is measured over windows of at least 100 ms. */
   served(count: number, now: Micros): void {
     this.#windowCount += count;
     const elapsed = now - this.#windowStart;
@@ -89,7 +96,7 @@ export class FlowControl {
     this.#windowCount = 0;
   }
 
-  /** Another view: what was proposed is for the new primary to see through. */
+  /** Discards pending measurements at a view change. */
   reset(): void {
     this.#proposed.clear();
   }

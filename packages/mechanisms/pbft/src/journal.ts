@@ -7,9 +7,16 @@ import { readCertificate, writeCertificate, type Claim, type StableCheckpoint } 
 import { readNewView, writeNewView, type NewView } from './view-change.ts';
 
 /**
- * The durable image: `view` where we are, `new-view` what led there, `slot/<number>` our claims (P and Q),
- * `batch/<number>/<digest>` bodies, `executed/<number>` the log, `stable/<number>` proofs of checkpoints, `snapshot` where
- * the log starts, `incarnation` how often we started, `broken` that we sign nothing any more.
+ * @file A replica's persistent state, by key:
+ * - `view`: the current view.
+ * - `new-view`: the NEW-VIEW that started it.
+ * - `slot/<number>`: our P and Q entries.
+ * - `batch/<number>/<digest>`: batch bodies.
+ * - `executed/<number>`: the executed log.
+ * - `stable/<number>`: stable checkpoint certificates.
+ * - `snapshot`: the snapshot at which the log starts.
+ * - `incarnation`: the number of starts.
+ * - `broken`: present if the replica has stopped signing.
  */
 const INCARNATION = 'incarnation';
 const VIEW = 'view';
@@ -23,7 +30,7 @@ export interface StoredSlot {
   readonly prepared: Claim | null;
 }
 
-/** What the image holds, sorted by number. */
+/** The decoded persistent state. Lists are sorted by sequence number. */
 export interface Restored {
   readonly broken: boolean;
   readonly view: { readonly view: number; readonly active: boolean; readonly attempts: number };
@@ -54,7 +61,7 @@ export class Journal {
     return { op: 'put', key: INCARNATION, value: new ByteWriter(8).varint(value).finish() };
   }
 
-  /** That this node signs nothing any more. */
+  /** Records that this replica has stopped signing. */
   broken(): StoreOp {
     return { op: 'put', key: BROKEN, value: new Uint8Array([1]) };
   }
@@ -90,7 +97,7 @@ export class Journal {
     return { op: 'put', key: `executed/${padded(number)}`, value: batch.digest };
   }
 
-  /** Claims up to the checkpoint are void. */
+  /** Stores a stable checkpoint and deletes the P and Q entries that it covers. */
   stable(proof: StableCheckpoint): StoreOp[] {
     const writer = new ByteWriter(512);
     writeCertificate(writer, proof, this.#shape.table);
@@ -105,7 +112,7 @@ export class Journal {
     return { op: 'put', key: SNAPSHOT, value: bytes };
   }
 
-  /** The log up to and with `number` is forgotten; the proof of `stable` stays. */
+  /** Deletes the log up to and including `number`, but keeps the certificate of checkpoint `stable`. */
   trim(number: number, stable: number): StoreOp[] {
     const range = (from: string, end: number) => ({ op: 'delete-range' as const, from, to: from + padded(end) });
     return [
@@ -115,7 +122,9 @@ export class Journal {
     ];
   }
 
-  /** A snapshot has replaced the log up to `place`. Bodies above the stable checkpoint `low` may still be claimed. */
+  /**
+   * Deletes the log up to `place`, which a snapshot replaced. Bodies above the low watermark `low` stay, for P and Q.
+   */
   replaced(place: number, low: number): StoreOp[] {
     return [
       { op: 'delete-range', from: 'executed/', to: `executed/${padded(place + 1)}` },
@@ -128,7 +137,10 @@ export class Journal {
     return bytes === undefined ? 0 : read(bytes, INCARNATION, (reader) => reader.varint());
   }
 
-  /** Throws RangeError when the image is not ours: a replica must not guess what it may have said. */
+  /**
+   * Decodes the persistent state.
+   * @throws RangeError if it is corrupt or from another cluster. A replica that forgot its statements could equivocate.
+   */
   restore(image: DurableImage): Restored {
     const { table, limits, maxBatchBytes, window } = this.#shape;
     const of = <T>(prefix: string, body: (reader: ByteReader, key: string) => T): T[] =>

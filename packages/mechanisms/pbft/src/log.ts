@@ -6,15 +6,15 @@ import type { Certificate, Commit, StableCheckpoint } from './statements.ts';
 export interface LogEntry {
   readonly number: number;
   readonly batch: Batch;
-  /** Of the log up to and with this number. */
+  /** Hash chain of the log up to and including this entry. */
   readonly chain: Uint8Array;
-  /** Index of the last decision in it or before it. */
+  /** Index of the last decision in or before this batch. */
   readonly endIndex: number;
-  /** What decided it; null where a checkpoint did, or where nothing is signed. */
+  /** The commit certificate; null if the batch came from state transfer or with channel authentication. */
   readonly commit: Certificate<Commit> | null;
 }
 
-/** After the batch of this number: the log's hash chain, the ledger, and what was decided of misbehaviour. */
+/** The state after a sequence number: the log's hash chain, the ledger and the committed accusations. */
 export interface Savepoint {
   readonly number: number;
   readonly chain: Uint8Array;
@@ -22,21 +22,21 @@ export interface Savepoint {
   readonly decided: Uint8Array;
 }
 
-/** Proofs of checkpoints kept although the log below them is forgotten: for disputes. */
+/** Number of checkpoint certificates kept after log truncation, for forensics. */
 const KEPT_PROOFS = 16;
 
-/** Executed batches without gaps, kept for laggards, and the proofs of the stable checkpoints among them. */
+/** The contiguous log of executed batches and its stable checkpoint certificates, kept for lagging replicas. */
 export class ExecutedLog {
   #entries: LogEntry[] = [];
   #proofs: StableCheckpoint[] = [];
-  /** Number and chain before the first entry. */
+  /** Sequence number and hash chain before the first entry. */
   #floor: { readonly number: number; readonly chain: Uint8Array };
 
   constructor(number: number, chain: Uint8Array) {
     this.#floor = { number, chain };
   }
 
-  /** Of stable checkpoints, oldest first: all above the floor, and some below. */
+  /** Stable checkpoint certificates, oldest first: all above the floor and a few below it. */
   get proofs(): readonly StableCheckpoint[] {
     return this.#proofs;
   }
@@ -45,17 +45,17 @@ export class ExecutedLog {
     return this.#entries;
   }
 
-  /** The entries beyond `number`, which is not below the floor. */
+  /** Returns the entries after `number`, which must not be below the floor. */
   after(number: number): readonly LogEntry[] {
     return this.#entries.slice(number - this.#floor.number);
   }
 
-  /** The number before the first entry: a replica that has executed less cannot be served from here. */
+  /** The sequence number before the first entry. A replica that has executed less needs a snapshot. */
   get floor(): number {
     return this.#floor.number;
   }
 
-  /** The last number executed. */
+  /** The last executed sequence number. */
   get executed(): number {
     return this.#floor.number + this.#entries.length;
   }
@@ -73,22 +73,23 @@ export class ExecutedLog {
   }
 
   append(entry: LogEntry): void {
-    if (entry.number !== this.executed + 1) throw new RangeError(`number ${entry.number} after ${this.executed}`);
+    if (entry.number !== this.executed + 1)
+      throw new RangeError(`pbft: cannot append sequence number ${entry.number} after ${this.executed}`);
     this.#entries.push(entry);
   }
 
-  /** Oldest first. */
+  /** Adds a certificate. Certificates must be added in ascending order. */
   addProof(proof: StableCheckpoint): void {
     this.#proofs.push(proof);
   }
 
-  /** The furthest stable checkpoint above `number`, but not further than `reach` from it. */
+  /** Returns the highest stable checkpoint in (`number`, `number + reach`], or null. */
   proofAbove(number: number, reach: number): StableCheckpoint | null {
     const open = this.#proofs.filter(({ statement }) => statement.number > number);
     return open.findLast(({ statement }) => statement.number <= number + reach && this.at(statement.number)) ?? null;
   }
 
-  /** Forgets everything up to and with `number`; returns what is gone. */
+  /** Removes and returns the entries up to and including `number`. */
   trim(number: number): readonly LogEntry[] {
     const chain = this.chainAt(number);
     if (number <= this.#floor.number || chain === undefined) return [];
@@ -99,7 +100,7 @@ export class ExecutedLog {
     return gone;
   }
 
-  /** A snapshot takes the place of all. */
+  /** Restarts the log after a snapshot and returns the removed entries. */
   reset(number: number, chain: Uint8Array): readonly LogEntry[] {
     const gone = this.#entries;
     this.#entries = [];

@@ -29,7 +29,7 @@ import {
   type ViewChange,
 } from './view-change.ts';
 
-/** The sender's state in short; whoever is ahead sends what is lacking (TOCS 2002, section 5.2). */
+/** A summary of the sender's state. Peers that are ahead reply with what it lacks (TOCS 2002, section 5.2). */
 export interface StatusReport {
   readonly t: 'STATUS';
   readonly view: number;
@@ -37,21 +37,24 @@ export interface StatusReport {
   readonly active: boolean;
   readonly stable: number;
   readonly executed: number;
-  /** Of the sender's log up to `executed`. */
+  /** Hash chain of the sender's log up to `executed`. */
   readonly chain: Uint8Array;
-  /** Whose VIEW-CHANGE for `view` the sender has, by place in the member list. */
+  /** Member indexes of the replicas whose VIEW-CHANGE for `view` the sender has. */
   readonly changes: readonly number[];
-  /** For executed + 1, executed + 2, ...: what the sender has there, bits of `SLOT`. */
+  /** `SLOT` flags for sequence numbers `executed + 1`, `executed + 2` and so on. */
   readonly slots: Uint8Array;
 }
 
 export const SLOT = { prePrepared: 1, prepared: 2, committed: 4 } as const;
 
-/** Everything that travels. Names are the paper's where the paper has one. */
+/** A PBFT message. Names follow the papers where they define one. */
 export type Message =
-  /** Operations that a replica accepted from its clients, in signed bundles. */
+  /** Operations that a replica accepted from its clients, in bundles signed by that replica. */
   | { readonly t: 'REQUEST'; readonly bundles: readonly Bundle[] }
-  /** Names requests by their ids: each payload travels once, from its origin. `signature` is empty on channel authentication. */
+  /**
+   * Lists requests by ID, so that each payload is sent only once, by its origin. `signature` is empty with channel
+   * authentication.
+   */
   | {
       readonly t: 'PRE-PREPARE';
       readonly view: number;
@@ -65,9 +68,9 @@ export type Message =
   | { readonly t: 'VIEW-CHANGE'; readonly change: ViewChange }
   | { readonly t: 'NEW-VIEW'; readonly newView: NewView }
   | StatusReport
-  /** Asks for batches by digest. */
+  /** Requests batches by digest. */
   | { readonly t: 'FETCH'; readonly digests: readonly Uint8Array[] }
-  /** A stable checkpoint, and the digests from number `first` on that lead to it or beyond: what a laggard must get. */
+  /** For a lagging replica: a stable checkpoint, and batch digests from sequence number `first` up to it or beyond. */
   | {
       readonly t: 'META-DATA';
       readonly proof: StableCheckpoint;
@@ -75,14 +78,17 @@ export type Message =
       readonly digests: readonly Uint8Array[];
     }
   | { readonly t: 'DATA'; readonly batches: readonly Batch[] }
-  /** To one whose log contradicts ours: what made us decide as we did. Both sides find the liars in it. */
+  /**
+   * The certificates behind our log, sent to a peer whose log conflicts with it so that both can identify the faulty
+   * replicas.
+   */
   | {
       readonly t: 'ACCOUNT';
       readonly proofs: readonly StableCheckpoint[];
       readonly commits: readonly Certificate<Commit>[];
       readonly newViews: readonly NewView[];
     }
-  /** The application's state: claims, offers and pieces. */
+  /** Snapshot agreement and transfer: signed digests, offers and chunks. */
   | { readonly t: 'SNAPSHOT'; readonly message: CompactionMessage };
 
 export interface VoteMessage {
@@ -105,7 +111,7 @@ export interface Shape {
   readonly window: number;
 }
 
-/** By tag, the first byte of a message. */
+/** Message names, indexed by the tag in a message's first byte. */
 export const MESSAGE_NAMES = [
   'REQUEST',
   'PRE-PREPARE',
@@ -123,13 +129,13 @@ export const MESSAGE_NAMES = [
 ] as const satisfies readonly Message['t'][];
 
 export const MAX_FETCH = 1024;
-/** Digests in one META-DATA. */
+/** Maximum number of digests in a META-DATA message. */
 export const MAX_DIGESTS = 16_384;
 const MAX_BUNDLES = 1024;
-/** What one ACCOUNT holds, at most. */
+/** Maximum number of items of each kind in an ACCOUNT message. */
 export const ACCOUNT = { proofs: 16, commits: 64, newViews: 4 } as const;
 
-/** The epoch stands in every message: one of another epoch is worth nothing, whatever authenticates it. */
+/** Encodes a message. It includes the epoch, so that other epochs reject it with either kind of authentication. */
 export function encodeMessage(message: Message, { epoch, table }: Shape): Uint8Array {
   const writer = new ByteWriter(128).u8(MESSAGE_NAMES.indexOf(message.t)).varint(epoch);
   switch (message.t) {
@@ -183,7 +189,10 @@ export function encodeMessage(message: Message, { epoch, table }: Shape): Uint8A
   return writer.finish();
 }
 
-/** `epoch` for a message of another epoch, `malformed` for anything that is not one message within the limits. */
+/**
+ * Returns `epoch` for a message of another epoch, and `malformed` unless the bytes are exactly one message within the
+ * limits.
+ */
 export function decodeMessage(bytes: Uint8Array, shape: Shape): Message | 'epoch' | 'malformed' {
   const reader = new ByteReader(bytes);
   const name = MESSAGE_NAMES[reader.u8()];

@@ -11,14 +11,14 @@ import { makeCertificate, type Certificate, type Commit } from './statements.ts'
 
 type PrePrepare = Extract<Message, { t: 'PRE-PREPARE' }>;
 
-/** True when this replica, as primary, may assign the next number. */
+/** Returns whether this replica is the primary and may assign the next sequence number. */
 export function mayPropose(s: State): boolean {
   if (!s.isPrimary || !s.active || !s.speaks || s.ledger.sealed !== null) return false;
   if (s.bootToken > s.fx.durable || !s.slots.isInWindow(s.assigned + 1)) return false;
   return s.assigned - Math.max(s.executed, s.slots.low) < s.flow.depth;
 }
 
-/** As primary: puts waiting requests into batches, as many as flow control lets into flight. */
+/** Primary only: proposes pending requests in as many batches as flow control allows. */
 export function propose(s: State): void {
   const { maxBatch, maxBatchBytes, batchDelayMs } = s.setup.config;
   while (mayPropose(s)) {
@@ -50,7 +50,8 @@ function assign(s: State, bundles: readonly Bundle[]): void {
 }
 
 export function isPrePrepareWanted(s: State, from: NodeId, { view, number, digest, signature }: PrePrepare): boolean {
-  // Where nobody signs them nobody checks them either, and two would pass for proof of a contradiction.
+  // With channel authentication, signatures are not verified, so two bogus ones would be taken as proof of
+  // equivocation.
   if (!s.signs && signature.length > 0) return refuse(s, from, 'malformed');
   if (view !== s.view || !s.active) return refuse(s, from, 'view');
   if (!s.slots.isInWindow(number)) return refuse(s, from, 'watermark');
@@ -66,7 +67,7 @@ function refuse(s: State, from: NodeId, reason: 'view' | 'watermark' | 'malforme
   return false;
 }
 
-/** A pre-prepare of the primary, its signature known to be good. The first one for a number is accepted. */
+/** Handles an authenticated PRE-PREPARE. Only the first one for a sequence number is accepted in each view. */
 export function onPrePrepare(s: State, message: PrePrepare): void {
   const { view, number, digest, ids, signature } = message;
   const slot = s.slots.at(number);
@@ -84,7 +85,7 @@ export function onPrePrepare(s: State, message: PrePrepare): void {
   accept(s, slot, { view, digest, key, ids, signature });
 }
 
-/** Takes a pre-prepare as the one of this view; it is acted upon once the requests themselves are here. */
+/** Accepts a PRE-PREPARE for this view. The slot becomes pre-prepared once all its requests are available. */
 export function accept(s: State, slot: Slot, accepted: Accepted): void {
   slot.accepted = accepted;
   s.assigned = Math.max(s.assigned, slot.number);
@@ -93,7 +94,7 @@ export function accept(s: State, slot: Slot, accepted: Accepted): void {
   else embody(s, slot, batch);
 }
 
-/** The batch if all its requests are at hand. */
+/** Returns the batch if all its requests are available, otherwise null. */
 function bodyOf(s: State, { key, ids }: Accepted): Batch | null {
   const known = s.batches.get(key) ?? s.fetched.get(key);
   if (known !== undefined) return known;
@@ -107,7 +108,7 @@ function bodyOf(s: State, { key, ids }: Accepted): Batch | null {
   return makeBatch(bundles);
 }
 
-/** More requests or batches are here: are they what a pre-prepare waits for? */
+/** Retries the accepted PRE-PREPAREs that were missing requests. Called when requests or batches arrive. */
 export function embodyAwaiting(s: State): void {
   for (const number of s.awaiting.keys()) {
     const slot = s.slots.peek(number);
@@ -116,7 +117,7 @@ export function embodyAwaiting(s: State): void {
   }
 }
 
-/** Pre-prepared: the claim and the body go to disk, and a backup says PREPARE. */
+/** Marks a slot pre-prepared: persists its Q entry and batch, and on a backup sends PREPARE. */
 function embody(s: State, slot: Slot, batch: Batch): void {
   s.awaiting.delete(slot.number);
   if (batch.size > s.setup.config.maxBatchBytes) return;
@@ -141,12 +142,12 @@ export function keepBody(s: State, slot: Slot, batch: Batch): void {
   s.writes.push(...s.setup.journal.batch(slot.number, batch));
 }
 
-/** Takes a request whose signature is good. */
+/** Adds a request with a verified signature to the pool. */
 export function admitRequest(s: State, bundle: Bundle): void {
   if (s.pool.add(bundle, s.ledger)) s.expectation.arrived(s.now, bundle);
 }
 
-/** A prepare or commit from a peer, before its signature is looked at. */
+/** Records a peer's PREPARE or COMMIT. Its signature is verified later, and only if the vote is needed. */
 export function onVote(s: State, from: NodeId, message: VoteMessage): void {
   const { view, number } = message;
   if (!s.slots.isInWindow(number)) return s.drop('watermark', from);
@@ -163,7 +164,9 @@ export function onVote(s: State, from: NodeId, message: VoteMessage): void {
   countVote(s, from, message, s.signs ? 'held' : 'good');
 }
 
-/** Somebody prepares another digest: one of us was lied to by the primary, and shall see what it signed for the other. */
+/**
+ * If a peer prepares a different digest, the primary may have equivocated. Sends it our signed PRE-PREPARE as evidence.
+ */
 function showOther(s: State, to: NodeId, slot: Slot, { digest }: VoteMessage): void {
   const { accepted, number } = slot;
   if (accepted?.ids == null || accepted.signature.length === 0 || accepted.key === hashKey(digest)) return;
@@ -176,7 +179,7 @@ function votesOf(slot: Slot, { t }: Pick<VoteMessage, 't'>): Map<NodeId, Vote> {
   return t === 'PREPARE' ? slot.prepares : slot.commits;
 }
 
-/** Enters a vote and goes on as far as it leads. */
+/** Records a vote and advances its slot. */
 export function countVote(s: State, voter: NodeId, message: VoteMessage, state: Vote['state']): void {
   const slot = s.slots.at(message.number);
   if (slot === null) return;
@@ -185,7 +188,7 @@ export function countVote(s: State, voter: NodeId, message: VoteMessage, state: 
   progress(s, slot, message);
 }
 
-/** The signature under a vote was checked. */
+/** Handles the result of verifying a vote's signature. */
 export function voteVerified(s: State, voter: NodeId, message: VoteMessage, valid: boolean): void {
   const slot = s.slots.peek(message.number);
   if (slot === undefined) return;
@@ -196,7 +199,10 @@ export function voteVerified(s: State, voter: NodeId, message: VoteMessage, vali
   progress(s, slot, message);
 }
 
-/** Prepared, committed, executed: whatever has become true at this number. `hint` is the vote that may have changed it. */
+/**
+ * Advances a slot to prepared, committed and executed, as far as its votes allow.
+ * @param hint The vote that triggered the check, if any.
+ */
 export function progress(s: State, slot: Slot, hint?: VoteMessage): void {
   if (!slot.prepared && slot.accepted !== null && s.active) becomePrepared(s, slot, slot.accepted);
   if (slot.committed !== null) return;
@@ -204,7 +210,7 @@ export function progress(s: State, slot: Slot, hint?: VoteMessage): void {
   if (view !== null) becomeCommitted(s, slot, { view: view.view, digest: view.digest, key: hashKey(view.digest) });
 }
 
-/** A pre-prepare, and prepares that bring it to more than two thirds of the weight, each member counted once. */
+/** Sends COMMIT once the PRE-PREPARE and the matching PREPAREs represent over 2/3 of the weight. */
 function becomePrepared(s: State, slot: Slot, accepted: Accepted): void {
   const { table } = s.setup;
   const primary = table.weightOf(s.primaryOf(accepted.view));
@@ -219,7 +225,7 @@ function becomePrepared(s: State, slot: Slot, accepted: Accepted): void {
   s.outbox.push({ t: 'COMMIT', view, number: slot.number, digest });
 }
 
-/** Commits of one view of more than two thirds of the weight: decided, whatever this replica itself has seen. */
+/** Commits a slot once over 2/3 of the weight sent matching COMMITs in one view, even if it is not prepared locally. */
 function becomeCommitted(s: State, slot: Slot, what: { view: number; digest: Uint8Array; key: string }): void {
   const { table } = s.setup;
   const tally = tallyVotes(slot.commits, what, table);
@@ -244,7 +250,10 @@ function commitCertificate(
   return makeCertificate({ t: 'COMMIT', view, number: slot.number, digest }, signatures);
 }
 
-/** Our own commit is being signed or flushed: it will count, so others' need not be verified in its place. */
+/**
+ * Returns whether our COMMIT is still being signed or fsynced. It will count, so no other vote is verified in its
+ * place.
+ */
 function isOwnOnItsWay(s: State, slot: Slot, { view, key }: { view: number; key: string }): boolean {
   return slot.prepared && slot.accepted?.view === view && slot.accepted.key === key && !slot.commits.has(s.setup.self);
 }

@@ -6,13 +6,13 @@ import type { State } from './state.ts';
 import { sendStatus } from './status.ts';
 import { startViewChange, viewTimeout } from './view-changing.ts';
 
-/** Stands for batches that are accepted and not executed, beside the origins whose requests wait. */
+/** Pseudo-origin whose timer covers batches that are accepted but not yet executed. */
 const IN_FLIGHT = '';
 
 /**
- * When things happen. A request that is not executed within the time-out makes this replica vote for the next view; so
- * does a primary that falls short of what others have achieved. Each origin has one clock, for its oldest request, which
- * starts anew with every request of that origin that is executed: nobody can be starved, and a flood only delays itself.
+ * Runs the view-change, retransmission and heartbeat timers. A replica starts a view change if a request times out or
+ * the primary is too slow. Each origin has one timer, which restarts whenever one of its requests is executed. So the
+ * primary cannot starve an origin, and an origin that floods it delays only itself.
  */
 export function pace(s: State): void {
   noteWaiting(s);
@@ -25,7 +25,7 @@ export function pace(s: State): void {
     const due = lost ? s.now : Math.min(...s.heads.values()) + retransmitTime(s);
     if (due <= s.now) resend(s);
     else {
-      // Things move, but for what the primary may lack
+      // Requests are being executed, so only forward those that the primary may have missed.
       s.resendAt = due;
       forward(s, s.pool.origins.length);
     }
@@ -33,7 +33,9 @@ export function pace(s: State): void {
   if (s.now >= s.heartbeatAt) sendStatus(s);
 }
 
-/** Not before things have taken several times what they usually take: saying all again would only add to the load. */
+/**
+ * Returns the retransmission timeout. It grows with the typical latency, because early retransmissions only add load.
+ */
 function retransmitTime(s: State): Micros {
   const { retransmitMs, viewChangeTimeoutMs } = s.setup.config;
   const patient = Math.min(4 * s.expectation.typical, viewChangeTimeoutMs * 500);
@@ -47,7 +49,7 @@ function noteWaiting(s: State): void {
   for (const origin of s.heads.keys()) if (!waiting.has(origin)) stopClock(s, origin);
 }
 
-/** A number was executed, and these requests for the first time: what still waits is timed from the end of this step on. */
+/** Resets the timers of the origins whose requests were just executed. They restart at the end of this step. */
 export function restartClocks(s: State, requests: readonly Bundle[]): void {
   stopClock(s, IN_FLIGHT);
   for (const { origin } of requests) {
@@ -62,7 +64,10 @@ function stopClock(s: State, origin: NodeId): void {
   s.passedOn.delete(origin);
 }
 
-/** A replica that lags behind a stable checkpoint has itself to blame for what is not executed here. */
+/**
+ * Starts a view change if the primary timed out or is too slow. Skipped while this replica is behind a stable
+ * checkpoint.
+ */
 function judgePrimary(s: State): void {
   if (s.executed < s.slots.low) return;
   const primary = s.primaryOf(s.view);
@@ -72,7 +77,10 @@ function judgePrimary(s: State): void {
   startViewChange(s, s.view + 1);
 }
 
-/** When the primary has had its time; null while nothing waits. A quarantined one gets a quarter of it. */
+/**
+ * Returns when the primary times out, or null if nothing is pending. A quarantined primary gets a quarter of the
+ * timeout.
+ */
 function suspectAt(s: State): Micros | null {
   if (s.heads.size === 0) return null;
   const quarantined = s.guard.standingOf(s.now, s.primaryOf(s.view)) === 'quarantined';
@@ -80,7 +88,7 @@ function suspectAt(s: State): Micros | null {
   return Math.min(...s.heads.values()) + Math.floor(patience);
 }
 
-/** Says again what may have been lost: where we stand, and requests. */
+/** Retransmits our STATUS and pending requests. */
 function resend(s: State): void {
   s.resendAt = s.now + retransmitTime(s);
   sendStatus(s);
@@ -88,15 +96,15 @@ function resend(s: State): void {
 }
 
 /**
- * So many requests, each origin's oldest first, as far as they wait for so long already. To the primary all of them; between
- * views our own to everybody, since the others may have a primary that we do not know of.
+ * Forwards up to `count` overdue requests to the primary, each origin's oldest first. During a view change, it sends
+ * only our own, to all replicas, because they may be in a view that we have not entered.
  */
 function forward(s: State, count: number): void {
   const { self, config } = s.setup;
   const to = s.active ? s.primaryOf(s.view) : 'all';
   if (to === self) return;
   const due = s.now - retransmitTime(s);
-  // Another origin first each time: one that is large must not stand before the others for ever.
+  // Rotate the starting origin, so that one with large requests cannot block the others forever.
   const start = Math.floor(s.now / retransmitTime(s));
   const bundles = s.pool
     .select({ bytes: config.maxBatchBytes, count }, s.inFlight, start)
@@ -106,12 +114,15 @@ function forward(s: State, count: number): void {
   s.fx.send(to, encodeMessage({ t: 'REQUEST', bundles }, s.setup.shape), { lane: 'bulk' });
 }
 
-/** Itself, or its origin: who keeps sending newer requests with lower numbers must not hide from the primary what it waits for. */
+/**
+ * Returns the earlier of a request's arrival and the start of its origin's timer. Otherwise an origin that keeps
+ * sending new requests with lower numbers could prevent any of them from being forwarded.
+ */
 function waitingSince(s: State, bundle: Bundle): Micros {
   return Math.min(s.expectation.arrivalOf(bundle), s.heads.get(bundle.origin) ?? s.now);
 }
 
-/** The earliest time at which `pace` or `propose` has something to do. */
+/** Returns the earliest time at which `runTimers` or `propose` has work to do. */
 export function nextPace(s: State): Micros {
   const times = [s.heartbeatAt];
   if (s.resendAt !== null) times.push(s.resendAt);

@@ -13,7 +13,7 @@ import { isMetaDataWanted, onData, onFetch, onMetaData, siftData } from './trans
 import { viewChangeStatements } from './view-change.ts';
 import { isChangeWanted, isNewViewWanted, newViewStatements, onNewView, onViewChange } from './view-changing.ts';
 
-/** Bytes from a peer: decoded, sifted, and acted upon once every signature in them is known to be good. */
+/** Decodes and filters a peer's message, and handles it once all its signatures are verified. */
 export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   if (!s.setup.table.has(from) || from === s.setup.self) return s.drop('stranger', from);
   if (s.guard.admit(s.now, from) === 'drop') return s.drop('quarantine', from);
@@ -28,7 +28,7 @@ export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   settle(s, s.authenticator.verifyGroup(s.fx, from, tag, statementsOf(s, from, useful)));
 }
 
-/** What is left of a message once everything known or out of reach is taken away; null for nothing. */
+/** Removes the parts of a message that are already known or out of range. Returns null if nothing is left. */
 function sift(s: State, from: NodeId, message: Exclude<Message, VoteMessage>): Message | null {
   switch (message.t) {
     case 'REQUEST': {
@@ -92,7 +92,10 @@ function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
   }
 }
 
-/** Verifies votes that are held back, as many as a quorum still needs: `weight` is known or being asked about. */
+/**
+ * Verifies as many held votes as are still needed for a quorum.
+ * @param weight The weight of the votes that are verified or being verified.
+ */
 export function askForVotes(
   s: State,
   number: number,
@@ -114,7 +117,7 @@ export function askForVotes(
   }
 }
 
-/** The signatures of a message were checked. */
+/** Handles the result of verifying a message's signatures. */
 export function settle(s: State, verdict: Verdict | null): void {
   if (verdict === null || verdict.kind !== 'group') return;
   const waiting = s.inbox.leave(verdict.tag);

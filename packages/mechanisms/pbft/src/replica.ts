@@ -24,7 +24,7 @@ import { bodyDeadline, fetchDeadline, fetchMissing } from './transfer.ts';
 type TotalOrderInput = Input<'total-order'>;
 type Request = Extract<TotalOrderInput, { t: 'propose' | 'read' | 'stop' }>;
 
-/** One replica of PBFT: the border between the contract and the rules. */
+/** A PBFT replica. Adapts the `ConsensusMechanism` interface to the protocol rules in the other modules. */
 export class Replica implements ConsensusMechanism<'total-order'> {
   readonly descriptor = DESCRIPTOR;
   readonly #s: State;
@@ -88,7 +88,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     }
   }
 
-  /** Sheds load before it queues up: more than the cluster executes in a few round trips would only wait. */
+  /** Accepts a client request, or rejects it as `overloaded` if it would only lengthen the queue. */
   #accept(request: Request): void {
     const s = this.#s;
     if (request.t === 'propose' && s.desk.pending >= s.flow.admission && s.ledger.sealed === null) {
@@ -110,7 +110,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     if (!snapshotSigned(s, statement)) castSigned(s, statement);
   }
 
-  /** Our clients' operations go to everybody once; pre-prepares only name them. */
+  /** Broadcasts a bundle of local clients' operations once. PRE-PREPAREs refer to it by ID. */
   #spread(bundle: Bundle): void {
     const s = this.#s;
     admitRequest(s, bundle);
@@ -169,7 +169,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     };
   }
 
-  /** What this replica knows about the numbers between its watermarks, for invariant checks. */
+  /** Returns the state of the slots between the watermarks. Used by invariant checks. */
   observe(): Observation {
     const s = this.#s;
     const slots = [...s.slots.all()].map(({ number, prePreparedClaims, own: { COMMIT: own }, committed }) => ({
@@ -200,14 +200,14 @@ export class Replica implements ConsensusMechanism<'total-order'> {
 export interface Observation {
   readonly slots: readonly {
     readonly number: number;
-    /** What this replica claims to have pre-prepared here: each digest with the last view of it. */
+    /** This slot's Q entries: each pre-prepared digest with the latest view in which it was pre-prepared. */
     readonly prePrepared: readonly { readonly view: number; readonly key: string }[];
-    /** What this replica may say COMMIT for; null while a power cut can still make it forget that. */
+    /** The value for which this replica may send COMMIT; null until that is durable. */
     readonly prepared: { readonly view: number; readonly key: string } | null;
     readonly committed: { readonly view: number; readonly key: string } | null;
   }[];
   readonly stable: { readonly number: number; readonly digest: Uint8Array };
-  /** What the current view started with; null in view 0 and between views. */
+  /** The initial state of the current view; null in view 0. */
   readonly start: State['viewStart'];
   readonly quarantined: readonly string[];
   readonly primaryOf: (view: number) => string;

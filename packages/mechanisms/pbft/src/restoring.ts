@@ -8,7 +8,9 @@ import { sendStatus } from './status.ts';
 import { decideNewView } from './view-change.ts';
 import { announceChange, startOf } from './view-changing.ts';
 
-/** The first step of an incarnation: takes up what the image holds, and says again what it may not have said. */
+/**
+ * Restores the persistent state in the first step after a start, and resends statements that may not have been sent.
+ */
 export function restore(s: State): void {
   s.started = true;
   const { journal, image, incarnation } = s.setup;
@@ -28,14 +30,14 @@ export function restore(s: State): void {
   sendStatus(s);
 }
 
-/** The log again: delivers what is not in the application's state. */
+/** Replays the executed log and delivers the decisions that the application has not applied. */
 function replay(s: State, { executed }: Restored, bodyAt: (number: number, key: string) => Batch | null): void {
   let sealed = s.ledger.sealed !== null;
   for (const { number, key } of executed) {
     if (number <= s.executed) continue;
     const batch = bodyAt(number, key);
     if (number !== s.executed + 1 || batch === null)
-      throw new RangeError(`pbft: the stored log lacks number ${number}`);
+      throw new RangeError(`pbft: the stored log is missing sequence number ${number}`);
     deliver(s, batch, new Uint8Array(0));
     s.batches.hold(batch);
     const chain = extendChain(s.log.chain, batch.digest);
@@ -70,7 +72,7 @@ function restoreSlot(s: State, stored: StoredSlot, bodyAt: (number: number, key:
   slot.preparedClaim = stored.prepared;
 }
 
-/** Goes on in the view, or in the wait for the view, in which the crash came. */
+/** Resumes the view or view change that was in progress. */
 function restoreView(s: State, stored: Restored, bodyAt: (number: number, key: string) => Batch | null): void {
   const { view, active, attempts } = stored.view;
   s.view = view;
@@ -81,7 +83,7 @@ function restoreView(s: State, stored: Restored, bodyAt: (number: number, key: s
     s.newView = stored.newView;
     s.newViews = [stored.newView];
     const plan = decideNewView(stored.newView.changes, s.setup.table);
-    if (plan === null) throw new RangeError('pbft: the stored NEW-VIEW does not start a view');
+    if (plan === null) throw new RangeError('pbft: the stored NEW-VIEW is invalid');
     s.viewStart = startOf(view, plan);
     s.newViewHigh = plan.stable.statement.number + plan.digests.length;
     s.assigned = Math.max(s.assigned, s.newViewHigh);
@@ -90,7 +92,7 @@ function restoreView(s: State, stored: Restored, bodyAt: (number: number, key: s
   for (const { number } of stored.slots) recast(s, number, bodyAt);
 }
 
-/** Signs again what is on disk: the same statements, so nothing new is said. */
+/** Signs and sends a slot's stored statements again. They are identical to the originals, so this cannot equivocate. */
 function recast(s: State, number: number, bodyAt: (number: number, key: string) => Batch | null): void {
   const slot = s.slots.peek(number);
   const claim = [...(slot?.prePreparedClaims.values() ?? [])].find(({ view }) => view === s.view);

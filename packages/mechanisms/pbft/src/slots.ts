@@ -5,8 +5,8 @@ import type { Certificate, Claim, Commit } from './statements.ts';
 import { MAX_DIGESTS_PER_NUMBER } from './view-change.ts';
 
 /**
- * A prepare or commit of a member. `held`: not looked at yet, since only as many are verified as a quorum needs; `asked`:
- * its signature is being checked.
+ * A replica's PREPARE or COMMIT. Signatures are verified only as needed for a quorum, so `state` is `held` (not
+ * verified), `asked` (being verified) or `good` (verified).
  */
 export interface Vote {
   readonly view: number;
@@ -16,22 +16,22 @@ export interface Vote {
   state: 'held' | 'asked' | 'good';
 }
 
-/** The pre-prepare that this replica has accepted in the current view. */
+/** The PRE-PREPARE that this replica accepted in the current view. */
 export interface Accepted {
   readonly view: number;
   readonly digest: Uint8Array;
   readonly key: string;
-  /** Ids of the requests; null where only the digest is known, from a NEW-VIEW. */
+  /** The request IDs; null if the slot came from a NEW-VIEW, which gives only the digest. */
   readonly ids: readonly Uint8Array[] | null;
-  /** The primary's; empty where a NEW-VIEW or the channel vouches. */
+  /** The primary's signature; empty if the slot came from a NEW-VIEW or with channel authentication. */
   readonly signature: Uint8Array;
 }
 
-/** One of our own statements, to be said again when somebody lacks it. */
+/** One of our own statements, kept for retransmission. */
 export interface Own {
   readonly view: number;
   readonly digest: Uint8Array;
-  /** Durable before it leaves; 0 when it was before this start. */
+  /** The write that must be durable before it is sent; 0 if it was persisted before this start. */
   readonly token: Token;
   /** Null while it is being signed. */
   readonly signature: Uint8Array | null;
@@ -40,44 +40,50 @@ export interface Own {
 export interface Committed {
   readonly view: number;
   readonly key: string;
-  /** Null where nothing is signed. Kept as it was: later views may replace the votes. */
+  /**
+   * The commit certificate; null with channel authentication. It is stored because later views may replace the votes.
+   */
   readonly commit: Certificate<Commit> | null;
 }
 
 type OwnVotes = { 'PRE-PREPARE': Own | null; PREPARE: Own | null; COMMIT: Own | null };
 
-/** Everything about one sequence number between the watermarks. */
+/** The protocol state of one sequence number between the watermarks. */
 export class Slot {
   readonly number: number;
   accepted: Accepted | null = null;
-  /** The body of what is accepted. */
+  /** The batch of the accepted PRE-PREPARE. */
   batch: Batch | null = null;
-  /** In the current view. */
+  /** PREPAREs of the current view. */
   readonly prepares = new Map<NodeId, Vote>();
-  /** Each member's of the highest view: a replica between views goes on counting those of others. */
+  /** Each replica's COMMIT of the highest view. They are counted during a view change too. */
   readonly commits = new Map<NodeId, Vote>();
   readonly own: OwnVotes = { 'PRE-PREPARE': null, PREPARE: null, COMMIT: null };
-  /** In the view of `accepted`. */
+  /** Whether the slot is prepared in the view of `accepted`. */
   prepared = false;
   committed: Committed | null = null;
-  /** Q at this number: digest to the claim of the last view in which it was pre-prepared. */
+  /** This slot's Q entries: each pre-prepared digest with the latest view in which it was pre-prepared. */
   readonly prePreparedClaims = new Map<string, Claim>();
-  /** P at this number. */
+  /** This slot's P entry. */
   preparedClaim: Claim | null = null;
-  /** Keys of the batches whose bodies this slot holds, in memory and on disk. */
+  /** Keys of the batches that this slot retains, in memory and on disk. */
   readonly bodies = new Set<string>();
 
   constructor(number: number) {
     this.number = number;
   }
 
-  /** May this digest be pre-prepared here? Bounds Q; what was pre-prepared before and the null request always may. */
+  /**
+   * Returns whether a digest may be pre-prepared without exceeding the bound on Q. Known and null digests always may.
+   */
   admits(key: string): boolean {
     if (key === NULL_KEY || this.prePreparedClaims.has(key)) return true;
     return this.prePreparedClaims.size < MAX_DIGESTS_PER_NUMBER - 1;
   }
 
-  /** Where a NEW-VIEW demands one digest too many, the one longest out of use that was not prepared makes room. */
+  /**
+   * Adds the accepted digest to Q. If a NEW-VIEW requires it and Q is full, evicts the oldest entry that is not in P.
+   */
   claimPrePrepared(): void {
     const { view, digest, key } = this.accepted!;
     if (!this.prePreparedClaims.has(key) && this.prePreparedClaims.size >= MAX_DIGESTS_PER_NUMBER) {
@@ -92,7 +98,7 @@ export class Slot {
     this.preparedClaim = { number: this.number, view, digest, key };
   }
 
-  /** A new view begins: what was accepted in the old one is history, but for the claims and the commits. */
+  /** Discards the old view's state, except for the P and Q entries and the COMMITs. */
   leaveView(view: number): void {
     this.accepted = null;
     this.batch = null;
@@ -129,7 +135,7 @@ export class Slot {
   }
 }
 
-/** The message log between the watermarks h and h + L (OSDI 1999, section 4.3): nothing outside is ever kept. */
+/** The message log between the watermarks h and h + L (OSDI 1999, section 4.3). Nothing outside them is stored. */
 export class Slots {
   readonly #window: number;
   readonly #slots = new Map<number, Slot>();
@@ -139,12 +145,12 @@ export class Slots {
     this.#window = window;
   }
 
-  /** h: the number of the last stable checkpoint. */
+  /** The low watermark h: the sequence number of the last stable checkpoint. */
   get low(): number {
     return this.#low;
   }
 
-  /** H. */
+  /** The high watermark H. */
   get high(): number {
     return this.#low + this.#window;
   }
@@ -153,7 +159,7 @@ export class Slots {
     return number > this.#low && number <= this.high;
   }
 
-  /** Null outside the watermarks. */
+  /** Returns a slot, creating it if necessary, or null outside the watermarks. */
   at(number: number): Slot | null {
     if (!this.isInWindow(number)) return null;
     let slot = this.#slots.get(number);
@@ -165,17 +171,17 @@ export class Slots {
     return this.#slots.get(number);
   }
 
-  /** In no order. */
+  /** Returns the slots in no particular order. */
   all(): Iterable<Slot> {
     return this.#slots.values();
   }
 
-  /** By number. */
+  /** Returns the slots by ascending sequence number. */
   sorted(): Slot[] {
     return [...this.#slots.values()].sort((a, b) => a.number - b.number);
   }
 
-  /** A checkpoint is stable: returns what is forgotten. */
+  /** Raises the low watermark and returns the discarded slots. */
   advance(low: number): Slot[] {
     this.#low = low;
     const gone = [...this.#slots.values()].filter(({ number }) => number <= low);
@@ -195,7 +201,7 @@ export class Slots {
   }
 }
 
-/** The weight that is good, and what it could become with those that are not verified yet. */
+/** Sums the weight of the matching votes that are verified or being verified, and lists the unverified ones. */
 export function tallyVotes(
   votes: ReadonlyMap<NodeId, Vote>,
   { view, key }: { readonly view: number; readonly key: string },
@@ -210,7 +216,7 @@ export function tallyVotes(
   return tally;
 }
 
-/** Bodies of batches by digest, counted by who needs them. */
+/** Reference-counted batches, by digest. */
 export class BatchStore {
   readonly #batches = new Map<string, { readonly batch: Batch; holders: number }>();
 

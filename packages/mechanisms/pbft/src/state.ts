@@ -31,24 +31,24 @@ import { makeCertificate, type Phase, type StableCheckpoint } from './statements
 import type { NewView, ViewChange } from './view-change.ts';
 import type { Fetch, TransferPlan } from './transfer.ts';
 
-/** What never changes during an incarnation. */
+/** The part of a replica's state that is constant until it restarts. */
 export interface Setup {
   readonly self: NodeId;
   readonly epoch: Epoch;
   readonly table: WeightTable;
   readonly config: Config;
-  /** Of an empty log; binds it to this epoch and to exactly these members. */
+  /** Hash of the empty log, which binds it to this epoch and member list. */
   readonly genesis: Uint8Array;
   readonly shape: Shape;
   readonly journal: Journal;
-  /** Last decision that the application holds already. */
+  /** Index of the last decision that the application had applied at startup. */
   readonly applied: number;
   readonly incarnation: number;
   readonly image: DurableImage;
   readonly ledger: LedgerOptions;
 }
 
-/** A statement of ours that leaves once it is signed and what it says is on disk. */
+/** One of our statements. It is sent once it is signed and durable. */
 export type Cast =
   | { readonly t: Phase; readonly view: number; readonly number: number; readonly digest: Uint8Array }
   | { readonly t: 'CHECKPOINT'; readonly number: number; readonly digest: Uint8Array }
@@ -58,18 +58,20 @@ export type Cast =
 export interface CheckpointVote {
   readonly digest: Uint8Array;
   readonly signature: Uint8Array;
-  /** Our own: durable before it leaves. */
+  /** For our own vote, the write that must be durable before it is sent. */
   readonly token: Token;
 }
 
-/** Two signed statements of one member that may contradict each other. */
+/** Two statements of one replica that conflict if both signatures are valid. */
 export interface Conflict {
   readonly t: 'CONFLICT';
   readonly first: Signed;
   readonly second: Signed;
 }
 
-/** Why a message was dropped, and what that says of its sender: null where an honest one may well have sent it. */
+/**
+ * Maps each reason for dropping a message to the suspicion that it raises, or to null if an honest peer can cause it.
+ */
 const DROPS = {
   malformed: 'malformed',
   stranger: null,
@@ -82,9 +84,9 @@ const DROPS = {
 } as const satisfies Record<string, Suspicion | null>;
 export type DropReason = keyof typeof DROPS;
 
-const MAX_PEER_BYTES = 8 * 1024 * 1024; // unverified, or served at a time
+const MAX_PEER_BYTES = 8 * 1024 * 1024; // per peer: awaiting verification, or served per interval
 
-/** The whole state of a replica, as parts that copy and describe themselves. The rules are in the modules beside it. */
+/** The complete state of a replica. The other modules of this package are functions that update it. */
 export class State {
   readonly setup: Setup;
   now: Micros;
@@ -102,81 +104,81 @@ export class State {
   expectation: Expectation;
   guard: ByzantineGuard;
   served: ServingBudget;
-  /** Whom this replica has accused in this epoch: once suffices. */
+  /** Members that this replica has accused in this epoch. Each is accused only once. */
   accused = new Set<NodeId>();
   savepoints: Savepoints<Savepoint>;
   stable: StableCheckpoint;
-  /** Votes for checkpoints above the stable one: number, then member. */
+  /** Votes for checkpoints above the stable one, by sequence number and member. */
   checkpoints = new Map<number, Map<NodeId, CheckpointVote>>();
   started = false;
   view = 0;
-  /** False between leaving a view and entering the next. */
+  /** False during a view change. */
   active = true;
-  /** Views that failed in a row; the time-out doubles with each. */
+  /** Number of consecutive failed views. Each doubles the timeout. */
   attempts = 0;
-  /** Latest of each member. */
+  /** Each member's latest VIEW-CHANGE. */
   changes = new Map<NodeId, ViewChange>();
-  /** When the wait for a NEW-VIEW ends; null while too few want one. */
+  /** When waiting for a NEW-VIEW times out; null until a quorum has left the old view. */
   viewDeadline: Micros | null = null;
-  /** As primary: what we have signed, or are about to sign, for this view. */
+  /** New primary only: the NEW-VIEW that we have signed, or are signing, for this view. */
   offered: NewView | null = null;
-  /** As the new primary: keys of the batches that the view will begin with. */
+  /** New primary only: keys of the batches that the view will start with. */
   chosen: readonly string[] = [];
-  /** What started the current view; null in view 0. */
+  /** The NEW-VIEW that started the current view; null in view 0. */
   newView: NewView | null = null;
-  /** The last ones, oldest first: for disputes. */
+  /** The most recent NEW-VIEWs, oldest first, kept for forensics. */
   newViews: readonly NewView[] = [];
-  /** When we may show each peer again what made us decide, and when it last showed us. */
+  /** When each peer may next be sent an ACCOUNT. `accountReceivedAt` is when it last sent us one. */
   disputes = new Map<NodeId, { readonly until: Micros; readonly doublings: number }>();
   accounted = new Map<NodeId, Micros>();
-  /** True in a step that leaves or enters a view, and the batch on disk that says so. */
+  /** Whether this step left or entered a view. `viewToken` identifies the write that records the change. */
   viewChanged = false;
   viewToken: Token = 0;
-  /** The same in short: the digests, by key, at stable + 1, stable + 2, ... */
+  /** Summary of `newView`: its checkpoint and the keys of the batches at `stable + 1`, `stable + 2` and so on. */
   viewStart: { readonly view: number; readonly stable: number; readonly keys: readonly string[] } | null = null;
-  /** True in the step in which we, as primary, enter the view that we have opened. */
+  /** New primary only: whether the NEW-VIEW must be broadcast at the end of this step. */
   spread = false;
-  /** Numbers up to here were decided upon by the NEW-VIEW; the primary may not assign them. */
+  /** Sequence numbers up to this one were fixed by the NEW-VIEW, so the primary may not assign them. */
   newViewHigh = 0;
-  /** The highest number with a pre-prepare in this view. */
+  /** The highest sequence number with a PRE-PREPARE in this view. */
   assigned = 0;
-  /** As primary or backup: requests in batches accepted and not executed, by key. */
+  /** Keys of the requests in batches that are accepted but not yet executed. */
   inFlight = new Set<string>();
-  /** Numbers whose batch lacks its body, with the time at which they were accepted. */
+  /** Sequence numbers whose batch is incomplete, with the time at which their PRE-PREPARE was accepted. */
   awaiting = new Map<number, Micros>();
-  /** Since when the oldest undecided request of each origin waits for its turn. */
+  /** Start time of each origin's request timer. */
   heads = new Map<NodeId, Micros>();
-  /** Of these, since when the primary surely has something: this replica has said it again. */
+  /** When this replica first forwarded one of an origin's pending requests to the primary. */
   passedOn = new Map<NodeId, Micros>();
   plan: TransferPlan | null = null;
-  /** How far each peer says that it is. */
+  /** The execution progress that each peer reported in its last STATUS. */
   claims = new Map<NodeId, { readonly executed: number; readonly chain: Uint8Array }>();
-  /** Bodies that came for numbers not executed yet and without a slot of their own, by key. */
+  /** Fetched batches, by key, that are not yet executed and belong to no slot. */
   fetched = new Map<string, Batch>();
   fetch: Fetch | null = null;
-  /** Signatures of fetched bodies are being checked: asking again would only add to the work. */
+  /** Whether fetched batches are being verified. No further FETCH is sent meanwhile. */
   checking = false;
   resendAt: Micros | null = null;
   heartbeatAt: Micros;
-  /** When each peer was last told where we stand, in answer to its own status. */
+  /** When we last replied to each peer's STATUS with our own. */
   answered = new Map<NodeId, Micros>();
-  /** Statements to cast and writes to make at the end of this step, in one batch. */
+  /** Statements to sign and send, and writes to persist as one batch, at the end of this step. */
   outbox: Cast[] = [];
   writes: StoreOp[] = [];
   /** Statements being signed, by key. */
   casting = new Map<string, { readonly cast: Cast; readonly token: Token }>();
-  /** Own commits that are not durable yet. */
+  /** Our COMMITs that are not durable yet. */
   unsettled: { readonly number: number; readonly view: number; readonly token: Token }[] = [];
-  /** Names the batch that makes this incarnation's number durable; no request leaves before it. */
+  /** Identifies the write of this incarnation's number. No request is sent until it is durable. */
   bootToken: Token = 0;
-  /** Decisions up to here are in the application's state and are not delivered again. */
+  /** Decisions up to this index are already in the application's state and are not delivered again. */
   floor: number;
-  /** As primary: how long requests wait for company before they are proposed; null while none do. */
+  /** Primary only: when a partly filled batch must be proposed; null if none is waiting. */
   heldUntil: Micros | null = null;
-  /** True once this step has delivered something. */
+  /** Whether this step has delivered a decision. */
   delivered = false;
   sealedTold = false;
-  /** More than a third of the weight is provably faulty: this replica stops signing. */
+  /** Whether this replica has stopped signing because a stable checkpoint conflicts with its log. */
   broken = false;
   dropped = Object.fromEntries(Object.keys(DROPS).map((reason) => [reason, 0])) as Record<DropReason, number>;
 
@@ -215,13 +217,13 @@ export class State {
     });
   }
 
-  /** p = v mod |R|. */
+  /** Returns the primary of a view: p = v mod |R|. */
   primaryOf(view: number): NodeId {
     const { ids } = this.setup.table;
     return ids[view % ids.length]!;
   }
 
-  /** The present, to replay the log from. */
+  /** Captures the current state as a starting point for log replay. */
   savepoint(): Savepoint {
     const { executed: number, chain } = this.log;
     return { number, chain, ledger: this.ledger.clone(), decided: this.guard.encodeDecided() };
@@ -231,12 +233,12 @@ export class State {
     return this.primaryOf(this.view) === this.setup.self;
   }
 
-  /** The last number executed. */
+  /** The last executed sequence number. */
   get executed(): number {
     return this.log.executed;
   }
 
-  /** May this replica still say something new? */
+  /** Whether this replica may sign new statements. */
   get speaks(): boolean {
     return !this.broken;
   }
@@ -245,13 +247,13 @@ export class State {
     return this.setup.config.authentication === 'signatures';
   }
 
-  /** The promise of this node is contradicted: it signs nothing any more, also after a restart. */
+  /** Stops signing permanently, even across restarts. Called when a safety violation is detected. */
   stopSigning(): void {
     if (!this.broken) this.fx.persist([this.setup.journal.broken()]);
     this.broken = true;
   }
 
-  /** Counts a dropped message, and charges it to the peer that sent it where no honest one sends such. */
+  /** Counts a dropped message and, if an honest peer cannot cause the drop, raises suspicion of its sender. */
   drop(reason: DropReason, from: NodeId): void {
     this.dropped[reason]++;
     const suspicion = DROPS[reason];
@@ -337,7 +339,7 @@ const PARTS = [
   'served',
 ] as const satisfies readonly (keyof State)[];
 
-/** What is replaced as a whole when it changes. */
+/** Fields that are replaced instead of mutated, so a clone can share them. */
 const FIELDS = [
   'checking',
   'stable',

@@ -1,7 +1,7 @@
 import type { NodeId } from '@hypersync/interface';
 import { ByteReader, ByteWriter, hashKey, type Signed, type WeightTable } from '@hypersync/consensus-kit';
 
-/** What is signed: one place in the protocol and what the signer says of it. Domain and epoch are added when signing. */
+/** The signed content of a message. The signature also covers the domain and the epoch. */
 export type Statement =
   | {
       readonly t: 'PRE-PREPARE' | 'PREPARE' | 'COMMIT';
@@ -11,8 +11,8 @@ export type Statement =
     }
   | { readonly t: 'CHECKPOINT'; readonly number: number; readonly digest: Uint8Array }
   /**
-   * "I leave for `view`; my checkpoint is `number`, and this is all that I have prepared above it." P is part of what is
-   * signed, so that one who has committed something and does not own up to it can be convicted. `digest` covers the rest.
+   * The signer moves to `view`, its stable checkpoint is `number`, and `prepared` is its complete set P. P is signed
+   * explicitly so that omitting a committed request is provable. `digest` covers the rest of the message.
    */
   | {
       readonly t: 'VIEW-CHANGE';
@@ -23,7 +23,7 @@ export type Statement =
     }
   | { readonly t: 'NEW-VIEW'; readonly view: number; readonly digest: Uint8Array };
 
-/** "At this number I have (pre-)prepared this digest, last in this view." */
+/** An entry of P or Q: the sender prepared or pre-prepared `digest` at `number`, most recently in `view`. */
 export interface Claim {
   readonly number: number;
   readonly view: number;
@@ -31,16 +31,16 @@ export interface Claim {
   readonly key: string;
 }
 
-/** The most that any configuration allows. */
+/** The largest allowed `watermarkWindow`. */
 const MAX_CLAIMS = 8192;
 
 export type Phase = 'PRE-PREPARE' | 'PREPARE' | 'COMMIT';
 
 const TAGS = ['PRE-PREPARE', 'PREPARE', 'COMMIT', 'CHECKPOINT', 'VIEW-CHANGE', 'NEW-VIEW'] as const;
 export const MAX_SIGNATURE = 8192;
-/** A tag, two numbers, a digest: every statement but VIEW-CHANGE. */
+/** Maximum size in bytes of any statement except VIEW-CHANGE: a tag, two integers and a digest. */
 export const MAX_STATEMENT = 64;
-/** What a claim takes, at most. */
+/** Maximum size of an encoded claim. */
 export const CLAIM_BYTES = 48;
 
 export function encodeStatement(statement: Statement): Uint8Array {
@@ -61,7 +61,7 @@ export function readClaim(reader: ByteReader): Claim {
   return { number, view, digest, key: hashKey(digest) };
 }
 
-/** The inverse; null for any other payload. */
+/** Decodes a statement, or returns null if the payload is not one. */
 export function readStatement(payload: Uint8Array): Statement | null {
   const reader = new ByteReader(payload);
   const t = TAGS[reader.u8() - 1];
@@ -84,7 +84,7 @@ export interface SignedBy {
   readonly signature: Uint8Array;
 }
 
-/** One statement under which members with more than two thirds of the weight have put their names. */
+/** A statement signed by members with over 2/3 of the weight. */
 export interface Certificate<S extends Statement = Statement> {
   readonly statement: S;
   readonly key: string;
@@ -94,7 +94,7 @@ export interface Certificate<S extends Statement = Statement> {
 export type Commit = Extract<Statement, { t: Phase }>;
 
 export type Checkpoint = Extract<Statement, { t: 'CHECKPOINT' }>;
-/** Proof that a checkpoint is stable. Number 0 needs none: all members start there. */
+/** Proof that a checkpoint is stable. Checkpoint 0 is the initial state and needs no signatures. */
 export type StableCheckpoint = Certificate<Checkpoint>;
 
 export function makeCertificate<S extends Statement>(
@@ -114,7 +114,7 @@ export function certificateStatements({ statement, signatures }: Certificate): S
   return signatures.map(({ signer, signature }) => ({ signer, payload, signature }));
 }
 
-/** Signers by their place in the member list, strictly rising, so that nobody counts twice. */
+/** Writes a certificate. Signers are encoded as strictly ascending member indexes, so none can count twice. */
 export function writeCertificate(writer: ByteWriter, certificate: Certificate, table: WeightTable): void {
   writer.bytes(encodeStatement(certificate.statement));
   writer.list(certificate.signatures, (w, { signer, signature }) => {
@@ -122,7 +122,7 @@ export function writeCertificate(writer: ByteWriter, certificate: Certificate, t
   });
 }
 
-/** Refuses unknown or repeated signers and too little weight; the signatures themselves are not checked here. */
+/** Reads a certificate. Fails on unknown or repeated signers or insufficient weight, but does not verify signatures. */
 export function readCertificate<T extends Statement['t']>(
   reader: ByteReader,
   t: T,

@@ -7,9 +7,9 @@ import { encodeMessage, SLOT, type Message, type StatusReport } from './messages
 import type { State } from './state.ts';
 import { showWay } from './transfer.ts';
 
-/** Numbers that one status speaks of, and is answered with votes for. */
+/** Maximum number of slots that a STATUS reports and that its reply covers. */
 const MOST_SLOTS = 64;
-/** What a status costs its sender of what it may pull: about as much as votes for so many numbers weigh. */
+/** Bytes charged to a peer's serving budget for one STATUS: about the size of the votes sent in reply. */
 const HELP_BYTES = 1024 * 1024;
 
 function lastShown(s: State, executed: number): number {
@@ -20,7 +20,7 @@ function say(s: State, to: NodeId, message: Message): void {
   s.fx.send(to, encodeMessage(message, s.setup.shape));
 }
 
-/** Tells where we stand: who is ahead will send what we lack (retransmission of TOCS 2002, section 5.2). */
+/** Sends our STATUS, so that peers that are ahead retransmit what we lack (TOCS 2002, section 5.2). */
 export function sendStatus(s: State, to: NodeId = 'all'): void {
   const { ids } = s.setup.table;
   const changes = s.active ? [] : ids.flatMap((id, i) => (s.changes.get(id)?.view === s.view ? [i] : []));
@@ -49,7 +49,7 @@ function slotFlags(s: State): Uint8Array {
   return Uint8Array.from(flags);
 }
 
-/** A peer says where it stands: whoever is ahead sends the other what it lacks. */
+/** Handles a peer's STATUS: sends what it lacks, and replies with our own STATUS if it is ahead. */
 export function onStatus(s: State, from: NodeId, report: StatusReport): void {
   if (s.served.spend(from, HELP_BYTES, s.now)) help(s, from, report);
   const known = s.log.chainAt(report.executed);
@@ -70,7 +70,7 @@ function help(s: State, from: NodeId, report: StatusReport): void {
 
 function helpIntoView(s: State, from: NodeId, { view, active, changes }: StatusReport): void {
   if (view > s.view || (view === s.view && active)) return;
-  // What this step changed is written at its end, and may not leave before it is on disk: the peer will ask again.
+  // This step's view change is not persisted until the step ends, so it cannot be sent yet. The peer will ask again.
   if (s.viewChanged) return;
   if (s.active) {
     if (s.newView?.view === s.view) sendGated(s, from, { t: 'NEW-VIEW', newView: s.newView }, s.viewToken);
@@ -81,7 +81,7 @@ function helpIntoView(s: State, from: NodeId, { view, active, changes }: StatusR
   if (own?.view === s.view && !knows) sendGated(s, from, { t: 'VIEW-CHANGE', change: own }, s.viewToken);
 }
 
-/** Our own statements at the numbers that the peer has not finished. */
+/** Resends our statements for the sequence numbers that the peer has not committed. */
 function helpWithVotes(s: State, from: NodeId, report: StatusReport): void {
   const sameView = report.view === s.view && report.active && s.active;
   const end = lastShown(s, report.executed);

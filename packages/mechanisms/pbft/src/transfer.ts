@@ -12,29 +12,32 @@ import { considerNewView } from './view-changing.ts';
 type Of<T extends Message['t']> = Extract<Message, { t: T }>;
 
 const MIB = 1024 * 1024;
-/** Batches in one answer; one more of the largest size must still fit into a message. */
+/** Size limit for the batches in a DATA message. One more batch of maximum size must still fit in a message. */
 const ANSWER_BYTES = 1.5 * MIB;
-/** Batches asked for at once. */
+/** Maximum number of batches requested at once. */
 const FETCH_AHEAD = 256;
-/** What a peer may have for its answer, in `retransmitMs`. */
+/** Maximum fetch timeout, in units of `retransmitMs`. */
 const LONGEST_WAIT = 16;
 
-/** What is known to stand in the log that this replica has not reached: as a stable checkpoint says, or somebody honest. */
+/**
+ * Digests of the batches that this replica still has to execute. They are confirmed by a stable checkpoint or by over
+ * 1/3 of the weight.
+ */
 export interface TransferPlan {
-  /** Number of the first digest. */
+  /** Sequence number of the first digest. */
   readonly first: number;
   readonly digests: readonly Uint8Array[];
 }
 
-/** A question for bodies that was not answered yet. */
+/** An outstanding FETCH. */
 export type Fetch = {
-  /** The most urgent of them. */
+  /** Key of the most urgent batch requested. */
   readonly key: string;
   readonly attempt: number;
   readonly asked: Micros;
-  /** How long the peer has for its answer: learned from the last ones, since ways differ. */
+  /** The fetch timeout, adapted to recent response times because link latencies differ. */
   readonly patience: Micros;
-  /** Who was asked: bodies are taken from nobody else. */
+  /** The peer that was asked. DATA from any other peer is ignored. */
   readonly peer: NodeId;
 };
 
@@ -42,7 +45,7 @@ function reply(s: State, peer: NodeId, message: Message): void {
   s.served.answer(s.fx, peer, s.now, () => encodeMessage(message, s.setup.shape));
 }
 
-/** Shows a peer that has executed `executed` what comes after it, or the snapshot where that is forgotten. */
+/** Sends a lagging peer the digests after sequence number `executed`, or offers the snapshot if they are truncated. */
 export function showWay(s: State, peer: NodeId, executed: number): void {
   if (executed < s.log.floor) offerSnapshot(s, peer, executed);
   const near = executed < s.log.floor ? null : s.log.proofAbove(executed, MAX_DIGESTS);
@@ -59,7 +62,10 @@ export function isMetaDataWanted(s: State, { proof, first, digests }: Of<'META-D
   return proof.statement.number > s.slots.low || (end > s.executed && plannedDigest(s, s.executed + 1) === null);
 }
 
-/** A proof whose signatures are good, and digests that are the right ones if they lead from our own log to what is known. */
+/**
+ * Handles META-DATA with a verified certificate. Its digests are accepted if they extend our hash chain to that of the
+ * checkpoint, or to one that over 1/3 of the weight reports.
+ */
 export function onMetaData(s: State, from: NodeId, { proof, first, digests }: Of<'META-DATA'>): void {
   becomeStable(s, proof);
   const end = first + digests.length - 1;
@@ -73,7 +79,9 @@ export function onMetaData(s: State, from: NodeId, { proof, first, digests }: Of
   executeReady(s);
 }
 
-/** Members with more than a third of the weight, hence somebody honest, say that they have executed exactly this log. */
+/**
+ * Returns whether over 1/3 of the weight, and therefore an honest replica, reports having executed exactly this log.
+ */
 function isReached(s: State, number: number, chain: string): boolean {
   const there = [...s.claims].filter(([, claim]) => claim.executed === number && hashKey(claim.chain) === chain);
   return s.setup.table.hasOneThird(there.map(([id]) => id));
@@ -83,7 +91,7 @@ export function isAtHand(s: State, key: string): boolean {
   return key === NULL_KEY || s.batches.get(key) !== undefined || s.fetched.has(key);
 }
 
-/** Keys of the bodies that this replica lacks now, most urgent first. */
+/** Returns the keys of the batches that this replica needs, most urgent first. */
 function missing(s: State): string[] {
   const keys: string[] = [];
   const need = (key: string): void => {
@@ -105,7 +113,7 @@ function missing(s: State): string[] {
   return keys;
 }
 
-/** Requests may be overtaken by the pre-prepare that names them; so long they are waited for. */
+/** Returns how long to wait before fetching a batch, because a PRE-PREPARE can overtake the requests that it lists. */
 function bodyPatience(s: State): number {
   return Math.max(
     s.setup.config.retransmitMs * 500,
@@ -113,13 +121,13 @@ function bodyPatience(s: State): number {
   );
 }
 
-/** When an awaited body is to be asked for; null for never. */
+/** Returns when the next incomplete batch should be fetched, or null if there is none. */
 export function bodyDeadline(s: State): number | null {
   const times = [...s.awaiting.values()].map((since) => since + bodyPatience(s)).filter((time) => time > s.now);
   return times.length === 0 ? null : Math.min(...times);
 }
 
-/** Asks for what is missing, one peer after another until it is there. */
+/** Fetches missing batches, trying one peer at a time. */
 export function fetchMissing(s: State): void {
   if (s.plan !== null && s.plan.first + s.plan.digests.length <= s.executed + 1) s.plan = null;
   const isSettled = s.plan === null && s.awaiting.size === 0 && s.chosen.length === 0;
@@ -148,12 +156,12 @@ export function fetchMissing(s: State): void {
 const leastPatience = (s: State): Micros => s.setup.config.retransmitMs * 1000;
 const longestWait = (s: State): Micros => LONGEST_WAIT * leastPatience(s);
 
-/** When somebody else is asked; null while nobody is. */
+/** Returns when the outstanding fetch times out, or null if there is none. */
 export function fetchDeadline({ fetch }: State): Micros | null {
   return fetch === null ? null : fetch.asked + fetch.patience;
 }
 
-/** The primary first, then the others in turn, the suspicious ones last. */
+/** Chooses the peer for a fetch attempt: the primary first, then the others, with suspected peers last. */
 function sourceOf(s: State, attempt: number): NodeId | null {
   const primary = s.primaryOf(s.view);
   const peers = s.setup.table.ids.filter((id) => id !== s.setup.self);
@@ -166,7 +174,7 @@ function bytesOf(key: string): Uint8Array {
   return Uint8Array.from({ length: 32 }, (_, i) => Number.parseInt(key.slice(2 * i, 2 * i + 2), 16));
 }
 
-/** Answers with the bodies at hand, as many as fit. */
+/** Replies with as many of the requested batches as are available and fit in a message. */
 export function onFetch(s: State, from: NodeId, { digests }: Of<'FETCH'>): void {
   if (s.served.isSpent(from, s.now)) return;
   const batches: Batch[] = [];
@@ -181,7 +189,7 @@ export function onFetch(s: State, from: NodeId, { digests }: Of<'FETCH'>): void 
   if (batches.length > 0) reply(s, from, { t: 'DATA', batches });
 }
 
-/** Keeps only what this replica has asked for, and asked this peer: nobody can make it check or store anything else. */
+/** Keeps only the batches that we requested from this peer, so that no peer can make us verify or store others. */
 export function siftData(s: State, from: NodeId, { batches }: Of<'DATA'>): Of<'DATA'> | null {
   if (s.checking || s.fetch?.peer !== from) return null;
   const wanted = new Set(missing(s));
@@ -189,13 +197,16 @@ export function siftData(s: State, from: NodeId, { batches }: Of<'DATA'>): Of<'D
   return useful.length === 0 ? null : { t: 'DATA', batches: useful };
 }
 
-/** Only from an answer with what is needed most: others would keep the question open for as long as a liar likes. */
+/**
+ * Adapts the fetch timeout. Only a reply with the most urgent batch counts, or a Byzantine peer could prolong the fetch
+ * forever.
+ */
 function learnPatience(s: State, answer: readonly Batch[]): void {
   const { fetch } = s;
   if (fetch === null || !answer.some(({ key }) => key === fetch.key)) return;
   const took = s.now - fetch.asked;
   const patience = Math.min(Math.max(leastPatience(s), 2 * took), longestWait(s));
-  // Who was slow is not asked next: it may be so on purpose.
+  // Move on from a slow peer, which may be slow on purpose.
   s.fetch = { ...fetch, patience, attempt: fetch.attempt + (took > leastPatience(s) ? 1 : 0) };
 }
 

@@ -14,37 +14,37 @@ import {
 } from './statements.ts';
 
 /**
- * VIEW-CHANGE of TOCS 2002, section 4.5: the sets P and Q hold claims, not proofs. Claims are believed where enough
- * members make the same one, so that prepares and commits need not be transferable. The message itself is signed.
+ * The VIEW-CHANGE message of TOCS 2002, section 4.5. P and Q contain claims instead of proofs. A claim is trusted if
+ * enough replicas make it, so PREPAREs and COMMITs need not be signed. The message itself is signed.
  */
 export interface ViewChange {
   readonly sender: NodeId;
   /** The view that the sender wants to enter. */
   readonly view: number;
   readonly stable: StableCheckpoint;
-  /** P: by number, rising; the request last prepared there. */
+  /** P: the request last prepared at each sequence number, in ascending order. */
   readonly prepared: readonly Claim[];
-  /** Q: by number, rising; every digest pre-prepared there with the last view of it. */
+  /** Q: every digest pre-prepared at each sequence number, with its latest view, in ascending order. */
   readonly prePrepared: readonly Claim[];
-  /** What is signed: covers everything above. */
+  /** The signed bytes, which cover all fields above. */
   readonly payload: Uint8Array;
-  /** Of the payload. */
+  /** Hash of `payload`. */
   readonly digest: Uint8Array;
   readonly signature: Uint8Array;
 }
 
 export interface NewView {
   readonly view: number;
-  /** V: of different senders, more than two thirds of the weight. What follows from them is computed, never sent. */
+  /** V: VIEW-CHANGEs from over 2/3 of the weight. Each receiver derives the view's initial state from them. */
   readonly changes: readonly ViewChange[];
   readonly digest: Uint8Array;
   readonly signature: Uint8Array;
 }
 
-/** Different digests that a replica ever pre-prepares at one number before it is stable; more are refused, which bounds Q. */
+/** Maximum number of distinct digests that a replica pre-prepares at one sequence number. This bounds Q. */
 export const MAX_DIGESTS_PER_NUMBER = 8;
 const NEW_VIEW_TAG = 0x4e;
-/** What a host sends at once. */
+/** The largest message that a host sends. */
 const MAX_NEW_VIEW_BYTES = 4 * 1024 * 1024;
 
 export function makeViewChange(
@@ -76,7 +76,10 @@ export function writeViewChange(writer: ByteWriter, change: ViewChange, table: W
   writer.list(change.prepared, writeClaim).list(change.prePrepared, writeClaim).bytes(change.signature);
 }
 
-/** Bounded; refuses claims outside the sender's watermarks, of views not below the one wanted, or out of order. */
+/**
+ * Reads a VIEW-CHANGE. Fails on claims that are outside the sender's watermarks, not from an earlier view, or out of
+ * order.
+ */
 export function readViewChange(reader: ByteReader, table: WeightTable, window: number): ViewChange {
   const [sender, view] = [reader.string(64), reader.varint()];
   const stable = readCertificate(reader, 'CHECKPOINT', table);
@@ -106,7 +109,7 @@ export function viewChangeStatement({ sender, payload, signature }: ViewChange):
   return { signer: sender, payload, signature };
 }
 
-/** Whatever must be verified before the message may be believed. */
+/** Returns all statements whose signatures must be verified before the message is trusted. */
 export function viewChangeStatements(change: ViewChange): Signed[] {
   return [viewChangeStatement(change), ...certificateStatements(change.stable)];
 }
@@ -118,7 +121,10 @@ export function writeNewView(writer: ByteWriter, { view, changes, signature }: N
     .bytes(signature);
 }
 
-/** Refuses two changes of one sender and changes into another view; whether they suffice is `decideNewView`'s to say. */
+/**
+ * Reads a NEW-VIEW. Fails on duplicate senders or mismatched views. `decideNewView` checks that the VIEW-CHANGEs
+ * suffice.
+ */
 export function readNewView(reader: ByteReader, table: WeightTable, window: number): NewView {
   const view = reader.varint();
   const changes = reader.list(table.size, (r) => readViewChange(r, table, window));
@@ -127,16 +133,19 @@ export function readNewView(reader: ByteReader, table: WeightTable, window: numb
   return makeNewView(view, changes, reader.bytes(MAX_SIGNATURE));
 }
 
-/** What a new view starts with: everything from the stable checkpoint to the last number that may have been committed. */
+/**
+ * The initial state of a view: a stable checkpoint and the digests up to the last possibly committed sequence number.
+ */
 export interface NewViewPlan {
   readonly stable: StableCheckpoint;
-  /** For stable + 1, stable + 2, ... */
+  /** The digests at `stable + 1`, `stable + 2` and so on. */
   readonly digests: readonly Uint8Array[];
 }
 
 /**
- * The decision of the new primary, made again by everybody (TOCS 2002, figure 4): a pure function of the changes. Null
- * while they do not determine a request for every number. The checkpoint is the highest one; its proof travels with it.
+ * The primary's decision procedure (TOCS 2002, figure 4), which every backup repeats. It is a pure function of
+ * `changes` and starts from their highest stable checkpoint. Returns null if they do not determine a request for every
+ * sequence number.
  */
 export function decideNewView(changes: readonly ViewChange[], table: WeightTable): NewViewPlan | null {
   if (!table.hasByzantineQuorum(changes.map(({ sender }) => sender))) return null;
@@ -158,8 +167,8 @@ export function decideNewView(changes: readonly ViewChange[], table: WeightTable
 }
 
 /**
- * What the new primary decides upon: the smallest changes, and as few as suffice, since liars can fill theirs with inventions
- * until no message holds them all. Null while it must wait for more.
+ * Selects the VIEW-CHANGEs for a NEW-VIEW: as few as suffice, smallest first. Otherwise Byzantine replicas could pad
+ * theirs until the NEW-VIEW exceeds the message limit. Returns null if more are needed.
  */
 export function chooseChanges(
   changes: readonly ViewChange[],
@@ -177,7 +186,7 @@ export function chooseChanges(
   return null;
 }
 
-/** In a message, at most, but for a few bytes. */
+/** Returns an upper bound on the encoded size of a VIEW-CHANGE, to within a few bytes. */
 export function sizeOf({ payload, prePrepared, stable, signature }: ViewChange): number {
   const signatures = [signature, ...stable.signatures.map((one) => one.signature)];
   const proof = signatures.reduce((sum, { length }) => sum + length + 4, 128);
@@ -188,14 +197,14 @@ export function sizeOf({ payload, prePrepared, stable, signature }: ViewChange):
   return payload.length + claims + proof;
 }
 
-/** Seven bits each. */
+/** Returns the length of a value's varint encoding. */
 function bytesOf(value: number): number {
   let bytes = 1;
   for (let rest = value; rest >= 128; rest = Math.floor(rest / 128)) bytes++;
   return bytes;
 }
 
-/** One change, by number. */
+/** The P and Q sets of one VIEW-CHANGE, indexed by sequence number. */
 interface Book {
   readonly sender: NodeId;
   readonly prepared: ReadonlyMap<number, Claim>;
@@ -219,7 +228,7 @@ function bookOf({ sender, prepared, prePrepared }: ViewChange, low: number): Boo
   };
 }
 
-/** `blank` where nothing can have been committed; null while the changes leave it open. */
+/** Returns the digest chosen at `number`, `blank` if nothing can have been committed there, or null if undetermined. */
 function decideNumber(books: readonly Book[], number: number, table: WeightTable): Uint8Array | 'blank' | null {
   const claims = books.flatMap((book) => book.prepared.get(number) ?? []);
   claims.sort((a, b) => b.view - a.view || (a.key < b.key ? -1 : 1));
@@ -229,7 +238,7 @@ function decideNumber(books: readonly Book[], number: number, table: WeightTable
   return table.hasByzantineQuorum(blank) ? 'blank' : null;
 }
 
-/** A1: more than two thirds have prepared nothing else there as late. */
+/** Condition A1: over 2/3 of the weight prepared no conflicting request in the claim's view or a later one. */
 function isUncontested(books: readonly Book[], { number, view, key }: Claim, table: WeightTable): boolean {
   const agreeing = books.filter((book) => {
     const other = book.prepared.get(number);
@@ -238,7 +247,9 @@ function isUncontested(books: readonly Book[], { number, view, key }: Claim, tab
   return table.hasByzantineQuorum(agreeing.map(({ sender }) => sender));
 }
 
-/** A2: more than a third, hence somebody honest, have pre-prepared it in that view or later: it was really proposed. */
+/**
+ * Condition A2: over 1/3 of the weight, and therefore an honest replica, pre-prepared it in that view or a later one.
+ */
 function isKnown(books: readonly Book[], { number, view, key }: Claim, table: WeightTable): boolean {
   const knowing = books.filter((book) =>
     (book.prePrepared.get(number) ?? []).some((claim) => claim.key === key && claim.view >= view),

@@ -19,15 +19,15 @@ import {
   type ViewChange,
 } from './view-change.ts';
 
-/** Views that fail in a row double the time-out so many times at most. */
+/** Maximum number of times that consecutive failed views double the timeout. */
 const MAX_DOUBLINGS = 6;
 
-/** How long a request may wait in this view, and a NEW-VIEW between views: doubles with every view that failed. */
+/** Returns the timeout for a pending request or an awaited NEW-VIEW. It doubles with each consecutive failed view. */
 export function viewTimeout(s: State): Micros {
   return s.setup.config.viewChangeTimeoutMs * 1000 * 2 ** Math.min(s.attempts, MAX_DOUBLINGS);
 }
 
-/** Leaves the current view for `view`: from now on nothing is accepted in it but commits of others and checkpoints. */
+/** Starts a view change to `view`. From now on, only COMMITs and CHECKPOINTs of the old view are accepted. */
 export function startViewChange(s: State, view: number): void {
   if (view <= s.view || !s.speaks) return;
   s.view = view;
@@ -46,7 +46,7 @@ export function startViewChange(s: State, view: number): void {
   announceChange(s);
 }
 
-/** VIEW-CHANGE with all that this replica has prepared and pre-prepared above the stable checkpoint. */
+/** Sends a VIEW-CHANGE with everything prepared (P) and pre-prepared (Q) above the stable checkpoint. */
 export function announceChange(s: State): void {
   const slots = s.slots.sorted();
   const change = makeViewChange({
@@ -75,7 +75,7 @@ function isNewer(change: ViewChange, known: ViewChange): boolean {
   return change.stable.statement.number > known.stable.statement.number;
 }
 
-/** A VIEW-CHANGE whose signatures are good. */
+/** Handles a VIEW-CHANGE with verified signatures. */
 export function onViewChange(s: State, change: ViewChange): void {
   if (change.stable.statement.number > s.slots.low) becomeStable(s, change.stable);
   recordChange(s, change);
@@ -89,7 +89,7 @@ export function recordChange(s: State, change: ViewChange): void {
   considerNewView(s);
 }
 
-/** More than a third, hence somebody honest, want a later view: waiting longer makes no sense. */
+/** Joins a view change once over 1/3 of the weight, and therefore an honest replica, wants a later view. */
 function joinOthers(s: State): void {
   const later = [...s.changes.values()].filter(({ view, sender }) => view > s.view && sender !== s.setup.self);
   if (!s.setup.table.hasOneThird(later.map(({ sender }) => sender))) return;
@@ -97,8 +97,9 @@ function joinOthers(s: State): void {
 }
 
 /**
- * Starts the wait for the new primary, or is the new primary. Whoever wants a later view has given up on this one too: it
- * counts for the wait, though not for the NEW-VIEW (the network may have lost what it said before).
+ * Starts the NEW-VIEW timer once a quorum has left the old view, and builds the NEW-VIEW if this replica is the new
+ * primary. A VIEW-CHANGE for a later view counts for the timer, because its sender's earlier one may have been lost,
+ * but it cannot be part of the NEW-VIEW.
  */
 export function considerNewView(s: State): void {
   if (s.active) return;
@@ -110,14 +111,17 @@ export function considerNewView(s: State): void {
   if (!s.isPrimary || s.offered !== null || !s.speaks || !wanting.some(({ sender }) => sender === s.setup.self)) return;
   const choice = chooseChanges(wanting, table);
   if (choice === null) return;
-  // A3: we hold it all. Others count us among those who have pre-prepared it, and the next view may depend on that
+  // Condition A3: the primary must have every chosen batch, because later views rely on it having pre-prepared them.
   s.chosen = choice.plan.digests.map(hashKey);
   if (!s.chosen.every((key) => isAtHand(s, key))) return;
   s.offered = makeNewView(s.view, choice.changes);
   s.outbox.push({ t: 'NEW-VIEW', newView: s.offered });
 }
 
-/** As the new primary: our NEW-VIEW is signed. It leaves once it is on disk, so that no restart makes another one. */
+/**
+ * Enters the view of our signed NEW-VIEW. The message is sent only once durable, so a restart cannot produce a second
+ * one.
+ */
 export function enterOffered(s: State, newView: NewView): void {
   if (s.active || s.view !== newView.view || s.offered === null) return;
   const plan = decideNewView(newView.changes, s.setup.table);
@@ -137,7 +141,7 @@ export function newViewStatements(s: State, { view, digest, signature, changes }
   return [own, ...changes.flatMap(viewChangeStatements)];
 }
 
-/** A NEW-VIEW whose signatures are good: what it starts with is computed again, not believed. */
+/** Handles a NEW-VIEW with verified signatures, recomputing the view's initial state from its VIEW-CHANGEs. */
 export function onNewView(s: State, newView: NewView): void {
   if (newView.view < s.view || (newView.view === s.view && s.active)) return;
   const plan = decideNewView(newView.changes, s.setup.table);
