@@ -44,11 +44,11 @@ export function writeBatch(writer: ByteWriter, batch: Batch): void {
 
 /** Reads a batch of at most `maxBytes`. The digest is recomputed instead of being read from the wire. */
 export function readBatch(reader: ByteReader, limits: BundleLimits, maxBytes: number): Batch {
-  let room = maxBytes;
+  let remaining = maxBytes;
   const bundles = reader.list(MAX_REQUESTS, (r) => {
     const bundle = readBundle(r, limits);
-    room -= bundle.size;
-    if (room < 0) r.fail();
+    remaining -= bundle.size;
+    if (remaining < 0) r.fail();
     return bundle;
   });
   return makeBatch(bundles);

@@ -10,8 +10,8 @@ import {
   type Snapshot,
 } from '@hypersync/consensus-kit';
 import { askOpen } from '@hypersync/governance';
-import { sendGated } from './casting.ts';
-import { dispute } from './disputes.ts';
+import { sendGated } from './outbox.ts';
+import { sendAccount } from './forensics.ts';
 import { makeGuard } from './evidence.ts';
 import { executeReady } from './executing.ts';
 import { encodeMessage, type Message } from './messages.ts';
@@ -23,8 +23,8 @@ type CheckpointMessage = Extract<Message, { t: 'CHECKPOINT' }>;
 
 /** Takes a checkpoint. Called every `checkpointInterval` sequence numbers and at the end of the epoch. */
 export function takeCheckpoint(s: State, number: number, chain: Uint8Array): void {
-  if (number > s.slots.low && s.speaks) s.outbox.push({ t: 'CHECKPOINT', number, digest: chain });
-  else if (number === s.stable.statement.number) judgeChain(s);
+  if (number > s.slots.low && s.maySign) s.outbox.push({ t: 'CHECKPOINT', number, digest: chain });
+  else if (number === s.stable.statement.number) checkAgainstStable(s);
 }
 
 export function isCheckpointWanted(s: State, from: NodeId, { number, digest }: CheckpointMessage): boolean {
@@ -40,7 +40,7 @@ export function isCheckpointWanted(s: State, from: NodeId, { number, digest }: C
 /** Handles a CHECKPOINT with a verified signature. */
 export function onCheckpoint(s: State, from: NodeId, message: CheckpointMessage): void {
   const known = s.log.chainAt(message.number);
-  if (known !== undefined && hashKey(known) !== hashKey(message.digest)) dispute(s, from);
+  if (known !== undefined && hashKey(known) !== hashKey(message.digest)) sendAccount(s, from);
   const earlier = s.checkpoints.get(message.number)?.get(from);
   if (earlier === undefined) recordCheckpoint(s, from, message);
   else
@@ -74,7 +74,7 @@ export function recordCheckpoint(s: State, from: NodeId, message: Omit<Checkpoin
 }
 
 /** Resends our CHECKPOINT messages that are not stable yet. */
-export function repeatCheckpoints(s: State, to: NodeId): void {
+export function resendCheckpoints(s: State, to: NodeId): void {
   for (const [number, votes] of s.checkpoints) {
     const own = votes.get(s.setup.self);
     if (own === undefined) continue;
@@ -93,7 +93,7 @@ export function becomeStable(s: State, proof: StableCheckpoint): void {
   for (const slot of s.slots.advance(number)) forgetSlot(s, slot);
   for (const known of s.checkpoints.keys()) if (known <= number) s.checkpoints.delete(known);
   s.assigned = Math.max(s.assigned, number);
-  judgeChain(s);
+  checkAgainstStable(s);
 }
 
 /**
@@ -114,7 +114,7 @@ function forgetSlot(s: State, slot: Slot): void {
  * Stops signing if our log differs from the stable checkpoint, which means that over 1/3 of the weight or this replica
  * is faulty.
  */
-function judgeChain(s: State): void {
+function checkAgainstStable(s: State): void {
   const { number, digest } = s.stable.statement;
   const own = s.log.chainAt(number);
   if (own !== undefined && hashKey(own) !== hashKey(digest)) s.stopSigning();
@@ -127,7 +127,7 @@ function judgeChain(s: State): void {
  * it.
  */
 export function compact(s: State, index: number, state: Uint8Array): void {
-  if (index <= s.compaction.stableIndex || index > s.ledger.index || !s.speaks) return;
+  if (index <= s.compaction.stableIndex || index > s.ledger.index || !s.maySign) return;
   const statement = s.compaction.propose(snapshotAt(s, index, state));
   if (statement !== null) s.authenticator.sign(s.fx, statement);
 }
@@ -146,20 +146,20 @@ function snapshotAt(s: State, index: number, state: Uint8Array): Snapshot {
     }
     ({ number, chain } = entry);
   }
-  return { index, place: number, chain: encodeAccount({ chain, decided: guard.encodeDecided() }), ledger, state };
+  return { index, place: number, chain: encodeMeta({ chain, decided: guard.encodeDecided() }), ledger, state };
 }
 
 /** Protocol state in a snapshot: the log's hash chain and the committed accusations. */
-interface Account {
+interface SnapshotMeta {
   readonly chain: Uint8Array;
   readonly decided: Uint8Array;
 }
 
-function encodeAccount({ chain, decided }: Account): Uint8Array {
+function encodeMeta({ chain, decided }: SnapshotMeta): Uint8Array {
   return new ByteWriter(64).raw(chain).raw(decided).finish();
 }
 
-function accountIn({ chain }: Snapshot): Account {
+function metaOf({ chain }: Snapshot): SnapshotMeta {
   return { chain: chain.slice(0, 32), decided: chain.slice(32) };
 }
 
@@ -177,7 +177,7 @@ export function onSnapshot(s: State, from: NodeId, message: CompactionMessage): 
   if (message.t === 'claim') {
     const snapshot = s.compaction.claim(from, message);
     if (snapshot !== null) rebase(s, snapshot);
-  } else if (message.t === 'fetch') sendPiece(s, from, s.compaction.answer(message));
+  } else if (message.t === 'fetch') sendSnapshotMessage(s, from, s.compaction.answer(message));
   else {
     const next = s.compaction.chunk(from, message, s.now);
     if (next !== null) s.fx.send(from, encodeMessage({ t: 'SNAPSHOT', message: next }, s.setup.shape));
@@ -188,7 +188,7 @@ export function onSnapshot(s: State, from: NodeId, message: CompactionMessage): 
 /** Makes a stable snapshot the base for later ones and truncates the log, keeping `checkpointRetention` intervals. */
 function rebase(s: State, snapshot: Snapshot): void {
   const { place: number, ledger } = snapshot;
-  s.savepoints.rebase({ number, ledger: ledger.clone(), ...accountIn(snapshot) });
+  s.savepoints.rebase({ number, ledger: ledger.clone(), ...metaOf(snapshot) });
   const { stable } = s.compaction;
   if (stable === null) return;
   s.writes.push(s.setup.journal.snapshot(encodeStable(stable)));
@@ -205,10 +205,10 @@ function forgetLog(s: State, number: number): void {
 
 /** Offers the snapshot to a peer that is behind the start of our log. */
 export function offerSnapshot(s: State, peer: NodeId, executed: number): void {
-  sendPiece(s, peer, s.compaction.offer(executed));
+  sendSnapshotMessage(s, peer, s.compaction.offer(executed));
 }
 
-function sendPiece(s: State, peer: NodeId, message: CompactionMessage | null): void {
+function sendSnapshotMessage(s: State, peer: NodeId, message: CompactionMessage | null): void {
   if (message === null) return;
   s.served.answer(s.fx, peer, s.now, () => encodeMessage({ t: 'SNAPSHOT', message }, s.setup.shape));
 }
@@ -220,24 +220,24 @@ export function installDownload(s: State): void {
   if (download === null) return;
   const { snapshot, stable } = download;
   if (snapshot.index <= s.ledger.index || snapshot.place <= s.executed) return;
-  if (!s.guard.restoreDecided(accountIn(snapshot).decided)) return;
+  if (!s.guard.restoreDecided(metaOf(snapshot).decided)) return;
   s.compaction.settle(stable);
   adopt(s, snapshot);
   s.writes.push(...s.setup.journal.replaced(snapshot.place, s.slots.low));
   rebase(s, snapshot);
   s.inFlight.clear();
-  s.passedOn.clear();
+  s.forwardedAt.clear();
   s.fetched.clear();
   s.pool.prune(s.ledger);
   s.desk.installed(s.fx, s.ledger);
   askOpen(s);
-  judgeChain(s);
+  checkAgainstStable(s);
   executeReady(s);
 }
 
 /** Replaces the log and ledger with the snapshot, and passes its state to the application if that is behind. */
 function adopt(s: State, snapshot: Snapshot): void {
-  for (const { batch } of s.log.reset(snapshot.place, accountIn(snapshot).chain)) s.batches.release(batch.key);
+  for (const { batch } of s.log.reset(snapshot.place, metaOf(snapshot).chain)) s.batches.release(batch.key);
   s.ledger = snapshot.ledger.clone();
   if (snapshot.index <= s.floor) return;
   s.floor = snapshot.index;
@@ -250,12 +250,12 @@ function adopt(s: State, snapshot: Snapshot): void {
  */
 export function restoreSnapshot(s: State, encoded: Uint8Array): void {
   const restored = decodeStable(encoded, s.setup.ledger);
-  const account = restored === null ? null : accountIn(restored.snapshot);
-  if (restored === null || account === null || !s.guard.restoreDecided(account.decided))
+  const meta = restored === null ? null : metaOf(restored.snapshot);
+  if (restored === null || meta === null || !s.guard.restoreDecided(meta.decided))
     throw new RangeError('pbft: the stored snapshot is damaged');
   s.compaction.settle(restored.stable);
   const { place: number, ledger } = restored.snapshot;
-  s.savepoints.rebase({ number, ledger: ledger.clone(), ...account });
+  s.savepoints.rebase({ number, ledger: ledger.clone(), ...meta });
   adopt(s, restored.snapshot);
   askOpen(s);
 }

@@ -39,7 +39,7 @@ interface Rule {
   readonly reason: string;
 }
 
-const WORDS = {
+const ENUM_RULES = {
   authentication: {
     allowed: ['signatures', 'channel'],
     reason:
@@ -47,8 +47,8 @@ const WORDS = {
   },
 } as const;
 
-type WordKey = keyof typeof WORDS;
-type NumberKey = Exclude<keyof Config, WordKey>;
+type EnumKey = keyof typeof ENUM_RULES;
+type NumberKey = Exclude<keyof Config, EnumKey>;
 
 const RULES: { readonly [K in NumberKey]: Rule } = {
   viewChangeTimeoutMs: {
@@ -119,7 +119,7 @@ const RULES: { readonly [K in NumberKey]: Rule } = {
 };
 
 /** Bytes that a batch needs in addition to one value, for the request's header and signature. */
-const BATCH_ROOM = 10_240;
+const BATCH_OVERHEAD = 10_240;
 /** Maximum number of entries across the VIEW-CHANGEs in a NEW-VIEW. At 80 bytes each, they must fit in one message. */
 const MAX_NEW_VIEW_ENTRIES = 40_000;
 
@@ -129,13 +129,13 @@ export function checkConfig(config: Readonly<Record<string, unknown>>, nodes: nu
 }
 
 function keyProblem(key: string, value: unknown): ConfigProblem | null {
-  if (Object.hasOwn(WORDS, key)) {
-    const { allowed, reason } = WORDS[key as WordKey];
+  if (Object.hasOwn(ENUM_RULES, key)) {
+    const { allowed, reason } = ENUM_RULES[key as EnumKey];
     if ((allowed as readonly unknown[]).includes(value)) return null;
     return { key, allowed: allowed.join(', '), reason };
   }
   if (!Object.hasOwn(RULES, key)) {
-    const allowed = [...Object.keys(RULES), ...Object.keys(WORDS)].join(', ');
+    const allowed = [...Object.keys(RULES), ...Object.keys(ENUM_RULES)].join(', ');
     return { key, allowed, reason: 'PBFT has no such setting' };
   }
   const { min, max, reason } = RULES[key as NumberKey];
@@ -157,8 +157,8 @@ function relationProblems(config: Config, nodes: number): ConfigProblem[] {
   );
   atLeast(
     'maxBatchBytes',
-    maxValueBytes + BATCH_ROOM,
-    `maxValueBytes + ${BATCH_ROOM}`,
+    maxValueBytes + BATCH_OVERHEAD,
+    `maxValueBytes + ${BATCH_OVERHEAD}`,
     'the largest value must fit in a batch',
   );
   const most = Math.max(2, Math.floor(MAX_NEW_VIEW_ENTRIES / Math.max(1, nodes)));

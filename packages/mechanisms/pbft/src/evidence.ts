@@ -1,7 +1,7 @@
 import type { NodeId } from '@hypersync/interface';
 import { hashKey, type Signed } from '@hypersync/consensus-kit';
 import { ByzantineGuard } from '@hypersync/governance';
-import { settle } from './receiving.ts';
+import { onVerdict } from './receiving.ts';
 import type { VoteMessage } from './messages.ts';
 import type { Conflict, Setup, State } from './state.ts';
 import {
@@ -33,13 +33,13 @@ export function conflictRule(first: Uint8Array, second: Uint8Array): string | nu
   if (a.t === 'COMMIT' && b.t === 'VIEW-CHANGE') return isForgotten(a, b) ? FORGOTTEN : null;
   if (b.t === 'COMMIT' && a.t === 'VIEW-CHANGE') return isForgotten(b, a) ? FORGOTTEN : null;
   if (a.t !== b.t || a.t === 'VIEW-CHANGE') return null;
-  if (placeOf(a) !== placeOf(b) || hashKey(a.digest) === hashKey(b.digest)) return null;
+  if (positionOf(a) !== positionOf(b) || hashKey(a.digest) === hashKey(b.digest)) return null;
   return OFFENCES[a.t];
 }
 
 const FORGOTTEN = 'forgotten-commit';
 
-function placeOf(statement: Statement): string {
+function positionOf(statement: Statement): string {
   const view = 'view' in statement ? statement.view : 0;
   return `${view}/${'number' in statement ? statement.number : 0}`;
 }
@@ -65,28 +65,40 @@ export function makeGuard({
   return new ByzantineGuard({ self, members: table, epoch, conflict: conflictRule, maxPayload });
 }
 
-interface Said {
+interface SignedDigest {
   readonly digest: Uint8Array;
   readonly signature: Uint8Array;
 }
 
-interface Place {
+interface VotePosition {
   readonly t: Phase;
   readonly view: number;
   readonly number: number;
 }
 
-function signedAt(signer: NodeId, { t, view, number }: Place, { digest, signature }: Said): Signed {
+function signedAt(signer: NodeId, { t, view, number }: VotePosition, { digest, signature }: SignedDigest): Signed {
   return { signer, payload: encodeStatement({ t, view, number, digest }), signature };
 }
 
 /** Reports proven equivocation. Both signatures must already be verified. */
-export function reportContradiction(s: State, culprit: NodeId, place: Place, one: Said, other: Said): void {
+export function reportContradiction(
+  s: State,
+  culprit: NodeId,
+  place: VotePosition,
+  one: SignedDigest,
+  other: SignedDigest,
+): void {
   s.guard.contradiction(s.now, culprit, signedAt(culprit, place, one), signedAt(culprit, place, other));
 }
 
 /** Handles two conflicting votes from one replica by verifying both signatures. */
-export function suspectContradiction(s: State, from: NodeId, place: VoteMessage, one: Said, other: Said): void {
+export function suspectContradiction(
+  s: State,
+  from: NodeId,
+  place: VoteMessage,
+  one: SignedDigest,
+  other: SignedDigest,
+): void {
   if (!s.signs) return s.guard.suspect(s.now, from, 'equivocation');
   const conflict: Conflict = {
     t: 'CONFLICT',
@@ -95,7 +107,7 @@ export function suspectContradiction(s: State, from: NodeId, place: VoteMessage,
   };
   const tag = s.inbox.enter(from, conflict, 256);
   if (tag === null) return s.drop('flood', from);
-  settle(s, s.authenticator.verifyGroup(s.fx, from, tag, [conflict.first, conflict.second]));
+  onVerdict(s, s.authenticator.verifyGroup(s.fx, from, tag, [conflict.first, conflict.second]));
 }
 
 export function onConflict(s: State, { first, second }: Conflict): void {

@@ -11,7 +11,7 @@ import { decideAccusation } from '@hypersync/governance';
 import { digestOfIds, extendChain, MAX_REQUESTS, NULL_BATCH, type Batch } from './batch.ts';
 import { takeCheckpoint } from './checkpointing.ts';
 import { keepBody } from './normal-case.ts';
-import { restartClocks } from './pacing.ts';
+import { restartTimers } from './timers.ts';
 import type { Slot } from './slots.ts';
 import type { State } from './state.ts';
 import {
@@ -79,11 +79,11 @@ function execute(s: State, number: number, batch: Batch, commit: Certificate<Com
  */
 function noteProgress(s: State, number: number, batch: Batch, fresh: readonly Bundle[]): void {
   for (const { key } of batch.bundles) s.inFlight.delete(key);
-  restartClocks(s, fresh);
+  restartTimers(s, fresh);
   if (fresh.length > 0) {
     s.pool.prune(s.ledger);
     if (s.active) s.attempts = 0;
-    s.expectation.executed(s.now, fresh, s.plan === null);
+    s.primaryMonitor.executed(s.now, fresh, s.plan === null);
   }
   s.flow.executed(number, s.now, s.pool.size - s.inFlight.size);
 }

@@ -5,7 +5,7 @@ import type { Config } from './config.ts';
 /** Each new sample has weight 1/SMOOTHING in the moving average. */
 const SMOOTHING = 8;
 /** Minimum admission limit, in operations, however slow the cluster is. */
-const LEAST_ADMITTED = 64;
+const MIN_ADMITTED = 64;
 /** The admission limit is the number of operations executed in this many target latencies at the current throughput. */
 const QUEUE_DEPTH = 16;
 
@@ -55,8 +55,8 @@ export class FlowControl {
   /** Maximum number of pending operations of local clients. */
   get admission(): number {
     const { maxPending, targetLatencyMs } = this.#config;
-    const worth = Math.ceil((this.#rate * targetLatencyMs * QUEUE_DEPTH) / 1000);
-    return Math.min(maxPending, Math.max(LEAST_ADMITTED, worth));
+    const limit = Math.ceil((this.#rate * targetLatencyMs * QUEUE_DEPTH) / 1000);
+    return Math.min(maxPending, Math.max(MIN_ADMITTED, limit));
   }
 
   proposed(number: number, now: Micros): void {

@@ -4,7 +4,7 @@ import { makeBatch, type Batch } from './batch.ts';
 import { executeReady } from './executing.ts';
 import { encodeMessage, type Message, type VoteMessage } from './messages.ts';
 import { reportContradiction, suspectContradiction } from './evidence.ts';
-import { askForVotes } from './receiving.ts';
+import { verifyHeldVotes } from './receiving.ts';
 import { tallyVotes, type Accepted, type Slot, type Vote } from './slots.ts';
 import type { State } from './state.ts';
 import { makeCertificate, type Certificate, type Commit } from './statements.ts';
@@ -13,7 +13,7 @@ type PrePrepare = Extract<Message, { t: 'PRE-PREPARE' }>;
 
 /** Returns whether this replica is the primary and may assign the next sequence number. */
 export function mayPropose(s: State): boolean {
-  if (!s.isPrimary || !s.active || !s.speaks || s.ledger.sealed !== null) return false;
+  if (!s.isPrimary || !s.active || !s.maySign || s.ledger.sealed !== null) return false;
   if (s.bootToken > s.fx.durable || !s.slots.isInWindow(s.assigned + 1)) return false;
   return s.assigned - Math.max(s.executed, s.slots.low) < s.flow.depth;
 }
@@ -91,7 +91,7 @@ export function accept(s: State, slot: Slot, accepted: Accepted): void {
   s.assigned = Math.max(s.assigned, slot.number);
   const batch = bodyOf(s, accepted);
   if (batch === null) s.awaiting.set(slot.number, s.now);
-  else embody(s, slot, batch);
+  else prePrepare(s, slot, batch);
 }
 
 /** Returns the batch if all its requests are available, otherwise null. */
@@ -109,16 +109,16 @@ function bodyOf(s: State, { key, ids }: Accepted): Batch | null {
 }
 
 /** Retries the accepted PRE-PREPAREs that were missing requests. Called when requests or batches arrive. */
-export function embodyAwaiting(s: State): void {
+export function retryIncompleteBatches(s: State): void {
   for (const number of s.awaiting.keys()) {
     const slot = s.slots.peek(number);
     const batch = slot?.accepted == null ? null : bodyOf(s, slot.accepted);
-    if (slot !== undefined && batch !== null) embody(s, slot, batch);
+    if (slot !== undefined && batch !== null) prePrepare(s, slot, batch);
   }
 }
 
 /** Marks a slot pre-prepared: persists its Q entry and batch, and on a backup sends PREPARE. */
-function embody(s: State, slot: Slot, batch: Batch): void {
+function prePrepare(s: State, slot: Slot, batch: Batch): void {
   s.awaiting.delete(slot.number);
   if (batch.size > s.setup.config.maxBatchBytes) return;
   slot.batch = batch;
@@ -126,7 +126,7 @@ function embody(s: State, slot: Slot, batch: Batch): void {
   for (const { key } of batch.bundles) if (slot.number > s.executed) s.inFlight.add(key);
   slot.claimPrePrepared();
   s.writes.push(s.setup.journal.slot(slot));
-  if (!s.isPrimary && s.speaks) {
+  if (!s.isPrimary && s.maySign) {
     const { view, digest, key } = slot.accepted!;
     s.outbox.push({ t: 'PREPARE', view, number: slot.number, digest });
     slot.prepares.set(s.setup.self, { view, digest, key, signature: new Uint8Array(0), state: 'good' });
@@ -144,7 +144,7 @@ export function keepBody(s: State, slot: Slot, batch: Batch): void {
 
 /** Adds a request with a verified signature to the pool. */
 export function admitRequest(s: State, bundle: Bundle): void {
-  if (s.pool.add(bundle, s.ledger)) s.expectation.arrived(s.now, bundle);
+  if (s.pool.add(bundle, s.ledger)) s.primaryMonitor.arrived(s.now, bundle);
 }
 
 /** Records a peer's PREPARE or COMMIT. Its signature is verified later, and only if the vote is needed. */
@@ -160,14 +160,14 @@ export function onVote(s: State, from: NodeId, message: VoteMessage): void {
       suspectContradiction(s, from, message, earlier, message);
     return;
   }
-  if (message.t === 'PREPARE') showOther(s, from, slot, message);
+  if (message.t === 'PREPARE') shareConflictingPrePrepare(s, from, slot, message);
   countVote(s, from, message, s.signs ? 'held' : 'good');
 }
 
 /**
  * If a peer prepares a different digest, the primary may have equivocated. Sends it our signed PRE-PREPARE as evidence.
  */
-function showOther(s: State, to: NodeId, slot: Slot, { digest }: VoteMessage): void {
+function shareConflictingPrePrepare(s: State, to: NodeId, slot: Slot, { digest }: VoteMessage): void {
   const { accepted, number } = slot;
   if (accepted?.ids == null || accepted.signature.length === 0 || accepted.key === hashKey(digest)) return;
   const { view, ids, signature } = accepted;
@@ -216,8 +216,8 @@ function becomePrepared(s: State, slot: Slot, accepted: Accepted): void {
   const primary = table.weightOf(s.primaryOf(accepted.view));
   const tally = tallyVotes(slot.prepares, accepted, table);
   if (!table.isByzantineQuorum(primary + tally.good))
-    return askForVotes(s, slot.number, 'PREPARE', primary + tally.good + tally.asked, tally.held);
-  if (slot.batch === null || !s.speaks) return;
+    return verifyHeldVotes(s, slot.number, 'PREPARE', primary + tally.good + tally.asked, tally.held);
+  if (slot.batch === null || !s.maySign) return;
   slot.prepared = true;
   slot.claimPrepared();
   s.writes.push(s.setup.journal.slot(slot));
@@ -231,9 +231,9 @@ function becomeCommitted(s: State, slot: Slot, what: { view: number; digest: Uin
   const tally = tallyVotes(slot.commits, what, table);
   if (!table.isByzantineQuorum(tally.good)) {
     const held = tally.held.reduce((sum, [id]) => sum + table.weightOf(id), 0);
-    const own = isOwnOnItsWay(s, slot, what) ? table.weightOf(s.setup.self) : 0;
+    const own = isOwnCommitPending(s, slot, what) ? table.weightOf(s.setup.self) : 0;
     const known = tally.good + tally.asked + own;
-    if (table.isByzantineQuorum(known + held)) askForVotes(s, slot.number, 'COMMIT', known, tally.held);
+    if (table.isByzantineQuorum(known + held)) verifyHeldVotes(s, slot.number, 'COMMIT', known, tally.held);
     return;
   }
   const { view, key } = what;
@@ -254,6 +254,6 @@ function commitCertificate(
  * Returns whether our COMMIT is still being signed or fsynced. It will count, so no other vote is verified in its
  * place.
  */
-function isOwnOnItsWay(s: State, slot: Slot, { view, key }: { view: number; key: string }): boolean {
+function isOwnCommitPending(s: State, slot: Slot, { view, key }: { view: number; key: string }): boolean {
   return slot.prepared && slot.accepted?.view === view && slot.accepted.key === key && !slot.commits.has(s.setup.self);
 }

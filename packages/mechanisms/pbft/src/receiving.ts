@@ -1,17 +1,24 @@
 import type { NodeId } from '@hypersync/interface';
 import { bundleSigned, type Bundle, type Signed, type Verdict } from '@hypersync/consensus-kit';
 import { isCheckpointWanted, onCheckpoint, onSnapshot } from './checkpointing.ts';
-import { accountStatements, isAccountWanted, onAccount } from './disputes.ts';
+import { accountStatements, isAccountWanted, onAccount } from './forensics.ts';
 import { onConflict } from './evidence.ts';
 import { decodeMessage, isVote, type Message, type VoteMessage } from './messages.ts';
-import { admitRequest, embodyAwaiting, isPrePrepareWanted, onPrePrepare, onVote, voteVerified } from './normal-case.ts';
+import {
+  admitRequest,
+  retryIncompleteBatches,
+  isPrePrepareWanted,
+  onPrePrepare,
+  onVote,
+  voteVerified,
+} from './normal-case.ts';
 import type { Vote } from './slots.ts';
 import type { Conflict, State } from './state.ts';
 import { certificateStatements, encodeStatement } from './statements.ts';
 import { onStatus } from './status.ts';
-import { isMetaDataWanted, onData, onFetch, onMetaData, siftData } from './transfer.ts';
+import { isMetaDataWanted, onData, onFetch, onMetaData, filterData } from './transfer.ts';
 import { viewChangeStatements } from './view-change.ts';
-import { isChangeWanted, isNewViewWanted, newViewStatements, onNewView, onViewChange } from './view-changing.ts';
+import { isChangeWanted, isNewViewWanted, newViewStatements, onNewView, onViewChange } from './view-change-handlers.ts';
 
 /** Decodes and filters a peer's message, and handles it once all its signatures are verified. */
 export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
@@ -20,16 +27,16 @@ export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   const message = decodeMessage(bytes, s.setup.shape);
   if (typeof message === 'string') return s.drop(message, from);
   if (isVote(message)) return onVote(s, from, message);
-  const useful = sift(s, from, message);
+  const useful = filterMessage(s, from, message);
   if (useful === null) return;
   const tag = s.inbox.enter(from, useful, bytes.length);
   if (tag === null) return s.drop('flood', from);
   if (useful.t === 'DATA') s.checking = true;
-  settle(s, s.authenticator.verifyGroup(s.fx, from, tag, statementsOf(s, from, useful)));
+  onVerdict(s, s.authenticator.verifyGroup(s.fx, from, tag, statementsOf(s, from, useful)));
 }
 
 /** Removes the parts of a message that are already known or out of range. Returns null if nothing is left. */
-function sift(s: State, from: NodeId, message: Exclude<Message, VoteMessage>): Message | null {
+function filterMessage(s: State, from: NodeId, message: Exclude<Message, VoteMessage>): Message | null {
   switch (message.t) {
     case 'REQUEST': {
       const bundles = message.bundles.filter((bundle) => isRequestWanted(s, bundle));
@@ -46,7 +53,7 @@ function sift(s: State, from: NodeId, message: Exclude<Message, VoteMessage>): M
     case 'META-DATA':
       return isMetaDataWanted(s, message) ? message : null;
     case 'DATA':
-      return siftData(s, from, message);
+      return filterData(s, from, message);
     case 'SNAPSHOT':
       return s.compaction.wants(message.message, s.ledger.index) ? message : null;
     case 'ACCOUNT':
@@ -96,7 +103,7 @@ function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
  * Verifies as many held votes as are still needed for a quorum.
  * @param weight The weight of the votes that are verified or being verified.
  */
-export function askForVotes(
+export function verifyHeldVotes(
   s: State,
   number: number,
   t: VoteMessage['t'],
@@ -113,12 +120,12 @@ export function askForVotes(
     if (tag === null) continue;
     vote.state = 'asked';
     sum += table.weightOf(voter);
-    settle(s, s.authenticator.verifyGroup(s.fx, voter, tag, statementsOf(s, voter, message)));
+    onVerdict(s, s.authenticator.verifyGroup(s.fx, voter, tag, statementsOf(s, voter, message)));
   }
 }
 
 /** Handles the result of verifying a message's signatures. */
-export function settle(s: State, verdict: Verdict | null): void {
+export function onVerdict(s: State, verdict: Verdict | null): void {
   if (verdict === null || verdict.kind !== 'group') return;
   const waiting = s.inbox.leave(verdict.tag);
   if (waiting === null) return;
@@ -127,14 +134,14 @@ export function settle(s: State, verdict: Verdict | null): void {
   if (message.t === 'inquiry') return void s.guard.answer(s.now, message.id, verdict.valid);
   if (!verdict.valid) s.drop('signature', from);
   if (isVote(message)) voteVerified(s, from, message, verdict.valid);
-  else if (verdict.valid) act(s, from, message);
+  else if (verdict.valid) dispatch(s, from, message);
 }
 
-function act(s: State, from: NodeId, message: Exclude<Message, VoteMessage> | Conflict): void {
+function dispatch(s: State, from: NodeId, message: Exclude<Message, VoteMessage> | Conflict): void {
   switch (message.t) {
     case 'REQUEST':
       for (const bundle of message.bundles) admitRequest(s, bundle);
-      return embodyAwaiting(s);
+      return retryIncompleteBatches(s);
     case 'PRE-PREPARE':
       return onPrePrepare(s, message);
     case 'CHECKPOINT':

@@ -10,13 +10,13 @@ import type {
 } from '@hypersync/interface';
 import { hashKey, type Bundle } from '@hypersync/consensus-kit';
 import { report, tellSealed } from '@hypersync/governance';
-import { castSigned, countDurable, settleStep } from './casting.ts';
+import { onStatementSigned, countDurable, flushStep } from './outbox.ts';
 import { compact, installDownload, snapshotSigned } from './checkpointing.ts';
 import { DESCRIPTOR } from './descriptor.ts';
 import { encodeMessage } from './messages.ts';
-import { admitRequest, embodyAwaiting, propose } from './normal-case.ts';
-import { nextPace, pace } from './pacing.ts';
-import { receive, settle } from './receiving.ts';
+import { admitRequest, retryIncompleteBatches, propose } from './normal-case.ts';
+import { nextTimerDeadline, runTimers } from './timers.ts';
+import { receive, onVerdict } from './receiving.ts';
 import { restore } from './restoring.ts';
 import { makeSetup, State } from './state.ts';
 import { bodyDeadline, fetchDeadline, fetchMissing } from './transfer.ts';
@@ -50,13 +50,13 @@ export class Replica implements ConsensusMechanism<'total-order'> {
       else deferred.push(input);
     }
     for (const { from, bytes } of deferred) receive(s, from, bytes);
-    report(s, s.speaks);
+    report(s, s.maySign);
     s.desk.expire(s.fx, s.now);
-    pace(s);
+    runTimers(s);
     propose(s);
     fetchMissing(s);
-    settleStep(s);
-    report(s, s.speaks);
+    flushStep(s);
+    report(s, s.maySign);
     tellSealed(s);
     s.desk.flush(s.fx, s.authenticator);
     return s.fx.take();
@@ -72,7 +72,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
       case 'durable':
         return countDurable(s, input.token);
       case 'verified':
-        return settle(s, s.authenticator.verified(input.token, input.valid));
+        return onVerdict(s, s.authenticator.verified(input.token, input.valid));
       case 'signed':
         return this.#signed(input.token, input.signature);
       case 'transfer':
@@ -106,25 +106,25 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     const statement = s.authenticator.signed(s.fx, token, signature);
     if (statement === null) return;
     const bundle = s.desk.signed(statement);
-    if (bundle !== null) return this.#spread(bundle);
-    if (!snapshotSigned(s, statement)) castSigned(s, statement);
+    if (bundle !== null) return this.#broadcastRequest(bundle);
+    if (!snapshotSigned(s, statement)) onStatementSigned(s, statement);
   }
 
   /** Broadcasts a bundle of local clients' operations once. PRE-PREPAREs refer to it by ID. */
-  #spread(bundle: Bundle): void {
+  #broadcastRequest(bundle: Bundle): void {
     const s = this.#s;
     admitRequest(s, bundle);
     s.fx.send('all', encodeMessage({ t: 'REQUEST', bundles: [bundle] }, s.setup.shape), {
       lane: 'bulk',
       after: s.bootToken,
     });
-    embodyAwaiting(s);
+    retryIncompleteBatches(s);
   }
 
   nextDeadline(): Micros | null {
     const s = this.#s;
     if (!s.started) return s.now;
-    const times = [nextPace(s), s.desk.nextDeadline(), fetchDeadline(s), bodyDeadline(s)];
+    const times = [nextTimerDeadline(s), s.desk.nextDeadline(), fetchDeadline(s), bodyDeadline(s)];
     if (s.compaction.isComplete) times.push(s.now);
     return Math.min(...times.filter((time) => time !== null));
   }

@@ -6,7 +6,7 @@ import type { Restored, StoredSlot } from './journal.ts';
 import type { State } from './state.ts';
 import { sendStatus } from './status.ts';
 import { decideNewView } from './view-change.ts';
-import { announceChange, startOf } from './view-changing.ts';
+import { announceChange, startOf } from './view-change-handlers.ts';
 
 /**
  * Restores the persistent state in the first step after a start, and resends statements that may not have been sent.
@@ -56,7 +56,7 @@ function restoreStable(s: State, { proofs }: Restored): void {
   s.stable = last;
   const { number } = last.statement;
   s.slots.advance(number);
-  s.outbox = s.outbox.filter((cast) => cast.t !== 'CHECKPOINT' || cast.number > number);
+  s.outbox = s.outbox.filter((statement) => statement.t !== 'CHECKPOINT' || statement.number > number);
 }
 
 function restoreSlot(s: State, stored: StoredSlot, bodyAt: (number: number, key: string) => Batch | null): void {
@@ -89,11 +89,11 @@ function restoreView(s: State, stored: Restored, bodyAt: (number: number, key: s
     s.assigned = Math.max(s.assigned, s.newViewHigh);
   }
   if (!active) return announceChange(s);
-  for (const { number } of stored.slots) recast(s, number, bodyAt);
+  for (const { number } of stored.slots) resendSlot(s, number, bodyAt);
 }
 
 /** Signs and sends a slot's stored statements again. They are identical to the originals, so this cannot equivocate. */
-function recast(s: State, number: number, bodyAt: (number: number, key: string) => Batch | null): void {
+function resendSlot(s: State, number: number, bodyAt: (number: number, key: string) => Batch | null): void {
   const slot = s.slots.peek(number);
   const claim = [...(slot?.prePreparedClaims.values() ?? [])].find(({ view }) => view === s.view);
   if (slot === undefined || claim === undefined) return;

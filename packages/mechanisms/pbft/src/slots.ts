@@ -28,7 +28,7 @@ export interface Accepted {
 }
 
 /** One of our own statements, kept for retransmission. */
-export interface Own {
+export interface OwnStatement {
   readonly view: number;
   readonly digest: Uint8Array;
   /** The write that must be durable before it is sent; 0 if it was persisted before this start. */
@@ -46,7 +46,7 @@ export interface Committed {
   readonly commit: Certificate<Commit> | null;
 }
 
-type OwnVotes = { 'PRE-PREPARE': Own | null; PREPARE: Own | null; COMMIT: Own | null };
+type OwnVotes = { 'PRE-PREPARE': OwnStatement | null; PREPARE: OwnStatement | null; COMMIT: OwnStatement | null };
 
 /** The protocol state of one sequence number between the watermarks. */
 export class Slot {
@@ -124,7 +124,7 @@ export class Slot {
   writeTo(state: StateWriter): void {
     const votes = (map: ReadonlyMap<NodeId, Vote>) =>
       state.map(map, (w, { view, key, state: known }) => void w.data([view, key, known]));
-    const own = ({ view, digest, signature, token }: Own) => [view, digest, signature, token];
+    const own = ({ view, digest, signature, token }: OwnStatement) => [view, digest, signature, token];
     votes(this.prepares);
     votes(this.commits);
     state.data([this.number, this.accepted?.view, this.accepted?.key, this.batch?.key, this.prepared]);

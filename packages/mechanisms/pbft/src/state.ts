@@ -20,7 +20,7 @@ import type { ByzantineGuard, OpenInquiry, Suspicion } from '@hypersync/governan
 import type { Batch } from './batch.ts';
 import { mergeConfig, type Config } from './config.ts';
 import { makeGuard } from './evidence.ts';
-import { Expectation } from './expectation.ts';
+import { PrimaryMonitor } from './primary-monitor.ts';
 import { FlowControl } from './flow-control.ts';
 import { domainOf, genesisOf } from './genesis.ts';
 import { Journal } from './journal.ts';
@@ -49,7 +49,7 @@ export interface Setup {
 }
 
 /** One of our statements. It is sent once it is signed and durable. */
-export type Cast =
+export type OutgoingStatement =
   | { readonly t: Phase; readonly view: number; readonly number: number; readonly digest: Uint8Array }
   | { readonly t: 'CHECKPOINT'; readonly number: number; readonly digest: Uint8Array }
   | { readonly t: 'VIEW-CHANGE'; readonly change: ViewChange }
@@ -101,7 +101,7 @@ export class State {
   log: ExecutedLog;
   compaction: Compaction;
   flow: FlowControl;
-  expectation: Expectation;
+  primaryMonitor: PrimaryMonitor;
   guard: ByzantineGuard;
   served: ServingBudget;
   /** Members that this replica has accused in this epoch. Each is accused only once. */
@@ -129,15 +129,15 @@ export class State {
   /** The most recent NEW-VIEWs, oldest first, kept for forensics. */
   newViews: readonly NewView[] = [];
   /** When each peer may next be sent an ACCOUNT. `accountReceivedAt` is when it last sent us one. */
-  disputes = new Map<NodeId, { readonly until: Micros; readonly doublings: number }>();
-  accounted = new Map<NodeId, Micros>();
+  accountBackoff = new Map<NodeId, { readonly until: Micros; readonly doublings: number }>();
+  accountReceivedAt = new Map<NodeId, Micros>();
   /** Whether this step left or entered a view. `viewToken` identifies the write that records the change. */
   viewChanged = false;
   viewToken: Token = 0;
   /** Summary of `newView`: its checkpoint and the keys of the batches at `stable + 1`, `stable + 2` and so on. */
   viewStart: { readonly view: number; readonly stable: number; readonly keys: readonly string[] } | null = null;
   /** New primary only: whether the NEW-VIEW must be broadcast at the end of this step. */
-  spread = false;
+  mustBroadcastNewView = false;
   /** Sequence numbers up to this one were fixed by the NEW-VIEW, so the primary may not assign them. */
   newViewHigh = 0;
   /** The highest sequence number with a PRE-PREPARE in this view. */
@@ -147,12 +147,12 @@ export class State {
   /** Sequence numbers whose batch is incomplete, with the time at which their PRE-PREPARE was accepted. */
   awaiting = new Map<number, Micros>();
   /** Start time of each origin's request timer. */
-  heads = new Map<NodeId, Micros>();
+  requestTimers = new Map<NodeId, Micros>();
   /** When this replica first forwarded one of an origin's pending requests to the primary. */
-  passedOn = new Map<NodeId, Micros>();
+  forwardedAt = new Map<NodeId, Micros>();
   plan: TransferPlan | null = null;
   /** The execution progress that each peer reported in its last STATUS. */
-  claims = new Map<NodeId, { readonly executed: number; readonly chain: Uint8Array }>();
+  peerProgress = new Map<NodeId, { readonly executed: number; readonly chain: Uint8Array }>();
   /** Fetched batches, by key, that are not yet executed and belong to no slot. */
   fetched = new Map<string, Batch>();
   fetch: Fetch | null = null;
@@ -161,14 +161,14 @@ export class State {
   resendAt: Micros | null = null;
   heartbeatAt: Micros;
   /** When we last replied to each peer's STATUS with our own. */
-  answered = new Map<NodeId, Micros>();
+  statusRepliedAt = new Map<NodeId, Micros>();
   /** Statements to sign and send, and writes to persist as one batch, at the end of this step. */
-  outbox: Cast[] = [];
+  outbox: OutgoingStatement[] = [];
   writes: StoreOp[] = [];
   /** Statements being signed, by key. */
-  casting = new Map<string, { readonly cast: Cast; readonly token: Token }>();
+  beingSigned = new Map<string, { readonly statement: OutgoingStatement; readonly token: Token }>();
   /** Our COMMITs that are not durable yet. */
-  unsettled: { readonly number: number; readonly view: number; readonly token: Token }[] = [];
+  undurableCommits: { readonly number: number; readonly view: number; readonly token: Token }[] = [];
   /** Identifies the write of this incarnation's number. No request is sent until it is durable. */
   bootToken: Token = 0;
   /** Decisions up to this index are already in the application's state and are not delivered again. */
@@ -193,7 +193,7 @@ export class State {
     this.heartbeatAt = now;
     this.floor = setup.applied;
     this.flow = new FlowControl(config);
-    this.expectation = new Expectation(config, setup.self, table.size);
+    this.primaryMonitor = new PrimaryMonitor(config, setup.self, table.size);
     this.guard = makeGuard(setup);
     this.savepoints = new Savepoints(this.savepoint());
     this.served = new ServingBudget(config.retransmitMs * 1000, MAX_PEER_BYTES);
@@ -239,7 +239,7 @@ export class State {
   }
 
   /** Whether this replica may sign new statements. */
-  get speaks(): boolean {
+  get maySign(): boolean {
     return !this.broken;
   }
 
@@ -262,7 +262,7 @@ export class State {
 
   clone(): State {
     const copy = new State(this.setup, this.now);
-    for (const part of PARTS) Object.assign(copy, { [part]: this[part].clone() });
+    for (const part of COMPONENTS) Object.assign(copy, { [part]: this[part].clone() });
     for (const field of FIELDS) Object.assign(copy, { [field]: this[field] });
     copy.savepoints = this.savepoints.clone();
     copy.checkpoints = new Map([...this.checkpoints].map(([number, votes]) => [number, new Map(votes)]));
@@ -270,24 +270,24 @@ export class State {
     copy.inFlight = new Set(this.inFlight);
     copy.accused = new Set(this.accused);
     copy.awaiting = new Map(this.awaiting);
-    copy.heads = new Map(this.heads);
-    copy.passedOn = new Map(this.passedOn);
-    copy.disputes = new Map(this.disputes);
-    copy.accounted = new Map(this.accounted);
-    copy.claims = new Map(this.claims);
+    copy.requestTimers = new Map(this.requestTimers);
+    copy.forwardedAt = new Map(this.forwardedAt);
+    copy.accountBackoff = new Map(this.accountBackoff);
+    copy.accountReceivedAt = new Map(this.accountReceivedAt);
+    copy.peerProgress = new Map(this.peerProgress);
     copy.fetched = new Map(this.fetched);
-    copy.answered = new Map(this.answered);
+    copy.statusRepliedAt = new Map(this.statusRepliedAt);
     copy.outbox = [...this.outbox];
     copy.writes = [...this.writes];
-    copy.casting = new Map(this.casting);
-    copy.unsettled = [...this.unsettled];
+    copy.beingSigned = new Map(this.beingSigned);
+    copy.undurableCommits = [...this.undurableCommits];
     copy.dropped = { ...this.dropped };
     return copy;
   }
 
   fingerprint(): Uint8Array {
     const state = new StateWriter(4096);
-    for (const part of PARTS) this[part].writeTo(state);
+    for (const part of COMPONENTS) this[part].writeTo(state);
     this.savepoints.base.ledger.writeTo(state);
     state.data([this.now, this.started, this.view, this.active, this.attempts, this.viewDeadline, this.assigned]);
     state.data([
@@ -306,23 +306,23 @@ export class State {
       this.inFlight,
       this.accused,
       this.awaiting,
-      this.heads,
-      this.passedOn,
-      this.answered,
-      this.unsettled,
-      this.disputes,
-      this.accounted,
+      this.requestTimers,
+      this.forwardedAt,
+      this.statusRepliedAt,
+      this.undurableCommits,
+      this.accountBackoff,
+      this.accountReceivedAt,
     ]);
-    state.set(new Set(this.fetched.keys())).data([this.spread, this.newViewHigh]);
-    state.map(this.claims, (w, { executed, chain }) => void w.data([executed, chain]));
+    state.set(new Set(this.fetched.keys())).data([this.mustBroadcastNewView, this.newViewHigh]);
+    state.map(this.peerProgress, (w, { executed, chain }) => void w.data([executed, chain]));
     state.map(this.checkpoints, (w, votes) => void w.map(votes, (w2, { digest }) => void w2.raw(digest)));
     state.map(this.changes, (w, { view, digest }) => void w.data([view, digest]));
-    state.map(this.casting, (w, { token }) => void w.varint(token));
+    state.map(this.beingSigned, (w, { token }) => void w.varint(token));
     return state.digest();
   }
 }
 
-const PARTS = [
+const COMPONENTS = [
   'fx',
   'authenticator',
   'inbox',
@@ -334,7 +334,7 @@ const PARTS = [
   'log',
   'compaction',
   'flow',
-  'expectation',
+  'primaryMonitor',
   'guard',
   'served',
 ] as const satisfies readonly (keyof State)[];
@@ -355,7 +355,7 @@ const FIELDS = [
   'viewStart',
   'viewChanged',
   'viewToken',
-  'spread',
+  'mustBroadcastNewView',
   'heldUntil',
   'newViewHigh',
   'assigned',

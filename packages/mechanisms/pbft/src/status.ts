@@ -1,22 +1,22 @@
 import type { NodeId } from '@hypersync/interface';
 import { hashKey } from '@hypersync/consensus-kit';
-import { repeatOwn, sendGated } from './casting.ts';
-import { repeatCheckpoints } from './checkpointing.ts';
-import { dispute } from './disputes.ts';
+import { sendOwnVote, sendGated } from './outbox.ts';
+import { resendCheckpoints } from './checkpointing.ts';
+import { sendAccount } from './forensics.ts';
 import { encodeMessage, SLOT, type Message, type StatusReport } from './messages.ts';
 import type { State } from './state.ts';
-import { showWay } from './transfer.ts';
+import { sendMetaData } from './transfer.ts';
 
 /** Maximum number of slots that a STATUS reports and that its reply covers. */
-const MOST_SLOTS = 64;
+const MAX_STATUS_SLOTS = 64;
 /** Bytes charged to a peer's serving budget for one STATUS: about the size of the votes sent in reply. */
-const HELP_BYTES = 1024 * 1024;
+const STATUS_COST_BYTES = 1024 * 1024;
 
-function lastShown(s: State, executed: number): number {
-  return Math.min(s.slots.high, executed + Math.min(MOST_SLOTS, s.setup.config.watermarkWindow));
+function lastReported(s: State, executed: number): number {
+  return Math.min(s.slots.high, executed + Math.min(MAX_STATUS_SLOTS, s.setup.config.watermarkWindow));
 }
 
-function say(s: State, to: NodeId, message: Message): void {
+function send(s: State, to: NodeId, message: Message): void {
   s.fx.send(to, encodeMessage(message, s.setup.shape));
 }
 
@@ -24,7 +24,7 @@ function say(s: State, to: NodeId, message: Message): void {
 export function sendStatus(s: State, to: NodeId = 'all'): void {
   const { ids } = s.setup.table;
   const changes = s.active ? [] : ids.flatMap((id, i) => (s.changes.get(id)?.view === s.view ? [i] : []));
-  say(s, to, {
+  send(s, to, {
     t: 'STATUS',
     view: s.view,
     active: s.active,
@@ -39,7 +39,7 @@ export function sendStatus(s: State, to: NodeId = 'all'): void {
 
 function slotFlags(s: State): Uint8Array {
   const flags: number[] = [];
-  const end = lastShown(s, s.executed);
+  const end = lastReported(s, s.executed);
   for (let number = s.executed + 1; number <= end; number++) {
     const slot = s.slots.peek(number);
     const have = slot === undefined ? 0 : slot.batch === null ? 0 : SLOT.prePrepared;
@@ -51,24 +51,24 @@ function slotFlags(s: State): Uint8Array {
 
 /** Handles a peer's STATUS: sends what it lacks, and replies with our own STATUS if it is ahead. */
 export function onStatus(s: State, from: NodeId, report: StatusReport): void {
-  if (s.served.spend(from, HELP_BYTES, s.now)) help(s, from, report);
+  if (s.served.spend(from, STATUS_COST_BYTES, s.now)) retransmit(s, from, report);
   const known = s.log.chainAt(report.executed);
-  if (known !== undefined && hashKey(known) !== hashKey(report.chain)) dispute(s, from);
-  s.claims.set(from, { executed: report.executed, chain: report.chain });
+  if (known !== undefined && hashKey(known) !== hashKey(report.chain)) sendAccount(s, from);
+  s.peerProgress.set(from, { executed: report.executed, chain: report.chain });
   const behind = report.view > s.view || report.stable > s.slots.low || report.executed > s.executed;
-  if (!behind || s.now - (s.answered.get(from) ?? -Infinity) < s.setup.config.retransmitMs * 1000) return;
-  s.answered.set(from, s.now);
+  if (!behind || s.now - (s.statusRepliedAt.get(from) ?? -Infinity) < s.setup.config.retransmitMs * 1000) return;
+  s.statusRepliedAt.set(from, s.now);
   sendStatus(s, from);
 }
 
-function help(s: State, from: NodeId, report: StatusReport): void {
-  helpIntoView(s, from, report);
-  helpWithVotes(s, from, report);
-  if (report.stable <= s.slots.low) repeatCheckpoints(s, from);
-  if (report.stable < s.slots.low || report.executed < s.executed) showWay(s, from, report.executed);
+function retransmit(s: State, from: NodeId, report: StatusReport): void {
+  retransmitViewMessages(s, from, report);
+  retransmitVotes(s, from, report);
+  if (report.stable <= s.slots.low) resendCheckpoints(s, from);
+  if (report.stable < s.slots.low || report.executed < s.executed) sendMetaData(s, from, report.executed);
 }
 
-function helpIntoView(s: State, from: NodeId, { view, active, changes }: StatusReport): void {
+function retransmitViewMessages(s: State, from: NodeId, { view, active, changes }: StatusReport): void {
   if (view > s.view || (view === s.view && active)) return;
   // This step's view change is not persisted until the step ends, so it cannot be sent yet. The peer will ask again.
   if (s.viewChanged) return;
@@ -82,16 +82,16 @@ function helpIntoView(s: State, from: NodeId, { view, active, changes }: StatusR
 }
 
 /** Resends our statements for the sequence numbers that the peer has not committed. */
-function helpWithVotes(s: State, from: NodeId, report: StatusReport): void {
+function retransmitVotes(s: State, from: NodeId, report: StatusReport): void {
   const sameView = report.view === s.view && report.active && s.active;
-  const end = lastShown(s, report.executed);
+  const end = lastReported(s, report.executed);
   for (let number = report.executed + 1; number <= end; number++) {
     const flags = report.slots[number - report.executed - 1] ?? 0;
     if ((flags & SLOT.committed) > 0) continue;
     const wanted = ['COMMIT' as const];
     const phases = sameView ? [...missingPhases(flags), ...wanted] : wanted;
     for (const phase of phases) {
-      repeatOwn(s, phase, number, from);
+      sendOwnVote(s, phase, number, from);
     }
   }
 }

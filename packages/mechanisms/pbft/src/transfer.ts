@@ -2,12 +2,12 @@ import type { Micros, NodeId } from '@hypersync/interface';
 import { hashKey } from '@hypersync/consensus-kit';
 import { extendChain, NULL_KEY, type Batch } from './batch.ts';
 import { becomeStable, offerSnapshot } from './checkpointing.ts';
-import { dispute } from './disputes.ts';
+import { sendAccount } from './forensics.ts';
 import { executeReady, plannedDigest } from './executing.ts';
 import { encodeMessage, MAX_DIGESTS, type Message } from './messages.ts';
-import { admitRequest, embodyAwaiting } from './normal-case.ts';
+import { admitRequest, retryIncompleteBatches } from './normal-case.ts';
 import type { State } from './state.ts';
-import { considerNewView } from './view-changing.ts';
+import { considerNewView } from './view-change-handlers.ts';
 
 type Of<T extends Message['t']> = Extract<Message, { t: T }>;
 
@@ -17,7 +17,7 @@ const ANSWER_BYTES = 1.5 * MIB;
 /** Maximum number of batches requested at once. */
 const FETCH_AHEAD = 256;
 /** Maximum fetch timeout, in units of `retransmitMs`. */
-const LONGEST_WAIT = 16;
+const MAX_FETCH_TIMEOUT = 16;
 
 /**
  * Digests of the batches that this replica still has to execute. They are confirmed by a stable checkpoint or by over
@@ -46,7 +46,7 @@ function reply(s: State, peer: NodeId, message: Message): void {
 }
 
 /** Sends a lagging peer the digests after sequence number `executed`, or offers the snapshot if they are truncated. */
-export function showWay(s: State, peer: NodeId, executed: number): void {
+export function sendMetaData(s: State, peer: NodeId, executed: number): void {
   if (executed < s.log.floor) offerSnapshot(s, peer, executed);
   const near = executed < s.log.floor ? null : s.log.proofAbove(executed, MAX_DIGESTS);
   const proof = near ?? s.stable;
@@ -73,7 +73,7 @@ export function onMetaData(s: State, from: NodeId, { proof, first, digests }: Of
   if (end <= s.executed || start === undefined) return;
   const chain = hashKey(digests.reduce(extendChain, start));
   const { number, digest } = proof.statement;
-  if (end === number && chain !== hashKey(digest)) return dispute(s, from);
+  if (end === number && chain !== hashKey(digest)) return sendAccount(s, from);
   if (end !== number && !isReached(s, end, chain)) return;
   s.plan = { first, digests };
   executeReady(s);
@@ -83,11 +83,11 @@ export function onMetaData(s: State, from: NodeId, { proof, first, digests }: Of
  * Returns whether over 1/3 of the weight, and therefore an honest replica, reports having executed exactly this log.
  */
 function isReached(s: State, number: number, chain: string): boolean {
-  const there = [...s.claims].filter(([, claim]) => claim.executed === number && hashKey(claim.chain) === chain);
+  const there = [...s.peerProgress].filter(([, claim]) => claim.executed === number && hashKey(claim.chain) === chain);
   return s.setup.table.hasOneThird(there.map(([id]) => id));
 }
 
-export function isAtHand(s: State, key: string): boolean {
+export function hasBatch(s: State, key: string): boolean {
   return key === NULL_KEY || s.batches.get(key) !== undefined || s.fetched.has(key);
 }
 
@@ -95,7 +95,7 @@ export function isAtHand(s: State, key: string): boolean {
 function missing(s: State): string[] {
   const keys: string[] = [];
   const need = (key: string): void => {
-    if (!isAtHand(s, key)) keys.push(key);
+    if (!hasBatch(s, key)) keys.push(key);
   };
   for (const key of s.chosen) need(key);
   for (let number = s.executed + 1; keys.length < FETCH_AHEAD; number++) {
@@ -107,23 +107,23 @@ function missing(s: State): string[] {
   }
   for (const [number, since] of s.awaiting) {
     const accepted = s.slots.peek(number)?.accepted;
-    const patient = accepted?.ids != null && s.now < since + bodyPatience(s);
-    if (accepted != null && !patient && keys.length < FETCH_AHEAD) need(accepted.key);
+    const mayStillArrive = accepted?.ids != null && s.now < since + fetchDelay(s);
+    if (accepted != null && !mayStillArrive && keys.length < FETCH_AHEAD) need(accepted.key);
   }
   return keys;
 }
 
 /** Returns how long to wait before fetching a batch, because a PRE-PREPARE can overtake the requests that it lists. */
-function bodyPatience(s: State): number {
+function fetchDelay(s: State): number {
   return Math.max(
     s.setup.config.retransmitMs * 500,
-    Math.min(s.expectation.typical, s.setup.config.retransmitMs * 4000),
+    Math.min(s.primaryMonitor.typical, s.setup.config.retransmitMs * 4000),
   );
 }
 
 /** Returns when the next incomplete batch should be fetched, or null if there is none. */
 export function bodyDeadline(s: State): number | null {
-  const times = [...s.awaiting.values()].map((since) => since + bodyPatience(s)).filter((time) => time > s.now);
+  const times = [...s.awaiting.values()].map((since) => since + fetchDelay(s)).filter((time) => time > s.now);
   return times.length === 0 ? null : Math.min(...times);
 }
 
@@ -144,8 +144,8 @@ export function fetchMissing(s: State): void {
   }
   const isRepeated = s.fetch?.key === key;
   if (s.checking || (isRepeated && s.now < fetchDeadline(s)!)) return;
-  let { attempt, patience } = s.fetch ?? { attempt: 0, patience: leastPatience(s) };
-  if (isRepeated) [attempt, patience] = [attempt + 1, Math.min(2 * patience, longestWait(s))];
+  let { attempt, patience } = s.fetch ?? { attempt: 0, patience: minFetchTimeout(s) };
+  if (isRepeated) [attempt, patience] = [attempt + 1, Math.min(2 * patience, maxFetchTimeout(s))];
   const peer = sourceOf(s, attempt);
   if (peer === null) return;
   s.fetch = { key, peer, asked: s.now, attempt, patience };
@@ -153,8 +153,8 @@ export function fetchMissing(s: State): void {
   s.fx.send(peer, encodeMessage({ t: 'FETCH', digests }, s.setup.shape));
 }
 
-const leastPatience = (s: State): Micros => s.setup.config.retransmitMs * 1000;
-const longestWait = (s: State): Micros => LONGEST_WAIT * leastPatience(s);
+const minFetchTimeout = (s: State): Micros => s.setup.config.retransmitMs * 1000;
+const maxFetchTimeout = (s: State): Micros => MAX_FETCH_TIMEOUT * minFetchTimeout(s);
 
 /** Returns when the outstanding fetch times out, or null if there is none. */
 export function fetchDeadline({ fetch }: State): Micros | null {
@@ -190,7 +190,7 @@ export function onFetch(s: State, from: NodeId, { digests }: Of<'FETCH'>): void 
 }
 
 /** Keeps only the batches that we requested from this peer, so that no peer can make us verify or store others. */
-export function siftData(s: State, from: NodeId, { batches }: Of<'DATA'>): Of<'DATA'> | null {
+export function filterData(s: State, from: NodeId, { batches }: Of<'DATA'>): Of<'DATA'> | null {
   if (s.checking || s.fetch?.peer !== from) return null;
   const wanted = new Set(missing(s));
   const useful = batches.filter(({ key }) => wanted.has(key));
@@ -201,24 +201,24 @@ export function siftData(s: State, from: NodeId, { batches }: Of<'DATA'>): Of<'D
  * Adapts the fetch timeout. Only a reply with the most urgent batch counts, or a Byzantine peer could prolong the fetch
  * forever.
  */
-function learnPatience(s: State, answer: readonly Batch[]): void {
+function adaptFetchTimeout(s: State, answer: readonly Batch[]): void {
   const { fetch } = s;
   if (fetch === null || !answer.some(({ key }) => key === fetch.key)) return;
   const took = s.now - fetch.asked;
-  const patience = Math.min(Math.max(leastPatience(s), 2 * took), longestWait(s));
+  const patience = Math.min(Math.max(minFetchTimeout(s), 2 * took), maxFetchTimeout(s));
   // Move on from a slow peer, which may be slow on purpose.
-  s.fetch = { ...fetch, patience, attempt: fetch.attempt + (took > leastPatience(s) ? 1 : 0) };
+  s.fetch = { ...fetch, patience, attempt: fetch.attempt + (took > minFetchTimeout(s) ? 1 : 0) };
 }
 
 export function onData(s: State, { batches }: Of<'DATA'>): void {
-  learnPatience(s, batches);
+  adaptFetchTimeout(s, batches);
   const wanted = new Set(missing(s));
   for (const batch of batches) {
     if (!wanted.has(batch.key)) continue;
     s.fetched.set(batch.key, batch);
     for (const bundle of batch.bundles) admitRequest(s, bundle);
   }
-  embodyAwaiting(s);
+  retryIncompleteBatches(s);
   considerNewView(s);
   executeReady(s);
 }

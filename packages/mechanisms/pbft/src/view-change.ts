@@ -153,12 +153,12 @@ export function decideNewView(changes: readonly ViewChange[], table: WeightTable
     .map((change) => change.stable)
     .reduce((best, one) => (one.statement.number > best.statement.number ? one : best));
   const low = stable.statement.number;
-  const books = changes.map((change) => bookOf(change, low));
-  const high = Math.max(low, ...books.map((book) => book.high));
+  const indexes = changes.map((change) => indexClaims(change, low));
+  const high = Math.max(low, ...indexes.map((index) => index.high));
   const digests: Uint8Array[] = [];
   let needed = 0;
   for (let number = low + 1; number <= high; number++) {
-    const decided = decideNumber(books, number, table);
+    const decided = decideNumber(indexes, number, table);
     if (decided === null) return null;
     digests.push(decided === 'blank' ? NULL_DIGEST : decided);
     if (decided !== 'blank') needed = digests.length;
@@ -191,28 +191,28 @@ export function sizeOf({ payload, prePrepared, stable, signature }: ViewChange):
   const signatures = [signature, ...stable.signatures.map((one) => one.signature)];
   const proof = signatures.reduce((sum, { length }) => sum + length + 4, 128);
   const claims = prePrepared.reduce(
-    (sum, { number, view, digest }) => sum + bytesOf(number) + bytesOf(view) + digest.length,
+    (sum, { number, view, digest }) => sum + varintLength(number) + varintLength(view) + digest.length,
     0,
   );
   return payload.length + claims + proof;
 }
 
 /** Returns the length of a value's varint encoding. */
-function bytesOf(value: number): number {
+function varintLength(value: number): number {
   let bytes = 1;
   for (let rest = value; rest >= 128; rest = Math.floor(rest / 128)) bytes++;
   return bytes;
 }
 
 /** The P and Q sets of one VIEW-CHANGE, indexed by sequence number. */
-interface Book {
+interface ClaimIndex {
   readonly sender: NodeId;
   readonly prepared: ReadonlyMap<number, Claim>;
   readonly prePrepared: ReadonlyMap<number, readonly Claim[]>;
   readonly high: number;
 }
 
-function bookOf({ sender, prepared, prePrepared }: ViewChange, low: number): Book {
+function indexClaims({ sender, prepared, prePrepared }: ViewChange, low: number): ClaimIndex {
   const lists = new Map<number, Claim[]>();
   for (const claim of prePrepared) {
     const list = lists.get(claim.number);
@@ -229,19 +229,19 @@ function bookOf({ sender, prepared, prePrepared }: ViewChange, low: number): Boo
 }
 
 /** Returns the digest chosen at `number`, `blank` if nothing can have been committed there, or null if undetermined. */
-function decideNumber(books: readonly Book[], number: number, table: WeightTable): Uint8Array | 'blank' | null {
-  const claims = books.flatMap((book) => book.prepared.get(number) ?? []);
+function decideNumber(indexes: readonly ClaimIndex[], number: number, table: WeightTable): Uint8Array | 'blank' | null {
+  const claims = indexes.flatMap((index) => index.prepared.get(number) ?? []);
   claims.sort((a, b) => b.view - a.view || (a.key < b.key ? -1 : 1));
-  const chosen = claims.find((claim) => isUncontested(books, claim, table) && isKnown(books, claim, table));
+  const chosen = claims.find((claim) => isUncontested(indexes, claim, table) && isKnown(indexes, claim, table));
   if (chosen !== undefined) return chosen.digest;
-  const blank = books.filter((book) => !book.prepared.has(number)).map(({ sender }) => sender);
+  const blank = indexes.filter((index) => !index.prepared.has(number)).map(({ sender }) => sender);
   return table.hasByzantineQuorum(blank) ? 'blank' : null;
 }
 
 /** Condition A1: over 2/3 of the weight prepared no conflicting request in the claim's view or a later one. */
-function isUncontested(books: readonly Book[], { number, view, key }: Claim, table: WeightTable): boolean {
-  const agreeing = books.filter((book) => {
-    const other = book.prepared.get(number);
+function isUncontested(indexes: readonly ClaimIndex[], { number, view, key }: Claim, table: WeightTable): boolean {
+  const agreeing = indexes.filter((index) => {
+    const other = index.prepared.get(number);
     return other === undefined || other.view < view || (other.view === view && other.key === key);
   });
   return table.hasByzantineQuorum(agreeing.map(({ sender }) => sender));
@@ -250,9 +250,9 @@ function isUncontested(books: readonly Book[], { number, view, key }: Claim, tab
 /**
  * Condition A2: over 1/3 of the weight, and therefore an honest replica, pre-prepared it in that view or a later one.
  */
-function isKnown(books: readonly Book[], { number, view, key }: Claim, table: WeightTable): boolean {
-  const knowing = books.filter((book) =>
-    (book.prePrepared.get(number) ?? []).some((claim) => claim.key === key && claim.view >= view),
+function isKnown(indexes: readonly ClaimIndex[], { number, view, key }: Claim, table: WeightTable): boolean {
+  const knowing = indexes.filter((index) =>
+    (index.prePrepared.get(number) ?? []).some((claim) => claim.key === key && claim.view >= view),
   );
   return table.hasOneThird(knowing.map(({ sender }) => sender));
 }

@@ -3,7 +3,7 @@ import { proofIn } from '@hypersync/testkit/certificates';
 import { hashKey, WeightTable } from '@hypersync/consensus-kit';
 import { decodeEvidence } from '@hypersync/governance';
 import { makeBatch } from '../src/batch.ts';
-import type { Account } from '../src/disputes.ts';
+import type { Account } from '../src/forensics.ts';
 import { conflictRule } from '../src/evidence.ts';
 import { readCommitProof } from '../src/executing.ts';
 import type { Message } from '../src/messages.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { makeBundle } from '@hypersync/consensus-kit';
 import { mergeConfig } from '../src/config.ts';
-import { Expectation } from '../src/expectation.ts';
+import { PrimaryMonitor } from '../src/primary-monitor.ts';
 import { FlowControl } from '../src/flow-control.ts';
 
 const MS = 1000;
@@ -67,7 +67,7 @@ describe('what is expected of a primary', () => {
   );
 
   /** A view in which every request waits `wait`. */
-  function view(expectation: Expectation, start: number, wait: number): number {
+  function view(expectation: PrimaryMonitor, start: number, wait: number): number {
     let now = start;
     for (const bundle of bundles.slice(0, 60)) {
       expectation.arrived(now, bundle);
@@ -78,61 +78,61 @@ describe('what is expected of a primary', () => {
   }
 
   it('without a predecessor is half of the time-out', () => {
-    const expectation = new Expectation(config, 'a', 4);
+    const expectation = new PrimaryMonitor(config, 'a', 4);
     expectation.enter(0);
     view(expectation, 0, 400 * MS);
-    expect(expectation.isDisappointed).toBe(false);
+    expect(expectation.isTooSlow).toBe(false);
     view(expectation, 60_000 * MS, 600 * MS);
-    expect(expectation.isDisappointed).toBe(true);
+    expect(expectation.isTooSlow).toBe(true);
   });
 
   it('follows the best of the last round of primaries', () => {
-    const expectation = new Expectation(config, 'a', 4);
+    const expectation = new PrimaryMonitor(config, 'a', 4);
     let now = view(expectation, 0, 50 * MS);
     expectation.enter(now);
     expect(expectation.allowed).toBe(200 * MS);
     now = view(expectation, now, 300 * MS);
-    expect(expectation.isDisappointed).toBe(true);
+    expect(expectation.isTooSlow).toBe(true);
     for (let i = 0; i < 4; i++) {
       expectation.enter(now); // all others are as slow: it is the network
       now = view(expectation, now, 300 * MS);
     }
     expect(expectation.allowed).toBe(1200 * MS);
-    expect(expectation.isDisappointed).toBe(false);
+    expect(expectation.isTooSlow).toBe(false);
   });
 
   it('is never less than an eighth of the time-out, and says nothing before there are samples', () => {
-    const expectation = new Expectation(config, 'a', 4);
+    const expectation = new PrimaryMonitor(config, 'a', 4);
     const now = view(expectation, 0, 5 * MS);
     expectation.enter(now);
     expect(expectation.allowed).toBe(125 * MS);
     expectation.arrived(now, bundles[0]!);
     expectation.executed(now + 900 * MS, [bundles[0]!], true);
-    expect(expectation.isDisappointed).toBe(false);
+    expect(expectation.isTooSlow).toBe(false);
   });
 
   it('does not blame a primary for what this replica itself was late to execute', () => {
-    const expectation = new Expectation(config, 'a', 4);
+    const expectation = new PrimaryMonitor(config, 'a', 4);
     let now = 0;
     for (const bundle of bundles) {
       expectation.arrived(now, bundle);
       now += 900 * MS;
       expectation.executed(now, [bundle], false);
     }
-    expect(expectation.isDisappointed).toBe(false);
+    expect(expectation.isTooSlow).toBe(false);
   });
 
   it('goes on being measured, however many requests were never executed', () => {
-    const expectation = new Expectation(config, 'a', 4);
+    const expectation = new PrimaryMonitor(config, 'a', 4);
     for (let i = 0; i < 10_000; i++) expectation.arrived(0, { ...bundles[0]!, key: `void ${i}` });
     view(expectation, 0, 600 * MS);
-    expect(expectation.isDisappointed).toBe(true);
+    expect(expectation.isTooSlow).toBe(true);
   });
 
   describe('by a replica that has requests of its own', () => {
     /** The same waits, of `a` and of `b`. */
     const isDisappointed = (self: string, waits: Readonly<Record<string, number>>): boolean => {
-      const expectation = new Expectation(config, self, 4);
+      const expectation = new PrimaryMonitor(config, self, 4);
       for (let i = 0, now = 0; i < 60; i++) {
         now += 50 * MS;
         for (const [origin, wait] of Object.entries(waits)) {
@@ -141,7 +141,7 @@ describe('what is expected of a primary', () => {
           expectation.executed(now, [bundle], true);
         }
       }
-      return expectation.isDisappointed;
+      return expectation.isTooSlow;
     };
 
     it('is judged by these: others may have kept theirs from the primary, or be its friends', () => {
@@ -163,13 +163,13 @@ describe('what is expected of a primary', () => {
   describe('towards each member', () => {
     /** A view in which others are served at once; so are four requests of n2 after each that waits. */
     const isDisappointed = (waits: readonly number[]): boolean => {
-      const expectation = new Expectation(config, 'a', 4);
+      const expectation = new PrimaryMonitor(config, 'a', 4);
       expectation.enter(view(expectation, 0, 5 * MS));
       for (const wait of waits) {
         expectation.served('n2', wait * MS);
         for (const origin of ['n2', 'n3', 'n2', 'n4', 'n2', 'n2']) expectation.served(origin, 5 * MS);
       }
-      return expectation.isDisappointed;
+      return expectation.isTooSlow;
     };
 
     it('is the same as towards all: quick services in between hide nothing', () => {
@@ -180,7 +180,7 @@ describe('what is expected of a primary', () => {
   });
 
   it('follows the network also where a view never lasts for a whole window', () => {
-    const expectation = new Expectation(mergeConfig({}), 'a', 4);
+    const expectation = new PrimaryMonitor(mergeConfig({}), 'a', 4);
     let now = view(expectation, 0, 20 * MS);
     const isDisappointed = (): boolean => {
       expectation.enter(now);
@@ -189,7 +189,7 @@ describe('what is expected of a primary', () => {
         expectation.executed((now += 1200 * MS), [bundle], true);
         expectation.served('n2', 1200 * MS);
       }
-      return expectation.isDisappointed;
+      return expectation.isTooSlow;
     };
     expect(isDisappointed()).toBe(true);
     for (let i = 0; i < 4; i++) isDisappointed();
@@ -197,9 +197,9 @@ describe('what is expected of a primary', () => {
   });
 
   it('is nothing with factor 0', () => {
-    const expectation = new Expectation(mergeConfig({ viewChangeTimeoutMs: 1000, slowPrimaryFactor: 0 }), 'a', 4);
+    const expectation = new PrimaryMonitor(mergeConfig({ viewChangeTimeoutMs: 1000, slowPrimaryFactor: 0 }), 'a', 4);
     view(expectation, 0, 900 * MS);
     for (let i = 0; i < 100; i++) expectation.served('n2', 900 * MS);
-    expect(expectation.isDisappointed).toBe(false);
+    expect(expectation.isTooSlow).toBe(false);
   });
 });

@@ -36,7 +36,7 @@
     The new view does not look into P and starts with null requests: what was committed before is lost.
 
 - id: view-change-not-joined
-  file: src/view-changing.ts
+  file: src/view-change-handlers.ts
   anchor: "const leaving = [...s.changes.values()].filter(({ view }) => view >= s.view);"
   replacement: "const leaving = [...s.changes.values()].filter(({ view }) => view === s.view);"
   story: >
@@ -61,16 +61,16 @@
     A checkpoint counts as stable with f+1 votes. Others do not accept such a proof, and what it forgets may be needed.
 
 - id: said-before-durable
-  file: src/casting.ts
+  file: src/outbox.ts
   anchor: "s.fx.send(to, encodeMessage(message, s.setup.shape), { after: token });"
   replacement: "s.fx.send(to, encodeMessage(message, s.setup.shape));"
   story: >
     Messages do not wait for the disk. After a power cut the replica does not know what it said, and says something else.
 
 - id: own-commit-counts-before-durable
-  file: src/casting.ts
+  file: src/outbox.ts
   anchor: |2-
-      if (token > s.fx.durable) s.unsettled.push({ number: cast.number, view: cast.view, token });
+      if (token > s.fx.durable) s.undurableCommits.push({ number: statement.number, view: statement.view, token });
       else countOwnCommit
   replacement: |2-
       countOwnCommit
@@ -112,7 +112,7 @@
   run: { nodes: 4, workload: { timeout: 5000, readPercent: 5 }, faults: { loss: 0.1, partition-symmetric: 12 } }
 
 - id: new-view-forgets-what-was-executed
-  file: src/view-changing.ts
+  file: src/view-change-handlers.ts
   anchor: "prepared: slots.flatMap((slot) => slot.preparedClaim ?? []),"
   replacement: "prepared: slots.flatMap((slot) => (slot.number > s.executed ? (slot.preparedClaim ?? []) : [])),"
   story: >
@@ -138,7 +138,7 @@
     The new view starts at the lowest of the checkpoints. Those with a higher one claim nothing below it, and are taken to have prepared nothing there.
 
 - id: new-primary-waited-for-for-ever
-  file: src/view-changing.ts
+  file: src/view-change-handlers.ts
   anchor: "s.viewDeadline ??= s.now + viewTimeout(s);"
   replacement: ""
   story: >
@@ -168,7 +168,7 @@
 - id: votes-said-once
   file: src/status.ts
   anchor: |2-
-          repeatOwn(s, phase, number, from);
+          sendOwnVote(s, phase, number, from);
 
   replacement: ""
   story: >
@@ -192,7 +192,7 @@
   run: { nodes: 4, attackers: [impersonating], seal: true }
 
 - id: older-new-view-entered
-  file: src/view-changing.ts
+  file: src/view-change-handlers.ts
   anchor: "if (newView.view < s.view || (newView.view === s.view && s.active)) return;"
   replacement: ""
   story: >
@@ -218,8 +218,8 @@
     quarantined for it.
 
 - id: view-begun-without-its-requests
-  file: src/view-changing.ts
-  anchor: "if (!s.chosen.every((key) => isAtHand(s, key))) return;"
+  file: src/view-change-handlers.ts
+  anchor: "if (!s.chosen.every((key) => hasBatch(s, key))) return;"
   replacement: ""
   story: >
     Found here by simulation. The new primary starts a view with requests that it does not hold: it counts as having pre-prepared them and
@@ -246,10 +246,10 @@
   file: src/checkpointing.ts
   anchor: |2-
       s.assigned = Math.max(s.assigned, number);
-      judgeChain(s);
+      checkAgainstStable(s);
   replacement: |2-
       s.assigned = Math.max(s.assigned, number);
-      judgeChain(s);
+      checkAgainstStable(s);
       s.stable = { ...proof, statement: { ...proof.statement, digest: s.log.chainAt(s.executed) ?? proof.statement.digest } };
   story: >
     The proof is kept, and beside it the digest of where this replica stands by now. Nobody notices until a view change has to rest on it.

@@ -1,13 +1,13 @@
 import type { Micros } from '@hypersync/interface';
 import { hashKey, type Signed } from '@hypersync/consensus-kit';
-import { sendGated } from './casting.ts';
+import { sendGated } from './outbox.ts';
 import { becomeStable } from './checkpointing.ts';
 import { executeReady } from './executing.ts';
 import { ACCOUNT } from './messages.ts';
 import { accept } from './normal-case.ts';
 import type { State } from './state.ts';
 import { encodeStatement } from './statements.ts';
-import { isAtHand } from './transfer.ts';
+import { hasBatch } from './transfer.ts';
 import {
   chooseChanges,
   decideNewView,
@@ -29,7 +29,7 @@ export function viewTimeout(s: State): Micros {
 
 /** Starts a view change to `view`. From now on, only COMMITs and CHECKPOINTs of the old view are accepted. */
 export function startViewChange(s: State, view: number): void {
-  if (view <= s.view || !s.speaks) return;
+  if (view <= s.view || !s.maySign) return;
   s.view = view;
   s.active = false;
   s.attempts++;
@@ -39,7 +39,7 @@ export function startViewChange(s: State, view: number): void {
   s.awaiting.clear();
   s.inFlight.clear();
   s.flow.reset();
-  s.expectation.leave();
+  s.primaryMonitor.leave();
   for (const slot of s.slots.all()) slot.leaveView(view);
   s.viewChanged = true;
   s.writes.push(s.setup.journal.view(view, false, s.attempts));
@@ -108,12 +108,13 @@ export function considerNewView(s: State): void {
   if (!table.hasByzantineQuorum(leaving.map(({ sender }) => sender))) return;
   s.viewDeadline ??= s.now + viewTimeout(s);
   const wanting = leaving.filter(({ view }) => view === s.view);
-  if (!s.isPrimary || s.offered !== null || !s.speaks || !wanting.some(({ sender }) => sender === s.setup.self)) return;
+  if (!s.isPrimary || s.offered !== null || !s.maySign || !wanting.some(({ sender }) => sender === s.setup.self))
+    return;
   const choice = chooseChanges(wanting, table);
   if (choice === null) return;
   // Condition A3: the primary must have every chosen batch, because later views rely on it having pre-prepared them.
   s.chosen = choice.plan.digests.map(hashKey);
-  if (!s.chosen.every((key) => isAtHand(s, key))) return;
+  if (!s.chosen.every((key) => hasBatch(s, key))) return;
   s.offered = makeNewView(s.view, choice.changes);
   s.outbox.push({ t: 'NEW-VIEW', newView: s.offered });
 }
@@ -127,7 +128,7 @@ export function enterOffered(s: State, newView: NewView): void {
   const plan = decideNewView(newView.changes, s.setup.table);
   if (plan === null) return;
   enterView(s, newView, plan);
-  s.spread = true;
+  s.mustBroadcastNewView = true;
 }
 
 export function isNewViewWanted(s: State, { view }: NewView): boolean {
@@ -172,10 +173,10 @@ function enterView(s: State, newView: NewView, plan: NewViewPlan): void {
     if (slot === null) continue;
     accept(s, slot, { view: s.view, digest, key: hashKey(digest), ids: null, signature: new Uint8Array(0) });
   }
-  for (const origin of s.heads.keys()) s.heads.set(origin, s.now);
-  s.passedOn.clear();
+  for (const origin of s.requestTimers.keys()) s.requestTimers.set(origin, s.now);
+  s.forwardedAt.clear();
   for (const [sender, change] of s.changes) if (change.view <= s.view) s.changes.delete(sender);
-  s.expectation.enter(s.now);
+  s.primaryMonitor.enter(s.now);
   s.resendAt = null;
   executeReady(s);
 }
@@ -184,7 +185,7 @@ export function startOf(view: number, { stable, digests }: NewViewPlan): State['
   return { view, stable: stable.statement.number, keys: digests.map(hashKey) };
 }
 
-export function spreadNewView(s: State): void {
-  s.spread = false;
+export function broadcastNewView(s: State): void {
+  s.mustBroadcastNewView = false;
   if (s.newView !== null) sendGated(s, 'all', { t: 'NEW-VIEW', newView: s.newView }, s.viewToken);
 }

@@ -3,7 +3,7 @@ import type { Bundle, StateWriter } from '@hypersync/consensus-kit';
 import type { Config } from './config.ts';
 
 /** Minimum number of samples needed to assess a primary. */
-const LEAST_SAMPLES = 16;
+const MIN_SAMPLES = 16;
 /** Maximum number of arrival times kept. The oldest are evicted, because some requests are never executed. */
 const MAX_ARRIVALS = 8192;
 
@@ -30,7 +30,7 @@ const meanOf = ({ sum, count }: Waits): Micros => Math.floor(sum / count);
  *
  * If the network itself slows down, primaries are replaced until the history contains only the slower values.
  */
-export class Expectation {
+export class PrimaryMonitor {
   readonly #config: Config;
   readonly #self: NodeId;
   /** Number of members, which is also the number of views kept in the history. */
@@ -78,7 +78,7 @@ export class Expectation {
       this.#typical.set(origin, typical + Math.trunc((waited - typical) / 8));
     }
     if (now - this.#windowStart < this.#config.viewChangeTimeoutMs * 250) return;
-    const mean = this.#meanOf(LEAST_SAMPLES);
+    const mean = this.#meanOf(MIN_SAMPLES);
     if (mean === null) return;
     this.#mean = mean;
     this.#startWindow(now);
@@ -93,8 +93,8 @@ export class Expectation {
     if (own === undefined) return means[0]!;
     // If other origins are served well, a view change by this replica alone would fail. Ignore the f fastest, which may
     // be colluding with the primary.
-    const friends = Math.floor((this.#members - 1) / 3);
-    return Math.min(meanOf(own), means[friends] ?? Number.POSITIVE_INFINITY);
+    const maxFaulty = Math.floor((this.#members - 1) / 3);
+    return Math.min(meanOf(own), means[maxFaulty] ?? Number.POSITIVE_INFINITY);
   }
 
   /** Records a service time, weighted by its duration so that later fast samples do not mask a slow one. */
@@ -122,14 +122,14 @@ export class Expectation {
   }
 
   /** Whether the current primary is slow enough to be replaced. */
-  get isDisappointed(): boolean {
+  get isTooSlow(): boolean {
     if (this.#config.slowPrimaryFactor === 0) return false;
     return Math.max(this.#mean ?? 0, ...this.#services.values()) > this.allowed;
   }
 
   leave(): void {
     // Also record a primary that was replaced before a full window, so that the threshold adapts if all are slow.
-    const mean = this.#mean ?? (this.isDisappointed ? this.#meanOf(1) : null);
+    const mean = this.#mean ?? (this.isTooSlow ? this.#meanOf(1) : null);
     if (mean !== null) this.#history = [...this.#history, mean].slice(-this.#members);
     this.#mean = null;
     this.#services.clear();
@@ -142,8 +142,8 @@ export class Expectation {
     for (const key of this.#arrivals.keys()) this.#arrivals.set(key, now);
   }
 
-  clone(): Expectation {
-    const copy = new Expectation(this.#config, this.#self, this.#members);
+  clone(): PrimaryMonitor {
+    const copy = new PrimaryMonitor(this.#config, this.#self, this.#members);
     copy.#arrivals = new Map(this.#arrivals);
     copy.#history = this.#history;
     copy.#windowStart = this.#windowStart;

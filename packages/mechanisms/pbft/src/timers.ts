@@ -4,7 +4,7 @@ import { encodeMessage } from './messages.ts';
 import { mayPropose } from './normal-case.ts';
 import type { State } from './state.ts';
 import { sendStatus } from './status.ts';
-import { startViewChange, viewTimeout } from './view-changing.ts';
+import { startViewChange, viewTimeout } from './view-change-handlers.ts';
 
 /** Pseudo-origin whose timer covers batches that are accepted but not yet executed. */
 const IN_FLIGHT = '';
@@ -14,15 +14,15 @@ const IN_FLIGHT = '';
  * the primary is too slow. Each origin has one timer, which restarts whenever one of its requests is executed. So the
  * primary cannot starve an origin, and an origin that floods it delays only itself.
  */
-export function pace(s: State): void {
+export function runTimers(s: State): void {
   noteWaiting(s);
-  if (s.speaks && s.active) judgePrimary(s);
-  else if (s.speaks && s.viewDeadline !== null && s.now >= s.viewDeadline) startViewChange(s, s.view + 1);
+  if (s.maySign && s.active) checkPrimary(s);
+  else if (s.maySign && s.viewDeadline !== null && s.now >= s.viewDeadline) startViewChange(s, s.view + 1);
   const lost = !s.active || s.executed < s.slots.low;
-  if (!lost && s.heads.size === 0) s.resendAt = null;
+  if (!lost && s.requestTimers.size === 0) s.resendAt = null;
   else if (s.resendAt === null) s.resendAt = s.now + retransmitTime(s);
   else if (s.now >= s.resendAt) {
-    const due = lost ? s.now : Math.min(...s.heads.values()) + retransmitTime(s);
+    const due = lost ? s.now : Math.min(...s.requestTimers.values()) + retransmitTime(s);
     if (due <= s.now) resend(s);
     else {
       // Requests are being executed, so only forward those that the primary may have missed.
@@ -38,42 +38,42 @@ export function pace(s: State): void {
  */
 function retransmitTime(s: State): Micros {
   const { retransmitMs, viewChangeTimeoutMs } = s.setup.config;
-  const patient = Math.min(4 * s.expectation.typical, viewChangeTimeoutMs * 500);
-  return Math.max(retransmitMs * 1000, patient);
+  const adaptive = Math.min(4 * s.primaryMonitor.typical, viewChangeTimeoutMs * 500);
+  return Math.max(retransmitMs * 1000, adaptive);
 }
 
 function noteWaiting(s: State): void {
   const waiting = new Set<NodeId>(s.pool.origins);
   if (s.active && s.assigned > s.executed) waiting.add(IN_FLIGHT);
-  for (const origin of waiting) if (!s.heads.has(origin)) s.heads.set(origin, s.now);
-  for (const origin of s.heads.keys()) if (!waiting.has(origin)) stopClock(s, origin);
+  for (const origin of waiting) if (!s.requestTimers.has(origin)) s.requestTimers.set(origin, s.now);
+  for (const origin of s.requestTimers.keys()) if (!waiting.has(origin)) stopTimer(s, origin);
 }
 
 /** Resets the timers of the origins whose requests were just executed. They restart at the end of this step. */
-export function restartClocks(s: State, requests: readonly Bundle[]): void {
-  stopClock(s, IN_FLIGHT);
+export function restartTimers(s: State, requests: readonly Bundle[]): void {
+  stopTimer(s, IN_FLIGHT);
   for (const { origin } of requests) {
-    const since = s.passedOn.get(origin);
-    if (since !== undefined && s.plan === null) s.expectation.served(origin, s.now - since);
-    stopClock(s, origin);
+    const since = s.forwardedAt.get(origin);
+    if (since !== undefined && s.plan === null) s.primaryMonitor.served(origin, s.now - since);
+    stopTimer(s, origin);
   }
 }
 
-function stopClock(s: State, origin: NodeId): void {
-  s.heads.delete(origin);
-  s.passedOn.delete(origin);
+function stopTimer(s: State, origin: NodeId): void {
+  s.requestTimers.delete(origin);
+  s.forwardedAt.delete(origin);
 }
 
 /**
  * Starts a view change if the primary timed out or is too slow. Skipped while this replica is behind a stable
  * checkpoint.
  */
-function judgePrimary(s: State): void {
+function checkPrimary(s: State): void {
   if (s.executed < s.slots.low) return;
   const primary = s.primaryOf(s.view);
   const late = suspectAt(s);
   if (late !== null && s.now >= late) s.guard.suspect(s.now, primary, 'silence');
-  else if (!s.expectation.isDisappointed) return;
+  else if (!s.primaryMonitor.isTooSlow) return;
   startViewChange(s, s.view + 1);
 }
 
@@ -82,10 +82,10 @@ function judgePrimary(s: State): void {
  * timeout.
  */
 function suspectAt(s: State): Micros | null {
-  if (s.heads.size === 0) return null;
+  if (s.requestTimers.size === 0) return null;
   const quarantined = s.guard.standingOf(s.now, s.primaryOf(s.view)) === 'quarantined';
-  const patience = viewTimeout(s) / (quarantined ? 4 : 1);
-  return Math.min(...s.heads.values()) + Math.floor(patience);
+  const timeout = viewTimeout(s) / (quarantined ? 4 : 1);
+  return Math.min(...s.requestTimers.values()) + Math.floor(timeout);
 }
 
 /** Retransmits our STATUS and pending requests. */
@@ -110,7 +110,7 @@ function forward(s: State, count: number): void {
     .select({ bytes: config.maxBatchBytes, count }, s.inFlight, start)
     .filter((bundle) => (s.active || bundle.origin === self) && waitingSince(s, bundle) <= due);
   if (bundles.length === 0) return;
-  if (s.active) for (const { origin } of bundles) s.passedOn.set(origin, s.passedOn.get(origin) ?? s.now);
+  if (s.active) for (const { origin } of bundles) s.forwardedAt.set(origin, s.forwardedAt.get(origin) ?? s.now);
   s.fx.send(to, encodeMessage({ t: 'REQUEST', bundles }, s.setup.shape), { lane: 'bulk' });
 }
 
@@ -119,15 +119,15 @@ function forward(s: State, count: number): void {
  * sending new requests with lower numbers could prevent any of them from being forwarded.
  */
 function waitingSince(s: State, bundle: Bundle): Micros {
-  return Math.min(s.expectation.arrivalOf(bundle), s.heads.get(bundle.origin) ?? s.now);
+  return Math.min(s.primaryMonitor.arrivalOf(bundle), s.requestTimers.get(bundle.origin) ?? s.now);
 }
 
 /** Returns the earliest time at which `runTimers` or `propose` has work to do. */
-export function nextPace(s: State): Micros {
+export function nextTimerDeadline(s: State): Micros {
   const times = [s.heartbeatAt];
   if (s.resendAt !== null) times.push(s.resendAt);
   const late = s.active ? (s.executed < s.slots.low ? null : suspectAt(s)) : s.viewDeadline;
-  if (s.speaks && late !== null) times.push(late);
+  if (s.maySign && late !== null) times.push(late);
   if (s.heldUntil !== null && mayPropose(s)) times.push(s.heldUntil);
   return Math.min(...times);
 }

@@ -4,7 +4,7 @@ import { ACCOUNT, encodeMessage, type Message } from './messages.ts';
 import type { State } from './state.ts';
 import { certificateStatements, encodeStatement, type Certificate } from './statements.ts';
 import { sizeOf, viewChangeStatement, type NewView, type ViewChange } from './view-change.ts';
-import { newViewStatements } from './view-changing.ts';
+import { newViewStatements } from './view-change-handlers.ts';
 
 /**
  * @file Identifies the faulty replicas after a safety violation, which requires over 1/3 of the weight to be Byzantine
@@ -18,15 +18,15 @@ export type Account = Extract<Message, { t: 'ACCOUNT' }>;
 
 const MIB = 1024 * 1024;
 /** Initial backoff between ACCOUNT messages to one peer, in units of `retransmitMs`. It doubles with each message. */
-const PATIENCE = 4;
+const INITIAL_BACKOFF = 4;
 const MAX_DOUBLINGS = 10;
 
 /** Sends our certificates to a peer whose log conflicts with ours. This is harmless even if the peer is Byzantine. */
-export function dispute(s: State, peer: NodeId): void {
-  const { until, doublings } = s.disputes.get(peer) ?? { until: 0, doublings: 0 };
+export function sendAccount(s: State, peer: NodeId): void {
+  const { until, doublings } = s.accountBackoff.get(peer) ?? { until: 0, doublings: 0 };
   if (s.now < until) return;
-  const patience = PATIENCE * s.setup.config.retransmitMs * 1000 * 2 ** doublings;
-  s.disputes.set(peer, { until: s.now + patience, doublings: Math.min(doublings + 1, MAX_DOUBLINGS) });
+  const backoff = INITIAL_BACKOFF * s.setup.config.retransmitMs * 1000 * 2 ** doublings;
+  s.accountBackoff.set(peer, { until: s.now + backoff, doublings: Math.min(doublings + 1, MAX_DOUBLINGS) });
   const bytes = encodeMessage(accountOf(s), s.setup.shape);
   if (s.served.spend(peer, bytes.length, s.now)) s.fx.send(peer, bytes, { lane: 'bulk' });
 }
@@ -48,11 +48,11 @@ function ownCommits(s: State): Account['commits'] {
  */
 export function isAccountWanted(s: State, from: NodeId): boolean {
   if (s.setup.table.hasOneThird(s.guard.provenEvidence().map(({ culprit }) => culprit))) {
-    dispute(s, from);
+    sendAccount(s, from);
     return false;
   }
-  const wanted = s.now - (s.accounted.get(from) ?? -Infinity) >= s.setup.config.retransmitMs * 1000;
-  if (wanted) s.accounted.set(from, s.now);
+  const wanted = s.now - (s.accountReceivedAt.get(from) ?? -Infinity) >= s.setup.config.retransmitMs * 1000;
+  if (wanted) s.accountReceivedAt.set(from, s.now);
   return wanted;
 }
 
@@ -73,9 +73,9 @@ export function onAccount(s: State, from: NodeId, theirs: Account): void {
       accuseBoth(s, own, commit);
   }
   const changes = (newViews: readonly NewView[]): ViewChange[] => newViews.flatMap((newView) => newView.changes);
-  accuseForgetful(s, theirs.commits, changes(s.newViews));
-  accuseForgetful(s, ownCommits(s), changes(theirs.newViews));
-  dispute(s, from);
+  accuseOmittedCommits(s, theirs.commits, changes(s.newViews));
+  accuseOmittedCommits(s, ownCommits(s), changes(theirs.newViews));
+  sendAccount(s, from);
 }
 
 /** Accuses every replica that signed both of two conflicting certificates. */
@@ -88,7 +88,7 @@ function accuseBoth(s: State, one: Certificate, other: Certificate): void {
 }
 
 /** Accuses every replica that signed a COMMIT and omitted that request from a later VIEW-CHANGE. */
-function accuseForgetful(s: State, commits: Account['commits'], changes: readonly ViewChange[]): void {
+function accuseOmittedCommits(s: State, commits: Account['commits'], changes: readonly ViewChange[]): void {
   for (const change of changes) {
     for (const { statement, signatures } of commits) {
       if (statement.view >= change.view || statement.number <= change.stable.statement.number) continue;

@@ -1,0 +1,116 @@
+import type { NodeId, Token } from '@hypersync/interface';
+import { hashKey, type Signed } from '@hypersync/consensus-kit';
+import { recordCheckpoint } from './checkpointing.ts';
+import { encodeMessage, type Message } from './messages.ts';
+import { countVote } from './normal-case.ts';
+import type { OwnStatement } from './slots.ts';
+import type { OutgoingStatement, State } from './state.ts';
+import { encodeStatement, type Phase } from './statements.ts';
+import { enterOffered, recordChange, broadcastNewView } from './view-change-handlers.ts';
+
+type PhaseStatement = Extract<OutgoingStatement, { t: Phase }>;
+
+/**
+ * Ends a step: persists its writes as one batch and requests signatures for its statements. A statement is sent only
+ * once it is both signed and durable.
+ */
+export function flushStep(s: State): void {
+  const { outbox, writes } = s;
+  if (outbox.length === 0 && writes.length === 0) return;
+  s.outbox = [];
+  s.writes = [];
+  const token = writes.length === 0 ? 0 : s.fx.persist(writes, outbox.length > 0 || s.viewChanged);
+  if (s.viewChanged) s.viewToken = token;
+  s.viewChanged = false;
+  if (s.mustBroadcastNewView) broadcastNewView(s);
+  for (const statement of outbox) {
+    if (isPhase(statement) && !s.signs) finish(s, statement, token, new Uint8Array(0));
+    else {
+      const payload = payloadOf(statement);
+      s.beingSigned.set(hashKey(payload), { statement, token });
+      s.authenticator.sign(s.fx, payload);
+    }
+  }
+}
+
+function isPhase(statement: OutgoingStatement): statement is PhaseStatement {
+  return statement.t === 'PRE-PREPARE' || statement.t === 'PREPARE' || statement.t === 'COMMIT';
+}
+
+function payloadOf(statement: OutgoingStatement): Uint8Array {
+  if (statement.t === 'VIEW-CHANGE') return statement.change.payload;
+  if (statement.t !== 'NEW-VIEW') return encodeStatement(statement);
+  const { view, digest } = statement.newView;
+  return encodeStatement({ t: 'NEW-VIEW', view, digest });
+}
+
+/** Handles the host's signature for one of our statements. */
+export function onStatementSigned(s: State, { payload, signature }: Signed): void {
+  const key = hashKey(payload);
+  const waiting = s.beingSigned.get(key);
+  if (waiting === undefined) return;
+  s.beingSigned.delete(key);
+  finish(s, waiting.statement, waiting.token, signature);
+}
+
+function finish(s: State, statement: OutgoingStatement, token: Token, signature: Uint8Array): void {
+  if (isPhase(statement)) return finishPhase(s, statement, token, signature);
+  switch (statement.t) {
+    case 'CHECKPOINT':
+      recordCheckpoint(s, s.setup.self, { ...statement, signature }, token);
+      return sendGated(s, 'all', { ...statement, signature }, token);
+    case 'VIEW-CHANGE': {
+      const change = { ...statement.change, signature };
+      sendGated(s, 'all', { t: 'VIEW-CHANGE', change }, token);
+      return recordChange(s, change);
+    }
+    case 'NEW-VIEW':
+      return enterOffered(s, { ...statement.newView, signature });
+  }
+}
+
+function finishPhase(s: State, statement: PhaseStatement, token: Token, signature: Uint8Array): void {
+  const slot = s.slots.peek(statement.number);
+  if (slot === undefined || statement.view !== s.view) return; // A checkpoint or view change made it obsolete.
+  const own: OwnStatement = { view: statement.view, digest: statement.digest, token, signature };
+  slot.own[statement.t] = own;
+  sendOwnVote(s, statement.t, statement.number, 'all');
+  if (statement.t !== 'COMMIT') return;
+  if (token > s.fx.durable) s.undurableCommits.push({ number: statement.number, view: statement.view, token });
+  else countOwnCommit(s, statement.number, statement.view);
+}
+
+/** Sends our statement for a phase and sequence number in the current view, if we made one, once it is durable. */
+export function sendOwnVote(s: State, t: Phase, number: number, to: NodeId): void {
+  const slot = s.slots.peek(number);
+  const own = slot?.own[t];
+  if (slot === undefined || own?.signature == null || own.view !== s.view) return;
+  const { view, digest, signature, token } = own;
+  if (t !== 'PRE-PREPARE') return sendGated(s, to, { t, view, number, digest, signature }, token);
+  const ids = slot.accepted?.ids;
+  if (ids != null) sendGated(s, to, { t, view, number, ids, digest, signature }, token);
+}
+
+/** Sends a message once the write identified by `token` is durable. */
+export function sendGated(s: State, to: NodeId, message: Message, token: Token): void {
+  s.fx.send(to, encodeMessage(message, s.setup.shape), { after: token });
+}
+
+/**
+ * Counts our own COMMITs that are now durable. Counting them earlier could execute a batch based on state that a crash
+ * loses.
+ */
+export function countDurable(s: State, token: Token): void {
+  s.fx.noteDurable(token);
+  const durable = s.undurableCommits.filter((one) => one.token <= s.fx.durable);
+  if (durable.length === 0) return;
+  s.undurableCommits = s.undurableCommits.filter((one) => one.token > s.fx.durable);
+  for (const { number, view } of durable) countOwnCommit(s, number, view);
+}
+
+function countOwnCommit(s: State, number: number, view: number): void {
+  const own = s.slots.peek(number)?.own.COMMIT;
+  if (own?.signature == null || own.view !== view) return;
+  const { digest, signature } = own;
+  countVote(s, s.setup.self, { t: 'COMMIT', view, number, digest, signature }, 'good');
+}
