@@ -1,9 +1,9 @@
 import { ByteReader, ByteWriter, hashKey, type StateWriter } from '@hypersync/consensus-kit';
 import type { Vote } from './vote.ts';
 
-/** What this node has signed for one height, or is about to sign: written to disk before it leaves. */
+/** What this node has signed, or is about to sign, at one height. It is persisted before the signature is sent. */
 export interface Ballot {
-  /** Keys of blocks; empty for none. */
+  /** This and the next two fields hold a block key, or the empty string if nothing was signed. */
   readonly proposed: string;
   readonly notarized: string;
   readonly finalized: string;
@@ -13,8 +13,8 @@ export interface Ballot {
 const BLANK: Ballot = { proposed: '', notarized: '', finalized: '', dummy: false };
 
 /**
- * The voting rules of an honest replica. All of its safety is here: one block per height, and never both giving up on a
- * height and finalizing it. Survives restarts through the journal.
+ * Enforces the two voting rules on which safety depends: vote for at most one block per height, and never vote both for
+ * the dummy block and to finalize at one height. The journal preserves this state across restarts.
  */
 export class Ballots {
   readonly #heights = new Map<number, Ballot>();
@@ -33,17 +33,22 @@ export class Ballots {
     return finalized === '' && !dummy;
   }
 
-  /** Fills in the ballot. Throws when `allows` says no: better to stop than to sign. */
+  /**
+   * Records a vote and returns the updated ballot.
+   * @throws RangeError if `allows` forbids the vote. Stopping is safer than signing it.
+   */
   mark(vote: Vote): Ballot {
-    if (!this.allows(vote)) throw new RangeError(`second ${vote.kind} vote at height ${vote.height}`);
+    if (!this.allows(vote))
+      throw new RangeError(`simple-bft: refusing to sign a conflicting ${vote.kind} vote at height ${vote.height}`);
     const key = hashKey(vote.hash);
     if (vote.kind === 'notarize') return this.#set(vote.height, { notarized: key });
     return this.#set(vote.height, vote.kind === 'dummy' ? { dummy: true } : { finalized: key });
   }
 
-  /** The one block that this leader proposes at the height. */
+  /** Records this leader's only proposal at a height. */
   markProposed(height: number, key: string): Ballot {
-    if (this.at(height).proposed !== '') throw new RangeError(`second proposal at height ${height}`);
+    if (this.at(height).proposed !== '')
+      throw new RangeError(`simple-bft: refusing to sign a second proposal at height ${height}`);
     return this.#set(height, { proposed: key });
   }
 

@@ -12,22 +12,22 @@ import {
 } from '@hypersync/consensus-kit';
 
 /**
- * A block of height h (Chan, Pass 2023, section 2). The paper's chain holds a dummy block at every height in between;
- * here the parent is named by height and hash, and every height between parent and block must be notarized as dummy.
+ * A block (Chan and Pass 2023, section 2). The paper's chain contains a dummy block for every skipped height. Here a
+ * block refers to its parent by height and hash, and every height in between must have a notarized dummy block.
  */
 export interface Block {
   readonly height: number;
   readonly parentHeight: number;
   readonly parentHash: Uint8Array;
   readonly bundles: readonly Bundle[];
-  /** Everything that `hash` covers; names the bundles by their ids. */
+  /** The bytes that `hash` covers. They commit to the bundles by ID. */
   readonly header: Uint8Array;
   readonly hash: Uint8Array;
   readonly key: string;
   readonly size: number;
 }
 
-/** Where a chain stands: a height and the hash of the block there. */
+/** The height and hash of the last block of a chain. */
 export interface Tip {
   readonly height: number;
   readonly hash: Uint8Array;
@@ -35,7 +35,7 @@ export interface Tip {
 }
 
 const PAYLOAD_TAG = 0x50;
-/** Bundles in a block; each holds up to `MAX_OPERATIONS`. */
+/** Maximum number of bundles in a block. Each holds up to `MAX_OPERATIONS` operations. */
 export const MAX_BUNDLES = 1024;
 
 export function makeBlock(height: number, parent: Pick<Tip, 'height' | 'hash'>, bundles: readonly Bundle[]): Block {
@@ -57,7 +57,7 @@ export function makeBlock(height: number, parent: Pick<Tip, 'height' | 'hash'>, 
   };
 }
 
-/** What a header says; null when it is none. */
+/** Decodes a block header, or returns null if it is malformed. */
 export function readHeader(bytes: Uint8Array): {
   readonly height: number;
   readonly parentKey: string;
@@ -72,7 +72,7 @@ export function readHeader(bytes: Uint8Array): {
   return { height, parentKey, covers: (ids) => hashKey(hashList(PAYLOAD_TAG, ids)) === payload };
 }
 
-/** The block before all blocks: it binds the chain to this epoch and to exactly these members. */
+/** Returns the genesis block, which binds the chain to this epoch and member list. */
 export function genesisTip(epoch: Epoch, members: readonly Member[]): Tip {
   const writer = new ByteWriter(256).string('simplex-genesis').varint(epoch);
   writer.list(members, (w, { id, weight }) => void w.string(id).varint(weight));
@@ -80,7 +80,7 @@ export function genesisTip(epoch: Epoch, members: readonly Member[]): Tip {
   return { height: 0, hash, key: hashKey(hash) };
 }
 
-/** Separates the signatures of this chain from all others. */
+/** Returns the domain-separation string for signatures on this chain. */
 export const domainOf = (genesis: Tip): string => `simplex/1/${genesis.key.slice(0, 32)}`;
 
 export function tipOf(block: Block): Tip {
@@ -91,7 +91,7 @@ export function writeBlock(writer: ByteWriter, block: Block): void {
   writer.varint(block.height).varint(block.parentHeight).raw(block.parentHash).list(block.bundles, writeBundle);
 }
 
-/** Bounded; hashes are computed, never taken from the wire. */
+/** Reads a block within `limits`. Its hash is recomputed instead of being read from the wire. */
 export function readBlock(reader: ByteReader, limits: BundleLimits): Block {
   const height = reader.varint();
   const parentHeight = reader.varint();

@@ -13,14 +13,14 @@ import type { Certificate } from './vote.ts';
 type Of<T extends Message['t']> = Extract<Message, { t: T }>;
 
 const MIB = 1024 * 1024;
-/** Blocks in one answer; with certificates it must stay below the largest message. */
+/** Size limit for the blocks in a reply. It leaves space for certificates within the maximum message size. */
 const ANSWER_BYTES = 2.5 * MIB;
 
 function reply(s: State, peer: NodeId, message: Message): void {
   s.served.answer(s.fx, peer, s.now, () => encodeMessage(message, s.setup.table));
 }
 
-/** A peer says where it stands: whoever is ahead shows the other why. */
+/** Handles a peer's status: sends the certificates it lacks, and replies with our own status if it is ahead. */
 export function onStatus(s: State, from: NodeId, status: Of<'status'>): void {
   const certificates = s.served.isSpent(from, s.now) ? [] : certificatesFor(s, status);
   if (certificates.length > 0) reply(s, from, { t: 'certificates', certificates });
@@ -44,7 +44,7 @@ function certificatesFor(s: State, { finalized, complete }: Of<'status'>): Certi
   return found;
 }
 
-/** Asks for the blocks between the tip and the highest finalization, one peer after another until they are there. */
+/** Fetches the blocks between the finalized tip and the highest finalization, trying one peer at a time. */
 export function fetchMissing(s: State): void {
   const wanted = missingBlock(s);
   if (wanted === null) {
@@ -71,7 +71,10 @@ function missingBlock(s: State): Tip | null {
   return way !== 'conflict' && 'missing' in way ? way.missing : null;
 }
 
-/** Answers with a stretch of the finalized chain that ends in a finalization, else with the block asked for. */
+/**
+ * Replies with a snapshot, a finalized chain segment that ends in a finalization, or else the requested block and its
+ * ancestors.
+ */
 export function onFetch(s: State, from: NodeId, { finalized, hash }: Of<'fetch'>): void {
   if (s.served.isSpent(from, s.now) || serveSnapshot(s, from, finalized)) return;
   const stretch = finalizedStretch(s, finalized);
@@ -109,7 +112,7 @@ function withAncestors(s: State, block: Block, finalized: number): Block[] {
   return blocks.reverse();
 }
 
-/** Keeps only what a certificate or a certified block names: a peer cannot make us store anything else. */
+/** Stores only blocks that a certificate or a certified block refers to, so that a peer cannot make us store others. */
 export function onBlocks(s: State, { blocks, certificates }: Of<'blocks'>): void {
   for (const certificate of certificates) learn(s, certificate);
   const offered = new Map(blocks.map((block) => [block.key, block]));

@@ -2,12 +2,12 @@ import { hashKey as keyOf, type StateWriter } from '@hypersync/consensus-kit';
 import { tipOf, type Block, type Tip } from './block.ts';
 import type { Certificate } from './vote.ts';
 
-/** A finalized block and what proves it: its own finalization, or only its place below a later one that has. */
+/** A finalized block. `finalization` is null if it became final as the ancestor of a later block. */
 export interface LogEntry {
   readonly block: Block;
   readonly finalization: Certificate | null;
   readonly notarization: Certificate | null;
-  /** Index of the last decision in it or below it. */
+  /** Index of the last decision in or before this block. */
   readonly endIndex: number;
 }
 
@@ -17,17 +17,17 @@ interface Notarized {
 }
 
 /**
- * The block tree above the finalized tip: block contents, notarizations, dummies. Heights only enter through
- * certificates or our own votes, so that nobody without a quorum can make it grow.
+ * The finalized log and the block tree above it, with its notarizations. A height is added only by a certificate or by
+ * our own vote, so no peer can grow the tree without a quorum.
  */
 export class Chain {
   /** The finalized tip. */
   tip: Tip;
   #log: LogEntry[] = [];
-  /** The highest finalization seen; above `tip` while blocks are missing. */
+  /** The highest finalization that is not applied yet, usually because blocks are missing. */
   finalization: Certificate | null = null;
   readonly #blocks = new Map<string, Block>();
-  /** The blocks of `log`. */
+  /** The blocks of `log`, by key. */
   readonly #logged = new Map<string, Block>();
   readonly #certificates = new Map<number, Notarized>();
 
@@ -35,12 +35,12 @@ export class Chain {
     this.tip = tip;
   }
 
-  /** Finalized blocks since the last checkpoint, oldest first. */
+  /** Finalized blocks since the last snapshot, oldest first. */
   get log(): readonly LogEntry[] {
     return this.#log;
   }
 
-  /** Place in the log of the first block above `height`; the log's length for none. */
+  /** Returns the position in `log` of the first block above `height`, or the log's length if there is none. */
   firstAbove(height: number): number {
     let [low, high] = [0, this.#log.length];
     while (low < high) {
@@ -67,31 +67,31 @@ export class Chain {
     return this.#certificates.get(height)?.dummy ?? null;
   }
 
-  /** The highest height with a block or a dummy notarized, at least the tip's. */
+  /** The highest height with a notarized block or dummy block; at least the tip's height. */
   get notarizedHeight(): number {
     return Math.max(this.tip.height, ...this.#certificates.keys());
   }
 
-  /** Up to there every height above the tip has a certificate. */
+  /** The highest height up to which every height above the tip has a notarization. */
   get completeHeight(): number {
     let height = this.tip.height;
     while (this.#certificates.has(height + 1)) height++;
     return height;
   }
 
-  /** Heights above the tip that were given up on. */
+  /** Number of heights above the tip with a notarized dummy block. */
   get dummies(): number {
     let count = 0;
     for (const { dummy } of this.#certificates.values()) if (dummy !== null) count++;
     return count;
   }
 
-  /** Blocks above the tip. */
+  /** Number of blocks above the tip. */
   get openBlocks(): number {
     return this.#blocks.size;
   }
 
-  /** Takes a verified notarization of a block or a dummy. False when it was known already or is below the tip. */
+  /** Adds a verified notarization. Returns false if the height already has one of this kind or is not above the tip. */
   addCertificate(certificate: Certificate): boolean {
     const { height, kind } = certificate;
     if (height <= this.tip.height || kind === 'finalize') return false;
@@ -103,7 +103,10 @@ export class Chain {
     return true;
   }
 
-  /** What a leader of `height` builds on: the highest notarized block with nothing but dummies above it. Null while certificates lack. */
+  /**
+   * Returns the parent for a block at `height`: the highest notarized block with only dummy blocks above it. Returns
+   * null if a notarization is missing.
+   */
   parentFor(height: number): Tip | null {
     for (let h = height - 1; h > this.tip.height; h--) {
       const entry = this.#certificates.get(h);
@@ -113,7 +116,7 @@ export class Chain {
     return this.tip;
   }
 
-  /** May a block be notarized, as far as its place in the chain goes? `unknown` while certificates lack. */
+  /** Checks that a block extends a notarized chain. Returns `unknown` if a notarization is missing. */
   judgePlace(block: Block): 'valid' | 'invalid' | 'unknown' {
     if (block.parentHeight < this.tip.height) return 'invalid';
     for (let h = block.height - 1; h > block.parentHeight; h--) if (!this.dummy(h)) return 'unknown';
@@ -122,7 +125,7 @@ export class Chain {
     return parent.hash.every((byte, i) => byte === block.parentHash[i]) ? 'valid' : 'invalid';
   }
 
-  /** The certificates that let others see that a block on `parent` has its place at `height`. */
+  /** Returns the certificates which prove that a block at `height` may extend `parent`. */
   certificatesBetween(parent: Tip, height: number): Certificate[] {
     const found = [this.notarization(parent.height) ?? this.#proofOfTip(parent)];
     for (let h = parent.height + 1; h < height; h++) found.push(this.dummy(h));
@@ -134,15 +137,15 @@ export class Chain {
     return entry?.block.key === parent.key ? (entry.notarization ?? entry.finalization) : null;
   }
 
-  /** All certificates above `height`, lowest first. */
+  /** Returns all notarizations above `height`, lowest first. */
   certificatesAbove(height: number): Certificate[] {
     const heights = [...this.#certificates.keys()].filter((h) => h > height).sort((a, b) => a - b);
     return heights.flatMap((h) => [this.notarization(h), this.dummy(h)].filter((c) => c !== null));
   }
 
   /**
-   * The blocks from above the tip up to `key`, oldest first. `missing` names the first one lacking on the way down;
-   * `conflict` means that the way does not lead to our tip: more than a third of the weight is faulty.
+   * Returns the blocks from above the tip up to `target`, oldest first, or the highest one that is `missing`.
+   * `conflict` means that `target` does not descend from our tip, which requires over 1/3 of the weight to be faulty.
    */
   pathTo(target: Tip): { path: Block[] } | { missing: Tip } | 'conflict' {
     const path: Block[] = [];
@@ -157,7 +160,7 @@ export class Chain {
     return at.height === this.tip.height && at.key === this.tip.key ? { path: path.reverse() } : 'conflict';
   }
 
-  /** Bundles on the way from the tip to `parent`, as far as the blocks are known. */
+  /** Returns the keys of the bundles in the known blocks between the tip and `parent`. */
   bundlesBelow(parent: Tip): Set<string> {
     const keys = new Set<string>();
     let block = this.#blocks.get(parent.key);
@@ -168,7 +171,7 @@ export class Chain {
     return keys;
   }
 
-  /** Moves the tip over one finalized block and forgets what it decides. Returns the blocks that lost. */
+  /** Advances the tip by one finalized block and prunes the tree. Returns the discarded competing blocks. */
   finalize(block: Block, finalization: Certificate | null, endIndex: number): Block[] {
     this.#log.push({ block, finalization, notarization: this.notarization(block.height), endIndex });
     this.#logged.set(block.key, block);
@@ -185,7 +188,7 @@ export class Chain {
     return lost;
   }
 
-  /** Starts over at a checkpoint's tip. */
+  /** Restarts the chain at a snapshot's tip. */
   reset(tip: Tip): void {
     this.tip = tip;
     this.#log = [];
@@ -193,7 +196,7 @@ export class Chain {
     this.#forget();
   }
 
-  /** Drops log entries up to and with `height`. */
+  /** Discards the log entries up to and including `height`. */
   trim(height: number): void {
     for (const { block } of this.#log.splice(0, this.firstAbove(height))) this.#logged.delete(block.key);
   }

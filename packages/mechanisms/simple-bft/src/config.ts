@@ -1,10 +1,10 @@
 import type { ConfigProblem } from '@hypersync/interface';
 
-/** All times in milliseconds, sizes in bytes. */
+/** Simple BFT settings. Durations are in milliseconds and sizes in bytes. */
 export interface Config {
-  /** Delta: the bound on message delay that holds once the network is stable. */
+  /** Delta in the paper: the assumed bound on message delay once the network is stable. */
   readonly deltaMs: number;
-  /** How often a resting node tells the others where it stands. */
+  /** Interval between the status messages of an idle node. */
   readonly heartbeatMs: number;
   readonly maxValueBytes: number;
   readonly maxBlockBytes: number;
@@ -24,26 +24,36 @@ const RULES: { readonly [K in keyof Config]: Rule } = {
     byDefault: 250,
     min: 1,
     max: 60_000,
-    reason: 'too small skips honest leaders, too large waits long for dead ones',
+    reason: 'a small value skips correct leaders, and a large one delays skipping a failed leader',
   },
-  heartbeatMs: { byDefault: 2000, min: 10, max: 600_000, reason: 'resting nodes must find out that they lag behind' },
-  maxValueBytes: { byDefault: 1_048_576, min: 1, max: 1_048_576, reason: 'the limit of one proposal' },
+  heartbeatMs: {
+    byDefault: 2000,
+    min: 10,
+    max: 600_000,
+    reason: 'idle nodes exchange their status at this interval to detect that they are behind',
+  },
+  maxValueBytes: { byDefault: 1_048_576, min: 1, max: 1_048_576, reason: 'this limits the size of a proposed value' },
   maxBlockBytes: {
     byDefault: 2_097_152,
     min: 16_384,
     max: 2_097_152,
-    reason: 'a block and its certificates must fit into one message of 4 MiB',
+    reason: 'a block and its certificates must fit in a 4 MiB message',
   },
-  maxPending: { byDefault: 4096, min: 1, max: 100_000, reason: 'operations of own clients held in memory' },
+  maxPending: {
+    byDefault: 4096,
+    min: 1,
+    max: 100_000,
+    reason: 'this limits the pending client operations that a node holds in memory',
+  },
   ticketTimeoutMs: {
     byDefault: 30_000,
     min: 10,
     max: 3_600_000,
-    reason: 'when an operation without a decision is answered "unknown"',
+    reason: 'after this time, an undecided operation ends as "unknown"',
   },
 };
 
-/** Bytes that a block needs beside one value: header, bundle, signature. */
+/** Bytes that a block needs in addition to one value, for its header and the bundle's header and signature. */
 const BLOCK_ROOM = 10_240;
 
 export function checkConfig(config: Readonly<Record<string, unknown>>): ConfigProblem[] {
@@ -51,7 +61,7 @@ export function checkConfig(config: Readonly<Record<string, unknown>>): ConfigPr
   for (const [key, value] of Object.entries(config)) {
     const rule = Object.hasOwn(RULES, key) ? RULES[key as keyof Config] : undefined;
     if (rule === undefined) {
-      problems.push({ key, allowed: Object.keys(RULES).join(', '), reason: 'simple-bft has no such key' });
+      problems.push({ key, allowed: Object.keys(RULES).join(', '), reason: 'Simple BFT has no such setting' });
     } else if (!(Number.isInteger(value) && (value as number) >= rule.min && (value as number) <= rule.max)) {
       problems.push({ key, allowed: `an integer from ${rule.min} to ${rule.max}`, reason: rule.reason });
     }
@@ -60,12 +70,12 @@ export function checkConfig(config: Readonly<Record<string, unknown>>): ConfigPr
   const merged = mergeConfig(config);
   if (merged.maxBlockBytes < merged.maxValueBytes + BLOCK_ROOM) {
     const allowed = `at least maxValueBytes + ${BLOCK_ROOM} = ${merged.maxValueBytes + BLOCK_ROOM}`;
-    problems.push({ key: 'maxBlockBytes', allowed, reason: 'the largest value must fit into a block' });
+    problems.push({ key: 'maxBlockBytes', allowed, reason: 'the largest value must fit in a block' });
   }
   return problems;
 }
 
-/** Defaults filled in; `config` has passed `checkConfig`. */
+/** Applies defaults. `config` must have passed `checkConfig`. */
 export function mergeConfig(config: Readonly<Record<string, unknown>>): Config {
   const value = (key: keyof Config): number => (config[key] as number | undefined) ?? RULES[key].byDefault;
   return {

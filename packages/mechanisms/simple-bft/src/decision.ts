@@ -1,4 +1,4 @@
-/** @file `@hypersync/mechanism-simple-bft/decision`: whether somebody who knows the members is to believe that they decided something. */
+/** @file `@hypersync/mechanism-simple-bft/decision`: verifies a decision's certificate outside the cluster. */
 import { isProven, type DecisionClaim, type ProofRules } from '@hypersync/consensus-kit';
 import { domainOf, genesisTip } from './block.ts';
 import { readFinalityProof } from './finality-proof.ts';
@@ -13,6 +13,10 @@ const RULES = {
 
 export type { DecisionClaim };
 
+/**
+ * Resolves to true if `claim.certificate` proves that the members decided `claim.value` in `claim.epoch`. It needs only
+ * the member list and a way to verify the members' signatures.
+ */
 export function isDecided(claim: DecisionClaim): Promise<boolean> {
   return isProven(RULES, claim);
 }

@@ -3,13 +3,13 @@ import { bytesSame } from './bytes-same.ts';
 import type { Setup } from './state.ts';
 import { readStatement } from './vote.ts';
 
-/** Two statements that no honest node signs both. */
+/** The kinds of provable misbehavior. Each is a pair of statements that no honest node signs. */
 export type Offence = 'double-proposal' | 'double-notarize' | 'double-finalize' | 'finalize-and-skip';
 
-/** Largest payload of a statement, bytes. */
+/** Maximum size of a signed statement, in bytes. */
 export const MAX_PAYLOAD = 64;
 
-/** The rule broken by one signer of both payloads; null when an honest node may sign both. Needs nothing but the payloads. */
+/** Returns the offense committed by signing both payloads, or null if an honest node may sign both. */
 export function offenceOf(first: Uint8Array, second: Uint8Array): Offence | null {
   const a = readStatement(first);
   const b = readStatement(second);
@@ -24,7 +24,7 @@ export function offenceOf(first: Uint8Array, second: Uint8Array): Offence | null
   return kinds.has('finalize') && kinds.has('dummy') ? 'finalize-and-skip' : null;
 }
 
-/** Keeps proof of these offences, reports it, and knows what the log has decided about it. */
+/** Creates the guard that stores and reports evidence and tracks the committed accusations. */
 export function makeGuard({ self, epoch, table }: Pick<Setup, 'self' | 'epoch' | 'table'>): ByzantineGuard {
   return new ByzantineGuard({ self, members: table, epoch, conflict: offenceOf, maxPayload: MAX_PAYLOAD });
 }

@@ -11,8 +11,8 @@ import { readHeader, type Block } from './block.ts';
 import { certificateStatements, readCertificate, writeCertificate, type Certificate } from './vote.ts';
 
 /**
- * What convinces somebody who knows the members that a block is final, without having followed the chain: the bundle ids
- * that its header covers, the headers up to the block that was finalized itself, and that finalization.
+ * Proof that a block is final, which anyone with the member list can verify. It contains the block's bundle IDs, the
+ * headers from that block up to a directly finalized one, and that block's finalization.
  */
 export interface FinalityProof {
   readonly bundleIds: readonly Uint8Array[];
@@ -24,7 +24,7 @@ const MAX_BUNDLES = 1024;
 const MAX_HEADERS = 4096;
 const MAX_HEADER = 128;
 
-/** For the first block of `path`, whose last is the one that `finalization` names. */
+/** Encodes the proof for the first block of `path`. `finalization` must certify the last block. */
 export function encodeFinalityProof(path: readonly Block[], finalization: Certificate, table: WeightTable): Uint8Array {
   const writer = new ByteWriter(512);
   writer.list(path[0]?.bundles ?? [], (w, bundle: Bundle) => void w.raw(bundle.id));
@@ -34,8 +34,8 @@ export function encodeFinalityProof(path: readonly Block[], finalization: Certif
 }
 
 /**
- * Checks everything but signatures and returns the statements whose signatures are left to check; null when the proof
- * does not hold. The bundle ids returned are final, in this order, once all signatures are found good.
+ * Decodes a proof and checks everything except its signatures. Returns the statements that remain to be verified, or
+ * null if the proof is invalid. If they verify, the proof's bundles are final in the order given.
  */
 export function readFinalityProof(
   bytes: Uint8Array,

@@ -6,7 +6,7 @@ import { encodeFinalityProof } from './finality-proof.ts';
 import type { State } from './state.ts';
 import { EVIDENCE_DEPTH } from './voting.ts';
 
-/** Finalizes as far as the highest finalization and the blocks at hand allow. */
+/** Finalizes the chain up to the highest finalization, once all its blocks are available. */
 export function finalizeChain(s: State): void {
   const { finalization } = s.chain;
   if (finalization === null || s.ledger.sealed !== null) return;
@@ -27,7 +27,7 @@ export function finalizeChain(s: State): void {
   s.pool.prune(s.ledger);
 }
 
-/** Hands the operations of a finalized block to the application, each once, and answers our clients. */
+/** Delivers each operation of a finalized block to the application once, and resolves local clients' tickets. */
 export function deliver(s: State, block: Block, certificate: Uint8Array): void {
   for (const bundle of block.bundles) {
     const results = s.ledger.apply(bundle);

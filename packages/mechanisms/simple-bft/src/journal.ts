@@ -6,15 +6,20 @@ import type { Shape } from './messages.ts';
 import { readCertificate, writeCertificate, type Certificate } from './vote.ts';
 
 /**
- * The durable image: `ballot/<height>` what we signed, `block/<height>/<hash>` contents, `cert/<height>/<kind>` what
- * moved us on, `final/<height>` the finalized chain, `checkpoint` where it starts, `incarnation` how often we started, `broken`
- * that we sign nothing any more.
+ * @file A replica's persistent state, by key:
+ * - `ballot/<height>`: what we signed.
+ * - `block/<height>/<hash>`: block contents.
+ * - `cert/<height>/<kind>`: notarizations above the tip.
+ * - `final/<height>`: the finalized chain.
+ * - `checkpoint`: the snapshot at which the chain starts.
+ * - `incarnation`: the number of starts.
+ * - `broken`: present if the node has stopped signing.
  */
 const INCARNATION = 'incarnation';
 const CHECKPOINT = 'checkpoint';
 const BROKEN = 'broken';
 
-/** What the image holds, sorted by height. */
+/** The decoded persistent state. Lists are sorted by height. */
 export interface Restored {
   readonly incarnation: number;
   readonly broken: boolean;
@@ -22,7 +27,7 @@ export interface Restored {
   readonly ballots: readonly { readonly height: number; readonly ballot: Ballot }[];
   readonly blocks: readonly Block[];
   readonly certificates: readonly Certificate[];
-  /** Finalized heights, each with the block's key and the finalization where it had one of its own. */
+  /** The finalized blocks by key, each with its finalization if it was finalized directly. */
   readonly finals: readonly { readonly key: string; readonly finalization: Certificate | null }[];
 }
 
@@ -41,7 +46,7 @@ export class Journal {
     return { op: 'put', key: INCARNATION, value: new ByteWriter(8).varint(value).finish() };
   }
 
-  /** That this node signs nothing any more. */
+  /** Records that this node has stopped signing. */
   broken(): StoreOp {
     return { op: 'put', key: BROKEN, value: new Uint8Array([1]) };
   }
@@ -70,7 +75,9 @@ export class Journal {
     return writer.finish();
   }
 
-  /** The block is final: what was open at or below its height is forgotten, and so are the blocks that lost. */
+  /**
+   * Records a finalized block. Deletes the ballots and notarizations up to its height, and the competing blocks `lost`.
+   */
   finalized(block: Block, finalization: Certificate | null, lost: readonly Block[]): StoreOp[] {
     const writer = new ByteWriter(256).string(block.key);
     writer.bytes(finalization === null ? new Uint8Array(0) : this.#encode(finalization));
@@ -82,7 +89,7 @@ export class Journal {
     ];
   }
 
-  /** A checkpoint takes the place of everything up to `height`. */
+  /** Stores a snapshot and deletes everything up to `height`. */
   checkpoint(height: number, bytes: Uint8Array): StoreOp[] {
     const to = padded(height + 1);
     const ranges = ['ballot/', 'block/', 'cert/', 'final/'];
@@ -92,7 +99,10 @@ export class Journal {
     ];
   }
 
-  /** Throws RangeError when the image is not ours: a node must not guess what it may have signed. */
+  /**
+   * Decodes the persistent state.
+   * @throws RangeError if it is corrupt or from another cluster. A node that forgot its votes could equivocate.
+   */
   restore(image: DurableImage): Restored {
     const of = <T>(prefix: string, read: (bytes: Uint8Array, key: string) => T): T[] =>
       [...image].filter(([key]) => key.startsWith(prefix)).map(([key, bytes]) => read(bytes, key));

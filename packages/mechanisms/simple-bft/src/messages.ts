@@ -21,21 +21,21 @@ import {
   type Vote,
 } from './vote.ts';
 
-/** What travels between replicas. Everything but `status` and requests carries signatures of its own. */
+/** A Simplex message. All but status messages and fetch requests carry their own signatures. */
 export type Message =
   | { readonly t: 'bundles'; readonly bundles: readonly Bundle[] }
   | {
       readonly t: 'proposal';
       readonly block: Block;
       readonly signature: Uint8Array;
-      /** What notarizes the parent, and the dummies between parent and block. */
+      /** Notarizations of the parent and of the dummy blocks between the parent and this block. */
       readonly certificates: readonly Certificate[];
     }
   | { readonly t: 'vote'; readonly vote: Vote; readonly signature: Uint8Array }
   | { readonly t: 'certificates'; readonly certificates: readonly Certificate[] }
-  /** `complete`: up to there the sender has a certificate for every height above `finalized`. */
+  /** The sender has a notarization for every height in (`finalized`, `complete`]. */
   | { readonly t: 'status'; readonly iteration: number; readonly finalized: number; readonly complete: number }
-  /** Wants what was finalized above `finalized`, at least the block `hash` at `height`. */
+  /** Requests the finalized blocks above `finalized`, or at least the block `hash` at `height`. */
   | { readonly t: 'fetch'; readonly finalized: number; readonly height: number; readonly hash: Uint8Array }
   | { readonly t: 'blocks'; readonly blocks: readonly Block[]; readonly certificates: readonly Certificate[] }
   | { readonly t: 'compaction'; readonly message: CompactionMessage };
@@ -45,11 +45,11 @@ export interface Shape {
   readonly limits: BundleLimits;
 }
 
-/** Certificates in one message. */
+/** Maximum number of certificates in a message. */
 export const MAX_CERTIFICATES = 64;
 export const MAX_BLOCKS = 1024;
 
-/** By tag, the first byte of a message. */
+/** Message names, indexed by the tag in a message's first byte. */
 export const MESSAGE_NAMES = [
   'bundles',
   'proposal',
@@ -97,7 +97,7 @@ export function encodeMessage(message: Message, table: WeightTable): Uint8Array 
   return writer.finish();
 }
 
-/** Null for anything but one well-formed message within the limits. */
+/** Returns null unless the bytes are exactly one well-formed message within the limits. */
 export function decodeMessage(bytes: Uint8Array, shape: Shape): Message | null {
   const reader = new ByteReader(bytes);
   const tag = MESSAGE_NAMES[reader.u8()];

@@ -5,13 +5,14 @@ import type { State } from './state.ts';
 import { resendVotes, skip } from './voting.ts';
 
 /**
- * When things happen. A replica rests while everything it knows of is final: no blocks, no votes, only heartbeats. Work
- * (an undecided bundle, or somebody's vote in this iteration) starts the iteration's clock:
+ * Runs the iteration's timers. An idle replica sends only heartbeats. The timers start when there is an undecided
+ * bundle or a vote in this iteration:
  *
- * - at once: a leader with something new proposes it.
- * - after Delta: everybody passes what it knows on to the leader (so that a faulty origin cannot show an operation to a
- *   few and let them give up alone), and a leader with nothing new proposes an empty block, which finalizes its parent.
- * - 3 Delta later (the paper's T_h): vote for the dummy block.
+ * 1. Immediately, a leader with new bundles proposes them.
+ * 2. After Delta, every replica forwards its pending bundles to the leader. Otherwise a faulty origin could send a
+ *    bundle to a few replicas and make only those time out. A leader without new bundles proposes an empty block, which
+ *    finalizes its parent.
+ * 3. After another 3 Delta (the paper's timer T_h), the replica votes for the dummy block.
  */
 export function pace(s: State): void {
   noteWork(s);
@@ -35,7 +36,10 @@ function pauseEnd(s: State): Micros {
   return s.workSince! + s.setup.delta;
 }
 
-/** The paper fixes 3 Delta; it doubles for every two rounds of leaders that finalize nothing, in case Delta is set too small. */
+/**
+ * Returns the iteration timeout. The paper uses 3 Delta. In case Delta is too small, it doubles for every two leader
+ * rotations without a finalized block.
+ */
 export function patience(s: State): Micros {
   const open = s.iteration - 1 - s.chain.tip.height;
   const doublings = Math.min(5, Math.floor(open / (2 * s.setup.table.size)));
@@ -73,7 +77,7 @@ export function sendStatus(s: State, to: NodeId = 'all'): void {
   if (to === 'all') s.heartbeatAt = s.now + s.setup.config.heartbeatMs * 1000;
 }
 
-/** The earliest time at which `pace` has something to do; null for none. */
+/** Returns the earliest time at which `runTimers` has work to do, or null if the replica is idle. */
 export function nextPace(s: State): Micros | null {
   if (s.workSince === null) return null;
   const times = [s.resendAt ?? s.now];

@@ -7,21 +7,24 @@ import type { Proposal, State } from './state.ts';
 import { cast, signStatement } from './voting.ts';
 import { proposalStatement, readStatement, type Vote } from './vote.ts';
 
-/** Proposals are kept for so many heights around the iteration: one per height, since every height has one leader. */
+/** Proposals are kept within this many heights of the current iteration, one per height. */
 export const PROPOSAL_HORIZON = 8;
 
-/** True when this node leads the current iteration and has not proposed in it. */
+/** Returns whether this node leads the current iteration and can still propose in it. */
 export function mayPropose(s: State): boolean {
   if (s.leaderOf(s.iteration) !== s.setup.self || s.broken || s.ledger.sealed !== null) return false;
   return s.ballots.at(s.iteration).proposed === '' && s.chain.parentFor(s.iteration) !== null;
 }
 
-/** What fits into a block. */
+/** Returns the limits on a block's payload. */
 export function blockRoom(s: State): { bytes: number; count: number } {
   return { bytes: s.setup.config.maxBlockBytes - 128, count: MAX_BUNDLES };
 }
 
-/** Proposes what is undecided and not below the parent already; without `evenEmpty` only if there is something. */
+/**
+ * Proposes the pending bundles that are not in an ancestor block. An empty block is proposed only if `evenEmpty` is
+ * set.
+ */
 export function propose(s: State, evenEmpty: boolean): void {
   const parent = s.chain.parentFor(s.iteration);
   if (parent === null) return;
@@ -35,14 +38,14 @@ export function propose(s: State, evenEmpty: boolean): void {
   signStatement(s, proposalStatement(block.height, block.hash), token);
 }
 
-/** Our signature under our own proposal arrived. */
+/** Handles the host's signature for our proposal. */
 export function proposalSigned(s: State, statement: Signed): void {
   const proposal = readStatement(statement.payload);
   const casting = s.casting.get(hashKey(statement.payload));
   if (proposal === null || !proposal.proposal || casting === undefined) return;
   s.casting.delete(hashKey(statement.payload));
   const block = s.chain.block(hashKey(proposal.hash));
-  if (block === undefined) return; // decided otherwise meanwhile
+  if (block === undefined) return; // Its height was finalized in the meantime.
   const made = { block, signature: statement.signature };
   sendProposal(s, made, casting.token);
   if (!s.proposals.has(block.height)) s.proposals.set(block.height, made);
@@ -57,7 +60,7 @@ export function sendProposal(s: State, { block, signature }: Proposal, token: To
   s.fx.send(to, bytes, { lane: 'bulk', after: token });
 }
 
-/** A proposal whose signature, bundles and certificates are known to be good. */
+/** Handles a proposal whose signature, bundles and certificates are verified. */
 export function onProposal(s: State, { block, signature }: Proposal): void {
   for (const bundle of block.bundles) s.pool.add(bundle, s.ledger);
   const known = s.proposals.get(block.height);
@@ -74,7 +77,7 @@ function signedProposal({ block, signature }: Proposal): SignedStatement {
   return { payload: proposalStatement(block.height, block.hash), signature };
 }
 
-/** A block that was notarized before we had it. */
+/** Stores a block that arrived after its notarization. */
 export function keepNotarized(s: State, block: Block): void {
   if (s.chain.block(block.key) !== undefined) return;
   s.chain.addBlock(block);
@@ -88,7 +91,7 @@ export function isProposalWanted(s: State, block: Block): boolean {
   return s.proposals.get(height)?.block.key !== key;
 }
 
-/** Votes for the first proposal of this iteration's leader, if its place in the chain is proven. */
+/** Votes for the leader's first proposal in this iteration, if it extends a notarized chain. */
 export function consider(s: State): void {
   const proposal = s.proposals.get(s.iteration);
   if (proposal === undefined) return;

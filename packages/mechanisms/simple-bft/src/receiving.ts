@@ -9,7 +9,7 @@ import type { State } from './state.ts';
 import { isCertified, isWithinReach, learn, recordVote } from './voting.ts';
 import { certificateStatements, proposalStatement, voteStatement, type Certificate } from './vote.ts';
 
-/** Bytes from a peer: decoded, sifted, and acted upon once every signature in them is known to be good. */
+/** Decodes and filters a peer's message, and handles it once all its signatures are verified. */
 export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   const message = decodeMessage(bytes, s.setup.shape);
   if (message === null) return refuse(s, from, 'malformed');
@@ -19,7 +19,7 @@ export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   if (tag === null) return refuse(s, from, 'flood');
   const verdict = s.authenticator.verifyGroup(s.fx, from, tag, statementsOf(s, from, useful));
   if (verdict?.kind === 'group' && !verdict.valid) {
-    s.inbox.leave(tag); // not asked at all: too much of this peer is being verified
+    s.inbox.leave(tag); // Verification was refused because this peer's queue is full.
     return refuse(s, from, 'flood');
   }
   settle(s, verdict);
@@ -30,7 +30,7 @@ function refuse(s: State, from: NodeId, why: Suspicion): void {
   s.guard.suspect(s.now, from, why);
 }
 
-/** What is left of a message once everything known or out of reach is taken away; null for nothing. */
+/** Removes the parts of a message that are already known or out of range. Returns null if nothing is left. */
 function sift(s: State, from: NodeId, message: Message): Message | null {
   switch (message.t) {
     case 'bundles': {
@@ -88,7 +88,7 @@ function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
   }
 }
 
-/** The signatures of a message were checked. */
+/** Handles the result of verifying a message's signatures. */
 export function settle(s: State, verdict: Verdict | null): void {
   if (verdict === null || verdict.kind !== 'group') return;
   const waiting = s.inbox.leave(verdict.tag);

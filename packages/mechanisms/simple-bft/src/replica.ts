@@ -22,7 +22,7 @@ import { makeSetup, State } from './state.ts';
 import { countOwnVotes, voteSigned } from './voting.ts';
 import type { VoteKind } from './vote.ts';
 
-/** One replica of Simplex (Chan, Pass, TCC 2023): the border between the contract and the rules. */
+/** A Simplex replica. Adapts the `ConsensusMechanism` interface to the protocol rules in the other modules. */
 export class Replica implements ConsensusMechanism<'total-order'> {
   readonly descriptor = DESCRIPTOR;
   readonly #s: State;
@@ -71,7 +71,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
       case 'compact':
         return compact(s, input.index, input.state);
       case 'time':
-      case 'transfer': // for other capabilities
+      case 'transfer': // Simple BFT does not use these inputs.
       case 'reconfigure':
       case 'suspicion':
       case 'clock':
@@ -90,7 +90,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     proposalSigned(s, statement);
   }
 
-  /** Our clients' operations go to everybody, since everybody will lead. */
+  /** Broadcasts a bundle of local clients' operations, because any member may be the next leader. */
   #spread(bundle: Bundle): void {
     const s = this.#s;
     if (!s.pool.add(bundle, s.ledger)) return;
@@ -140,7 +140,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     };
   }
 
-  /** What this node has signed and sent for the heights that are open, for invariant checks. */
+  /** Returns this node's votes in the current and previous iterations. Used by invariant checks. */
   ownVotes(): { readonly height: number; readonly vote: VoteKind }[] {
     const s = this.#s;
     const heights = [s.iteration - 1, s.iteration];
@@ -149,7 +149,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     );
   }
 
-  /** The blocks that this node holds notarizations of, above the finalized tip, for invariant checks. */
+  /** Returns the notarized blocks above the finalized tip. Used by invariant checks. */
   notarized(): readonly { readonly height: number; readonly key: string }[] {
     const { chain } = this.#s;
     const all = chain.certificatesAbove(chain.tip.height).filter(({ kind }) => kind === 'notarize');

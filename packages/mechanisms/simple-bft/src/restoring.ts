@@ -8,7 +8,9 @@ import type { State } from './state.ts';
 import { signStatement } from './voting.ts';
 import { NO_HASH, proposalStatement, voteStatement, type Vote } from './vote.ts';
 
-/** The first step of an incarnation: takes up what the image holds, and says again what it may not have said. */
+/**
+ * Restores the persistent state in the first step after a start, and resends statements that may not have been sent.
+ */
 export function restore(s: State): void {
   s.started = true;
   const { journal, image, incarnation } = s.setup;
@@ -21,7 +23,7 @@ export function restore(s: State): void {
   for (const block of stored.blocks) {
     s.chain.addBlock(block);
     if (s.ballots.at(block.height).notarized !== block.key) continue;
-    for (const bundle of block.bundles) s.pool.add(bundle, s.ledger); // we have checked these signatures
+    for (const bundle of block.bundles) s.pool.add(bundle, s.ledger); // verified before we voted
   }
   for (const certificate of stored.certificates) s.chain.addCertificate(certificate);
   s.iteration = Math.max(s.chain.notarizedHeight + 1, ...s.ballots.heights);
@@ -32,7 +34,7 @@ export function restore(s: State): void {
   sendStatus(s);
 }
 
-/** The finalized chain again: delivers what is not in the application's state. */
+/** Replays the finalized chain and delivers the decisions that the application has not applied. */
 function replay(s: State, { blocks, finals }: Restored): void {
   const known = new Map(blocks.map((block) => [block.key, block]));
   const run: Block[] = [];
@@ -55,7 +57,7 @@ function corrupt(): RangeError {
   return new RangeError('simple-bft: the stored chain has a gap');
 }
 
-/** Signs again what is on disk: the same statements, so nothing new is said. */
+/** Signs and sends the stored statements again. They are identical to the originals, so this cannot equivocate. */
 function recast(s: State): void {
   for (const height of s.ballots.heights) {
     const ballot = s.ballots.at(height);

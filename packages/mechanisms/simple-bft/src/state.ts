@@ -30,15 +30,15 @@ export interface Proposal {
   readonly signature: Uint8Array;
 }
 
-/** One of our own statements on its way: it counts once it is signed and what it says is on disk. */
+/** One of our own statements. It counts once it is signed and durable. */
 export interface Casting {
   readonly payload: Uint8Array;
-  /** 0 when it was durable before this start. */
+  /** The write that must be durable first; 0 if it was persisted before this start. */
   readonly token: Token;
   signature: Uint8Array | null;
 }
 
-/** What never changes during an incarnation. */
+/** The part of a replica's state that is constant until it restarts. */
 export interface Setup {
   readonly self: NodeId;
   readonly epoch: Epoch;
@@ -47,7 +47,7 @@ export interface Setup {
   readonly delta: Micros;
   readonly shape: Shape;
   readonly journal: Journal;
-  /** Last decision that the application holds already. */
+  /** Index of the last decision that the application had applied at startup. */
   readonly applied: number;
   readonly incarnation: number;
   readonly image: DurableImage;
@@ -55,17 +55,17 @@ export interface Setup {
 }
 
 const MIB = 1024 * 1024;
-/** Unverified bytes held for one peer, and bytes served to it at a time. */
+/** Per-peer limit on bytes awaiting verification, and on bytes served per interval. */
 const MAX_PEER_BYTES = 8 * MIB;
 
-/** After the block `tip`: the ledger, and what was decided of misbehaviour. */
+/** The state after block `tip`: the ledger and the committed accusations. */
 interface Savepoint {
   readonly ledger: Ledger;
   readonly tip: Tip;
   readonly decided: Uint8Array;
 }
 
-/** The whole state of a replica, as parts that copy and describe themselves. The rules are in the modules beside it. */
+/** The complete state of a replica. The other modules of this package are functions that update it. */
 export class State {
   readonly setup: Setup;
   now: Micros;
@@ -79,34 +79,34 @@ export class State {
   ballots = new Ballots();
   book: VoteBook;
   started = false;
-  /** The iteration that this node is in: it has seen a block or a dummy notarized at every height it needed below. */
+  /** The current iteration: one above the highest height for which this node has seen a certificate. */
   iteration = 1;
-  /** Since when there is something to agree on in this iteration; null while resting. */
+  /** When this iteration first had work to do; null while idle. */
   workSince: Micros | null = null;
   nudged = false;
-  /** First proposal of each leader, by height. */
+  /** The leader's first proposal at each height. */
   proposals = new Map<number, Proposal>();
   casting = new Map<string, Casting>();
   resendAt: Micros | null = null;
   heartbeatAt: Micros;
   served: ServingBudget;
-  /** When each peer was last told where we stand, in answer to its own status. */
+  /** When we last replied to each peer's status with our own. */
   answered = new Map<NodeId, Micros>();
   fetch: { readonly key: string; readonly attempt: number; readonly until: Micros } | null = null;
-  /** Decisions up to here are in the application's state and are not delivered again. */
+  /** Decisions up to this index are already in the application's state and are not delivered again. */
   floor: number;
-  /** True once this step has delivered something. */
+  /** Whether this step has delivered a decision. */
   delivered = false;
   compaction: Compaction;
   savepoints: Savepoints<Savepoint>;
-  /** Proof of misbehaviour, and what the log has decided about it. */
+  /** Tracks evidence of misbehavior and the committed accusations. */
   guard: ByzantineGuard;
-  /** Whom this node has accused in the log: once suffices. */
+  /** Members that this node has accused in the log. Each is accused only once. */
   accused = new Set<NodeId>();
-  /** Names the batch that makes this incarnation's number durable; no bundle leaves before it. */
+  /** Identifies the write of this incarnation's number. No bundle is sent until it is durable. */
   bootToken: Token = 0;
   sealedTold = false;
-  /** More than a third of the weight is provably faulty: this node stops signing. */
+  /** Whether this node has stopped signing because it saw proof that over 1/3 of the weight is faulty. */
   broken = false;
   malformed = 0;
 
@@ -143,18 +143,18 @@ export class State {
     });
   }
 
-  /** Round robin: every member leads once in n iterations. */
+  /** Returns the leader of a height. Leadership rotates round-robin. */
   leaderOf(height: number): NodeId {
     const { ids } = this.setup.table;
     return ids[(height + this.setup.epoch) % ids.length]!;
   }
 
-  /** The present, to replay the log from. */
+  /** Captures the current state as a starting point for log replay. */
   savepoint(): Savepoint {
     return { ledger: this.ledger.clone(), tip: this.chain.tip, decided: this.guard.encodeDecided() };
   }
 
-  /** The promise of this node is contradicted: it signs nothing any more, also after a restart. */
+  /** Stops signing permanently, even across restarts. Called when a safety violation is detected. */
   stopSigning(): void {
     if (this.broken) return;
     this.broken = true;

@@ -10,23 +10,23 @@ interface Cast {
   readonly signature: Uint8Array;
 }
 
-/** What one member signed for one height. Only the first of each kind counts; a second is evidence. */
+/** One member's votes at one height. Only the first of each kind counts, and a conflicting one is evidence. */
 type Sheet = Partial<Record<VoteKind, Cast>>;
 
-/** Two votes of one member that an honest one does not both cast. */
+/** Two votes of one member that prove equivocation. */
 export type Contradiction = readonly [SignedStatement, SignedStatement];
 
-/** Kinds that may contradict a vote of the kind. */
+/** For each kind of vote, the kinds that can conflict with it. */
 const CONTRADICTING = {
   notarize: ['notarize'],
   dummy: ['finalize'],
   finalize: ['finalize', 'dummy'],
 } as const satisfies Record<VoteKind, readonly VoteKind[]>;
 
-/** Votes ahead of this node's iteration are kept this far; whoever is further behind catches up by certificates. */
+/** Votes are kept up to this many heights ahead. A node that is further behind catches up from certificates. */
 export const VOTE_HORIZON = 64;
 
-/** Verified votes by height and voter; a member takes three places per height at most. */
+/** Verified votes by height and voter. At most three are stored per member and height. */
 export class VoteBook {
   readonly #table: WeightTable;
   readonly #heights = new Map<number, Map<NodeId, Sheet>>();
@@ -35,7 +35,7 @@ export class VoteBook {
     this.#table = table;
   }
 
-  /** Records a verified vote. Returns it with an earlier one that it contradicts, if there is any. */
+  /** Records a verified vote. If it conflicts with an earlier one, returns both. */
   add(voter: NodeId, vote: Vote, signature: Uint8Array): Contradiction | null {
     let sheets = this.#heights.get(vote.height);
     if (sheets === undefined) this.#heights.set(vote.height, (sheets = new Map()));
@@ -58,7 +58,7 @@ export class VoteBook {
     return this.#heights.get(height)?.get(voter)?.notarize !== undefined;
   }
 
-  /** A certificate for exactly this vote once more than two thirds of the weight stand under it; null until then. */
+  /** Returns a certificate once over 2/3 of the weight has cast this vote, otherwise null. */
   certificate(vote: Vote): Certificate | null {
     const key = hashKey(vote.hash);
     const signatures = new Map<NodeId, Uint8Array>();
@@ -69,7 +69,7 @@ export class VoteBook {
     return this.#table.hasByzantineQuorum(signatures.keys()) ? makeCertificate(vote, signatures) : null;
   }
 
-  /** The votes of one member for one height, as they were signed. */
+  /** Returns one member's signed votes at a height. */
   votesOf(voter: NodeId, height: number): readonly { readonly vote: Vote; readonly signature: Uint8Array }[] {
     const sheet = this.#heights.get(height)?.get(voter) ?? {};
     return (['notarize', 'dummy', 'finalize'] as const).flatMap((kind) => {
@@ -79,7 +79,10 @@ export class VoteBook {
     });
   }
 
-  /** True when somebody accepted a block or gave up at this height: its iteration must be brought to an end. */
+  /**
+   * Returns whether any member voted for a block or the dummy block at this height, so that the iteration must be
+   * completed.
+   */
   isStirred(height: number): boolean {
     for (const sheet of this.#heights.get(height)?.values() ?? []) {
       if (sheet.notarize !== undefined || sheet.dummy !== undefined) return true;
@@ -87,7 +90,7 @@ export class VoteBook {
     return false;
   }
 
-  /** Forgets all heights up to and with `height`. */
+  /** Discards all heights up to and including `height`. */
   forgetUpTo(height: number): void {
     for (const known of this.#heights.keys()) if (known <= height) this.#heights.delete(known);
   }

@@ -2,19 +2,19 @@ import type { NodeId } from '@hypersync/interface';
 import { ByteReader, ByteWriter, hashKey, type Signed, type WeightTable } from '@hypersync/consensus-kit';
 
 /**
- * `notarize`: I accept this block. `dummy`: I waited long enough for this height. `finalize`: I saw the block notarized
- * and never gave up on its height, and never will.
+ * `notarize` votes for a block. `dummy` votes to skip the height after a timeout. `finalize` states that the voter saw
+ * the block notarized and will never vote for the dummy block at its height.
  */
 export type VoteKind = 'notarize' | 'dummy' | 'finalize';
 
 export interface Vote {
   readonly kind: VoteKind;
   readonly height: number;
-  /** Of the block; empty for dummy. */
+  /** The block's hash; empty for a dummy vote. */
   readonly hash: Uint8Array;
 }
 
-/** Signatures of more than two thirds of the weight under one vote: convinces anybody who knows the members. */
+/** One vote signed by over 2/3 of the weight: a notarization or a finalization. */
 export interface Certificate extends Vote {
   readonly key: string;
   readonly signatures: readonly { readonly signer: NodeId; readonly signature: Uint8Array }[];
@@ -39,19 +39,19 @@ export function readVote(reader: ByteReader): Vote {
   return { kind: kind ?? 'dummy', height, hash: kind === 'dummy' ? NO_HASH : reader.raw(32) };
 }
 
-/** What a voter signs. Domain and epoch are added by the authenticator. */
+/** Returns the payload that a voter signs. The authenticator adds the domain and the epoch. */
 export function voteStatement(vote: Vote): Uint8Array {
   const writer = new ByteWriter(48).u8(VOTE_TAG);
   writeVote(writer, vote);
   return writer.finish();
 }
 
-/** What a leader signs: that this is its block for this height. */
+/** Returns the payload that a leader signs to propose a block. */
 export function proposalStatement(height: number, hash: Uint8Array): Uint8Array {
   return new ByteWriter(48).u8(PROPOSAL_TAG).varint(height).raw(hash).finish();
 }
 
-/** The inverse of the two functions above; null for any other payload. */
+/** Decodes a vote or proposal statement, or returns null if the payload is neither. */
 export function readStatement(
   payload: Uint8Array,
 ): (Vote & { readonly proposal: false }) | { readonly proposal: true; height: number; hash: Uint8Array } | null {
@@ -82,7 +82,7 @@ export function certificateStatements(certificate: Certificate): Signed[] {
   return certificate.signatures.map(({ signer, signature }) => ({ signer, payload, signature }));
 }
 
-/** Signers by their place in the member list, strictly rising, so that nobody counts twice. */
+/** Writes a certificate. Signers are encoded as strictly ascending member indexes, so none can count twice. */
 export function writeCertificate(writer: ByteWriter, certificate: Certificate, table: WeightTable): void {
   writeVote(writer, certificate);
   writer.list(certificate.signatures, (w, { signer, signature }) => {
@@ -90,7 +90,7 @@ export function writeCertificate(writer: ByteWriter, certificate: Certificate, t
   });
 }
 
-/** Refuses unknown or repeated signers and too little weight; the signatures themselves are not checked here. */
+/** Reads a certificate. Fails on unknown or repeated signers or insufficient weight, but does not verify signatures. */
 export function readCertificate(reader: ByteReader, table: WeightTable): Certificate {
   const vote = readVote(reader);
   let last = -1;

@@ -7,10 +7,10 @@ import type { State } from './state.ts';
 import { VOTE_HORIZON } from './vote-book.ts';
 import { NO_HASH, readStatement, voteStatement, type Certificate, type Vote } from './vote.ts';
 
-/** Votes this far below the finalized tip are still read, for the evidence in them. */
+/** Votes are still checked for equivocation this many heights below the finalized tip. */
 export const EVIDENCE_DEPTH = 16;
 
-/** Signs a vote, once its ballot is on its way to the disk; it leaves and counts when both are done. */
+/** Persists the ballot and requests a signature for a vote. The vote is sent and counted once both are done. */
 export function cast(s: State, vote: Vote, writes: readonly StoreOp[] = []): void {
   if (s.broken || s.ledger.sealed !== null) return;
   const ballot = s.ballots.mark(vote);
@@ -23,7 +23,7 @@ export function signStatement(s: State, payload: Uint8Array, token: number): voi
   s.authenticator.sign(s.fx, payload);
 }
 
-/** Our signature arrived: the vote leaves, gated on its ballot. */
+/** Handles the host's signature for our vote, which is sent once its ballot is durable. */
 export function voteSigned(s: State, statement: Signed): void {
   const vote = readStatement(statement.payload);
   const casting = s.casting.get(hashKey(statement.payload));
@@ -35,7 +35,7 @@ export function voteSigned(s: State, statement: Signed): void {
   countOwnVotes(s);
 }
 
-/** Our own votes count only once they are durable, or a certificate could carry what a crash makes us forget. */
+/** Counts our own votes that are durable. Otherwise a certificate could contain a vote that we forget in a crash. */
 export function countOwnVotes(s: State): void {
   for (const [key, { payload, token, signature }] of s.casting) {
     const vote = readStatement(payload);
@@ -49,7 +49,7 @@ export function isWithinReach(s: State, height: number): boolean {
   return height > s.chain.tip.height - EVIDENCE_DEPTH && height <= s.iteration + VOTE_HORIZON;
 }
 
-/** Counts one verified vote. */
+/** Counts a verified vote. */
 export function recordVote(s: State, voter: NodeId, vote: Vote, signature: Uint8Array): void {
   if (!isWithinReach(s, vote.height)) return;
   const contradiction = s.book.add(voter, vote, signature);
@@ -59,7 +59,7 @@ export function recordVote(s: State, voter: NodeId, vote: Vote, signature: Uint8
   if (certificate !== null) learn(s, certificate);
 }
 
-/** True when a certificate for this vote would tell us nothing new. */
+/** Returns whether a certificate for this vote is already known or obsolete. */
 export function isCertified(s: State, vote: Vote): boolean {
   if (vote.height <= s.chain.tip.height) return true;
   if (vote.kind === 'notarize') return s.chain.notarization(vote.height)?.key === hashKey(vote.hash);
@@ -67,12 +67,12 @@ export function isCertified(s: State, vote: Vote): boolean {
   return s.chain.finalization !== null && s.chain.finalization.height >= vote.height;
 }
 
-/** Takes a certificate whose signatures are known to be good. */
+/** Handles a certificate with verified signatures. */
 export function learn(s: State, certificate: Certificate): void {
   if (isCertified(s, certificate)) return;
   if (certificate.kind === 'finalize') s.chain.finalization = certificate;
   else if (s.chain.addCertificate(certificate)) s.fx.persist([s.setup.journal.certificate(certificate)], false);
-  else s.stopSigning(); // two blocks notarized at one height
+  else s.stopSigning(); // Two blocks are notarized at one height.
   for (const { signer, signature } of certificate.signatures) {
     if (!s.book.has(signer, certificate)) recordVote(s, signer, certificate, signature);
   }
@@ -81,7 +81,7 @@ export function learn(s: State, certificate: Certificate): void {
   if (s.chain.finalization !== null) finalizeChain(s);
 }
 
-/** A block is notarized: we vote to finalize it unless we gave up on its height. */
+/** Votes to finalize a notarized block, unless we voted for the dummy block at its height. */
 function onNotarized(s: State, certificate: Certificate): void {
   const { height, hash, key } = certificate;
   const proposal = s.proposals.get(height);
@@ -93,7 +93,7 @@ function onNotarized(s: State, certificate: Certificate): void {
   if (s.ballots.allows(vote)) cast(s, vote);
 }
 
-/** The height is notarized: on to the next iteration, and everybody shall see why. */
+/** Enters the iteration after a certified height and broadcasts the certificate. */
 function enter(s: State, certificate: Certificate): void {
   s.iteration = certificate.height + 1;
   s.workSince = null;
@@ -102,13 +102,13 @@ function enter(s: State, certificate: Certificate): void {
   s.fx.send('all', encodeMessage({ t: 'certificates', certificates: [certificate] }, s.setup.table));
 }
 
-/** Gives up on the current height. */
+/** Votes for the dummy block at the current height. */
 export function skip(s: State): void {
   const vote: Vote = { kind: 'dummy', height: s.iteration, hash: NO_HASH };
   if (s.ballots.allows(vote)) cast(s, vote);
 }
 
-/** Says again what may have been lost: our votes for this iteration and those above the tip that may finalize something. */
+/** Retransmits our votes for this iteration and our recent finalize votes above the tip. */
 export function resendVotes(s: State): void {
   const { table, self } = s.setup;
   const first = Math.max(s.chain.tip.height + 1, s.iteration - 4);

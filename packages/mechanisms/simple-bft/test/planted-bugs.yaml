@@ -81,7 +81,7 @@
         return this.tip;
       }
 
-      /** May a block be notarized, as far as its place in the chain goes? `unknown` while certificates lack. */
+      /** Checks that a block extends a notarized chain. Returns `unknown` if a notarization is missing. */
       judgePlace(block: Block): 'valid' | 'invalid' | 'unknown' {
         if (block.parentHeight < this.tip.height) return 'invalid';
         for (let h = block.height - 1; h > block.parentHeight; h--) if (!this.dummy(h)) return 'unknown';
@@ -89,7 +89,7 @@
     return height > this.tip.height ? this.tip : null;
       }
 
-      /** May a block be notarized, as far as its place in the chain goes? `unknown` while certificates lack. */
+      /** Checks that a block extends a notarized chain. Returns `unknown` if a notarization is missing. */
       judgePlace(block: Block): 'valid' | 'invalid' | 'unknown' {
         if (block.parentHeight < this.tip.height) return 'invalid';
   story: >-
