@@ -4,10 +4,10 @@ import type { Block, Tip } from './block.ts';
 import { offerSnapshot, serveSnapshot } from './checkpointing.ts';
 import { finalizeChain } from './finalizing.ts';
 import { encodeMessage, MAX_BLOCKS, MAX_CERTIFICATES, type Message } from './messages.ts';
-import { sendStatus } from './pacing.ts';
+import { sendStatus } from './timers.ts';
 import { keepNotarized } from './proposing.ts';
 import type { State } from './state.ts';
-import { learn } from './voting.ts';
+import { onCertificate } from './voting.ts';
 import type { Certificate } from './vote.ts';
 
 type Of<T extends Message['t']> = Extract<Message, { t: T }>;
@@ -26,8 +26,8 @@ export function onStatus(s: State, from: NodeId, status: Of<'status'>): void {
   if (certificates.length > 0) reply(s, from, { t: 'certificates', certificates });
   if (s.chain.log.length === 0) offerSnapshot(s, from, status.finalized);
   const behind = status.iteration > s.iteration || status.finalized > s.chain.tip.height;
-  if (!behind || s.now - (s.answered.get(from) ?? -Infinity) < s.setup.delta) return;
-  s.answered.set(from, s.now);
+  if (!behind || s.now - (s.statusRepliedAt.get(from) ?? -Infinity) < s.setup.delta) return;
+  s.statusRepliedAt.set(from, s.now);
   sendStatus(s, from);
 }
 
@@ -77,14 +77,14 @@ function missingBlock(s: State): Tip | null {
  */
 export function onFetch(s: State, from: NodeId, { finalized, hash }: Of<'fetch'>): void {
   if (s.served.isSpent(from, s.now) || serveSnapshot(s, from, finalized)) return;
-  const stretch = finalizedStretch(s, finalized);
-  if (stretch !== null) return reply(s, from, { t: 'blocks', ...stretch });
+  const segment = finalizedSegment(s, finalized);
+  if (segment !== null) return reply(s, from, { t: 'blocks', ...segment });
   const block = s.chain.block(hashKey(hash));
   if (block !== undefined)
     reply(s, from, { t: 'blocks', blocks: withAncestors(s, block, finalized), certificates: [] });
 }
 
-function finalizedStretch(s: State, finalized: number): { blocks: Block[]; certificates: Certificate[] } | null {
+function finalizedSegment(s: State, finalized: number): { blocks: Block[]; certificates: Certificate[] } | null {
   const { log } = s.chain;
   const start = s.chain.firstAbove(finalized);
   let bytes = 0;
@@ -114,7 +114,7 @@ function withAncestors(s: State, block: Block, finalized: number): Block[] {
 
 /** Stores only blocks that a certificate or a certified block refers to, so that a peer cannot make us store others. */
 export function onBlocks(s: State, { blocks, certificates }: Of<'blocks'>): void {
-  for (const certificate of certificates) learn(s, certificate);
+  for (const certificate of certificates) onCertificate(s, certificate);
   const offered = new Map(blocks.map((block) => [block.key, block]));
   for (let wanted = missingBlock(s); wanted !== null; wanted = missingBlock(s)) {
     const block = offered.get(wanted.key);

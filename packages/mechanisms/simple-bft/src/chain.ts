@@ -117,7 +117,7 @@ export class Chain {
   }
 
   /** Checks that a block extends a notarized chain. Returns `unknown` if a notarization is missing. */
-  judgePlace(block: Block): 'valid' | 'invalid' | 'unknown' {
+  checkParent(block: Block): 'valid' | 'invalid' | 'unknown' {
     if (block.parentHeight < this.tip.height) return 'invalid';
     for (let h = block.height - 1; h > block.parentHeight; h--) if (!this.dummy(h)) return 'unknown';
     const parent = block.parentHeight === this.tip.height ? this.tip : this.notarization(block.parentHeight);

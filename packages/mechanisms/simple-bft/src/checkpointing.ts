@@ -45,7 +45,7 @@ function snapshotAt(s: State, index: number, state: Uint8Array): Snapshot {
 }
 
 /** Decodes the protocol state in a snapshot: the finalized tip and the committed accusations. */
-function accountIn({ place, chain }: Snapshot): { readonly tip: Tip; readonly decided: Uint8Array } {
+function metaOf({ place, chain }: Snapshot): { readonly tip: Tip; readonly decided: Uint8Array } {
   const hash = chain.slice(0, 32);
   return { tip: { height: place, hash, key: hashKey(hash) }, decided: chain.slice(32) };
 }
@@ -64,7 +64,7 @@ export function onCompaction(s: State, from: NodeId, message: CompactionMessage)
   if (message.t === 'claim') {
     const snapshot = s.compaction.claim(from, message);
     if (snapshot !== null) rebase(s, snapshot);
-  } else if (message.t === 'fetch') sendPiece(s, from, s.compaction.answer(message));
+  } else if (message.t === 'fetch') sendSnapshotMessage(s, from, s.compaction.answer(message));
   else {
     const next = s.compaction.chunk(from, message, s.now);
     if (next !== null) s.fx.send(from, encodeMessage({ t: 'compaction', message: next }, s.setup.table));
@@ -74,7 +74,7 @@ export function onCompaction(s: State, from: NodeId, message: CompactionMessage)
 
 /** Truncates the log at a stable snapshot, in memory and on disk. */
 function rebase(s: State, snapshot: Snapshot): void {
-  s.savepoints.rebase({ ledger: snapshot.ledger.clone(), ...accountIn(snapshot) });
+  s.savepoints.rebase({ ledger: snapshot.ledger.clone(), ...metaOf(snapshot) });
   s.chain.trim(snapshot.place);
   const { stable } = s.compaction;
   if (stable !== null) s.fx.persist(s.setup.journal.checkpoint(stable.place, encodeStable(stable)), false);
@@ -83,15 +83,15 @@ function rebase(s: State, snapshot: Snapshot): void {
 /** Starts sending the snapshot to a peer that is behind the start of our log. Returns whether it did. */
 export function serveSnapshot(s: State, peer: NodeId, finalized: number): boolean {
   const piece = s.compaction.serve(finalized);
-  sendPiece(s, peer, piece);
+  sendSnapshotMessage(s, peer, piece);
   return piece !== null;
 }
 
 export function offerSnapshot(s: State, peer: NodeId, finalized: number): void {
-  sendPiece(s, peer, s.compaction.offer(finalized));
+  sendSnapshotMessage(s, peer, s.compaction.offer(finalized));
 }
 
-function sendPiece(s: State, peer: NodeId, message: CompactionMessage | null): void {
+function sendSnapshotMessage(s: State, peer: NodeId, message: CompactionMessage | null): void {
   if (message === null) return;
   s.served.answer(s.fx, peer, s.now, () => encodeMessage({ t: 'compaction', message }, s.setup.table));
 }
@@ -103,13 +103,13 @@ export function installDownload(s: State): void {
   if (download === null) return;
   const { snapshot, stable } = download;
   if (snapshot.index <= s.ledger.index || snapshot.place <= s.chain.tip.height) return;
-  if (!s.guard.restoreDecided(accountIn(snapshot).decided)) return;
+  if (!s.guard.restoreDecided(metaOf(snapshot).decided)) return;
   s.compaction.settle(stable);
   adopt(s, snapshot);
   rebase(s, snapshot);
   s.iteration = Math.max(s.iteration, snapshot.place + 1);
   s.ballots.forgetUpTo(snapshot.place);
-  s.book.forgetUpTo(snapshot.place);
+  s.votes.forgetUpTo(snapshot.place);
   s.pool.prune(s.ledger);
   s.desk.installed(s.fx, s.ledger);
   askOpen(s);
@@ -118,7 +118,7 @@ export function installDownload(s: State): void {
 
 /** Replaces the chain and ledger with the snapshot, and passes its state to the application if that is behind. */
 function adopt(s: State, snapshot: Snapshot): void {
-  s.chain.reset(accountIn(snapshot).tip);
+  s.chain.reset(metaOf(snapshot).tip);
   s.ledger = snapshot.ledger.clone();
   if (snapshot.index <= s.floor) return;
   s.floor = snapshot.index;
@@ -131,11 +131,11 @@ function adopt(s: State, snapshot: Snapshot): void {
  */
 export function restoreStable(s: State, encoded: Uint8Array): void {
   const restored = decodeStable(encoded, s.setup.ledger);
-  const account = restored === null ? null : accountIn(restored.snapshot);
-  if (restored === null || account === null || !s.guard.restoreDecided(account.decided))
+  const meta = restored === null ? null : metaOf(restored.snapshot);
+  if (restored === null || meta === null || !s.guard.restoreDecided(meta.decided))
     throw new RangeError('simple-bft: the stored checkpoint is damaged');
   s.compaction.settle(restored.stable);
-  s.savepoints.rebase({ ledger: restored.snapshot.ledger.clone(), ...account });
+  s.savepoints.rebase({ ledger: restored.snapshot.ledger.clone(), ...meta });
   adopt(s, restored.snapshot);
   askOpen(s);
 }

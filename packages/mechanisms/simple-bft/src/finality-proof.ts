@@ -45,11 +45,12 @@ export function readFinalityProof(
   const bundleIds = reader.list(MAX_BUNDLES, (r) => r.raw(32));
   const headers = reader.list(MAX_HEADERS, (r) => r.bytes(MAX_HEADER));
   const finalization = readCertificate(reader, table);
-  if (!reader.done() || finalization.kind !== 'finalize' || !chainHolds(bundleIds, headers, finalization)) return null;
+  if (!reader.done() || finalization.kind !== 'finalize' || !isValidChain(bundleIds, headers, finalization))
+    return null;
   return { proof: { bundleIds, headers, finalization }, statements: certificateStatements(finalization) };
 }
 
-function chainHolds(ids: readonly Uint8Array[], headers: readonly Uint8Array[], finalization: Certificate): boolean {
+function isValidChain(ids: readonly Uint8Array[], headers: readonly Uint8Array[], finalization: Certificate): boolean {
   const last = headers.at(-1);
   if (last === undefined || hashKey(sha256(last)) !== finalization.key) return false;
   for (const [i, header] of headers.entries()) {

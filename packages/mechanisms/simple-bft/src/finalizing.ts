@@ -23,7 +23,7 @@ export function finalizeChain(s: State): void {
   }
   s.fx.persist(writes, false);
   s.ballots.forgetUpTo(s.chain.tip.height);
-  s.book.forgetUpTo(s.chain.tip.height - EVIDENCE_DEPTH);
+  s.votes.forgetUpTo(s.chain.tip.height - EVIDENCE_DEPTH);
   s.pool.prune(s.ledger);
 }
 

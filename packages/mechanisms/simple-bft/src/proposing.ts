@@ -4,7 +4,7 @@ import type { SignedStatement } from '@hypersync/governance';
 import { makeBlock, MAX_BUNDLES, type Block } from './block.ts';
 import { encodeMessage, MAX_CERTIFICATES } from './messages.ts';
 import type { Proposal, State } from './state.ts';
-import { cast, signStatement } from './voting.ts';
+import { castVote, signStatement } from './voting.ts';
 import { proposalStatement, readStatement, type Vote } from './vote.ts';
 
 /** Proposals are kept within this many heights of the current iteration, one per height. */
@@ -17,7 +17,7 @@ export function mayPropose(s: State): boolean {
 }
 
 /** Returns the limits on a block's payload. */
-export function blockRoom(s: State): { bytes: number; count: number } {
+export function blockLimits(s: State): { bytes: number; count: number } {
   return { bytes: s.setup.config.maxBlockBytes - 128, count: MAX_BUNDLES };
 }
 
@@ -28,7 +28,7 @@ export function blockRoom(s: State): { bytes: number; count: number } {
 export function propose(s: State, evenEmpty: boolean): void {
   const parent = s.chain.parentFor(s.iteration);
   if (parent === null) return;
-  const bundles = s.pool.select(blockRoom(s), s.chain.bundlesBelow(parent), s.iteration);
+  const bundles = s.pool.select(blockLimits(s), s.chain.bundlesBelow(parent), s.iteration);
   if (bundles.length === 0 && !evenEmpty) return;
   const block = makeBlock(s.iteration, parent, bundles);
   const ballot = s.ballots.markProposed(block.height, block.key);
@@ -41,15 +41,15 @@ export function propose(s: State, evenEmpty: boolean): void {
 /** Handles the host's signature for our proposal. */
 export function proposalSigned(s: State, statement: Signed): void {
   const proposal = readStatement(statement.payload);
-  const casting = s.casting.get(hashKey(statement.payload));
-  if (proposal === null || !proposal.proposal || casting === undefined) return;
-  s.casting.delete(hashKey(statement.payload));
+  const pending = s.pendingStatements.get(hashKey(statement.payload));
+  if (proposal === null || !proposal.proposal || pending === undefined) return;
+  s.pendingStatements.delete(hashKey(statement.payload));
   const block = s.chain.block(hashKey(proposal.hash));
   if (block === undefined) return; // Its height was finalized in the meantime.
   const made = { block, signature: statement.signature };
-  sendProposal(s, made, casting.token);
+  sendProposal(s, made, pending.token);
   if (!s.proposals.has(block.height)) s.proposals.set(block.height, made);
-  consider(s);
+  voteOnProposal(s);
 }
 
 export function sendProposal(s: State, { block, signature }: Proposal, token: Token, to: NodeId = 'all'): void {
@@ -70,7 +70,7 @@ export function onProposal(s: State, { block, signature }: Proposal): void {
   }
   if (known === undefined) s.proposals.set(block.height, { block, signature });
   if (s.chain.notarization(block.height)?.key === block.key) keepNotarized(s, block);
-  consider(s);
+  voteOnProposal(s);
 }
 
 function signedProposal({ block, signature }: Proposal): SignedStatement {
@@ -92,13 +92,13 @@ export function isProposalWanted(s: State, block: Block): boolean {
 }
 
 /** Votes for the leader's first proposal in this iteration, if it extends a notarized chain. */
-export function consider(s: State): void {
+export function voteOnProposal(s: State): void {
   const proposal = s.proposals.get(s.iteration);
   if (proposal === undefined) return;
   const { block } = proposal;
   const vote: Vote = { kind: 'notarize', height: block.height, hash: block.hash };
   if (s.broken || s.ledger.sealed !== null || !s.ballots.allows(vote)) return;
-  if (s.chain.judgePlace(block) !== 'valid') return;
+  if (s.chain.checkParent(block) !== 'valid') return;
   s.chain.addBlock(block);
-  cast(s, vote, [s.setup.journal.block(block)]);
+  castVote(s, vote, [s.setup.journal.block(block)]);
 }

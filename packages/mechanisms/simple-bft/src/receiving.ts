@@ -6,14 +6,14 @@ import { onCompaction } from './checkpointing.ts';
 import { decodeMessage, type Message } from './messages.ts';
 import { isProposalWanted, onProposal } from './proposing.ts';
 import type { State } from './state.ts';
-import { isCertified, isWithinReach, learn, recordVote } from './voting.ts';
+import { isCertified, isWithinReach, onCertificate, recordVote } from './voting.ts';
 import { certificateStatements, proposalStatement, voteStatement, type Certificate } from './vote.ts';
 
 /** Decodes and filters a peer's message, and handles it once all its signatures are verified. */
 export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   const message = decodeMessage(bytes, s.setup.shape);
   if (message === null) return refuse(s, from, 'malformed');
-  const useful = sift(s, from, message);
+  const useful = filterMessage(s, from, message);
   if (useful === null) return;
   const tag = s.inbox.enter(from, useful, bytes.length);
   if (tag === null) return refuse(s, from, 'flood');
@@ -22,7 +22,7 @@ export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
     s.inbox.leave(tag); // Verification was refused because this peer's queue is full.
     return refuse(s, from, 'flood');
   }
-  settle(s, verdict);
+  onVerdict(s, verdict);
 }
 
 function refuse(s: State, from: NodeId, why: Suspicion): void {
@@ -31,7 +31,7 @@ function refuse(s: State, from: NodeId, why: Suspicion): void {
 }
 
 /** Removes the parts of a message that are already known or out of range. Returns null if nothing is left. */
-function sift(s: State, from: NodeId, message: Message): Message | null {
+function filterMessage(s: State, from: NodeId, message: Message): Message | null {
   switch (message.t) {
     case 'bundles': {
       const bundles = message.bundles.filter((bundle) => isBundleWanted(s, bundle));
@@ -42,7 +42,7 @@ function sift(s: State, from: NodeId, message: Message): Message | null {
       return { ...message, certificates: unknown(s, message.certificates) };
     }
     case 'vote':
-      return isWithinReach(s, message.vote.height) && !s.book.has(from, message.vote) ? message : null;
+      return isWithinReach(s, message.vote.height) && !s.votes.has(from, message.vote) ? message : null;
     case 'certificates': {
       const certificates = unknown(s, message.certificates);
       return certificates.length === 0 ? null : { ...message, certificates };
@@ -89,28 +89,28 @@ function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
 }
 
 /** Handles the result of verifying a message's signatures. */
-export function settle(s: State, verdict: Verdict | null): void {
+export function onVerdict(s: State, verdict: Verdict | null): void {
   if (verdict === null || verdict.kind !== 'group') return;
   const waiting = s.inbox.leave(verdict.tag);
   if (waiting === null) return;
   const { from, message } = waiting;
   if (message.t === 'inquiry') s.guard.answer(s.now, message.id, verdict.valid);
-  else if (verdict.valid) act(s, from, message);
+  else if (verdict.valid) dispatch(s, from, message);
   else refuse(s, from, 'bad-signature');
 }
 
-function act(s: State, from: NodeId, message: Message): void {
+function dispatch(s: State, from: NodeId, message: Message): void {
   switch (message.t) {
     case 'bundles':
       for (const bundle of message.bundles) s.pool.add(bundle, s.ledger);
       return;
     case 'proposal':
-      for (const certificate of message.certificates) learn(s, certificate);
+      for (const certificate of message.certificates) onCertificate(s, certificate);
       return onProposal(s, message);
     case 'vote':
       return recordVote(s, from, message.vote, message.signature);
     case 'certificates':
-      for (const certificate of message.certificates) learn(s, certificate);
+      for (const certificate of message.certificates) onCertificate(s, certificate);
       return;
     case 'blocks':
       return onBlocks(s, message);

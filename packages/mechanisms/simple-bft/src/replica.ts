@@ -14,9 +14,9 @@ import { fetchMissing } from './catch-up.ts';
 import { compact, installDownload, snapshotSigned } from './checkpointing.ts';
 import { DESCRIPTOR } from './descriptor.ts';
 import { encodeMessage } from './messages.ts';
-import { nextPace, pace, patience, sendStatus } from './pacing.ts';
+import { nextTimerDeadline, runTimers, iterationTimeout, sendStatus } from './timers.ts';
 import { proposalSigned } from './proposing.ts';
-import { receive, settle } from './receiving.ts';
+import { receive, onVerdict } from './receiving.ts';
 import { restore } from './restoring.ts';
 import { makeSetup, State } from './state.ts';
 import { countOwnVotes, voteSigned } from './voting.ts';
@@ -44,7 +44,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     for (const input of s.guard.inTurn(s.now, inputs, () => s.malformed++)) this.#take(input);
     report(s, !s.broken);
     s.desk.expire(s.fx, s.now);
-    pace(s);
+    runTimers(s);
     fetchMissing(s);
     if (s.now >= s.heartbeatAt) sendStatus(s);
     tellSealed(s);
@@ -65,7 +65,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
         s.fx.noteDurable(input.token);
         return countOwnVotes(s);
       case 'verified':
-        return settle(s, s.authenticator.verified(input.token, input.valid));
+        return onVerdict(s, s.authenticator.verified(input.token, input.valid));
       case 'signed':
         return this.#signed(input.token, input.signature);
       case 'compact':
@@ -84,14 +84,14 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     const statement = s.authenticator.signed(s.fx, token, signature);
     if (statement === null) return;
     const bundle = s.desk.signed(statement);
-    if (bundle !== null) return this.#spread(bundle);
+    if (bundle !== null) return this.#broadcastBundle(bundle);
     if (snapshotSigned(s, statement)) return;
     voteSigned(s, statement);
     proposalSigned(s, statement);
   }
 
   /** Broadcasts a bundle of local clients' operations, because any member may be the next leader. */
-  #spread(bundle: Bundle): void {
+  #broadcastBundle(bundle: Bundle): void {
     const s = this.#s;
     if (!s.pool.add(bundle, s.ledger)) return;
     s.fx.send('all', encodeMessage({ t: 'bundles', bundles: [bundle] }, s.setup.table), {
@@ -103,7 +103,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
   nextDeadline(): Micros | null {
     const s = this.#s;
     if (!s.started) return s.now;
-    const times = [nextPace(s), s.desk.nextDeadline(), s.fetch?.until ?? null, s.heartbeatAt];
+    const times = [nextTimerDeadline(s), s.desk.nextDeadline(), s.fetch?.until ?? null, s.heartbeatAt];
     if (s.compaction.isComplete) times.push(s.now);
     return Math.min(...times.filter((time) => time !== null));
   }
@@ -135,7 +135,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
         convicted: s.guard.convictions.map(({ member }) => member).join(','),
         dummies: chain.dummies,
         openBlocks: chain.openBlocks,
-        patience: patience(s),
+        patience: iterationTimeout(s),
       },
     };
   }
@@ -145,7 +145,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     const s = this.#s;
     const heights = [s.iteration - 1, s.iteration];
     return heights.flatMap((height) =>
-      s.book.votesOf(s.setup.self, height).map(({ vote }) => ({ height, vote: vote.kind })),
+      s.votes.votesOf(s.setup.self, height).map(({ vote }) => ({ height, vote: vote.kind })),
     );
   }
 

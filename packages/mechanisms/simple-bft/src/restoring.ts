@@ -3,7 +3,7 @@ import type { Block } from './block.ts';
 import { encodeFinalityProof } from './finality-proof.ts';
 import { deliver } from './finalizing.ts';
 import type { Restored } from './journal.ts';
-import { sendStatus } from './pacing.ts';
+import { sendStatus } from './timers.ts';
 import type { State } from './state.ts';
 import { signStatement } from './voting.ts';
 import { NO_HASH, proposalStatement, voteStatement, type Vote } from './vote.ts';
@@ -30,7 +30,7 @@ export function restore(s: State): void {
   s.pool.prune(s.ledger);
   s.bootToken = s.fx.persist([journal.incarnation(incarnation)]);
   s.broken ||= stored.broken;
-  if (!s.broken) recast(s);
+  if (!s.broken) resendStatements(s);
   sendStatus(s);
 }
 
@@ -58,7 +58,7 @@ function corrupt(): RangeError {
 }
 
 /** Signs and sends the stored statements again. They are identical to the originals, so this cannot equivocate. */
-function recast(s: State): void {
+function resendStatements(s: State): void {
   for (const height of s.ballots.heights) {
     const ballot = s.ballots.at(height);
     const block = s.chain.block(ballot.proposed);

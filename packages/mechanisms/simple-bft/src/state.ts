@@ -23,7 +23,7 @@ import { mergeConfig, type Config } from './config.ts';
 import { makeGuard, MAX_PAYLOAD } from './evidence.ts';
 import { Journal } from './journal.ts';
 import type { Message, Shape } from './messages.ts';
-import { VoteBook } from './vote-book.ts';
+import { VoteSet } from './vote-set.ts';
 
 export interface Proposal {
   readonly block: Block;
@@ -31,7 +31,7 @@ export interface Proposal {
 }
 
 /** One of our own statements. It counts once it is signed and durable. */
-export interface Casting {
+export interface PendingStatement {
   readonly payload: Uint8Array;
   /** The write that must be durable first; 0 if it was persisted before this start. */
   readonly token: Token;
@@ -77,21 +77,21 @@ export class State {
   ledger: Ledger;
   chain: Chain;
   ballots = new Ballots();
-  book: VoteBook;
+  votes: VoteSet;
   started = false;
   /** The current iteration: one above the highest height for which this node has seen a certificate. */
   iteration = 1;
   /** When this iteration first had work to do; null while idle. */
   workSince: Micros | null = null;
-  nudged = false;
+  forwarded = false;
   /** The leader's first proposal at each height. */
   proposals = new Map<number, Proposal>();
-  casting = new Map<string, Casting>();
+  pendingStatements = new Map<string, PendingStatement>();
   resendAt: Micros | null = null;
   heartbeatAt: Micros;
   served: ServingBudget;
   /** When we last replied to each peer's status with our own. */
-  answered = new Map<NodeId, Micros>();
+  statusRepliedAt = new Map<NodeId, Micros>();
   fetch: { readonly key: string; readonly attempt: number; readonly until: Micros } | null = null;
   /** Decisions up to this index are already in the application's state and are not delivered again. */
   floor: number;
@@ -117,7 +117,7 @@ export class State {
     const genesis = genesisTip(epoch, table.members);
     this.chain = new Chain(genesis);
     this.ledger = new Ledger(setup.ledger);
-    this.book = new VoteBook(table);
+    this.votes = new VoteSet(table);
     this.heartbeatAt = now;
     this.floor = setup.applied;
     this.served = new ServingBudget(setup.delta, MAX_PEER_BYTES);
@@ -171,17 +171,17 @@ export class State {
     copy.ledger = this.ledger.clone();
     copy.chain = this.chain.clone();
     copy.ballots = this.ballots.clone();
-    copy.book = this.book.clone();
+    copy.votes = this.votes.clone();
     copy.started = this.started;
     copy.iteration = this.iteration;
     copy.workSince = this.workSince;
-    copy.nudged = this.nudged;
+    copy.forwarded = this.forwarded;
     copy.proposals = new Map(this.proposals);
-    copy.casting = new Map([...this.casting].map(([key, casting]) => [key, { ...casting }]));
+    copy.pendingStatements = new Map([...this.pendingStatements].map(([key, pending]) => [key, { ...pending }]));
     copy.resendAt = this.resendAt;
     copy.heartbeatAt = this.heartbeatAt;
     copy.served = this.served.clone();
-    copy.answered = new Map(this.answered);
+    copy.statusRepliedAt = new Map(this.statusRepliedAt);
     copy.fetch = this.fetch;
     copy.floor = this.floor;
     copy.delivered = this.delivered;
@@ -207,7 +207,7 @@ export class State {
       this.ledger,
       this.chain,
       this.ballots,
-      this.book,
+      this.votes,
       this.compaction,
       this.savepoints.base.ledger,
       this.served,
@@ -215,11 +215,11 @@ export class State {
     ]) {
       part.writeTo(writer);
     }
-    writer.data([this.now, this.started, this.iteration, this.workSince, this.nudged, this.resendAt]);
-    writer.data([this.heartbeatAt, this.answered, this.sealedTold, this.broken, this.malformed, this.fetch]);
+    writer.data([this.now, this.started, this.iteration, this.workSince, this.forwarded, this.resendAt]);
+    writer.data([this.heartbeatAt, this.statusRepliedAt, this.sealedTold, this.broken, this.malformed, this.fetch]);
     writer.data([this.floor, this.delivered, this.accused]);
     writer.map(this.proposals, (w, { block }) => void w.raw(block.hash));
-    writer.map(this.casting, (w, { token, signature }) => void w.data([token, signature]));
+    writer.map(this.pendingStatements, (w, { token, signature }) => void w.data([token, signature]));
     return writer.digest();
   }
 }

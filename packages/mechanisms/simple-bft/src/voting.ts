@@ -4,14 +4,14 @@ import { finalizeChain } from './finalizing.ts';
 import { encodeMessage } from './messages.ts';
 import { PROPOSAL_HORIZON } from './proposing.ts';
 import type { State } from './state.ts';
-import { VOTE_HORIZON } from './vote-book.ts';
+import { VOTE_HORIZON } from './vote-set.ts';
 import { NO_HASH, readStatement, voteStatement, type Certificate, type Vote } from './vote.ts';
 
 /** Votes are still checked for equivocation this many heights below the finalized tip. */
 export const EVIDENCE_DEPTH = 16;
 
 /** Persists the ballot and requests a signature for a vote. The vote is sent and counted once both are done. */
-export function cast(s: State, vote: Vote, writes: readonly StoreOp[] = []): void {
+export function castVote(s: State, vote: Vote, writes: readonly StoreOp[] = []): void {
   if (s.broken || s.ledger.sealed !== null) return;
   const ballot = s.ballots.mark(vote);
   const token = s.fx.persist([s.setup.journal.ballot(vote.height, ballot), ...writes]);
@@ -19,28 +19,28 @@ export function cast(s: State, vote: Vote, writes: readonly StoreOp[] = []): voi
 }
 
 export function signStatement(s: State, payload: Uint8Array, token: number): void {
-  s.casting.set(hashKey(payload), { payload, token, signature: null });
+  s.pendingStatements.set(hashKey(payload), { payload, token, signature: null });
   s.authenticator.sign(s.fx, payload);
 }
 
 /** Handles the host's signature for our vote, which is sent once its ballot is durable. */
 export function voteSigned(s: State, statement: Signed): void {
   const vote = readStatement(statement.payload);
-  const casting = s.casting.get(hashKey(statement.payload));
-  if (vote === null || vote.proposal || casting === undefined) return;
-  casting.signature = statement.signature;
+  const pending = s.pendingStatements.get(hashKey(statement.payload));
+  if (vote === null || vote.proposal || pending === undefined) return;
+  pending.signature = statement.signature;
   const { table } = s.setup.shape;
   const bytes = encodeMessage({ t: 'vote', vote, signature: statement.signature }, table);
-  s.fx.send('all', bytes, { after: casting.token });
+  s.fx.send('all', bytes, { after: pending.token });
   countOwnVotes(s);
 }
 
 /** Counts our own votes that are durable. Otherwise a certificate could contain a vote that we forget in a crash. */
 export function countOwnVotes(s: State): void {
-  for (const [key, { payload, token, signature }] of s.casting) {
+  for (const [key, { payload, token, signature }] of s.pendingStatements) {
     const vote = readStatement(payload);
     if (signature === null || token > s.fx.durable || vote === null || vote.proposal) continue;
-    s.casting.delete(key);
+    s.pendingStatements.delete(key);
     recordVote(s, s.setup.self, vote, signature);
   }
 }
@@ -52,11 +52,11 @@ export function isWithinReach(s: State, height: number): boolean {
 /** Counts a verified vote. */
 export function recordVote(s: State, voter: NodeId, vote: Vote, signature: Uint8Array): void {
   if (!isWithinReach(s, vote.height)) return;
-  const contradiction = s.book.add(voter, vote, signature);
+  const contradiction = s.votes.add(voter, vote, signature);
   if (contradiction !== null) s.guard.contradiction(s.now, voter, ...contradiction);
   if (isCertified(s, vote)) return;
-  const certificate = s.book.certificate(vote);
-  if (certificate !== null) learn(s, certificate);
+  const certificate = s.votes.certificate(vote);
+  if (certificate !== null) onCertificate(s, certificate);
 }
 
 /** Returns whether a certificate for this vote is already known or obsolete. */
@@ -68,16 +68,16 @@ export function isCertified(s: State, vote: Vote): boolean {
 }
 
 /** Handles a certificate with verified signatures. */
-export function learn(s: State, certificate: Certificate): void {
+export function onCertificate(s: State, certificate: Certificate): void {
   if (isCertified(s, certificate)) return;
   if (certificate.kind === 'finalize') s.chain.finalization = certificate;
   else if (s.chain.addCertificate(certificate)) s.fx.persist([s.setup.journal.certificate(certificate)], false);
   else s.stopSigning(); // Two blocks are notarized at one height.
   for (const { signer, signature } of certificate.signatures) {
-    if (!s.book.has(signer, certificate)) recordVote(s, signer, certificate, signature);
+    if (!s.votes.has(signer, certificate)) recordVote(s, signer, certificate, signature);
   }
   if (certificate.kind === 'notarize') onNotarized(s, certificate);
-  if (certificate.height >= s.iteration) enter(s, certificate);
+  if (certificate.height >= s.iteration) enterNextIteration(s, certificate);
   if (s.chain.finalization !== null) finalizeChain(s);
 }
 
@@ -90,14 +90,14 @@ function onNotarized(s: State, certificate: Certificate): void {
     s.fx.persist([s.setup.journal.block(proposal.block)], false);
   }
   const vote: Vote = { kind: 'finalize', height, hash };
-  if (s.ballots.allows(vote)) cast(s, vote);
+  if (s.ballots.allows(vote)) castVote(s, vote);
 }
 
 /** Enters the iteration after a certified height and broadcasts the certificate. */
-function enter(s: State, certificate: Certificate): void {
+function enterNextIteration(s: State, certificate: Certificate): void {
   s.iteration = certificate.height + 1;
   s.workSince = null;
-  s.nudged = false;
+  s.forwarded = false;
   for (const height of s.proposals.keys()) if (height < s.iteration - PROPOSAL_HORIZON) s.proposals.delete(height);
   s.fx.send('all', encodeMessage({ t: 'certificates', certificates: [certificate] }, s.setup.table));
 }
@@ -105,7 +105,7 @@ function enter(s: State, certificate: Certificate): void {
 /** Votes for the dummy block at the current height. */
 export function skip(s: State): void {
   const vote: Vote = { kind: 'dummy', height: s.iteration, hash: NO_HASH };
-  if (s.ballots.allows(vote)) cast(s, vote);
+  if (s.ballots.allows(vote)) castVote(s, vote);
 }
 
 /** Retransmits our votes for this iteration and our recent finalize votes above the tip. */
@@ -113,7 +113,7 @@ export function resendVotes(s: State): void {
   const { table, self } = s.setup;
   const first = Math.max(s.chain.tip.height + 1, s.iteration - 4);
   for (let height = first; height <= s.iteration; height++) {
-    for (const { vote, signature } of s.book.votesOf(self, height)) {
+    for (const { vote, signature } of s.votes.votesOf(self, height)) {
       if (height === s.iteration || vote.kind === 'finalize') {
         s.fx.send('all', encodeMessage({ t: 'vote', vote, signature }, table));
       }

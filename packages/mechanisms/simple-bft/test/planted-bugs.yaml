@@ -1,7 +1,7 @@
 # Deliberate bugs for test/planted-bugs: each from a real one or from a paper's warning. See that folder's README.
 - id: vote-leaves-before-its-ballot
   file: src/voting.ts
-  anchor: "s.fx.send('all', bytes, { after: casting.token });"
+  anchor: "s.fx.send('all', bytes, { after: pending.token });"
   replacement: "s.fx.send('all', bytes);"
   story: "A vote is sent before its ballot is on disk: after a crash the node has never said it, and says the contrary."
   run: { faults: { crash: 40 }, diskLatency: [1000, 20000] }
@@ -50,7 +50,7 @@
   story: "A leader that restarts in its iteration makes a new proposal instead of repeating its own: it is found to equivocate."
   run: { faults: { crash: 40 } }
 - id: votes-said-once
-  file: src/pacing.ts
+  file: src/timers.ts
   anchor: "  resendVotes(s);\n"
   replacement: ""
   story: "Votes are sent once, and a lossy network is trusted to deliver them: the cluster stands still for ever."
@@ -82,7 +82,7 @@
       }
 
       /** Checks that a block extends a notarized chain. Returns `unknown` if a notarization is missing. */
-      judgePlace(block: Block): 'valid' | 'invalid' | 'unknown' {
+      checkParent(block: Block): 'valid' | 'invalid' | 'unknown' {
         if (block.parentHeight < this.tip.height) return 'invalid';
         for (let h = block.height - 1; h > block.parentHeight; h--) if (!this.dummy(h)) return 'unknown';
   replacement: |-
@@ -90,20 +90,20 @@
       }
 
       /** Checks that a block extends a notarized chain. Returns `unknown` if a notarization is missing. */
-      judgePlace(block: Block): 'valid' | 'invalid' | 'unknown' {
+      checkParent(block: Block): 'valid' | 'invalid' | 'unknown' {
         if (block.parentHeight < this.tip.height) return 'invalid';
   story: >-
     A block may skip heights that nobody proves to have been given up on: leaders build on what they know to be final, around
     blocks that are notarized and will be final, too.
 - id: certificate-counts-duplicates
-  file: src/vote-book.ts
+  file: src/vote-set.ts
   anchor: "return this.#table.hasByzantineQuorum(signatures.keys()) ? makeCertificate(vote, signatures) : null;"
   replacement: >-
     return this.#table.isByzantineQuorum(this.#table.tally(signatures.keys()) + 1) ? makeCertificate(vote, signatures) : null;
   story: "One vote is counted twice, when it was cast and again when it came back: half of the members make a certificate."
   run: { nodes: 4, attackers: [equivocating], faults: { partition-symmetric: 12 }, duration: 1000000 }
 - id: certificate-of-any-votes
-  file: src/vote-book.ts
+  file: src/vote-set.ts
   anchor: "if (cast?.key === key) signatures.set(voter, cast.signature);"
   replacement: "if (cast !== undefined) signatures.set(voter, cast.signature);"
   story: "Votes for the one block help to certify the other: who equivocates gets both of its blocks certified."

@@ -3,7 +3,7 @@ import { ByteReader, ByteWriter, WeightTable } from '@hypersync/consensus-kit';
 import { Ballots, decodeBallot, encodeBallot } from '../src/ballots.ts';
 import { checkConfig, mergeConfig } from '../src/config.ts';
 import { offenceOf } from '../src/evidence.ts';
-import { VoteBook } from '../src/vote-book.ts';
+import { VoteSet } from '../src/vote-set.ts';
 import {
   makeCertificate,
   NO_HASH,
@@ -86,7 +86,7 @@ describe('certificates', () => {
     const reader = wire(table, ids);
     readCertificate(reader, table);
     expect(reader.done()).toBe(enough);
-    const book = new VoteBook(table);
+    const book = new VoteSet(table);
     for (const id of ids) book.add(id, vote('notarize'), signature);
     expect(book.certificate(vote('notarize')) !== null).toBe(enough);
   });
@@ -107,7 +107,7 @@ describe('certificates', () => {
   });
 
   it('a voter counts once in the book, for the first block it voted for', () => {
-    const book = new VoteBook(members({ a: 1, b: 1, c: 1, d: 1 }));
+    const book = new VoteSet(members({ a: 1, b: 1, c: 1, d: 1 }));
     for (let i = 0; i < 3; i++) book.add('a', vote('notarize'), signature);
     book.add('b', vote('notarize'), signature);
     book.add('c', vote('notarize', 5, 2), signature);
@@ -147,7 +147,7 @@ describe('evidence', () => {
   });
 
   it('is found by the book, whichever vote came first', () => {
-    const book = new VoteBook(members({ a: 1, b: 1 }));
+    const book = new VoteSet(members({ a: 1, b: 1 }));
     const [first, second] = [new Uint8Array([1]), new Uint8Array([2])];
     expect(book.add('a', vote('dummy'), first)).toBeNull();
     expect(book.add('a', vote('finalize'), second)).toEqual([

@@ -4,14 +4,14 @@ import type { SignedStatement } from '@hypersync/governance';
 import { offenceOf } from './evidence.ts';
 import { makeCertificate, NO_HASH, voteStatement, type Certificate, type Vote, type VoteKind } from './vote.ts';
 
-interface Cast {
+interface SignedVote {
   readonly hash: Uint8Array;
   readonly key: string;
   readonly signature: Uint8Array;
 }
 
 /** One member's votes at one height. Only the first of each kind counts, and a conflicting one is evidence. */
-type Sheet = Partial<Record<VoteKind, Cast>>;
+type MemberVotes = Partial<Record<VoteKind, SignedVote>>;
 
 /** Two votes of one member that prove equivocation. */
 export type Contradiction = readonly [SignedStatement, SignedStatement];
@@ -27,9 +27,9 @@ const CONTRADICTING = {
 export const VOTE_HORIZON = 64;
 
 /** Verified votes by height and voter. At most three are stored per member and height. */
-export class VoteBook {
+export class VoteSet {
   readonly #table: WeightTable;
-  readonly #heights = new Map<number, Map<NodeId, Sheet>>();
+  readonly #heights = new Map<number, Map<NodeId, MemberVotes>>();
 
   constructor(table: WeightTable) {
     this.#table = table;
@@ -37,15 +37,15 @@ export class VoteBook {
 
   /** Records a verified vote. If it conflicts with an earlier one, returns both. */
   add(voter: NodeId, vote: Vote, signature: Uint8Array): Contradiction | null {
-    let sheets = this.#heights.get(vote.height);
-    if (sheets === undefined) this.#heights.set(vote.height, (sheets = new Map()));
-    let sheet = sheets.get(voter);
-    if (sheet === undefined) sheets.set(voter, (sheet = {}));
+    let members = this.#heights.get(vote.height);
+    if (members === undefined) this.#heights.set(vote.height, (members = new Map()));
+    let votes = members.get(voter);
+    if (votes === undefined) members.set(voter, (votes = {}));
     const key = hashKey(vote.hash);
-    const known = sheet[vote.kind];
+    const known = votes[vote.kind];
     if (known?.key === key) return null;
-    const contradiction = contradictionIn(sheet, vote, signature);
-    if (known === undefined) sheet[vote.kind] = { hash: vote.hash, key, signature };
+    const contradiction = contradictionIn(votes, vote, signature);
+    if (known === undefined) votes[vote.kind] = { hash: vote.hash, key, signature };
     return contradiction;
   }
 
@@ -62,8 +62,8 @@ export class VoteBook {
   certificate(vote: Vote): Certificate | null {
     const key = hashKey(vote.hash);
     const signatures = new Map<NodeId, Uint8Array>();
-    for (const [voter, sheet] of this.#heights.get(vote.height) ?? []) {
-      const cast = sheet[vote.kind];
+    for (const [voter, votes] of this.#heights.get(vote.height) ?? []) {
+      const cast = votes[vote.kind];
       if (cast?.key === key) signatures.set(voter, cast.signature);
     }
     return this.#table.hasByzantineQuorum(signatures.keys()) ? makeCertificate(vote, signatures) : null;
@@ -71,9 +71,9 @@ export class VoteBook {
 
   /** Returns one member's signed votes at a height. */
   votesOf(voter: NodeId, height: number): readonly { readonly vote: Vote; readonly signature: Uint8Array }[] {
-    const sheet = this.#heights.get(height)?.get(voter) ?? {};
+    const votes = this.#heights.get(height)?.get(voter) ?? {};
     return (['notarize', 'dummy', 'finalize'] as const).flatMap((kind) => {
-      const cast = sheet[kind];
+      const cast = votes[kind];
       const hash = cast?.hash ?? NO_HASH;
       return cast === undefined ? [] : [{ vote: { kind, height, hash }, signature: cast.signature }];
     });
@@ -83,9 +83,9 @@ export class VoteBook {
    * Returns whether any member voted for a block or the dummy block at this height, so that the iteration must be
    * completed.
    */
-  isStirred(height: number): boolean {
-    for (const sheet of this.#heights.get(height)?.values() ?? []) {
-      if (sheet.notarize !== undefined || sheet.dummy !== undefined) return true;
+  hasVotes(height: number): boolean {
+    for (const votes of this.#heights.get(height)?.values() ?? []) {
+      if (votes.notarize !== undefined || votes.dummy !== undefined) return true;
     }
     return false;
   }
@@ -95,28 +95,28 @@ export class VoteBook {
     for (const known of this.#heights.keys()) if (known <= height) this.#heights.delete(known);
   }
 
-  clone(): VoteBook {
-    const copy = new VoteBook(this.#table);
-    for (const [height, sheets] of this.#heights) {
-      copy.#heights.set(height, new Map([...sheets].map(([voter, sheet]) => [voter, { ...sheet }])));
+  clone(): VoteSet {
+    const copy = new VoteSet(this.#table);
+    for (const [height, members] of this.#heights) {
+      copy.#heights.set(height, new Map([...members].map(([voter, votes]) => [voter, { ...votes }])));
     }
     return copy;
   }
 
   writeTo(state: StateWriter): void {
-    state.map(this.#heights, (writer, sheets) => {
+    state.map(this.#heights, (writer, members) => {
       writer.map(
-        sheets,
-        (w, sheet) => void w.data(sheet as Record<string, { hash: Uint8Array; signature: Uint8Array }>),
+        members,
+        (w, votes) => void w.data(votes as Record<string, { hash: Uint8Array; signature: Uint8Array }>),
       );
     });
   }
 }
 
-function contradictionIn(sheet: Sheet, vote: Vote, signature: Uint8Array): Contradiction | null {
+function contradictionIn(votes: MemberVotes, vote: Vote, signature: Uint8Array): Contradiction | null {
   const second = { payload: voteStatement(vote), signature };
   for (const kind of CONTRADICTING[vote.kind]) {
-    const cast = sheet[kind];
+    const cast = votes[kind];
     if (cast === undefined) continue;
     const payload = voteStatement({ kind, height: vote.height, hash: cast.hash });
     if (offenceOf(payload, second.payload) !== null) return [{ payload, signature: cast.signature }, second];

@@ -1,6 +1,6 @@
 import type { Micros, NodeId } from '@hypersync/interface';
 import { encodeMessage } from './messages.ts';
-import { blockRoom, mayPropose, propose, sendProposal } from './proposing.ts';
+import { blockLimits, mayPropose, propose, sendProposal } from './proposing.ts';
 import type { State } from './state.ts';
 import { resendVotes, skip } from './voting.ts';
 
@@ -14,25 +14,25 @@ import { resendVotes, skip } from './voting.ts';
  *    finalizes its parent.
  * 3. After another 3 Delta (the paper's timer T_h), the replica votes for the dummy block.
  */
-export function pace(s: State): void {
+export function runTimers(s: State): void {
   noteWork(s);
   if (s.workSince === null) return;
-  if (mayPropose(s)) propose(s, s.now >= pauseEnd(s));
-  if (!s.nudged && s.now >= pauseEnd(s)) nudge(s);
-  if (s.now >= giveUpAt(s)) skip(s);
+  if (mayPropose(s)) propose(s, s.now >= graceEnd(s));
+  if (!s.forwarded && s.now >= graceEnd(s)) forwardToLeader(s);
+  if (s.now >= timeoutAt(s)) skip(s);
   if (s.resendAt === null) s.resendAt = s.now + 2 * s.setup.delta;
   else if (s.now >= s.resendAt) resend(s);
 }
 
 function noteWork(s: State): void {
-  const busy = s.ledger.sealed === null && !s.broken && (s.pool.size > 0 || s.book.isStirred(s.iteration));
+  const busy = s.ledger.sealed === null && !s.broken && (s.pool.size > 0 || s.votes.hasVotes(s.iteration));
   if (!busy) {
     s.workSince = null;
     s.resendAt = null;
   } else s.workSince ??= s.now;
 }
 
-function pauseEnd(s: State): Micros {
+function graceEnd(s: State): Micros {
   return s.workSince! + s.setup.delta;
 }
 
@@ -40,22 +40,22 @@ function pauseEnd(s: State): Micros {
  * Returns the iteration timeout. The paper uses 3 Delta. In case Delta is too small, it doubles for every two leader
  * rotations without a finalized block.
  */
-export function patience(s: State): Micros {
+export function iterationTimeout(s: State): Micros {
   const open = s.iteration - 1 - s.chain.tip.height;
   const doublings = Math.min(5, Math.floor(open / (2 * s.setup.table.size)));
   return 3 * s.setup.delta * 2 ** doublings;
 }
 
-function giveUpAt(s: State): Micros {
-  return pauseEnd(s) + patience(s);
+function timeoutAt(s: State): Micros {
+  return graceEnd(s) + iterationTimeout(s);
 }
 
-function nudge(s: State): void {
-  s.nudged = true;
+function forwardToLeader(s: State): void {
+  s.forwarded = true;
   const leader = s.leaderOf(s.iteration);
   const parent = s.chain.parentFor(s.iteration);
   if (leader === s.setup.self || s.proposals.has(s.iteration) || parent === null) return;
-  const bundles = s.pool.select(blockRoom(s), s.chain.bundlesBelow(parent), s.iteration);
+  const bundles = s.pool.select(blockLimits(s), s.chain.bundlesBelow(parent), s.iteration);
   if (bundles.length > 0) s.fx.send(leader, encodeMessage({ t: 'bundles', bundles }, s.setup.table), { lane: 'bulk' });
 }
 
@@ -64,8 +64,8 @@ function resend(s: State): void {
   resendVotes(s);
   const own = s.proposals.get(s.iteration);
   if (own !== undefined && s.ballots.at(s.iteration).proposed === own.block.key) {
-    const waiting = [...s.casting.values()].reduce((latest, { token }) => Math.max(latest, token), 0);
-    for (const id of s.setup.table.ids) if (!s.book.hasNotarized(id, s.iteration)) sendProposal(s, own, waiting, id);
+    const waiting = [...s.pendingStatements.values()].reduce((latest, { token }) => Math.max(latest, token), 0);
+    for (const id of s.setup.table.ids) if (!s.votes.hasNotarized(id, s.iteration)) sendProposal(s, own, waiting, id);
   }
   sendStatus(s);
 }
@@ -78,11 +78,11 @@ export function sendStatus(s: State, to: NodeId = 'all'): void {
 }
 
 /** Returns the earliest time at which `runTimers` has work to do, or null if the replica is idle. */
-export function nextPace(s: State): Micros | null {
+export function nextTimerDeadline(s: State): Micros | null {
   if (s.workSince === null) return null;
   const times = [s.resendAt ?? s.now];
-  if (!s.nudged || (mayPropose(s) && s.now < pauseEnd(s))) times.push(pauseEnd(s));
+  if (!s.forwarded || (mayPropose(s) && s.now < graceEnd(s))) times.push(graceEnd(s));
   const { dummy, finalized } = s.ballots.at(s.iteration);
-  if (!dummy && finalized === '') times.push(giveUpAt(s));
+  if (!dummy && finalized === '') times.push(timeoutAt(s));
   return Math.min(...times);
 }
