@@ -4,7 +4,7 @@ import { Places } from '@hypersync/network';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import type { Call, Handler, Surroundings } from './call.ts';
 import { Plain } from './raw-response.ts';
-import { Checks } from './contract/checks.ts';
+import { Checks } from './contract/request-validator.ts';
 import type { Operation } from './contract/operation.ts';
 import { OPERATIONS, type OperationId } from './contract/operations/index.ts';
 import type { Doorkeeper } from './auth.ts';

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { EXAMPLES } from '../src/contract/examples.ts';
 import { OPERATIONS, type OperationId } from '../src/contract/operations/index.ts';
 import type { Operation } from '../src/contract/operation.ts';
-import { Checks } from '../src/contract/checks.ts';
+import { Checks } from '../src/contract/request-validator.ts';
 import { answered, complaints } from './contract.ts';
 import { ask, startRunning, type Running } from './running.ts';
 

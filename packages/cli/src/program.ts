@@ -4,7 +4,7 @@ import type { Add } from './command-line/add.ts';
 import { addCatalogue } from './command-line/catalogue.ts';
 import { addCluster } from './command-line/cluster.ts';
 import { addNodes } from './command-line/nodes.ts';
-import { addTrials } from './command-line/trials.ts';
+import { addTrials } from './command-line/diagnostics.ts';
 import type { CommandWords } from './commands/completion.ts';
 import type { CommonFlags, Context } from './context.ts';
 import type { Output } from './environment.ts';

@@ -1,7 +1,7 @@
-import type { Comparison, Judgement } from './answers.ts';
+import type { Comparison, Judgement } from './api-types.ts';
 import { h, type Child } from './dom.ts';
 import type { Feed, Known } from './feed.ts';
-import { command, quiet, section, table } from './parts.ts';
+import { command, quiet, section, table } from './components.ts';
 
 const CONSISTENCY = [
   ['order', 'total order'],

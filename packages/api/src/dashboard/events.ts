@@ -1,8 +1,8 @@
-import type { Happening } from './answers.ts';
+import type { Happening } from './api-types.ts';
 import { h, type Child } from './dom.ts';
 import type { Known } from './feed.ts';
 import { ago, clock } from './format.ts';
-import { quiet } from './parts.ts';
+import { quiet } from './components.ts';
 
 const MARKS = { info: '', warn: 'warning', error: 'error' } as const;
 

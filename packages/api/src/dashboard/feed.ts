@@ -1,4 +1,4 @@
-import type { Cluster, Happening, Installation, Mechanism, Migration, Problem, Second, Tier } from './answers.ts';
+import type { Cluster, Happening, Installation, Mechanism, Migration, Problem, Second, Tier } from './api-types.ts';
 
 /** All data that the pages show, and its age. */
 export interface Known {

@@ -9,7 +9,7 @@ import { migration } from './migration.ts';
 import { overview } from './overview.ts';
 import { tiers } from './tiers.ts';
 import { trust } from './trust.ts';
-import { judge, type Verdict } from './verdict.ts';
+import { judge, type Verdict } from './health.ts';
 
 /** The pages. Each has a stable URL fragment, such as `#/members`. */
 const PAGES: readonly (readonly [path: string, title: string, draw: (now: number) => Child])[] = [

@@ -1,10 +1,10 @@
-import type { Happening } from './answers.ts';
+import type { Happening } from './api-types.ts';
 import { reigns, type Reign } from './charts.ts';
 import type { Child } from './dom.ts';
 import { titleOf, type Known } from './feed.ts';
 import { ago, clock, figure } from './format.ts';
 import { figures } from './overview.ts';
-import { facts, quiet, section, table } from './parts.ts';
+import { facts, quiet, section, table } from './components.ts';
 
 const GUARANTEES: Readonly<Record<string, string>> = {
   'total-order': 'total order',

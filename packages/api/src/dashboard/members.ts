@@ -1,8 +1,8 @@
-import type { Member } from './answers.ts';
+import type { Member } from './api-types.ts';
 import { g, h, type Child } from './dom.ts';
 import type { Known } from './feed.ts';
 import { bytes, duration, figure, plural } from './format.ts';
-import { quiet, table } from './parts.ts';
+import { quiet, table } from './components.ts';
 
 export function members({ cluster }: Known): Child {
   if (cluster === null) return quiet('The node has not reported its members yet.');

@@ -1,9 +1,9 @@
-import type { Cluster } from './answers.ts';
+import type { Cluster } from './api-types.ts';
 import { h, type Child } from './dom.ts';
 import { eventList } from './events.ts';
 import { titleOf, type Known } from './feed.ts';
 import { plural, quoted, sentence } from './format.ts';
-import { command, quiet, section } from './parts.ts';
+import { command, quiet, section } from './components.ts';
 
 const PHASES: readonly (readonly [Cluster['migration'], string, string])[] = [
   ['preparing', 'Prepare', 'Every member loads the target mechanism and reports whether it is ready.'],

@@ -1,10 +1,10 @@
-import type { Second } from './answers.ts';
+import type { Second } from './api-types.ts';
 import { memberDots, sparkline } from './charts.ts';
 import { h, type Child } from './dom.ts';
 import { eventList } from './events.ts';
 import type { Known } from './feed.ts';
 import { ago, day, duration, figure, word } from './format.ts';
-import { measure, quiet, section } from './parts.ts';
+import { measure, quiet, section } from './components.ts';
 
 const WINDOW = 300;
 

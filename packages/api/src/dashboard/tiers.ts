@@ -1,7 +1,7 @@
 import { h, type Child } from './dom.ts';
 import { titleOf, type Known } from './feed.ts';
 import { day, figure } from './format.ts';
-import { facts, quiet, section, table } from './parts.ts';
+import { facts, quiet, section, table } from './components.ts';
 
 /** Page with the installed tier, what the next tier adds, and the mechanisms of every tier. */
 export function tiers(known: Known): Child {

@@ -1,7 +1,7 @@
 import { h, type Child } from './dom.ts';
 import type { Known } from './feed.ts';
 import { day, figure, plural } from './format.ts';
-import { command, facts, quiet, section, table } from './parts.ts';
+import { command, facts, quiet, section, table } from './components.ts';
 
 /** Page with every plugin that this node can run and the keys that signed it. */
 export function trust({ installation }: Known): Child {

@@ -3,7 +3,7 @@ export { members, migrate, select } from './cluster.ts';
 export { propose, read, watch } from './data.ts';
 export { demo } from './demo.ts';
 export { recover } from './recover.ts';
-export { audit } from './records.ts';
+export { audit } from './audit.ts';
 export { replay } from './replay.ts';
 export { snapshot } from './snapshot.ts';
 export { status } from './status.ts';

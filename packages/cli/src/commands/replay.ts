@@ -14,7 +14,7 @@ import { absolute, whole, wrongUsage, type Context } from '../context.ts';
 import { readBytes } from '../files.ts';
 import { withInstallation } from '../installation.ts';
 import { plain } from '../report.ts';
-import { folderOf, type RecordFlags } from './records.ts';
+import { folderOf, type RecordFlags } from './audit.ts';
 
 export interface ReplayFlags extends RecordFlags {
   readonly epoch?: string;

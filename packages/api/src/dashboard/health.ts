@@ -1,4 +1,4 @@
-import type { Cluster } from './answers.ts';
+import type { Cluster } from './api-types.ts';
 import { ago, plural, quoted } from './format.ts';
 import { titleOf, type Known } from './feed.ts';
 

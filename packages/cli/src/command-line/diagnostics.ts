@@ -1,5 +1,5 @@
 import type { RunFlags, SelfTestFlags } from '../commands/installed.ts';
-import type { AuditFlags } from '../commands/records.ts';
+import type { AuditFlags } from '../commands/audit.ts';
 import type { RecoverFlags } from '../commands/recover.ts';
 import type { ReplayFlags } from '../commands/replay.ts';
 import type { BundleFlags } from '../commands/support-bundle.ts';
