@@ -3,7 +3,7 @@
 // @generated from file client.proto (package hypersync.client.v1, syntax proto3)
 /* eslint-disable */
 
-// What clients say to a node: one stream, on which any number of requests are open and are answered in any order.
+// Protocol between clients and a node: one stream that multiplexes requests, which may be answered in any order.
 
 import type { GenFile, GenMessage, GenService } from '@bufbuild/protobuf/codegenv2';
 import { fileDesc, messageDesc, serviceDesc } from '@bufbuild/protobuf/codegenv2';
@@ -19,7 +19,7 @@ export const file_client: GenFile =
   );
 
 /**
- * All that was to be said when the stream was ready to take more: at most 16,384, or the node hangs up.
+ * A batch of at most 16,384 requests. The node closes the connection on a larger one.
  *
  * @generated from message hypersync.client.v1.Requests
  */
@@ -57,7 +57,7 @@ export const AnswersSchema: GenMessage<Answers> = /*@__PURE__*/ messageDesc(file
  */
 export type Request = Message<'hypersync.client.v1.Request'> & {
   /**
-   * Chosen by the client; names the request until its last answer.
+   * Request ID, chosen by the client. It must not be reused until the request's last answer.
    *
    * @generated from field: uint32 id = 1;
    */
@@ -104,7 +104,7 @@ export type Request = Message<'hypersync.client.v1.Request'> & {
       }
     | {
         /**
-         * Ends the watch with this id: nothing more is sent for it.
+         * Cancels the watch with this ID. It gets no final answer.
          *
          * @generated from field: hypersync.client.v1.Unwatch unwatch = 7;
          */
@@ -121,7 +121,7 @@ export type Request = Message<'hypersync.client.v1.Request'> & {
 export const RequestSchema: GenMessage<Request> = /*@__PURE__*/ messageDesc(file_client, 2);
 
 /**
- * Whoever repeats session (not 0) and sequence repeats the operation, which then takes effect once.
+ * A write. A retry with the same nonzero session and sequence is the same operation and takes effect once.
  *
  * @generated from message hypersync.client.v1.Propose
  */
@@ -137,7 +137,7 @@ export type Propose = Message<'hypersync.client.v1.Propose'> & {
   sequence: bigint;
 
   /**
-   * publish, put, compare, mutate, delete, compare-delete or input; empty: what suits the mechanism.
+   * One of publish, put, compare, mutate, delete, compare-delete or input. Empty selects the mechanism's default.
    *
    * @generated from field: string kind = 3;
    */
@@ -154,28 +154,31 @@ export type Propose = Message<'hypersync.client.v1.Propose'> & {
   value: Uint8Array;
 
   /**
-   * For compare and compare-delete: only where the key has this value; absent: only where it has none.
+   * For compare and compare-delete: the value that the key must hold. If absent, the key must have no value.
    *
    * @generated from field: optional bytes expected = 6;
    */
   expected?: Uint8Array | undefined;
 
   /**
-   * The position of a read, as JSON: where the mechanism keeps siblings, the value takes the place of exactly those that the read showed.
+   * Position of an earlier read, as JSON. If the mechanism keeps siblings, the value replaces exactly those that the
+   * read returned.
    *
    * @generated from field: string seen = 7;
    */
   seen: string;
 
   /**
-   * It was first sent so many milliseconds ago and may have taken effect: where nobody could tell, it is refused (HS-2058). 0: never before.
+   * Retry age: milliseconds since an earlier attempt that may have taken effect, or 0 if there was none. A node that
+   * cannot deduplicate the retry rejects it with HS-2058.
    *
    * @generated from field: uint32 repeats = 8;
    */
   repeats: number;
 
   /**
-   * Where effects never show before their causes: what the client has seen and written, as JSON. The node has all of it first.
+   * Session token for causal consistency, as JSON: what the client has read and written. The node catches up to it
+   * before it executes the request.
    *
    * @generated from field: string after = 9;
    */
@@ -198,14 +201,14 @@ export type Read = Message<'hypersync.client.v1.Read'> & {
   key: string;
 
   /**
-   * Empty: the strongest that the mechanism has.
+   * Consistency level. Empty selects the strongest that the mechanism supports.
    *
    * @generated from field: string level = 2;
    */
   level: string;
 
   /**
-   * As in Propose.
+   * Session token, as in Propose.
    *
    * @generated from field: string after = 3;
    */
@@ -223,7 +226,8 @@ export const ReadSchema: GenMessage<Read> = /*@__PURE__*/ messageDesc(file_clien
  */
 export type Watch = Message<'hypersync.client.v1.Watch'> & {
   /**
-   * Decisions from this one on, as far as the node still has them; absent: from now on. Only where they have one order.
+   * Index of the first decision to send, as far as the node retains it. If absent, the watch starts now. Applies only
+   * under total order.
    *
    * @generated from field: optional uint64 from_index = 1;
    */
@@ -262,7 +266,7 @@ export type Admin = Message<'hypersync.client.v1.Admin'> & {
   command: string;
 
   /**
-   * JSON.
+   * Arguments of the command, as JSON.
    *
    * @generated from field: string body = 2;
    */
@@ -315,7 +319,7 @@ export type Answer = Message<'hypersync.client.v1.Answer'> & {
       }
     | {
         /**
-         * Of a watch; the only one after which more may follow.
+         * An event of a watch. This is the only outcome that more answers may follow.
          *
          * @generated from field: hypersync.client.v1.News news = 4;
          */
@@ -324,7 +328,7 @@ export type Answer = Message<'hypersync.client.v1.Answer'> & {
       }
     | {
         /**
-         * Of status and admin: JSON.
+         * Result of a status or admin request, as JSON.
          *
          * @generated from field: string json = 5;
          */
@@ -333,7 +337,7 @@ export type Answer = Message<'hypersync.client.v1.Answer'> & {
       }
     | {
         /**
-         * The last answer, of a watch too.
+         * An error. It ends the request, even a watch.
          *
          * @generated from field: hypersync.client.v1.Rejected rejected = 6;
          */
@@ -350,7 +354,7 @@ export type Answer = Message<'hypersync.client.v1.Answer'> & {
 export const AnswerSchema: GenMessage<Answer> = /*@__PURE__*/ messageDesc(file_client, 9);
 
 /**
- * A position is JSON: its members depend on the guarantee class; `class` and `epoch` are always there.
+ * Result of a write. A position is a JSON object with `class`, `epoch` and fields that depend on the guarantee class.
  *
  * @generated from message hypersync.client.v1.Committed
  */
@@ -361,14 +365,14 @@ export type Committed = Message<'hypersync.client.v1.Committed'> & {
   position: string;
 
   /**
-   * What the state machine answered.
+   * The state machine's result.
    *
    * @generated from field: optional bytes result = 2;
    */
   result?: Uint8Array | undefined;
 
   /**
-   * The transferable proof, where the mechanism has one.
+   * Transferable proof of the decision; empty if the mechanism has none.
    *
    * @generated from field: bytes certificate = 3;
    */
@@ -413,6 +417,8 @@ export type Values = Message<'hypersync.client.v1.Values'> & {
 export const ValuesSchema: GenMessage<Values> = /*@__PURE__*/ messageDesc(file_client, 11);
 
 /**
+ * An event of a watch.
+ *
  * @generated from message hypersync.client.v1.News
  */
 export type News = Message<'hypersync.client.v1.News'> & {
@@ -429,7 +435,7 @@ export type News = Message<'hypersync.client.v1.News'> & {
       }
     | {
         /**
-         * Any other event: JSON.
+         * Any other node event, as JSON.
          *
          * @generated from field: string event = 2;
          */
@@ -453,7 +459,7 @@ export type News = Message<'hypersync.client.v1.News'> & {
 export const NewsSchema: GenMessage<News> = /*@__PURE__*/ messageDesc(file_client, 12);
 
 /**
- * The next decision: the first news of a watch, and again where decisions are missing.
+ * Watch cursor: the position of the next decision. Sent as the first event of a watch, and again after a gap.
  *
  * @generated from message hypersync.client.v1.Bearing
  */
@@ -469,7 +475,7 @@ export type Bearing = Message<'hypersync.client.v1.Bearing'> & {
   index: bigint;
 
   /**
-   * Some before it, since the one that was asked for or told last, are not kept by this node.
+   * True if this node does not retain some decisions between the requested or last delivered one and this position.
    *
    * @generated from field: bool missed = 3;
    */
@@ -502,7 +508,7 @@ export type Decision = Message<'hypersync.client.v1.Decision'> & {
   key: string;
 
   /**
-   * Absent: the key was taken away.
+   * Absent if the key was deleted.
    *
    * @generated from field: optional bytes value = 4;
    */
@@ -514,7 +520,7 @@ export type Decision = Message<'hypersync.client.v1.Decision'> & {
   certificate: Uint8Array;
 
   /**
-   * It changed nothing in the state: a comparison that did not hold, a repetition.
+   * True if the decision was not applied to the state: a failed comparison or a duplicate.
    *
    * @generated from field: bool void = 6;
    */
@@ -532,7 +538,7 @@ export const DecisionSchema: GenMessage<Decision> = /*@__PURE__*/ messageDesc(fi
  */
 export type Rejected = Message<'hypersync.client.v1.Rejected'> & {
   /**
-   * HS-nnnn.
+   * Error code, of the form HS-nnnn.
    *
    * @generated from field: string code = 1;
    */
@@ -544,7 +550,7 @@ export type Rejected = Message<'hypersync.client.v1.Rejected'> & {
   message: string;
 
   /**
-   * The same may succeed later, or at another node.
+   * Whether the same request may succeed later or at another node.
    *
    * @generated from field: bool retryable = 3;
    */

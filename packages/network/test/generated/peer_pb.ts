@@ -3,8 +3,8 @@
 // @generated from file peer.proto (package hypersync.network.v1, syntax proto3)
 /* eslint-disable */
 
-// What members of a cluster say to each other: one stream per pair of members and lane. Who speaks is in the certificate;
-// which lane and cluster are in the metadata of the call (README).
+// Protocol between cluster members: one stream per pair of members and lane. The TLS certificate identifies the sender.
+// The call's metadata names the sender, receiver, cluster and lane (see the package README).
 
 import type { GenFile, GenMessage, GenService } from '@bufbuild/protobuf/codegenv2';
 import { fileDesc, messageDesc, serviceDesc } from '@bufbuild/protobuf/codegenv2';
@@ -20,7 +20,7 @@ export const file_peer: GenFile =
   );
 
 /**
- * All that was to be said when the stream was ready to take more.
+ * A batch of what was queued when the stream became writable.
  *
  * @generated from message hypersync.network.v1.Frame
  */
@@ -31,7 +31,7 @@ export type Frame = Message<'hypersync.network.v1.Frame'> & {
   parts: Part[];
 
   /**
-   * Microseconds on the sender's clock, modulo 2^32; comes back as pong.
+   * Heartbeat: the sender's clock in microseconds, modulo 2^32. The receiver echoes it as pong.
    *
    * @generated from field: optional uint32 ping = 2;
    */
@@ -50,20 +50,20 @@ export type Frame = Message<'hypersync.network.v1.Frame'> & {
 export const FrameSchema: GenMessage<Frame> = /*@__PURE__*/ messageDesc(file_peer, 0);
 
 /**
- * A message, or a piece of one: the pieces of a message follow each other without another's between them.
+ * A message, or a fragment of one. The fragments of a message are contiguous in the stream.
  *
  * @generated from message hypersync.network.v1.Part
  */
 export type Part = Message<'hypersync.network.v1.Part'> & {
   /**
-   * Keeps apart what must not mix.
+   * Separates independent traffic, such as the epochs of a cluster.
    *
    * @generated from field: uint32 channel = 1;
    */
   channel: number;
 
   /**
-   * Bytes of this message in the pieces that follow; 0 ends it.
+   * Bytes of this message in later fragments; 0 in the last one.
    *
    * @generated from field: uint32 remaining = 2;
    */
