@@ -5,23 +5,23 @@ import { codes, errorFrom, HyperSyncError, type Clock } from '@hypersync/base';
 import { certifiedClient, Refusals, type ClientIdentity, type ClientToken, type Role } from '@hypersync/network';
 import { namesLoopback } from './listen.ts';
 import { RateLimit } from './rate-limit.ts';
-import { demandRole, identify, LOCAL_CALLER } from './tokens.ts';
+import { requireRole, identify, LOCAL_CALLER } from './tokens.ts';
 
 /**
  * Rate limit cost of a failed authentication, in requests. It is charged to a separate bucket, because behind a load
  * balancer health probes come from the same address.
  */
-const PRICE_OF_A_GUESS = 100;
+const FAILED_AUTH_COST = 100;
 
 /** The parts of a request that are available before its body is read. */
-interface Knock {
+interface RequestHead {
   readonly headers: IncomingHttpHeaders;
   readonly address: string;
   readonly socket?: Socket;
 }
 
 /** Authenticates, authorizes and rate-limits a request before any other processing. */
-export class Doorkeeper {
+export class Authenticator {
   #tokens: readonly ClientToken[] | null;
   readonly #rate: RateLimit;
   readonly refusals = new Refusals();
@@ -41,7 +41,7 @@ export class Doorkeeper {
    * @param role Required role; null for a public route.
    * @throws HS-2301, HS-2302, HS-2305 or HS-2314.
    */
-  admit(request: Knock, role: Role | null): ClientIdentity {
+  admit(request: RequestHead, role: Role | null): ClientIdentity {
     try {
       return this.#callerOf(request, role);
     } catch (thrown) {
@@ -51,9 +51,9 @@ export class Doorkeeper {
     }
   }
 
-  #callerOf(request: Knock, role: Role | null): ClientIdentity {
+  #callerOf(request: RequestHead, role: Role | null): ClientIdentity {
     const { headers, address } = request;
-    if (isOfAnotherSite(headers))
+    if (isCrossOrigin(headers))
       throw new HyperSyncError(
         codes.originNotAllowed,
         'Cross-origin requests are not allowed: the Origin header does not match the Host header.',
@@ -69,18 +69,21 @@ export class Doorkeeper {
     }
     const caller = this.#identify(this.#tokens, request);
     this.#rate.take(`token ${caller.name}`);
-    demandRole(caller, role);
+    requireRole(caller, role);
     return caller;
   }
 
   /** Identifies the caller by bearer token if one is sent, and otherwise by client certificate. */
-  #identify(tokens: readonly ClientToken[], { headers: { authorization }, address, socket }: Knock): ClientIdentity {
+  #identify(
+    tokens: readonly ClientToken[],
+    { headers: { authorization }, address, socket }: RequestHead,
+  ): ClientIdentity {
     try {
       const isCertified = authorization === undefined && socket instanceof TLSSocket;
       const certified = isCertified ? certifiedClient(socket, tokens) : null;
       return certified ?? identify(tokens, authorization);
     } catch (error) {
-      this.#rate.take(`guesses ${address}`, PRICE_OF_A_GUESS);
+      this.#rate.take(`guesses ${address}`, FAILED_AUTH_COST);
       throw error;
     }
   }
@@ -90,6 +93,6 @@ export class Doorkeeper {
  * Detects cross-site requests. A browser on this machine, or one with a client certificate, sends requests for any open
  * page, but names that page in Origin.
  */
-function isOfAnotherSite({ origin, host }: IncomingHttpHeaders): boolean {
+function isCrossOrigin({ origin, host }: IncomingHttpHeaders): boolean {
   return origin !== undefined && URL.parse(origin)?.host !== host;
 }

@@ -5,7 +5,7 @@ import type { ClientIdentity } from '@hypersync/network';
 import type { Streams } from './streams.ts';
 
 /** Dependencies of the route handlers. */
-export interface Surroundings {
+export interface ApiContext {
   readonly host: Host;
   readonly catalog: Catalog;
   readonly clock: Clock;
@@ -46,4 +46,4 @@ export interface Call {
 }
 
 /** A route handler. Returns a value to send as JSON, or a `RawResponse`. A thrown error becomes a problem document. */
-export type Handler = (call: Call, surroundings: Surroundings) => Promise<unknown>;
+export type Handler = (call: Call, context: ApiContext) => Promise<unknown>;

@@ -1,18 +1,18 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { checkNodes } from '@hypersync/host';
 import { mechanismOf, tierCovers, tierName } from '@hypersync/manifest';
-import type { Call, Surroundings } from './call.ts';
+import type { Call, ApiContext } from './call.ts';
 import type { Operation } from './contract/operation.ts';
 
 /** Checks an operation's preconditions on the mechanism that the request names. */
-export function guard({ guards = [] }: Operation, call: Call, surroundings: Surroundings): void {
+export function guard({ guards = [] }: Operation, call: Call, context: ApiContext): void {
   const { mechanism, members } = { ...call.parameters, ...(call.body as { mechanism?: string; members?: unknown[] }) };
-  if (guards.includes('tier')) demandTier(surroundings, String(mechanism));
-  if (guards.includes('resources')) demandResources(surroundings, String(mechanism), members?.length ?? null);
+  if (guards.includes('tier')) requireTier(context, String(mechanism));
+  if (guards.includes('resources')) requireResources(context, String(mechanism), members?.length ?? null);
 }
 
 /** @throws HS-2309, naming the lowest tier that includes the mechanism. */
-function demandTier({ catalog, host: { tier } }: Surroundings, id: string): void {
+function requireTier({ catalog, host: { tier } }: ApiContext, id: string): void {
   const { firstTier, title } = mechanismOf(catalog, id);
   if (tierCovers(tier, firstTier)) return;
   throw new HyperSyncError(
@@ -29,7 +29,7 @@ function demandTier({ catalog, host: { tier } }: Surroundings, id: string): void
  * @throws HS-2012 if the mechanism is not installed; HS-2013, HS-2014 or HS-2016 if the cluster size is not licensed or
  * not supported.
  */
-function demandResources({ host, nodeOrNull }: Surroundings, id: string, nodes: number | null): void {
+function requireResources({ host, nodeOrNull }: ApiContext, id: string, nodes: number | null): void {
   const { entry } = host.plugin(id);
   const node = nodeOrNull();
   const present = node?.isMember === true ? node.epoch.members.length : entry.profile.minNodes;

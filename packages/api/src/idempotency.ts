@@ -26,20 +26,20 @@ function textOf(body: unknown): string {
   return canonicalJson(request);
 }
 
-interface Remembered {
+interface CacheEntry {
   readonly request: string;
   answer: Promise<unknown> | null;
 }
 
 /** Bounded cache of the most recent requests with an Idempotency-Key at this node. */
-export class Repetitions {
-  readonly #known = new Map<string, Remembered>();
+export class IdempotencyCache {
+  readonly #known = new Map<string, CacheEntry>();
 
   /**
    * Records a request under its key.
    * @throws HS-2310 if the key was used with a different request.
    */
-  demandSame({ name }: ClientIdentity, key: string, operation: string, body: unknown): void {
+  register({ name }: ClientIdentity, key: string, operation: string, body: unknown): void {
     const request = sha256Hex(toUtf8(`${operation} ${textOf(body)}`));
     const id = JSON.stringify([name, key]);
     const known = this.#known.get(id);

@@ -5,8 +5,8 @@ import { Metrics, type AuditLog, type Host, type MetricsOptions, type Node } fro
 import type { Catalog } from '@hypersync/manifest';
 import type { ClientToken, Refusal } from '@hypersync/network';
 import type { FastifyInstance } from 'fastify';
-import type { Selection, Surroundings } from './call.ts';
-import { Doorkeeper } from './auth.ts';
+import type { Selection, ApiContext } from './call.ts';
+import { Authenticator } from './auth.ts';
 import { safeListenAddress } from './listen.ts';
 import { createServer, secureContext } from './server.ts';
 import { Streams } from './streams.ts';
@@ -22,7 +22,7 @@ export interface ApiOptions {
   /** Access list. Null makes every caller an admin and is allowed on loopback only. */
   readonly tokens: readonly ClientToken[] | null;
   /** Required on non-loopback addresses. */
-  readonly tls?: TlsTexts;
+  readonly tls?: TlsPem;
   /** Stores the mechanism selected for a cluster that has not formed yet, or throws to reject it. */
   readonly select?: (selection: Selection) => Promise<void>;
   /** Log in which administrative actions are recorded before they are executed. */
@@ -34,7 +34,7 @@ export interface ApiOptions {
 }
 
 /** TLS certificates and key, as PEM. */
-export interface TlsTexts {
+export interface TlsPem {
   /** CA whose client certificates are accepted in place of a token. */
   readonly ca?: string;
   readonly certificate: string;
@@ -57,7 +57,7 @@ export interface Api {
    * Replaces the certificate for new connections. Open connections are kept.
    * @throws HS-1007 for an invalid certificate; the old one stays in use.
    */
-  reload(tls: TlsTexts): void;
+  reload(tls: TlsPem): void;
   /** Replaces the access list and closes all event streams. Clients that still have access can resume them. */
   changeTokens(tokens: readonly ClientToken[]): void;
   /** Counts of rejections, by error code (HS-2208, HS-2301, HS-2302, HS-2305, HS-2314). */
@@ -79,7 +79,7 @@ export async function openApi(options: ApiOptions): Promise<Api> {
   let node = options.node;
   let certificate = tls?.certificate;
   const streams = new Streams();
-  const surroundings: Surroundings = {
+  const context: ApiContext = {
     host: options.host,
     catalog: options.catalog,
     clock,
@@ -93,8 +93,8 @@ export async function openApi(options: ApiOptions): Promise<Api> {
     metrics: metricsOf(options, () => certificate),
     streams,
   };
-  const doorkeeper = new Doorkeeper(tokens, clock);
-  const app = createServer({ surroundings, doorkeeper, tls, logger });
+  const authenticator = new Authenticator(tokens, clock);
+  const app = createServer({ context, authenticator, tls, logger });
   try {
     await app.listen({ host, port });
   } catch (cause) {
@@ -111,13 +111,13 @@ export async function openApi(options: ApiOptions): Promise<Api> {
       certificate = next.certificate;
     },
     changeTokens: (next) => {
-      doorkeeper.changeTokens(next);
+      authenticator.changeTokens(next);
       streams.close();
     },
-    refusals: () => doorkeeper.refusals.counts,
+    refusals: () => authenticator.refusals.counts,
     close: () => {
       streams.close();
-      return closeInOrder(app);
+      return closeGracefully(app);
     },
   };
 }
@@ -129,7 +129,7 @@ const DRAIN_MS = 5000;
  * Closes the server gracefully. Idle connections are swept repeatedly, because keep-alive would otherwise hold a
  * connection open after its last response.
  */
-async function closeInOrder(app: FastifyInstance): Promise<void> {
+async function closeGracefully(app: FastifyInstance): Promise<void> {
   const sweep = setInterval(() => app.server.closeIdleConnections(), 20);
   const deadline = setTimeout(() => app.server.closeAllConnections(), DRAIN_MS);
   try {
@@ -140,7 +140,7 @@ async function closeInOrder(app: FastifyInstance): Promise<void> {
   }
 }
 
-function renew(app: FastifyInstance, tls: TlsTexts): void {
+function renew(app: FastifyInstance, tls: TlsPem): void {
   try {
     (app.server as unknown as Server).setSecureContext(secureContext(tls));
   } catch (cause) {

@@ -8,7 +8,7 @@ import type { Refusals } from '@hypersync/network';
 import type { FastifyInstance } from 'fastify';
 
 /** Maximum number of unanswered requests per connection. */
-const MOST_OPEN = 8;
+const MAX_PIPELINED = 8;
 
 /**
  * Closes a connection that exceeds the limit. One packet can carry hundreds of requests from a client that never reads
@@ -19,10 +19,10 @@ export function limitPipelining(app: FastifyInstance, refusals: Refusals): void 
   app.addHook('onRequest', ({ socket }, reply, next) => {
     if (socket.destroyed) return;
     const before = open.get(socket) ?? 0;
-    if (before >= MOST_OPEN) {
+    if (before >= MAX_PIPELINED) {
       refusals.add(
         codes.rateLimited,
-        `The connection had more than ${MOST_OPEN} pipelined requests.`,
+        `The connection had more than ${MAX_PIPELINED} pipelined requests.`,
         socket.remoteAddress,
       );
       return void socket.destroy();

@@ -36,14 +36,14 @@ export function errorOf(thrown: unknown): HyperSyncError {
  */
 export function problemOf(error: HyperSyncError): Problem {
   const { title, http } = ERRORS[error.code];
-  const foreseen = error.code !== codes.unexpected;
+  const isExpected = error.code !== codes.unexpected;
   return {
     type: `/errors/${error.code}`,
     title,
     status: http,
-    detail: foreseen ? error.message : title,
+    detail: isExpected ? error.message : title,
     code: error.code,
-    hint: foreseen ? error.hint : "See the node's log for the error message, and report it as a bug.",
-    ...(foreseen && Object.keys(error.details).length > 0 ? { details: error.details } : {}),
+    hint: isExpected ? error.hint : "See the node's log for the error message, and report it as a bug.",
+    ...(isExpected && Object.keys(error.details).length > 0 ? { details: error.details } : {}),
   };
 }

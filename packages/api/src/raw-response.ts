@@ -1,11 +1,11 @@
 import type { Readable } from 'node:stream';
 
 /** A response body that is sent as is, without JSON encoding. */
-export class Plain {
+export class RawResponse {
   readonly type: string;
   readonly body: string | Buffer | Readable;
 
-  constructor(type: string, body: Plain['body']) {
+  constructor(type: string, body: RawResponse['body']) {
     this.type = type;
     this.body = body;
   }

@@ -1,25 +1,25 @@
 import type { SecureContextOptions } from 'node:tls';
 import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
-import { Places } from '@hypersync/network';
+import { ConnectionLimiter } from '@hypersync/network';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
-import type { Call, Handler, Surroundings } from './call.ts';
-import { Plain } from './raw-response.ts';
-import { Checks } from './contract/request-validator.ts';
+import type { Call, Handler, ApiContext } from './call.ts';
+import { RawResponse } from './raw-response.ts';
+import { RequestValidator } from './contract/request-validator.ts';
 import type { Operation } from './contract/operation.ts';
 import { OPERATIONS, type OperationId } from './contract/operations/index.ts';
-import type { Doorkeeper } from './auth.ts';
+import type { Authenticator } from './auth.ts';
 import { guard } from './guards.ts';
-import { Repetitions } from './idempotency.ts';
-import type { ApiLogger, TlsTexts } from './open-api.ts';
+import { IdempotencyCache } from './idempotency.ts';
+import type { ApiLogger, TlsPem } from './open-api.ts';
 import { addPages } from './pages.ts';
 import { limitPipelining } from './pipelining.ts';
 import { errorOf, problemOf } from './problem.ts';
 import { HANDLERS } from './routes/index.ts';
 
-export interface ServerParts {
-  readonly surroundings: Surroundings;
-  readonly doorkeeper: Doorkeeper;
-  readonly tls: TlsTexts | undefined;
+export interface ServerDeps {
+  readonly context: ApiContext;
+  readonly authenticator: Authenticator;
+  readonly tls: TlsPem | undefined;
   readonly logger: ApiLogger;
 }
 
@@ -34,13 +34,13 @@ const HEADERS = {
   'cache-control': 'no-store',
 } as const;
 
-export function secureContext({ ca, certificate: cert, key }: TlsTexts): SecureContextOptions {
+export function secureContext({ ca, certificate: cert, key }: TlsPem): SecureContextOptions {
   return { cert, key, minVersion: 'TLSv1.3', ...(ca === undefined ? {} : { ca }) };
 }
 
 /** Creates the HTTP server, with a route for each operation of the contract and a problem document for each error. */
-export function createServer(parts: ServerParts): FastifyInstance {
-  const { tls, logger, surroundings, doorkeeper } = parts;
+export function createServer(deps: ServerDeps): FastifyInstance {
+  const { tls, logger, context, authenticator } = deps;
   const app: FastifyInstance = fastify({
     ...(tls === undefined
       ? { http: HTTP }
@@ -54,22 +54,22 @@ export function createServer(parts: ServerParts): FastifyInstance {
     routerOptions: { maxParamLength: 4096 },
     frameworkErrors: (error: unknown, _request: unknown, reply: FastifyReply) => refuse(reply, error, logger),
   } as object);
-  const places = new Places(app.server, LIMITS.connections, (why, from) =>
-    doorkeeper.refusals.add(codes.handshakeFailed, why, from),
+  const limiter = new ConnectionLimiter(app.server, LIMITS.connections, (why, from) =>
+    authenticator.refusals.add(codes.handshakeFailed, why, from),
   );
   app.removeAllContentTypeParsers();
   app.addContentTypeParser('application/json', { parseAs: 'buffer' }, async (_request: unknown, body: Buffer) =>
     parseJson(body, { maxBytes: LIMITS.requestBytes, maxDepth: 16, source: 'The request body' }),
   );
-  limitPipelining(app, doorkeeper.refusals);
+  limitPipelining(app, authenticator.refusals);
   app.addHook('onRequest', async (request, reply) => {
     void reply.headers(HEADERS);
     // Reject here, because Fastify would first read the body of an unauthenticated request.
-    if (request.is404) throw nothingFor(request, reply);
+    if (request.is404) throw routeError(request, reply);
   });
   addPages(app);
   app.setErrorHandler((error, _request, reply) => refuse(reply, error, logger));
-  const pipeline = new Pipeline(surroundings, doorkeeper);
+  const pipeline = new Pipeline(context, authenticator);
   for (const [id, operation] of Object.entries(OPERATIONS) as [OperationId, Operation][]) {
     app.route({
       method: operation.method,
@@ -79,11 +79,11 @@ export function createServer(parts: ServerParts): FastifyInstance {
       // Authenticate before the body is read.
       onRequest: async (request) => {
         pipeline.admit(request, operation);
-        if (operation.role !== null) places.admit(request.socket);
+        if (operation.role !== null) limiter.admit(request.socket);
       },
       handler: async (request, reply) => {
         const answer = await pipeline.answer(request, id, operation, HANDLERS[id]);
-        if (answer instanceof Plain) return reply.type(answer.type).send(answer.body);
+        if (answer instanceof RawResponse) return reply.type(answer.type).send(answer.body);
         return reply.type('application/json; charset=utf-8').send(JSON.stringify(answer));
       },
     });
@@ -93,28 +93,28 @@ export function createServer(parts: ServerParts): FastifyInstance {
 
 /** The stages of every request, in order: authentication, validation, idempotency key check, guards, handler. */
 class Pipeline {
-  readonly #surroundings: Surroundings;
-  readonly #doorkeeper: Doorkeeper;
-  readonly #checks = new Checks();
-  readonly #repetitions = new Repetitions();
+  readonly #context: ApiContext;
+  readonly #authenticator: Authenticator;
+  readonly #validator = new RequestValidator();
+  readonly #idempotency = new IdempotencyCache();
   readonly #callers = new WeakMap<FastifyRequest, Call['caller']>();
 
-  constructor(surroundings: Surroundings, doorkeeper: Doorkeeper) {
-    this.#surroundings = surroundings;
-    this.#doorkeeper = doorkeeper;
+  constructor(context: ApiContext, authenticator: Authenticator) {
+    this.#context = context;
+    this.#authenticator = authenticator;
   }
 
   admit(request: FastifyRequest, { role }: Operation): void {
     const { headers, ip, socket } = request;
-    this.#callers.set(request, this.#doorkeeper.admit({ headers, address: ip, socket }, role));
+    this.#callers.set(request, this.#authenticator.admit({ headers, address: ip, socket }, role));
   }
 
   async answer(request: FastifyRequest, id: OperationId, operation: Operation, handler: Handler): Promise<unknown> {
     const { headers, body } = request;
     const caller = this.#callers.get(request)!;
     const parameters = { ...(request.query as object), ...(request.params as object) };
-    await this.#checks.parameters(id, operation, parameters);
-    await this.#checks.body(operation, body);
+    await this.#validator.parameters(id, operation, parameters);
+    await this.#validator.body(operation, body);
     const idempotencyKey = operation.idempotent === undefined ? null : keyOf(headers['idempotency-key']);
     const call: Call = {
       caller,
@@ -125,11 +125,11 @@ class Pipeline {
       traceparent: headers['traceparent']?.toString() ?? null,
       wantsStream: headers.accept?.includes('text/event-stream') === true,
     };
-    if (idempotencyKey !== null) this.#repetitions.demandSame(caller, idempotencyKey, id, body);
-    guard(operation, call, this.#surroundings);
-    const perform = (): Promise<unknown> => handler(call, this.#surroundings);
+    if (idempotencyKey !== null) this.#idempotency.register(caller, idempotencyKey, id, body);
+    guard(operation, call, this.#context);
+    const perform = (): Promise<unknown> => handler(call, this.#context);
     if (idempotencyKey === null || operation.idempotent === 'cluster') return perform();
-    return this.#repetitions.answer(caller, idempotencyKey, perform);
+    return this.#idempotency.answer(caller, idempotencyKey, perform);
   }
 }
 
@@ -142,15 +142,15 @@ function keyOf(key: string | string[] | undefined): string | null {
   );
 }
 
-const ADDRESSES = (Object.values(OPERATIONS) as Operation[]).map(({ method, path }) => ({
+const ROUTES = (Object.values(OPERATIONS) as Operation[]).map(({ method, path }) => ({
   method,
   pattern: new RegExp(`^${path.replaceAll('.', '\\.').replaceAll(/\{\w+\}/g, '[^/]+')}$`),
 }));
 
 /** Returns HS-2304 if the path exists with another method, and otherwise HS-2303. */
-function nothingFor({ method, url }: FastifyRequest, reply: FastifyReply): HyperSyncError {
+function routeError({ method, url }: FastifyRequest, reply: FastifyReply): HyperSyncError {
   const path = url.split('?', 1)[0]!;
-  const allowed = ADDRESSES.filter(({ pattern }) => pattern.test(path)).map((address) => address.method);
+  const allowed = ROUTES.filter(({ pattern }) => pattern.test(path)).map((address) => address.method);
   if (allowed.length === 0)
     return new HyperSyncError(codes.routeNotFound, `The path ${path.slice(0, 200)} does not exist.`);
   void reply.header('allow', allowed.join(', '));

@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { Lagged } from '@hypersync/host';
-import { Plain } from './raw-response.ts';
+import { RawResponse } from './raw-response.ts';
 
 /**
  * A server-sent event: an ID to resume after, a name and data. Without a name it only updates the client's last event
@@ -15,10 +15,10 @@ export interface StreamedEvent {
 
 type Source<T> = AsyncIterableIterator<T | Lagged>;
 /** Converts an item to an event, or to null if it does not belong in this stream. */
-type Telling<T> = (item: T) => StreamedEvent | null;
+type ToEvent<T> = (item: T) => StreamedEvent | null;
 
 /** Interval of keepalive comments, which keep connections open and show clients that the stream is alive. */
-const BEAT_MS = 5000;
+const KEEPALIVE_MS = 5000;
 
 /** Server-sent event streams (HTML standard, section 9.2) for a bounded number of clients. */
 export class Streams {
@@ -28,7 +28,7 @@ export class Streams {
    * Opens a stream that sends `past` and then the source's items. The source is closed with the connection.
    * @throws HS-2305 if too many streams are open.
    */
-  answer<T>(open: () => Source<T>, tell: Telling<T>, past: readonly T[] = []): Plain {
+  answer<T>(open: () => Source<T>, toEvent: ToEvent<T>, past: readonly T[] = []): RawResponse {
     if (this.#open.size >= LIMITS.eventReaders)
       throw new HyperSyncError(
         codes.rateLimited,
@@ -36,16 +36,16 @@ export class Streams {
       );
     const source = open();
     const out = new PassThrough();
-    const beat = setInterval(() => void (out.writableNeedDrain || out.write(': no news\n\n')), BEAT_MS);
+    const beat = setInterval(() => void (out.writableNeedDrain || out.write(': no news\n\n')), KEEPALIVE_MS);
     this.#open.add(source);
     out.once('close', () => {
       clearInterval(beat);
       this.#open.delete(source);
       void source.return?.();
     });
-    out.write(`: hello\n\n${past.map((item) => lineOf(tell(item))).join('')}`);
-    void pump(source, tell, out);
-    return new Plain('text/event-stream; charset=utf-8', out);
+    out.write(`: hello\n\n${past.map((item) => lineOf(toEvent(item))).join('')}`);
+    void pump(source, toEvent, out);
+    return new RawResponse('text/event-stream; charset=utf-8', out);
   }
 
   /** Ends all streams. */
@@ -55,17 +55,17 @@ export class Streams {
 }
 
 /** Writes events with backpressure. The backlog of a slow client stays in the source, which is bounded. */
-async function pump<T>(source: Source<T>, tell: Telling<T>, out: PassThrough): Promise<void> {
+async function pump<T>(source: Source<T>, toEvent: ToEvent<T>, out: PassThrough): Promise<void> {
   for await (const item of source) {
-    const event = isLagged(item) ? { event: 'lagged', data: { lost: item.lost } } : tell(item);
+    const event = isLagged(item) ? { event: 'lagged', data: { lost: item.lost } } : toEvent(item);
     if (out.destroyed) return;
     const line = lineOf(event);
-    if (line !== '' && !out.write(line)) await room(out);
+    if (line !== '' && !out.write(line)) await drained(out);
   }
   out.end();
 }
 
-function room(out: PassThrough): Promise<void> {
+function drained(out: PassThrough): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
       out.off('drain', done).off('close', done);
@@ -75,11 +75,11 @@ function room(out: PassThrough): Promise<void> {
   });
 }
 
-function lineOf(told: StreamedEvent | null): string {
-  if (told === null) return '';
-  const { id, event, data } = told;
-  const words = event === undefined ? '' : `event: ${event}\ndata: ${JSON.stringify(data)}\n`;
-  return `${id === undefined ? '' : `id: ${id}\n`}${words}\n`;
+function lineOf(streamed: StreamedEvent | null): string {
+  if (streamed === null) return '';
+  const { id, event, data } = streamed;
+  const fields = event === undefined ? '' : `event: ${event}\ndata: ${JSON.stringify(data)}\n`;
+  return `${id === undefined ? '' : `id: ${id}\n`}${fields}\n`;
 }
 
 function isLagged(value: unknown): value is Lagged {

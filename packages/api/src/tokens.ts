@@ -43,7 +43,7 @@ export function identify(tokens: readonly ClientToken[], authorization: string |
 }
 
 /** @throws HS-2302 if the caller's role is below `needed`. */
-export function demandRole(caller: ClientIdentity, needed: Role): void {
+export function requireRole(caller: ClientIdentity, needed: Role): void {
   if (ROLES.indexOf(caller.role) >= ROLES.indexOf(needed)) return;
   throw new HyperSyncError(
     codes.apiForbidden,

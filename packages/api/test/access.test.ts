@@ -8,7 +8,7 @@ import { request } from 'node:https';
 import { connect, type Socket } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { Doorkeeper } from '../src/auth.ts';
+import { Authenticator } from '../src/auth.ts';
 import { openApi, parseTokens } from '../src/index.ts';
 import { ask, catalog, hostWith, tokenFor } from './running.ts';
 
@@ -224,7 +224,7 @@ describe('the doorkeeper', () => {
 
   it('stops whoever asks too much, and only them, until time has passed', () => {
     const clock = fixedClock(0);
-    const doorkeeper = new Doorkeeper(tokens, clock);
+    const doorkeeper = new Authenticator(tokens, clock);
     for (let i = 0; i < 2000; i++) doorkeeper.admit(request('secret-read'), 'read');
     expect(() => doorkeeper.admit(request('secret-read'), 'read')).toThrow(/2000 requests/);
     expect(doorkeeper.admit(request('secret-write'), 'read').role).toBe('write');
@@ -233,7 +233,7 @@ describe('the doorkeeper', () => {
   });
 
   it('tells who guesses to wait long before, and lets others at that address in', () => {
-    const doorkeeper = new Doorkeeper(tokens, fixedClock(0));
+    const doorkeeper = new Authenticator(tokens, fixedClock(0));
     const codes = Array.from({ length: 25 }, (_, i) => {
       try {
         return doorkeeper.admit(request(`guess-${i}`), 'read').name;

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { EXAMPLES } from '../src/contract/examples.ts';
 import { OPERATIONS, type OperationId } from '../src/contract/operations/index.ts';
 import type { Operation } from '../src/contract/operation.ts';
-import { Checks } from '../src/contract/request-validator.ts';
+import { RequestValidator } from '../src/contract/request-validator.ts';
 import { answered, complaints } from './contract.ts';
 import { ask, startRunning, type Running } from './running.ts';
 
@@ -51,7 +51,7 @@ describe('the contract', () => {
   });
 
   it('has examples that obey it', async () => {
-    const checks = new Checks();
+    const checks = new RequestValidator();
     for (const [id, operation] of operations) {
       const { body, parameters = {} } = operation;
       const examples = Object.entries(parameters).map(([name, { example }]) => [name, String(example)]);

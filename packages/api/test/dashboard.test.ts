@@ -91,14 +91,14 @@ describe.skipIf(executablePath === undefined)('the dashboard (needs the Debian p
 
   it('never shows old news as healthy', async () => {
     const { page, context } = await open();
-    await page.waitForSelector('header.well');
+    await page.waitForSelector('header.healthy');
     await context.setOffline(true);
     await page.waitForSelector('header.unknown');
     expect(await page.textContent('.headline')).toMatch(/^No news for \d+ s\.$/);
     expect(await page.title()).toMatch(/^!/);
     expect(await page.evaluate("Number(getComputedStyle(document.querySelector('main')).opacity)")).toBeLessThan(1);
     await context.setOffline(false);
-    await page.waitForSelector('header.well');
+    await page.waitForSelector('header.healthy');
     await context.close();
   });
 
@@ -134,7 +134,7 @@ describe.skipIf(executablePath === undefined)('the dashboard (needs the Debian p
     const gone = nodes.find(({ id }) => id === nodes[0]!.leader)!;
     const left = nodes.find((node) => node !== gone)!;
     const { page, context } = await open({}, apis[nodes.indexOf(left)]!.address);
-    await page.waitForSelector('header.well');
+    await page.waitForSelector('header.healthy');
     await gone.stop();
     await page.waitForSelector(`.headline:text("The cluster works without ${gone.id}.")`);
     await page.click('nav a:text("Members")');

@@ -80,14 +80,14 @@ interface Listener {
   readonly port: number;
 }
 
-const EVERYWHERE = ['0.0.0.0', '::'];
+const WILDCARDS = ['0.0.0.0', '::'];
 
-const meet = (a: string, b: string): boolean => a === b || EVERYWHERE.includes(a) || EVERYWHERE.includes(b);
+const overlap = (a: string, b: string): boolean => a === b || WILDCARDS.includes(a) || WILDCARDS.includes(b);
 
 /** Rejects listeners that share a port. Port 0 never conflicts, because it picks a free port. */
 function checkPorts(listeners: readonly Listener[]): void {
   for (const [i, one] of listeners.entries()) {
-    const other = listeners.slice(0, i).find(({ host, port }) => port === one.port && meet(host, one.host));
+    const other = listeners.slice(0, i).find(({ host, port }) => port === one.port && overlap(host, one.host));
     if (other === undefined || one.port === 0) continue;
     throw new HyperSyncError(codes.invalidConfiguration, `${one.key} and ${other.key} both use port ${one.port}.`, {
       hint: `Choose a different port for ${one.key}.`,

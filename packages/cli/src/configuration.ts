@@ -73,7 +73,7 @@ export function readSigningKey({ signingKey }: NodeConfiguration): string | null
  * Returns this node and its peers as bootstrap members for the host.
  * @throws HS-1004 if the signing key is unreadable.
  */
-export function foundersOf(configuration: NodeConfiguration): Founders {
+export function bootstrapMembersOf(configuration: NodeConfiguration): Founders {
   const signingKey = readSigningKey(configuration);
   const peers = configuration.peers.map(({ id, weight, address, publicKey }) => ({
     id,

@@ -29,24 +29,24 @@ export function absolute({ cwd }: Environment, path: string): string {
  * Parses a flag's value as an integer in a range.
  * @throws HS-1002 otherwise.
  */
-export function whole(text: string, flag: string, { least = 1, most = 100_000 } = {}): number {
+export function integerFlag(text: string, flag: string, { least = 1, most = 100_000 } = {}): number {
   const value = Number(text);
   if (/^\d+$/.test(text) && value >= least && value <= most) return value;
-  throw wrongUsage(`${flag} must be an integer from ${least} to ${most}, not ${JSON.stringify(text.slice(0, 40))}.`);
+  throw usageError(`${flag} must be an integer from ${least} to ${most}, not ${JSON.stringify(text.slice(0, 40))}.`);
 }
 
 /**
  * Parses a flag's value as a JSON object.
  * @throws HS-1002 or HS-1003 otherwise.
  */
-export function objectOf(text: string, flag: string): Readonly<Record<string, unknown>> {
+export function jsonObjectFlag(text: string, flag: string): Readonly<Record<string, unknown>> {
   const value = parseJson(toUtf8(text), { maxBytes: LIMITS.configBytes, maxDepth: 8, source: flag });
   if (typeof value === 'object' && value !== null && !Array.isArray(value))
     return value as Readonly<Record<string, unknown>>;
-  throw wrongUsage(`${flag} must be a JSON object.`);
+  throw usageError(`${flag} must be a JSON object.`);
 }
 
-export function wrongUsage(message: string, hint?: string): HyperSyncError {
+export function usageError(message: string, hint?: string): HyperSyncError {
   return new HyperSyncError(codes.invalidUsage, message, hint === undefined ? {} : { hint });
 }
 

@@ -4,7 +4,7 @@ import { recommend, type Catalog } from '@hypersync/manifest';
  * Returns the cheapest mechanism with the strongest guarantee for this cluster size. It must tolerate one crash if
  * there are more than two nodes.
  */
-export function usualMechanism(catalog: Catalog, nodes: number): string {
+export function defaultMechanism(catalog: Catalog, nodes: number): string {
   const failures = nodes > 2 ? 1 : 0;
   const anything = {
     nodes,

@@ -4,7 +4,7 @@ import type { NodeConfiguration } from '@hypersync/manifest';
 import type { ClientCredentials } from '@hypersync/network';
 import { isApiGuarded } from './check-start.ts';
 import { findConfiguration, offerOfVendor, readConfiguration, readCredentials } from './configuration.ts';
-import { aborted, absolute, wrongUsage, type Context } from './context.ts';
+import { aborted, absolute, usageError, type Context } from './context.ts';
 import { readBytes } from './files.ts';
 import { Remote } from './remote.ts';
 
@@ -33,7 +33,10 @@ export function remoteOf(context: Context, flags: NodeFlags): Remote {
   const configuration = named === undefined ? ownNode(context, flags) : null;
   const address = named ?? configuration?.apiAddress;
   if (address == null)
-    throw wrongUsage('No node was specified: there is neither --api nor a configuration with api_address.', ADDRESSES);
+    throw usageError(
+      'No node was specified: there is neither --api nor a configuration with api_address.',
+      TARGET_HINT,
+    );
   const isTls = configuration?.tls != null && isApiGuarded(configuration);
   return new Remote({
     api: named === undefined ? `${isTls ? 'https' : 'http'}://${reachable(address)}` : urlOf(named),
@@ -50,7 +53,7 @@ export function remoteOf(context: Context, flags: NodeFlags): Remote {
 function urlOf(named: string): string {
   const url = /^(localhost|127(\.\d{1,3}){3}|\[::1\]):\d+$/.test(named) ? `http://${named}` : named;
   if (/^https?:\/\//i.test(url) && URL.canParse(url)) return url;
-  throw wrongUsage(
+  throw usageError(
     `--api ${JSON.stringify(named)} is not a valid URL.`,
     'Use http://host:port, or https://host:port for TLS.',
   );
@@ -70,9 +73,9 @@ export function clientOf(context: Context, flags: NodeFlags): Client {
   const address = configuration?.clientAddress;
   const addresses = clients?.split(',') ?? (address == null ? [] : [reachable(address)]);
   if (addresses.length === 0)
-    throw wrongUsage(
+    throw usageError(
       'No node was specified: there is neither --clients nor a configuration with client_address.',
-      ADDRESSES,
+      TARGET_HINT,
     );
   const credentials = credentialsOf(context, flags, configuration);
   return connect({
@@ -86,18 +89,18 @@ export function clientOf(context: Context, flags: NodeFlags): Client {
 export async function withClient<T>(
   context: Context,
   flags: NodeFlags,
-  errand: (client: Client) => Promise<T>,
+  task: (client: Client) => Promise<T>,
 ): Promise<T> {
   const client = clientOf(context, flags);
   void aborted(context.environment.interrupted).then(() => client.close());
   try {
-    return await errand(client);
+    return await task(client);
   } finally {
     client.close();
   }
 }
 
-const ADDRESSES =
+const TARGET_HINT =
   'On the host of a node, pass --config node.yaml. From elsewhere, pass --api URL or --clients host:port, with --token-file and --ca.';
 
 /**
@@ -110,11 +113,11 @@ function credentialsOf(
   configuration: NodeConfiguration | null,
 ): ClientCredentials | null {
   const [certificate, key] = [textOf(context, flags.cert), textOf(context, flags.key)];
-  if ((certificate === null) !== (key === null)) throw wrongUsage('--cert and --key must be given together.');
+  if ((certificate === null) !== (key === null)) throw usageError('--cert and --key must be given together.');
   const own = configuration === null ? null : readCredentials(configuration);
   const ca = textOf(context, flags.ca) ?? own?.ca;
   if (certificate === null || key === null) return own ?? (ca === undefined ? null : { ca });
-  if (ca === undefined) throw wrongUsage('--cert requires --ca, the CA certificate of the cluster.');
+  if (ca === undefined) throw usageError('--cert requires --ca, the CA certificate of the cluster.');
   return { ca, certificate, key };
 }
 

@@ -1,5 +1,5 @@
 import { openHost, type Host } from '@hypersync/host';
-import { whole, wrongUsage, type Context } from './context.ts';
+import { integerFlag, usageError, type Context } from './context.ts';
 
 /**
  * Opens and verifies a generation of the installation.
@@ -9,14 +9,14 @@ export async function openInstallation(context: Context, generation?: string): P
   const { environment, root } = context;
   const { anchor } = environment;
   if (anchor !== null && root === null)
-    throw wrongUsage(
+    throw usageError(
       'This program is not running from an installation.',
       'Pass an installation with --root DIR. hyper-install creates one.',
     );
   return (environment.openHost ?? openHost)({
     root: root ?? '/',
     anchor,
-    ...(generation === undefined ? {} : { generation: whole(generation, '--generation') }),
+    ...(generation === undefined ? {} : { generation: integerFlag(generation, '--generation') }),
   });
 }
 

@@ -16,14 +16,14 @@ import { readCredentials } from './configuration.ts';
 import type { Context } from './context.ts';
 
 /** The credentials that the node currently presents. Read at startup and again on SIGHUP. */
-export interface Shown {
+export interface CurrentCredentials {
   /** Null for plaintext. */
   credentials: Credentials | null;
 }
 
-export interface ApiParts {
+export interface ApiDeps {
   readonly host: Host;
-  readonly shown: Shown;
+  readonly current: CurrentCredentials;
   readonly audit: AuditLog;
   readonly log: Log;
   /** Absent if a mechanism is already chosen. */
@@ -37,11 +37,11 @@ export interface ApiParts {
 export async function startApi(
   { environment }: Context,
   configuration: NodeConfiguration,
-  { host, shown, audit, log, select }: ApiParts,
+  { host, current, audit, log, select }: ApiDeps,
 ): Promise<Api | null> {
   const { apiAddress } = configuration;
   if (apiAddress === null) return null;
-  const { credentials } = shown;
+  const { credentials } = current;
   const tokens = isApiGuarded(configuration) ? (readTokens(configuration) ?? []) : null;
   return openApi({
     host,
@@ -53,7 +53,7 @@ export async function startApi(
     ...(select === undefined ? {} : { select }),
     audit,
     certificates: (): Record<string, string> =>
-      shown.credentials === null ? {} : { peers: shown.credentials.certificate },
+      current.credentials === null ? {} : { peers: current.credentials.certificate },
     logger: log,
   });
 }
@@ -79,12 +79,12 @@ export async function serveClients(
 }
 
 /** A listener that counts rejections; null if the listener is not configured. */
-type Refusing = { refusals(): ReadonlyMap<ErrorCode, Refusal> } | null;
+type RefusalSource = { refusals(): ReadonlyMap<ErrorCode, Refusal> } | null;
 
 /** Reports each listener's rejections to the log and the audit log. Returns a function that stops reporting. */
-export function tellRefusals(
-  listeners: Readonly<Record<string, Refusing>>,
-  { audit, log }: Pick<ApiParts, 'audit' | 'log'>,
+export function logRefusals(
+  listeners: Readonly<Record<string, RefusalSource>>,
+  { audit, log }: Pick<ApiDeps, 'audit' | 'log'>,
 ): () => void {
   const counts = Object.entries(listeners).map(([name, one]) => [name, () => one?.refusals() ?? new Map()] as const);
   return reportRefusals(Object.fromEntries(counts), ({ id: event, text, facts }) => {
@@ -94,7 +94,7 @@ export function tellRefusals(
 }
 
 export interface Reloadable {
-  readonly shown: Shown;
+  readonly current: CurrentCredentials;
   readonly node: NewNode;
   readonly clients: ClientService | null;
   readonly api: Api | null;
@@ -105,7 +105,7 @@ export interface Reloadable {
 export function reloadAccess(
   log: Log,
   configuration: NodeConfiguration,
-  { shown, node, clients, api, audit }: Reloadable,
+  { current, node, clients, api, audit }: Reloadable,
 ): void {
   try {
     const [credentials, tokens] = [readCredentials(configuration), readTokens(configuration)];
@@ -113,7 +113,7 @@ export function reloadAccess(
       node.reload(credentials);
       clients?.reload(credentials);
       if (isApiGuarded(configuration)) api?.reload(credentials);
-      shown.credentials = credentials;
+      current.credentials = credentials;
     }
     if (tokens !== null) for (const service of [clients, api]) service?.changeTokens(tokens);
     const access = (tokens ?? []).map(({ name, role }) => `${role} ${name}`);

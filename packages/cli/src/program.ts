@@ -4,8 +4,8 @@ import type { Add } from './command-line/add.ts';
 import { addCatalogue } from './command-line/catalogue.ts';
 import { addCluster } from './command-line/cluster.ts';
 import { addNodes } from './command-line/nodes.ts';
-import { addTrials } from './command-line/diagnostics.ts';
-import type { CommandWords } from './commands/completion.ts';
+import { addDiagnostics } from './command-line/diagnostics.ts';
+import type { CommandInfo } from './commands/completion.ts';
 import type { CommonFlags, Context } from './context.ts';
 import type { Output } from './environment.ts';
 
@@ -46,9 +46,9 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
   program.commandsGroup('Work with a cluster:');
   addCluster(add);
   program.commandsGroup('Test, diagnose and recover:');
-  addTrials(add);
+  addDiagnostics(add);
   add('completion <shell>', 'print the completion script for bash, zsh or fish', async (context, _, [shell]) =>
-    (await import('./commands/offline.ts')).completion(context, wordsOf(program), shell!),
+    (await import('./commands/offline.ts')).completion(context, describeCommands(program), shell!),
   );
   for (const command of program.commands) {
     command
@@ -73,7 +73,7 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
 const EXIT_USAGE = 64;
 
 /** Extracts the completion data of all commands. */
-function wordsOf({ commands }: Command): readonly CommandWords[] {
+function describeCommands({ commands }: Command): readonly CommandInfo[] {
   return commands.map((command) => ({
     name: command.name(),
     summary: command.description(),

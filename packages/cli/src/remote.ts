@@ -22,16 +22,16 @@ export interface RemoteOptions {
   readonly credentials: ClientCredentials | null;
   readonly interrupted: AbortSignal;
   /** Lowers the idle timeout to this many ms. */
-  readonly patienceMs?: number;
+  readonly timeoutMs?: number;
 }
 
 /** Idle timeout for requests that a node answers locally. */
-const KNOWN_MS = 10_000;
+const LOCAL_TIMEOUT_MS = 10_000;
 /**
  * Idle timeout for requests that involve other members. A migration takes up to 30 s, after the readiness check of
  * every member.
  */
-const ASKED_MS = 60_000;
+const CLUSTER_TIMEOUT_MS = 60_000;
 
 /** Client for a node's REST API. An error response is thrown as an error with the same code. */
 export class Remote {
@@ -46,41 +46,41 @@ export class Remote {
   }
 
   /** Returns a client for the same node with a shorter idle timeout. */
-  within(patienceMs: number): Remote {
-    return new Remote({ ...this.#options, patienceMs });
+  withTimeout(timeoutMs: number): Remote {
+    return new Remote({ ...this.#options, timeoutMs });
   }
 
   /**
    * Sends a request and parses the JSON response.
    * @throws HS-2213 if the node is unreachable or stops responding.
    */
-  async ask<T>(method: 'GET' | 'POST' | 'PUT', path: string, body?: object): Promise<T> {
-    const patience = this.#patience(method === 'GET' ? KNOWN_MS : ASKED_MS);
-    return (await this.#json(await this.#send(method, path, patience, body), path, patience)) as T;
+  async request<T>(method: 'GET' | 'POST' | 'PUT', path: string, body?: object): Promise<T> {
+    const timeout = this.#timeout(method === 'GET' ? LOCAL_TIMEOUT_MS : CLUSTER_TIMEOUT_MS);
+    return (await this.#json(await this.#send(method, path, timeout, body), path, timeout)) as T;
   }
 
   /** Streams a text response line by line. */
   async *lines(path: string): AsyncGenerator<string> {
-    const patience = this.#patience(ASKED_MS);
-    const answer = await this.#send('GET', path, patience);
-    if ((answer.statusCode ?? 500) >= 400) await this.#json(answer, path, patience);
-    yield* linesOf(chunksOf(answer, patience), this.address);
+    const timeout = this.#timeout(CLUSTER_TIMEOUT_MS);
+    const answer = await this.#send('GET', path, timeout);
+    if ((answer.statusCode ?? 500) >= 400) await this.#json(answer, path, timeout);
+    yield* linesOf(chunksOf(answer, timeout), this.address);
   }
 
-  #patience(usualMs: number): Patience {
-    const { api, patienceMs = usualMs } = this.#options;
-    return new Patience(api, Math.ceil(Math.min(usualMs, patienceMs)));
+  #timeout(defaultMs: number): IdleTimeout {
+    const { api, timeoutMs = defaultMs } = this.#options;
+    return new IdleTimeout(api, Math.ceil(Math.min(defaultMs, timeoutMs)));
   }
 
-  async #json(answer: IncomingMessage, path: string, patience: Patience): Promise<JsonValue> {
+  async #json(answer: IncomingMessage, path: string, timeout: IdleTimeout): Promise<JsonValue> {
     const source = `${this.address}${path}`;
-    const bytes = await allOf(chunksOf(answer, patience), LIMITS.answerBytes, source);
+    const bytes = await allOf(chunksOf(answer, timeout), LIMITS.answerBytes, source);
     const value = parseJson(bytes, { maxBytes: LIMITS.answerBytes, maxDepth: 32, source });
     if ((answer.statusCode ?? 500) < 400) return value;
     throw problemFrom(value, source);
   }
 
-  #send(method: string, path: string, patience: Patience, body?: object): Promise<IncomingMessage> {
+  #send(method: string, path: string, timeout: IdleTimeout, body?: object): Promise<IncomingMessage> {
     const { api, token, credentials, interrupted } = this.#options;
     const text = body === undefined ? null : JSON.stringify(body);
     const options: RequestOptions = {
@@ -100,12 +100,12 @@ export class Remote {
       sent.once('response', resolve).on('error', reject);
     });
     sent.end(text ?? undefined);
-    return patience.with(answered, sent);
+    return timeout.with(answered, sent);
   }
 }
 
 /** Idle timeout for a node. A frozen process keeps its connections open, so they would never fail on their own. */
-class Patience {
+class IdleTimeout {
   readonly #api: string;
   readonly #ms: number;
 
@@ -119,7 +119,7 @@ class Patience {
    * @throws HS-2213 on failure or timeout.
    */
   async with<T>(next: Promise<T>, source: ClientRequest | IncomingMessage): Promise<T> {
-    const timer = setTimeout(() => source.destroy(silent(this.#api, this.#ms)), this.#ms);
+    const timer = setTimeout(() => source.destroy(timedOut(this.#api, this.#ms)), this.#ms);
     try {
       return await next;
     } catch (thrown) {
@@ -131,11 +131,11 @@ class Patience {
 }
 
 /** Yields the chunks of a response. Only time spent waiting for the node counts toward the timeout. */
-async function* chunksOf(answer: IncomingMessage, patience: Patience): AsyncGenerator<Buffer> {
+async function* chunksOf(answer: IncomingMessage, timeout: IdleTimeout): AsyncGenerator<Buffer> {
   const chunks = (answer as AsyncIterable<Buffer>)[Symbol.asyncIterator]();
   try {
     for (;;) {
-      const { done, value } = await patience.with(chunks.next(), answer);
+      const { done, value } = await timeout.with(chunks.next(), answer);
       if (done === true) return;
       yield value;
     }
@@ -150,7 +150,7 @@ function tlsOf(credentials: ClientCredentials | null): SecureContextOptions {
   return 'key' in credentials ? { ca, cert: credentials.certificate, key: credentials.key } : { ca };
 }
 
-function silent(api: string, ms: number): HyperSyncError {
+function timedOut(api: string, ms: number): HyperSyncError {
   return new HyperSyncError(codes.connectionLost, `The node at ${api} has not responded for ${ms / 1000} s.`, {
     hint: 'Its process may be frozen or its machine overloaded. Check its log, and restart it if the problem persists, or use --api URL to reach another node. A requested change may still take effect.',
   });

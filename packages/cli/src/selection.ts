@@ -27,7 +27,7 @@ export function readSelection(dataDir: string): Selection | null {
 }
 
 /** Stores a selection atomically and durably, because the caller then acknowledges it. Throws if that fails. */
-export function keepSelection(dataDir: string, selection: Selection): void {
+export function writeSelection(dataDir: string, selection: Selection): void {
   const path = join(dataDir, FILE);
   try {
     mkdirSync(dataDir, { recursive: true });

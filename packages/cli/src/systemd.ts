@@ -6,7 +6,7 @@ import type { Environment } from './environment.ts';
  * this runs systemd-notify, which requires NotifyAccess=all in the unit. Failures are ignored, because the service
  * works without a manager.
  */
-export async function tellSystemd({ env }: Environment, state: 'ready' | 'stopping', status: string): Promise<void> {
+export async function notifySystemd({ env }: Environment, state: 'ready' | 'stopping', status: string): Promise<void> {
   if (env['NOTIFY_SOCKET'] === undefined || env['NOTIFY_SOCKET'] === '') return;
   const word = { ready: 'READY=1', stopping: 'STOPPING=1' }[state];
   await new Promise<void>((resolve) => {

@@ -8,7 +8,10 @@ import { runtimeBundle } from './runtime-bundle.ts';
 
 const checkout = fileURLToPath(new URL('../../..', import.meta.url)).replace(/\/$/, '');
 
-/** An installation in `root` as hyper-install would leave it, with mechanisms and runtime of this checkout. Returns its program. */
+/**
+ * An installation in `root` as hyper-install would leave it, with mechanisms and runtime of this checkout. Returns its
+ * program.
+ */
 export async function installReal(
   root: string,
   tier: TierId,

@@ -21,7 +21,7 @@ describe('a node that takes connections and falls silent, as one that was frozen
   });
 
   const remote = () =>
-    new Remote({ api, token: null, credentials: null, interrupted: new AbortController().signal }).within(50);
+    new Remote({ api, token: null, credentials: null, interrupted: new AbortController().signal }).withTimeout(50);
   const silent = {
     code: 'HS-2213',
     message: expect.stringMatching(/says nothing for 0.05 s/),
@@ -30,7 +30,7 @@ describe('a node that takes connections and falls silent, as one that was frozen
 
   it.each(['', '{"node":'])('is given up, also in the middle of an answer: %j', async (words) => {
     said = words;
-    await expect(remote().ask('GET', '/v1/cluster')).rejects.toMatchObject(silent);
+    await expect(remote().request('GET', '/v1/cluster')).rejects.toMatchObject(silent);
   });
 
   it('is given up in the middle of a stream', async () => {

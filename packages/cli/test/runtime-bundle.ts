@@ -6,7 +6,10 @@ import { buildRuntime } from '../../publisher/src/build/artifact.ts';
 
 const checkout = fileURLToPath(new URL('../../..', import.meta.url)).replace(/\/$/, '');
 
-/** Every file of the runtime as the publisher ships it, with this vendor's anchor compiled in. Default: the version of the sources. */
+/**
+ * Every file of the runtime as the publisher ships it, with this vendor's anchor compiled in. Default: the version of
+ * the sources.
+ */
 export async function runtimeBundle(anchor: TrustAnchor, version?: string): Promise<ReadonlyMap<string, Uint8Array>> {
   const built = await buildRuntime({
     checkout,

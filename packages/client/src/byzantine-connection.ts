@@ -2,11 +2,11 @@ import { codes, HyperSyncError, isHyperSyncError, toHex, type JsonValue } from '
 import {
   connectClient,
   type ClientConnection,
-  type ClientNews,
+  type ClientWatchEvent,
   type ClientOptions,
   type CommittedAnswer,
   type NodeConnection,
-  type Place,
+  type LogPosition,
   type ProposeRequest,
   type ReadRequest,
   type ValuesAnswer,
@@ -17,9 +17,9 @@ import {
  * least one of which comes from a correct node (Castro and Liskov 1999, section 4.1). A write carries the same session
  * and sequence to every node, so it takes effect once.
  */
-export class SeveralNodes implements ClientConnection {
+export class ByzantineConnection implements ClientConnection {
   readonly #connections: readonly NodeConnection[];
-  readonly #enough: number;
+  readonly #threshold: number;
 
   /**
    * @throws HS-1007 unless there are at least 2f + 1 distinct addresses, so that the correct nodes alone can supply f +
@@ -32,7 +32,7 @@ export class SeveralNodes implements ClientConnection {
       throw new HyperSyncError(codes.invalidConfiguration, message);
     }
     this.#connections = addresses.map((address) => connectClient({ ...options, addresses: [address] }));
-    this.#enough = faulty + 1;
+    this.#threshold = faulty + 1;
   }
 
   get address(): string | null {
@@ -40,26 +40,26 @@ export class SeveralNodes implements ClientConnection {
   }
 
   propose(request: ProposeRequest): Promise<CommittedAnswer> {
-    const words = ({ position, result }: CommittedAnswer): string =>
+    const fingerprint = ({ position, result }: CommittedAnswer): string =>
       JSON.stringify([position, result === null ? null : toHex(result)]);
-    return this.#agreed((connection) => connection.propose(request), words).catch(maybeTaken);
+    return this.#agreed((connection) => connection.propose(request), fingerprint).catch(markSent);
   }
 
   read(request: ReadRequest): Promise<ValuesAnswer> {
     // Correct nodes may be at different log indexes, so the index is not compared. The guarantee class and the causal
     // context are, because `Client.update` depends on them.
-    const words = ({ values, position }: ValuesAnswer): string =>
+    const fingerprint = ({ values, position }: ValuesAnswer): string =>
       JSON.stringify([
         values.map(toHex),
         position.class,
         position.epoch,
         position.class === 'causal' && position.context,
       ]);
-    return this.#agreed((connection) => connection.read(request), words);
+    return this.#agreed((connection) => connection.read(request), fingerprint);
   }
 
   /** Watches a single node, which may omit or forge events. Treat an event only as a cue to read the key. */
-  watch(from?: Place): AsyncIterableIterator<ClientNews> {
+  watch(from?: LogPosition): AsyncIterableIterator<ClientWatchEvent> {
     const open = this.#connections.find(({ address }) => address !== null) ?? this.#connections[0]!;
     return open.watch(from);
   }
@@ -91,35 +91,35 @@ export class SeveralNodes implements ClientConnection {
    * Settles as soon as f + 1 nodes return the same value or the same error code.
    * @throws HS-2215 once no reply can reach f + 1 matches.
    */
-  #agreed<T>(ask: (connection: ClientConnection) => Promise<T>, words: (answer: T) => string): Promise<T> {
+  #agreed<T>(ask: (connection: ClientConnection) => Promise<T>, fingerprint: (answer: T) => string): Promise<T> {
     return new Promise((resolve, reject) => {
       // Votes are counted by certified node ID, because one node may answer at several addresses.
-      const said = new Map<string, Set<string | NodeConnection>>();
+      const votes = new Map<string, Set<string | NodeConnection>>();
       let open = this.#connections.length;
-      const hear = (from: NodeConnection, what: string, settle: () => void): void => {
-        const voices = (said.get(what) ?? new Set()).add(from.node ?? from);
-        said.set(what, voices);
+      const count = (from: NodeConnection, what: string, settle: () => void): void => {
+        const voters = (votes.get(what) ?? new Set()).add(from.node ?? from);
+        votes.set(what, voters);
         open--;
-        if (voices.size >= this.#enough) return settle();
-        if (said.values().every(({ size }) => size + open < this.#enough)) reject(dissent(said.size));
+        if (voters.size >= this.#threshold) return settle();
+        if (votes.values().every(({ size }) => size + open < this.#threshold)) reject(disagreement(votes.size));
       };
       for (const from of this.#connections) {
         ask(from)
-          .then((answer) => hear(from, `value ${words(answer)}`, () => resolve(answer)))
-          .catch((error: unknown) => hear(from, `error ${wordsOfRefusal(error)}`, () => reject(error)));
+          .then((answer) => count(from, `value ${fingerprint(answer)}`, () => resolve(answer)))
+          .catch((error: unknown) => count(from, `error ${errorFingerprint(error)}`, () => reject(error)));
       }
     });
   }
 }
 
-function wordsOfRefusal(error: unknown): string {
+function errorFingerprint(error: unknown): string {
   return isHyperSyncError(error) ? `${error.code} ${error.details['retryable'] === true}` : '';
 }
 
 /**
  * Marks a transient error as `sent`: while some nodes were busy or unreachable, the others may have accepted the write.
  */
-function maybeTaken(error: unknown): never {
+function markSent(error: unknown): never {
   if (!isHyperSyncError(error) || (error.details['retryable'] !== true && error.code !== codes.connectionLost))
     throw error;
   const code = error.code === codes.inFlightLimitReached ? codes.requestTimeout : error.code;
@@ -130,8 +130,8 @@ function maybeTaken(error: unknown): never {
   });
 }
 
-function dissent(opinions: number): HyperSyncError {
-  const message = `The nodes returned ${opinions} different replies, and no reply came from enough nodes.`;
+function disagreement(distinct: number): HyperSyncError {
+  const message = `The nodes returned ${distinct} different replies, and no reply came from enough nodes.`;
   return new HyperSyncError(codes.repliesDisagree, message, { details: { retryable: true, sent: true } });
 }
 

@@ -17,18 +17,18 @@ import {
 } from '@hypersync/interface';
 import {
   connectClient,
-  demandKey,
+  assertValidKey,
   SessionPool,
-  within,
+  withDeadline,
   type ClientConnection,
   type ClientOptions,
   type CommittedAnswer,
-  type Place,
+  type LogPosition,
   type ProposeRequest,
 } from '@hypersync/network';
-import { FollowLeader, sendsOn } from './follow-leader.ts';
-import { SeveralNodes } from './byzantine-connection.ts';
-import { SteadyWatch, type WatchNews } from './resumable-watch.ts';
+import { FollowLeader, isNodeFailure } from './follow-leader.ts';
+import { ByzantineConnection } from './byzantine-connection.ts';
+import { ResumableWatch, type WatchEvent } from './resumable-watch.ts';
 import { bytesOf, comparisonOf, Value, type Writable } from './value.ts';
 
 export type ConnectOptions = ClientOptions & {
@@ -98,9 +98,9 @@ const UNCERTAIN: readonly ErrorCode[] = [
   codes.noQuorum,
 ];
 /** Errors after which a retry may succeed. */
-const PASSING: readonly ErrorCode[] = [codes.connectionLost, ...UNCERTAIN];
+const TRANSIENT: readonly ErrorCode[] = [codes.connectionLost, ...UNCERTAIN];
 /** Errors that are documented to mean that a write may have taken effect. */
-const OPEN_ENDED = [...PASSING, codes.writeOutcomeUnknown, codes.repliesDisagree];
+const INDETERMINATE = [...TRANSIENT, codes.writeOutcomeUnknown, codes.repliesDisagree];
 
 /**
  * Client of a cluster. Connects to a node that answers, fails over when that node is lost or partitioned, and retries
@@ -170,8 +170,8 @@ export class Client {
         );
         return { success: true, value, ...facts };
       }
-      const there = values.at(-1)?.bytes ?? null;
-      const written = await this.propose(key, value, { ...options, expected: there });
+      const current = values.at(-1)?.bytes ?? null;
+      const written = await this.propose(key, value, { ...options, expected: current });
       if (written.success) return written;
       if (performance.now() >= deadline)
         throw new HyperSyncError(
@@ -210,11 +210,11 @@ export class Client {
   /** Reads a key at the given consistency level; by default, the strongest that the mechanism supports. */
   async read(key: string, options: { readonly level?: ReadLevel; readonly timeoutMs?: number } = {}): Promise<Found> {
     const { level, timeoutMs } = options;
-    demandKey(key, Number.MAX_SAFE_INTEGER);
+    assertValidKey(key, Number.MAX_SAFE_INTEGER);
     const request = level === undefined ? { key } : { key, level };
     // An eventual read does not wait for the node to catch up with the session.
     const after = (): object => (level === 'eventual' ? {} : this.#after);
-    const answer = await this.#repeat(timeoutMs, () => this.#connection.read({ ...request, ...after() }));
+    const answer = await this.#retry(timeoutMs, () => this.#connection.read({ ...request, ...after() }));
     this.#follow(answer.position);
     const values = answer.values.map((bytes) => new Value(bytes));
     return { ...answer, values, value: values.at(-1) };
@@ -225,13 +225,13 @@ export class Client {
    * lost, the watch resumes at another node and reports any missing decisions as a `gap`.
    * @throws HS-2213 if no node answers within the call timeout.
    */
-  watch(from?: Place): AsyncIterableIterator<WatchNews> {
-    return new SteadyWatch((next) => this.#connection.watch(next), this.#timeoutMs, from);
+  watch(from?: LogPosition): AsyncIterableIterator<WatchEvent> {
+    return new ResumableWatch((next) => this.#connection.watch(next), this.#timeoutMs, from);
   }
 
   /** Returns the node's status: mechanism, leader, members and remaining fault tolerance. */
   status(): Promise<JsonValue> {
-    return this.#repeat(undefined, () => this.#connection.status());
+    return this.#retry(undefined, () => this.#connection.status());
   }
 
   /** Runs an admin command: `plan` or `migrate`, each with the body `{ mechanism }`. */
@@ -245,7 +245,7 @@ export class Client {
 
   async #write(request: Omit<ProposeRequest, 'session'>, { timeoutMs }: WriteOptions): Promise<CommittedAnswer> {
     const { key, value, expected } = request;
-    if (key !== undefined) demandKey(key);
+    if (key !== undefined) assertValidKey(key);
     // A node closes the connection on an oversized message, which would fail every other request in flight.
     const bytes = value.length + (expected?.length ?? 0);
     if (bytes > LIMITS.proposalBytes)
@@ -253,22 +253,22 @@ export class Client {
         codes.limitExceeded,
         `The write is ${bytes} bytes long; the limit is ${LIMITS.proposalBytes}.`,
       );
-    let repeated = false;
+    let retried = false;
     const propose = (id: number, sequence: number, repeats: number): Promise<CommittedAnswer> => {
-      repeated = repeats > 0;
+      retried = repeats > 0;
       const marked = { session: { id, sequence }, ...request };
-      const isPlain = !repeated && this.#session.epoch === 0;
-      return this.#connection.propose(isPlain ? marked : { ...marked, ...(repeated && { repeats }), ...this.#after });
+      const isPlain = !retried && this.#session.epoch === 0;
+      return this.#connection.propose(isPlain ? marked : { ...marked, ...(retried && { repeats }), ...this.#after });
     };
     try {
       const answer = await this.#sessions.use((id, sequence) =>
-        this.#repeat(timeoutMs, (repeats) => propose(id, sequence, repeats)),
+        this.#retry(timeoutMs, (repeats) => propose(id, sequence, repeats)),
       );
       this.#follow(answer.position);
       return answer;
     } catch (error) {
       // A rejected retry does not prove that an earlier attempt had no effect.
-      throw repeated && isHyperSyncError(error) ? openEnded(error) : error;
+      throw retried && isHyperSyncError(error) ? asIndeterminate(error) : error;
     }
   }
 
@@ -284,7 +284,7 @@ export class Client {
    * Retries `call` until it succeeds or the timeout expires. `call` receives the retry age: the ms since the first
    * attempt that may have taken effect, or 0 if there was none.
    */
-  async #repeat<T>(timeoutMs: number = this.#timeoutMs, call: (repeats: number) => Promise<T>): Promise<T> {
+  async #retry<T>(timeoutMs: number = this.#timeoutMs, call: (repeats: number) => Promise<T>): Promise<T> {
     const deadline = performance.now() + timeoutMs;
     let since: number | null = null;
     let reason: HyperSyncError | null = null;
@@ -295,12 +295,12 @@ export class Client {
       const now = performance.now();
       const left = deadline - now;
       try {
-        return await within(call(since === null ? 0 : Math.ceil(now - since)), left, late);
+        return await withDeadline(call(since === null ? 0 : Math.ceil(now - since)), left, late);
       } catch (error) {
-        const goesOn = isPassing(error) || (this.#hasOthers && sendsOn(error));
-        if (!goesOn || deadline - performance.now() <= RETRY_MS) throw error;
-        if (sendsOn(error)) this.#connection.leave();
-        reason = openEnded(error);
+        const canRetry = isTransient(error) || (this.#hasOthers && isNodeFailure(error));
+        if (!canRetry || deadline - performance.now() <= RETRY_MS) throw error;
+        if (isNodeFailure(error)) this.#connection.leave();
+        reason = asIndeterminate(error);
         if (error.details['sent'] === true || UNCERTAIN.includes(error.code)) since ??= now;
       }
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
@@ -310,14 +310,14 @@ export class Client {
 
 function connectionFor(options: ConnectOptions): ClientConnection {
   const { faulty = 0, followsLeader = true } = options;
-  if (faulty !== 0) return new SeveralNodes(options, faulty);
+  if (faulty !== 0) return new ByzantineConnection(options, faulty);
   if (!followsLeader || options.addresses.length < 2) return connectClient(options);
   return new FollowLeader(options.addresses, (addresses) => connectClient({ ...options, addresses }));
 }
 
 /** Wraps an error, if needed, in one whose code means that the write may have taken effect. */
-function openEnded(error: HyperSyncError): HyperSyncError {
-  if (OPEN_ENDED.includes(error.code)) return error;
+function asIndeterminate(error: HyperSyncError): HyperSyncError {
+  if (INDETERMINATE.includes(error.code)) return error;
   return new HyperSyncError(
     codes.requestTimeout,
     `The cluster did not answer in time. The last error was: ${error.message}`,
@@ -327,10 +327,10 @@ function openEnded(error: HyperSyncError): HyperSyncError {
   );
 }
 
-function isPassing(error: unknown): error is HyperSyncError {
+function isTransient(error: unknown): error is HyperSyncError {
   return (
     isHyperSyncError(error) &&
     error.details['closed'] !== true &&
-    (error.details['retryable'] === true || PASSING.includes(error.code))
+    (error.details['retryable'] === true || TRANSIENT.includes(error.code))
   );
 }

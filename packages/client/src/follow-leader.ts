@@ -1,10 +1,10 @@
 import { codes, isHyperSyncError, type HyperSyncError, type JsonValue, type ErrorCode } from '@hypersync/base';
 import {
-  within,
+  withDeadline,
   type ClientConnection,
-  type ClientNews,
+  type ClientWatchEvent,
   type CommittedAnswer,
-  type Place,
+  type LogPosition,
   type ProposeRequest,
   type ReadRequest,
   type ValuesAnswer,
@@ -17,12 +17,12 @@ import {
 const CALLS = 100;
 const PAUSE_MS = 5000;
 /** Timeout for a node's status reply. */
-const ANSWER_MS = 2000;
+const STATUS_TIMEOUT_MS = 2000;
 /**
  * Whether the error is specific to this node (no quorum, removed, or corrupt storage), so that another node may
  * succeed.
  */
-export function sendsOn(error: unknown): error is HyperSyncError {
+export function isNodeFailure(error: unknown): error is HyperSyncError {
   const nodeFailures: readonly ErrorCode[] = [codes.noQuorum, codes.nodeNotInCluster, codes.storageCorrupt];
   return isHyperSyncError(error) && nodeFailures.includes(error.code);
 }
@@ -41,7 +41,7 @@ export class FollowLeader implements ClientConnection {
   readonly #others = new Map<string, ClientConnection>();
   #chosen: ClientConnection;
   #calls = 0;
-  #nextLook = 0;
+  #nextLookup = 0;
   /** Only calls detect that a node is partitioned, so once a watch is open, calls stay on the watched node. */
   #watches = false;
   #closed = false;
@@ -73,7 +73,7 @@ export class FollowLeader implements ClientConnection {
     return this.#ask((connection) => connection.read(request));
   }
 
-  watch(from?: Place): AsyncIterableIterator<ClientNews> {
+  watch(from?: LogPosition): AsyncIterableIterator<ClientWatchEvent> {
     this.#watches = true;
     return this.#current().watch(from);
   }
@@ -102,7 +102,7 @@ export class FollowLeader implements ClientConnection {
   #ask<T>(call: (connection: ClientConnection) => Promise<T>): Promise<T> {
     const connection = this.#current();
     return call(connection).catch((error: unknown) => {
-      if (sendsOn(error)) {
+      if (isNodeFailure(error)) {
         if (connection === this.#chosen) this.#chosen = this.#first;
         connection.leave();
       }
@@ -116,16 +116,16 @@ export class FollowLeader implements ClientConnection {
   }
 
   #count(): void {
-    if (++this.#calls % CALLS !== 0 || this.#watches || this.#now() < this.#nextLook) return;
-    this.#nextLook = Number.POSITIVE_INFINITY;
-    void this.#look().finally(() => (this.#nextLook = this.#now() + PAUSE_MS));
+    if (++this.#calls % CALLS !== 0 || this.#watches || this.#now() < this.#nextLookup) return;
+    this.#nextLookup = Number.POSITIVE_INFINITY;
+    void this.#findLeader().finally(() => (this.#nextLookup = this.#now() + PAUSE_MS));
   }
 
-  async #look(): Promise<void> {
-    const { forwardsTo: leader } = await reportOf(this.#current());
+  async #findLeader(): Promise<void> {
+    const { forwardsTo: leader } = await statusOf(this.#current());
     if (typeof leader !== 'string') return;
     for (const address of this.#addresses) {
-      if (this.#closed || (await this.#chooses(address, leader))) return;
+      if (this.#closed || (await this.#tryAddress(address, leader))) return;
     }
   }
 
@@ -133,11 +133,11 @@ export class FollowLeader implements ClientConnection {
    * Switches to `address` if it is the leader's. The leader is known by node ID and clients know only addresses, so
    * each node has to be asked for its ID.
    */
-  async #chooses(address: string, leader: string): Promise<boolean> {
+  async #tryAddress(address: string, leader: string): Promise<boolean> {
     const known = address === this.#first.address ? this.#first : this.#others.get(address);
     const connection = known ?? this.#connect([address]);
     if (known === undefined) this.#others.set(address, connection);
-    const leads = (await reportOf(connection)).node === leader;
+    const leads = (await statusOf(connection)).node === leader;
     if (leads && !this.#watches) this.#chosen = connection;
     else if (known === undefined) {
       this.#others.delete(address);
@@ -148,9 +148,9 @@ export class FollowLeader implements ClientConnection {
 }
 
 /** Returns the node's status, or an empty object on error or timeout. */
-async function reportOf(
+async function statusOf(
   connection: ClientConnection,
 ): Promise<{ readonly node?: unknown; readonly forwardsTo?: unknown }> {
-  const report = await within(connection.status(), ANSWER_MS, () => null).catch(() => null);
+  const report = await withDeadline(connection.status(), STATUS_TIMEOUT_MS, () => null).catch(() => null);
   return (report ?? {}) as object;
 }

@@ -2,11 +2,12 @@
 import { Client, type ConnectOptions } from './client.ts';
 
 export { Client, type ConnectOptions, type Found, type WriteOptions, type Written } from './client.ts';
-export type { WatchNews } from './resumable-watch.ts';
+export type { WatchEvent } from './resumable-watch.ts';
 export { HyperSyncError, isHyperSyncError } from '@hypersync/base';
-export type { Place } from '@hypersync/network';
+export type { LogPosition } from '@hypersync/network';
 export type { Position, ReadLevel, SessionToken } from '@hypersync/interface';
 export { asDecided, Value, type Writable } from './value.ts';
+export type * from './deprecated.ts';
 
 /**
  * Creates a client. It connects in the background, and calls wait for the connection.

@@ -1,33 +1,37 @@
 import { codes, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
-import type { ClientNews, Place } from '@hypersync/network';
+import type { ClientWatchEvent, LogPosition } from '@hypersync/network';
 
 /** Event of a watch: a decision, a node event, or a gap in the decisions. */
-export type WatchNews =
-  | Exclude<ClientNews, { type: 'bearing' }>
+export type WatchEvent =
+  | Exclude<ClientWatchEvent, { type: 'bearing' }>
   /**
    * Some decisions before `next` were not delivered and never will be. The state includes them, so read the keys you
    * need. Mechanisms without total order report a gap after every lost connection, and only the epoch of `next` is
    * meaningful.
    */
-  | { readonly type: 'gap'; readonly next: Place };
+  | { readonly type: 'gap'; readonly next: LogPosition };
 
 /** Errors after which the watch is reopened: the connection was lost, or the consumer was too slow. */
-const GOES_ON: readonly ErrorCode[] = [codes.connectionLost, codes.inFlightLimitReached];
+const RESUMABLE: readonly ErrorCode[] = [codes.connectionLost, codes.inFlightLimitReached];
 const PAUSE_MS = 50;
 
 /** Watch that survives connection loss by resuming at the next node, after the last decision it delivered. */
-export class SteadyWatch implements AsyncIterableIterator<WatchNews> {
-  readonly #open: (from: Place | undefined) => AsyncIterableIterator<ClientNews>;
-  readonly #patienceMs: number;
-  #source: AsyncIterableIterator<ClientNews>;
+export class ResumableWatch implements AsyncIterableIterator<WatchEvent> {
+  readonly #open: (from: LogPosition | undefined) => AsyncIterableIterator<ClientWatchEvent>;
+  readonly #timeoutMs: number;
+  #source: AsyncIterableIterator<ClientWatchEvent>;
   /** Position of the next decision; undefined until the first node has reported where the watch starts. */
-  #next: Place | undefined;
-  #over = false;
+  #next: LogPosition | undefined;
+  #isClosed = false;
 
   /** @param timeoutMs How long reconnecting may take. */
-  constructor(open: (from: Place | undefined) => AsyncIterableIterator<ClientNews>, patienceMs: number, from?: Place) {
+  constructor(
+    open: (from: LogPosition | undefined) => AsyncIterableIterator<ClientWatchEvent>,
+    timeoutMs: number,
+    from?: LogPosition,
+  ) {
     this.#open = open;
-    this.#patienceMs = patienceMs;
+    this.#timeoutMs = timeoutMs;
     this.#next = from;
     this.#source = open(from);
   }
@@ -37,44 +41,44 @@ export class SteadyWatch implements AsyncIterableIterator<WatchNews> {
   }
 
   /** @throws The last node's error if no node accepts the watch in time. */
-  async next(): Promise<IteratorResult<WatchNews>> {
+  async next(): Promise<IteratorResult<WatchEvent>> {
     let deadline = Number.POSITIVE_INFINITY;
-    while (!this.#over) {
+    while (!this.#isClosed) {
       try {
         const { done, value } = await this.#source.next();
         if (done === true) break;
-        const news = this.#follow(value);
-        if (news !== null) return { done: false, value: news };
+        const event = this.#follow(value);
+        if (event !== null) return { done: false, value: event };
         deadline = Number.POSITIVE_INFINITY;
       } catch (error) {
         if (isHyperSyncError(error) && error.details['closed'] === true) break;
-        deadline = Math.min(deadline, performance.now() + this.#patienceMs);
-        if (!mayGoOn(error) || performance.now() >= deadline) throw error;
+        deadline = Math.min(deadline, performance.now() + this.#timeoutMs);
+        if (!isResumable(error) || performance.now() >= deadline) throw error;
         await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
-        if (!this.#over) this.#source = this.#open(this.#next);
+        if (!this.#isClosed) this.#source = this.#open(this.#next);
       }
     }
     return { done: true, value: undefined };
   }
 
-  async return(): Promise<IteratorResult<WatchNews>> {
-    this.#over = true;
+  async return(): Promise<IteratorResult<WatchEvent>> {
+    this.#isClosed = true;
     await this.#source.return?.();
     return { done: true, value: undefined };
   }
 
   /** Advances the cursor. Returns null for events that the consumer does not need. */
-  #follow(news: ClientNews): WatchNews | null {
-    if (news.type === 'bearing') {
-      this.#next = news.next;
-      return news.missed ? { type: 'gap', next: news.next } : null;
+  #follow(event: ClientWatchEvent): WatchEvent | null {
+    if (event.type === 'bearing') {
+      this.#next = event.next;
+      return event.missed ? { type: 'gap', next: event.next } : null;
     }
-    if (news.type === 'decision' && news.position.class === 'total-order')
-      this.#next = { epoch: news.position.epoch, index: news.position.index + 1 };
-    return news;
+    if (event.type === 'decision' && event.position.class === 'total-order')
+      this.#next = { epoch: event.position.epoch, index: event.position.index + 1 };
+    return event;
   }
 }
 
-function mayGoOn(error: unknown): error is HyperSyncError {
-  return isHyperSyncError(error) && (error.details['retryable'] === true || GOES_ON.includes(error.code));
+function isResumable(error: unknown): error is HyperSyncError {
+  return isHyperSyncError(error) && (error.details['retryable'] === true || RESUMABLE.includes(error.code));
 }

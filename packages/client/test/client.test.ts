@@ -4,7 +4,7 @@ import {
   openClientService,
   type ClientHandler,
   type ClientService,
-  type Place,
+  type LogPosition,
   type ProposeRequest,
 } from '@hypersync/network';
 import type { Position } from '@hypersync/interface';
@@ -368,7 +368,7 @@ describe('a client', () => {
   });
 
   it('watches on after the last decision it was told, however often the watch breaks', async () => {
-    const from: (Place | null)[] = [];
+    const from: (LogPosition | null)[] = [];
     // Two decisions, and the node ends the watch; of the first six it keeps only the last.
     const { service } = await node(undefined, async function* (asked) {
       from.push(asked);

@@ -1,5 +1,5 @@
 /** @file Authenticated transport between cluster members, and both ends of the gRPC client service. */
-export type { Greeting, PeerAddress, PeerState, Transport, TransportHandlers } from './peer/transport.ts';
+export type { HandshakeMessage, PeerAddress, PeerState, Transport, TransportHandlers } from './peer/transport.ts';
 export { MemoryNetwork } from './peer/memory-network.ts';
 export { openTransport, type GrpcTransport, type TransportOptions } from './peer/open-transport.ts';
 export { freePort } from './primitives/free-port.ts';
@@ -21,9 +21,9 @@ export {
 } from './rpc-client/connection.ts';
 export { ROLES } from './tls/identity.ts';
 export type {
-  ClientNews,
+  ClientWatchEvent,
   CommittedAnswer,
-  Place,
+  LogPosition,
   ProposalKind,
   ProposeRequest,
   ReadRequest,
@@ -31,8 +31,9 @@ export type {
 } from './rpc/messages.ts';
 export type { ClientIdentity, Role } from './tls/identity.ts';
 export { SessionPool } from './rpc-client/session-pool.ts';
-export { decodeWrite, demandKey, encodeWrite, type KeyWrite } from './rpc/key-write.ts';
-export { Deadline, within, type Waiter } from './primitives/deadline.ts';
-export { OpenCalls } from './primitives/pending-calls.ts';
-export { Places } from './grpc/connection-limiter.ts';
+export { decodeWrite, assertValidKey, encodeWrite, type KeyWrite } from './rpc/key-write.ts';
+export { Deadline, withDeadline, type Waiter } from './primitives/deadline.ts';
+export { PendingCalls } from './primitives/pending-calls.ts';
+export { ConnectionLimiter } from './grpc/connection-limiter.ts';
 export { TokenBucket } from './primitives/token-bucket.ts';
+export * from './deprecated.ts';

@@ -4,7 +4,7 @@ import { afterEach, expect, it, onTestFinished } from 'vitest';
 import { freePort } from '../src/primitives/free-port.ts';
 import type { DiscoverySource } from '../src/index.ts';
 import { systemTime } from '../src/primitives/time.ts';
-import { Whereabouts } from '../src/peer/address-book.ts';
+import { AddressBook } from '../src/peer/address-book.ts';
 import { allConnected, eventually, openMember, type Member } from './members.ts';
 
 const open = new Set<Member>();
@@ -68,13 +68,13 @@ it('finds two that have changed places', async () => {
 });
 
 it('looks for a member that has moved where nobody else was met', () => {
-  const whereabouts = new Whereabouts({ bytes: () => Uint8Array.of(255, 3) });
+  const whereabouts = new AddressBook({ bytes: () => Uint8Array.of(255, 3) });
   const nameless = (...addresses: string[]) => addresses.map((address) => ({ id: null, address }));
-  whereabouts.found(nameless('a:1', 'b:1', 'c:1'));
-  for (const id of ['a', 'b', 'c']) whereabouts.met(id, `${id}:1`);
-  expect(whereabouts.of({ id: 'c', address: 'c:1' })).toBe('c:1');
-  whereabouts.found(nameless('a:1', 'b:1', 'd:1'));
-  expect(whereabouts.of({ id: 'c', address: 'c:1' })).toBe('d:1');
+  whereabouts.update(nameless('a:1', 'b:1', 'c:1'));
+  for (const id of ['a', 'b', 'c']) whereabouts.confirm(id, `${id}:1`);
+  expect(whereabouts.nextAddress({ id: 'c', address: 'c:1' })).toBe('c:1');
+  whereabouts.update(nameless('a:1', 'b:1', 'd:1'));
+  expect(whereabouts.nextAddress({ id: 'c', address: 'c:1' })).toBe('d:1');
 });
 
 it('does not wait at the silent address that a member has left', async () => {
@@ -95,11 +95,12 @@ it('does not wait at the silent address that a member has left', async () => {
 });
 
 it('doubts where a member is only when it was not met there for some attempts', () => {
-  const whereabouts = new Whereabouts({ bytes: () => Uint8Array.of(0, 0) });
-  whereabouts.found([{ id: null, address: 'new:1' }]);
-  const attempts = (): string[] => Array.from({ length: 9 }, () => whereabouts.of({ id: 'a', address: 'old:1' }));
+  const whereabouts = new AddressBook({ bytes: () => Uint8Array.of(0, 0) });
+  whereabouts.update([{ id: null, address: 'new:1' }]);
+  const attempts = (): string[] =>
+    Array.from({ length: 9 }, () => whereabouts.nextAddress({ id: 'a', address: 'old:1' }));
   expect(attempts().indexOf('old:1')).toBe(8);
-  whereabouts.met('a', 'new:1');
+  whereabouts.confirm('a', 'new:1');
   expect(attempts().indexOf('old:1')).toBe(8);
 });
 

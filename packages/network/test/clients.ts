@@ -6,11 +6,11 @@ import {
   openClientService,
   type ClientConnection,
   type ClientHandler,
-  type ClientNews,
+  type ClientWatchEvent,
   type ClientOptions,
   type ClientService,
   type ClientServiceOptions,
-  type Place,
+  type LogPosition,
   type ProposeRequest,
 } from '../src/index.ts';
 
@@ -57,11 +57,11 @@ export class FakeNode implements ClientHandler {
     return Promise.resolve({ position: positionAt(this.log.length), values, node: 'n1' });
   }
 
-  watch(from: Place | null): AsyncIterable<ClientNews> {
+  watch(from: LogPosition | null): AsyncIterable<ClientWatchEvent> {
     let at = from?.index ?? this.log.length + 1;
     let ended = false;
     this.watching++;
-    const next = async (): Promise<IteratorResult<ClientNews>> => {
+    const next = async (): Promise<IteratorResult<ClientWatchEvent>> => {
       if (this.log.length < at) await new Promise<void>((resolve) => this.#news.push(resolve));
       const request = this.log[at - 1];
       if (ended || request === undefined) return { done: true, value: undefined };
@@ -73,7 +73,7 @@ export class FakeNode implements ClientHandler {
         value: { type: 'decision', position: positionAt(at++), proposer: 'n1', key, value, certificate, applied: true },
       };
     };
-    const end = (): Promise<IteratorResult<ClientNews>> => {
+    const end = (): Promise<IteratorResult<ClientWatchEvent>> => {
       if (!ended) this.watching--;
       ended = true;
       for (const tell of this.#news.splice(0)) tell();

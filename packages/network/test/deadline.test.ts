@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { within } from '../src/primitives/deadline.ts';
+import { withDeadline } from '../src/primitives/deadline.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.runAllTimers().useRealTimers());
@@ -18,7 +18,7 @@ it('ends each call after its own time, and at most a hundredth later', async () 
   ] as const) {
     vi.advanceTimersByTime(pause);
     const due = performance.now() + ms;
-    void within(never, ms, () => lateness.push((performance.now() - due) / ms));
+    void withDeadline(never, ms, () => lateness.push((performance.now() - due) / ms));
   }
   await vi.runAllTimersAsync();
   expect(lateness.map((share) => share >= 0 && share <= 0.01)).toEqual(Array.from({ length: 6 }, () => true));
@@ -27,7 +27,7 @@ it('ends each call after its own time, and at most a hundredth later', async () 
 it('has one timer for calls that end together, which spares those that were answered', async () => {
   const late = vi.fn<() => string>(() => 'late');
   const calls = [Promise.resolve('answer'), never, Promise.reject(new Error('no'))];
-  const ends = Promise.allSettled(calls.map((call) => within(call, 1000, late)));
+  const ends = Promise.allSettled(calls.map((call) => withDeadline(call, 1000, late)));
   expect(vi.getTimerCount()).toBe(1);
   await vi.runAllTimersAsync();
   expect(await ends).toMatchObject([{ value: 'answer' }, { value: 'late' }, { status: 'rejected' }]);
@@ -35,9 +35,9 @@ it('has one timer for calls that end together, which spares those that were answ
 });
 
 it('leaves no timer behind, and gives the next call a new one', async () => {
-  await within(Promise.resolve(), 1000, () => {});
+  await withDeadline(Promise.resolve(), 1000, () => {});
   expect(vi.getTimerCount()).toBe(0);
-  const next = within(never, 1000, () => 'late');
+  const next = withDeadline(never, 1000, () => 'late');
   await vi.runAllTimersAsync();
   expect(await next).toBe('late');
 });

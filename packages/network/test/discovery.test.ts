@@ -8,7 +8,7 @@ import type { HyperSyncError } from '@hypersync/base';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { discover, type Discovery, type DiscoverySource } from '../src/discovery/discovery.ts';
 import type { DiscoveredPeer } from '../src/discovery/source.ts';
-import type { Names } from '../src/discovery/dns.ts';
+import type { Resolver } from '../src/discovery/dns.ts';
 import { kubernetesSource, podApi } from '../src/discovery/kubernetes.ts';
 import { eventually, testCertificates } from './members.ts';
 
@@ -26,7 +26,7 @@ const time = {
   },
 };
 
-function follow(source: DiscoverySource, names?: Names): void {
+function follow(source: DiscoverySource, names?: Resolver): void {
   const handlers = {
     found: (peers: readonly DiscoveredPeer[]) => void found.push(peers),
     failed: (error: HyperSyncError) => void failures.push(error),

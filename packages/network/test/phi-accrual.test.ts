@@ -65,8 +65,8 @@ it('learns the rhythm of the last thousand heartbeats, and nothing from an absen
 
 it('does not hold against a peer what the listener missed', () => {
   const { detector, last } = heard([100, 100, 100]);
-  detector.excuse(last + 5000, 4900);
+  detector.discountPause(last + 5000, 4900);
   expect(detector.phi(last + 5000)).toBeCloseTo(Math.log10(2), 10);
-  detector.excuse(last + 5000, 4900);
+  detector.discountPause(last + 5000, 4900);
   expect(detector.phi(last + 5100)).toBeCloseTo(Math.log10(2), 10);
 });

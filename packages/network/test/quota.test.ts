@@ -1,17 +1,17 @@
 import { expect, it } from 'vitest';
-import { Share } from '../src/rpc-server/quota.ts';
+import { Quota } from '../src/rpc-server/quota.ts';
 
 const LIMITS = { requests: 10, requestBytes: 10, answerBytes: 10 };
 
 it('all clients together have a bound, too, at which the one goes that has read least', () => {
-  const whole = new Share(LIMITS);
+  const whole = new Quota(LIMITS);
   const away: string[] = [];
   const readers = ['a', 'b', 'c'].map((name) => {
-    const share = new Share(LIMITS, whole);
-    const reader = { unread: 0, sendAway: () => (away.push(name), (reader.unread = 0)) };
+    const share = new Quota(LIMITS, whole);
+    const reader = { unread: 0, disconnect: () => (away.push(name), (reader.unread = 0)) };
     const grow = (unread: number): void => {
       reader.unread = unread;
-      share.grown(reader);
+      share.onReply(reader);
     };
     return { reader, share, grow };
   });
@@ -21,7 +21,7 @@ it('all clients together have a bound, too, at which the one goes that has read 
   expect(away).toEqual([]);
   c.grow(2);
   expect(away).toEqual(['b']);
-  b.share.gone(b.reader);
+  b.share.remove(b.reader);
   // What was read meanwhile is not held against anybody.
   a.reader.unread = 0;
   c.grow(10);
@@ -31,8 +31,8 @@ it('all clients together have a bound, too, at which the one goes that has read 
 });
 
 it('what finds no room with all clients is not held against its own', () => {
-  const whole = new Share({ ...LIMITS, requests: 1 });
-  const [one, other] = [new Share(LIMITS, whole), new Share({ ...LIMITS, requests: 1 }, whole)];
+  const whole = new Quota({ ...LIMITS, requests: 1 });
+  const [one, other] = [new Quota(LIMITS, whole), new Quota({ ...LIMITS, requests: 1 }, whole)];
   expect([one.open(1), other.open(1)]).toEqual([true, false]);
   one.close(1);
   expect(other.open(1)).toBe(true);

@@ -3,7 +3,7 @@ import { connect as connectHttp2 } from 'node:http2';
 import { HyperSyncError, type ErrorCode } from '@hypersync/base';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { decodeRequests, encodeRequest, proposeRequest, type Ask } from '../src/rpc/codec.ts';
-import { ANSWER_BYTES, CLIENT_METHOD } from '../src/rpc/messages.ts';
+import { MAX_REPLY_BYTES, CLIENT_METHOD } from '../src/rpc/messages.ts';
 import { ClientWatch } from '../src/rpc-client/watch.ts';
 import { dial } from '../src/grpc/dialer.ts';
 import {
@@ -389,7 +389,7 @@ describe('the service', () => {
     const node = new FakeNode();
     const connection = client(await serve(node));
     const watch = connection.watch().next();
-    node.log.push({ key: 'k', value: new Uint8Array(ANSWER_BYTES) });
+    node.log.push({ key: 'k', value: new Uint8Array(MAX_REPLY_BYTES) });
     await expect(connection.read({ key: 'k' })).rejects.toEqual(withCode('HS-1008'));
     await connection.propose({ value: bytes('v') });
     expect(await watch).toMatchObject({ done: false });

@@ -8,7 +8,7 @@ import { SCHEMAS } from './schemas/index.ts';
  * Validates requests against the contract. Schemas are compiled on first use, because compiling them all would dominate
  * the API's startup time.
  */
-export class Checks {
+export class RequestValidator {
   #bodies: Promise<Ajv2020> | null = null;
   #parameters: Promise<Ajv2020> | null = null;
   readonly #compiled = new Map<string, ValidateFunction>();
@@ -19,7 +19,7 @@ export class Checks {
     const { schema } = operation.body;
     this.#bodies ??= openAjv(false);
     const ajv = await this.#bodies;
-    obey(
+    assertValid(
       this.#compile(`body ${schema}`, ajv, { $ref: `contract#/components/schemas/${schema}` }),
       value,
       'The request body',
@@ -38,7 +38,7 @@ export class Checks {
       Object.entries(parameters).map(([name, { schema, description }]) => [name, { ...schema, description }]),
     );
     const schema = { type: 'object', properties, additionalProperties: false };
-    obey(this.#compile(`parameters of ${id}`, await this.#parameters, schema), value, 'The request URL');
+    assertValid(this.#compile(`parameters of ${id}`, await this.#parameters, schema), value, 'The request URL');
   }
 
   #compile(name: string, ajv: Ajv2020, schema: Schema): ValidateFunction {
@@ -58,7 +58,7 @@ async function openAjv(coerceTypes: boolean): Promise<Ajv2020> {
   return ajv.addSchema({ $id: 'contract', components: { schemas: SCHEMAS } }, 'contract');
 }
 
-function obey(validate: ValidateFunction, value: unknown, source: string): void {
+function assertValid(validate: ValidateFunction, value: unknown, source: string): void {
   if (validate(value)) return;
   const { path, message, fix } = explainProblem(validate.errors?.[0], value);
   throw new HyperSyncError(codes.invalidRequest, `${source}: ${path} ${message}`, { hint: fix, details: { path } });

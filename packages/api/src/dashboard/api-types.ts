@@ -44,7 +44,7 @@ export interface Second {
   readonly p99: number | null;
 }
 
-export interface Happening {
+export interface NodeEvent {
   readonly number: number;
   readonly at: string;
   readonly id: string;
@@ -104,7 +104,7 @@ export interface Installation {
   readonly audit: { readonly number: number; readonly hash: string } | null;
 }
 
-export interface Judgement {
+export interface Recommendation {
   readonly mechanism: string;
   readonly title: string;
   readonly fits: boolean;

@@ -54,7 +54,7 @@ export function memberDots(
   );
 }
 
-export interface Reign {
+export interface LeaderTerm {
   readonly leader: string;
   readonly term: number;
   /** Milliseconds since the Unix epoch. */
@@ -63,12 +63,12 @@ export interface Reign {
 }
 
 /** Draws a timeline of leaders, with band widths proportional to their time in office. */
-export function reigns(history: readonly Reign[]): Child {
+export function leaderTimeline(history: readonly LeaderTerm[]): Child {
   const [first, last] = [history[0], history.at(-1)];
   if (first === undefined || last === undefined) return null;
   const whole = Math.max(1, last.to - first.from);
   const leaders = [...new Set(history.map(({ leader }) => leader))].sort();
-  const band = ({ leader, term, from, to }: Reign): Element => {
+  const band = ({ leader, term, from, to }: LeaderTerm): Element => {
     const [x, width] = [((from - first.from) / whole) * 1000, ((to - from) / whole) * 1000];
     const title = `Node "${leader}", term ${term}, from ${clock(from)} to ${clock(to)}`;
     return g(
@@ -83,7 +83,7 @@ export function reigns(history: readonly Reign[]): Child {
   };
   return h(
     'figure',
-    { class: 'reigns' },
+    { class: 'timeline' },
     g(
       'svg',
       {

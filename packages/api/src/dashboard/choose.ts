@@ -1,6 +1,6 @@
-import type { Comparison, Judgement } from './api-types.ts';
+import type { Comparison, Recommendation } from './api-types.ts';
 import { h, type Child } from './dom.ts';
-import type { Feed, Known } from './feed.ts';
+import type { Feed, FeedState } from './feed.ts';
 import { command, quiet, section, table } from './components.ts';
 
 const CONSISTENCY = [
@@ -13,23 +13,23 @@ const CONSISTENCY = [
 
 /** The latest query and its results. The form elements keep their own input. */
 let needs = { nodes: '5', failures: '1', consistency: 'order', faults: 'crash' };
-let judged: readonly Judgement[] | null = null;
+let results: readonly Recommendation[] | null = null;
 let pair: readonly [string, string] = ['raft', 'pbft'];
 let comparison: Comparison | null = null;
 
 /** Page that recommends a mechanism for a set of requirements and compares two mechanisms. */
-export function choose(known: Known, feed: Feed, redraw: () => void): Child {
+export function choose(known: FeedState, feed: Feed, redraw: () => void): Child {
   const ask = async (): Promise<void> => {
     const [recommended, compared] = await Promise.all([
-      feed.get<{ mechanisms: readonly Judgement[] }>(`/v1/recommendation?${new URLSearchParams(needs)}`),
+      feed.get<{ mechanisms: readonly Recommendation[] }>(`/v1/recommendation?${new URLSearchParams(needs)}`),
       feed.get<Comparison>(`/v1/comparison?mechanisms=${pair.join(',')}`).catch(() => null),
     ]);
-    judged = recommended.mechanisms;
+    results = recommended.mechanisms;
     comparison = compared;
     redraw();
   };
   const refresh = (): void => void ask().catch(() => undefined);
-  if (judged === null) refresh();
+  if (results === null) refresh();
   const need = (name: keyof typeof needs) => (event: Event) => {
     const { value } = event.target as HTMLInputElement;
     if (value === '') return;
@@ -43,7 +43,7 @@ export function choose(known: Known, feed: Feed, redraw: () => void): Child {
   };
   return [
     needsForm(need),
-    judged === null ? quiet('Loading …') : recommendations(judged, known),
+    results === null ? quiet('Loading …') : recommendations(results, known),
     section(
       'Compare two mechanisms',
       h(
@@ -87,12 +87,12 @@ function needsForm(need: (name: keyof typeof needs) => (event: Event) => void): 
   );
 }
 
-function recommendations(all: readonly Judgement[], { cluster }: Known): Child {
+function recommendations(all: readonly Recommendation[], { cluster }: FeedState): Child {
   const fitting = all.filter(({ fits }) => fits);
   const [best, ...others] = fitting;
   const rest = all.filter(({ fits }) => !fits);
   // Omit reasons that already appear under the best match.
-  const line = ({ title, reasons }: Judgement): readonly Child[] => [
+  const line = ({ title, reasons }: Recommendation): readonly Child[] => [
     title,
     reasons.filter((reason) => best?.reasons.includes(reason) !== true).join('; '),
   ];
@@ -124,7 +124,7 @@ function recommendations(all: readonly Judgement[], { cluster }: Known): Child {
   ];
 }
 
-function mechanismSelect({ mechanisms }: Known, chosen: string, onchange: (event: Event) => void): HTMLElement {
+function mechanismSelect({ mechanisms }: FeedState, chosen: string, onchange: (event: Event) => void): HTMLElement {
   return h(
     'select',
     { onchange },

@@ -1,6 +1,6 @@
-import type { Happening } from './api-types.ts';
+import type { NodeEvent } from './api-types.ts';
 import { h, type Child } from './dom.ts';
-import type { Known } from './feed.ts';
+import type { FeedState } from './feed.ts';
 import { ago, clock } from './format.ts';
 import { quiet } from './components.ts';
 
@@ -10,7 +10,7 @@ let wanted = '';
 let onlyTrouble = false;
 
 /** Page with the filterable event list, newest first. */
-export function events({ events: all }: Known, now: number, redraw: () => void): Child {
+export function events({ events: all }: FeedState, now: number, redraw: () => void): Child {
   const found = all.filter(
     ({ text, id, level }) => (!onlyTrouble || level !== 'info') && `${id} ${text}`.toLowerCase().includes(wanted),
   );
@@ -37,7 +37,7 @@ export function events({ events: all }: Known, now: number, redraw: () => void):
   ];
 }
 
-export function eventList(some: readonly Happening[], now: number): HTMLElement {
+export function eventList(some: readonly NodeEvent[], now: number): HTMLElement {
   return h(
     'ol',
     { class: 'events' },

@@ -1,12 +1,12 @@
-import type { Cluster, Happening, Installation, Mechanism, Migration, Problem, Second, Tier } from './api-types.ts';
+import type { Cluster, NodeEvent, Installation, Mechanism, Migration, Problem, Second, Tier } from './api-types.ts';
 
 /** All data that the pages show, and its age. */
-export interface Known {
+export interface FeedState {
   readonly cluster: Cluster | null;
   /** Time of the node's last response, in ms since the Unix epoch; null before the first. */
   readonly heardAt: number | null;
   readonly seconds: readonly Second[];
-  readonly events: readonly Happening[];
+  readonly events: readonly NodeEvent[];
   readonly migration: Migration | null;
   readonly installation: Installation | null;
   readonly tiers: readonly Tier[];
@@ -16,19 +16,19 @@ export interface Known {
 }
 
 /** Returns a mechanism's display name, or its ID until the catalog is loaded. */
-export function titleOf({ mechanisms }: Known, id: string): string {
+export function titleOf({ mechanisms }: FeedState, id: string): string {
   return mechanisms.find((mechanism) => mechanism.id === id)?.title ?? id;
 }
 
 const EVERY_MS = 1000;
-const SLOWLY = 30;
-const PATIENCE_MS = 3000;
-const MOST_EVENTS = 1000;
+const CATALOG_EVERY = 30;
+const TIMEOUT_MS = 3000;
+const MAX_EVENTS = 1000;
 const TOKEN = 'hypersync token';
 
 /** Polls the node that served this page every second, and follows its event stream. */
 export class Feed {
-  #known: Known = {
+  #known: FeedState = {
     cluster: null,
     heardAt: null,
     seconds: [],
@@ -45,7 +45,7 @@ export class Feed {
     this.#changed = changed;
   }
 
-  get known(): Known {
+  get known(): FeedState {
     return this.#known;
   }
 
@@ -57,12 +57,12 @@ export class Feed {
   /** Stores the token until the tab is closed. */
   signIn(token: string): void {
     sessionStorage.setItem(TOKEN, token);
-    this.#learn({ problem: null });
+    this.#update({ problem: null });
   }
 
   /** @throws The `Problem` of an error response, or the network error. */
   async get<T>(path: string): Promise<T> {
-    const answer = await fetch(path, { headers: this.#headers(), signal: AbortSignal.timeout(PATIENCE_MS) });
+    const answer = await fetch(path, { headers: this.#headers(), signal: AbortSignal.timeout(TIMEOUT_MS) });
     const body: unknown = await answer.json();
     if (answer.ok) return body as T;
     throw body;
@@ -71,37 +71,37 @@ export class Feed {
   async #poll(): Promise<void> {
     for (let round = 0; ; round++) {
       await Promise.all([
-        this.#ask(),
-        round % SLOWLY === 0 || this.#known.tiers.length === 0 ? this.#askSlowly() : null,
+        this.#pollStatus(),
+        round % CATALOG_EVERY === 0 || this.#known.tiers.length === 0 ? this.#pollCatalog() : null,
       ]);
       this.#changed();
       await pause(EVERY_MS);
     }
   }
 
-  async #ask(): Promise<void> {
+  async #pollStatus(): Promise<void> {
     try {
       const cluster = await this.get<Cluster>('/v1/cluster');
-      this.#learn({ cluster, heardAt: Date.now(), problem: null });
+      this.#update({ cluster, heardAt: Date.now(), problem: null });
       const [{ seconds }, migration] = await Promise.all([
         this.get<{ seconds: readonly Second[] }>('/v1/cluster/activity'),
         this.get<Migration>('/v1/cluster/migration'),
       ]);
-      this.#learn({ seconds, migration });
+      this.#update({ seconds, migration });
     } catch (thrown) {
       // On a network error, keep the last data. The banner shows its age.
-      if (isProblem(thrown)) this.#learn({ problem: thrown, heardAt: Date.now(), cluster: null });
+      if (isProblem(thrown)) this.#update({ problem: thrown, heardAt: Date.now(), cluster: null });
     }
   }
 
-  async #askSlowly(): Promise<void> {
+  async #pollCatalog(): Promise<void> {
     try {
       const installation = await this.get<Installation>('/v1/node');
       const { tiers } = await this.get<{ tiers: readonly Tier[] }>('/v1/tiers');
       const { mechanisms } = await this.get<{ mechanisms: readonly Mechanism[] }>(
         `/v1/tiers/${tiers.at(-1)?.id}/mechanisms`,
       );
-      this.#learn({ installation, tiers, mechanisms });
+      this.#update({ installation, tiers, mechanisms });
     } catch {
       // The status poll reports the error.
     }
@@ -130,20 +130,20 @@ export class Feed {
       const blocks = (text + value).split('\n\n');
       text = blocks.pop() ?? '';
       const events = blocks.flatMap((block) => /^id: .*^data: (.*)$/ms.exec(block)?.[1] ?? []);
-      if (events.length > 0) this.#note(events.map((event) => JSON.parse(event) as Happening));
+      if (events.length > 0) this.#note(events.map((event) => JSON.parse(event) as NodeEvent));
     }
   }
 
-  #note(events: readonly Happening[]): void {
+  #note(events: readonly NodeEvent[]): void {
     // Event numbers restart at 1 when the node restarts.
     const restarted = (events[0]?.number ?? 0) <= (this.#known.events.at(-1)?.number ?? 0);
     const before = restarted ? [] : this.#known.events;
-    this.#learn({ events: [...before, ...events].slice(-MOST_EVENTS) });
+    this.#update({ events: [...before, ...events].slice(-MAX_EVENTS) });
     this.#changed();
   }
 
-  #learn(news: Partial<Known>): void {
-    this.#known = { ...this.#known, ...news };
+  #update(changes: Partial<FeedState>): void {
+    this.#known = { ...this.#known, ...changes };
   }
 
   #headers(): Record<string, string> {

@@ -9,7 +9,7 @@ import { migration } from './migration.ts';
 import { overview } from './overview.ts';
 import { tiers } from './tiers.ts';
 import { trust } from './trust.ts';
-import { judge, type Verdict } from './health.ts';
+import { assess, type Health } from './health.ts';
 
 /** The pages. Each has a stable URL fragment, such as `#/members`. */
 const PAGES: readonly (readonly [path: string, title: string, draw: (now: number) => Child])[] = [
@@ -30,13 +30,13 @@ function draw(): void {
   const now = Date.now();
   const path = location.hash.replace(/^#\/?/, '');
   const page = PAGES.find(([id]) => id === path) ?? PAGES[0]!;
-  const verdict = judge(feed.known, now);
-  document.title = `${verdict.state === 'well' ? '' : '! '}${page[1]} · HyperSync`;
-  document.documentElement.dataset['state'] = verdict.state;
+  const health = assess(feed.known, now);
+  document.title = `${health.state === 'healthy' ? '' : '! '}${page[1]} · HyperSync`;
+  document.documentElement.dataset['state'] = health.state;
   const wanted = h(
     'div',
     { id: 'app' },
-    banner(verdict),
+    banner(health),
     navigation(page[0]),
     h(
       'main',
@@ -49,13 +49,13 @@ function draw(): void {
 }
 
 /** Banner on every page, with the cluster's health and the age of the data. */
-function banner({ state, headline, because }: Verdict): HTMLElement {
+function banner({ state, headline, reason }: Health): HTMLElement {
   const { heardAt, cluster } = feed.known;
   return h(
     'header',
     { class: state },
     h('p', { class: 'brand' }, h('b', {}, 'HyperSync'), cluster === null ? null : h('span', {}, cluster.node)),
-    h('div', { role: 'status' }, h('p', { class: 'headline' }, headline), h('p', { class: 'because' }, because)),
+    h('div', { role: 'status' }, h('p', { class: 'headline' }, headline), h('p', { class: 'reason' }, reason)),
     h('p', { class: 'asof' }, heardAt === null ? 'no data yet' : `as of ${clock(heardAt)}`),
   );
 }

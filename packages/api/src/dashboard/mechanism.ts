@@ -1,7 +1,7 @@
-import type { Happening } from './api-types.ts';
-import { reigns, type Reign } from './charts.ts';
+import type { NodeEvent } from './api-types.ts';
+import { leaderTimeline, type LeaderTerm } from './charts.ts';
 import type { Child } from './dom.ts';
-import { titleOf, type Known } from './feed.ts';
+import { titleOf, type FeedState } from './feed.ts';
 import { ago, clock, figure } from './format.ts';
 import { figures } from './overview.ts';
 import { facts, quiet, section, table } from './components.ts';
@@ -14,12 +14,12 @@ const GUARANTEES: Readonly<Record<string, string>> = {
   approximate: 'approximate agreement',
 };
 
-export function mechanism(known: Known, now: number): Child {
+export function mechanism(known: FeedState, now: number): Child {
   const { cluster, events } = known;
   if (cluster === null) return quiet('The node has not reported its mechanism yet.');
   const { mechanism: running, status, epoch, leader, applied } = cluster;
 
-  const history = reignsOf(events, now);
+  const history = leaderTermsOf(events, now);
   return [
     figures(known),
     facts([
@@ -33,7 +33,7 @@ export function mechanism(known: Known, now: number): Child {
     ]),
     section(
       'Leaders',
-      history.length === 0 ? quiet('The node has seen no leader since it started.') : reigns(history),
+      history.length === 0 ? quiet('The node has seen no leader since it started.') : leaderTimeline(history),
       history.length < 2
         ? null
         : table('Leader history, newest first', ['Leader', '>Term', '>Since', '>Duration'], rowsOf(history)),
@@ -45,7 +45,7 @@ export function mechanism(known: Known, now: number): Child {
 }
 
 /** Builds the leader history. Each leader change ends the previous entry. */
-function reignsOf(events: readonly Happening[], now: number): readonly Reign[] {
+function leaderTermsOf(events: readonly NodeEvent[], now: number): readonly LeaderTerm[] {
   const changes = events.filter(({ id }) => id === 'leader.changed');
   return changes.map(({ at, facts: { leader, term } }, i) => {
     const next = changes[i + 1];
@@ -58,7 +58,7 @@ function reignsOf(events: readonly Happening[], now: number): readonly Reign[] {
   });
 }
 
-function rowsOf(history: readonly Reign[]): readonly (readonly Child[])[] {
+function rowsOf(history: readonly LeaderTerm[]): readonly (readonly Child[])[] {
   return history
     .slice(-12)
     .toReversed()

@@ -1,10 +1,10 @@
 import type { Member } from './api-types.ts';
 import { g, h, type Child } from './dom.ts';
-import type { Known } from './feed.ts';
+import type { FeedState } from './feed.ts';
 import { bytes, duration, figure, plural } from './format.ts';
 import { quiet, table } from './components.ts';
 
-export function members({ cluster }: Known): Child {
+export function members({ cluster }: FeedState): Child {
   if (cluster === null) return quiet('The node has not reported its members yet.');
   const { leader, node, mayStillFail } = cluster;
   const heads = ['Member', 'State', 'Suspicion', '>Round trip', '>Queued', '>Dropped', '>Weight'];

@@ -1,7 +1,7 @@
 import type { Cluster } from './api-types.ts';
 import { h, type Child } from './dom.ts';
 import { eventList } from './events.ts';
-import { titleOf, type Known } from './feed.ts';
+import { titleOf, type FeedState } from './feed.ts';
 import { plural, quoted, sentence } from './format.ts';
 import { command, quiet, section } from './components.ts';
 
@@ -11,7 +11,7 @@ const PHASES: readonly (readonly [Cluster['migration'], string, string])[] = [
   ['draining', 'Catch up', 'The new epoch is running, and lagging members are catching up.'],
 ];
 
-export function migration(known: Known, now: number): Child {
+export function migration(known: FeedState, now: number): Child {
   const { cluster, migration: progress, events } = known;
   if (cluster === null) return quiet('The node has not reported its epoch yet.');
   const { epoch, mechanism, migration: phase } = cluster;

@@ -2,14 +2,14 @@ import type { Second } from './api-types.ts';
 import { memberDots, sparkline } from './charts.ts';
 import { h, type Child } from './dom.ts';
 import { eventList } from './events.ts';
-import type { Known } from './feed.ts';
+import type { FeedState } from './feed.ts';
 import { ago, day, duration, figure, word } from './format.ts';
 import { measure, quiet, section } from './components.ts';
 
 const WINDOW = 300;
 
 /** Page with the key figures, the latest events and the license expiry. */
-export function overview(known: Known, now: number): Child {
+export function overview(known: FeedState, now: number): Child {
   const { cluster, events } = known;
   return [
     cluster === null ? null : figures(known),
@@ -22,7 +22,7 @@ export function overview(known: Known, now: number): Child {
   ];
 }
 
-export function figures({ cluster, seconds }: Known): HTMLElement {
+export function figures({ cluster, seconds }: FeedState): HTMLElement {
   const { members, leader, mayStillFail } = cluster!;
   const here = members.filter(({ peer }) => peer === null || peer.connected);
   const decisions = seconds.map((second) => second.decisions);
@@ -69,7 +69,7 @@ function latest(seconds: readonly Second[], which: 'median' | 'p99'): number | n
   return seconds.findLast((second) => second[which] !== null)?.[which] ?? null;
 }
 
-function expiries({ installation }: Known, now: number): HTMLElement {
+function expiries({ installation }: FeedState, now: number): HTMLElement {
   if (installation === null) return quiet('The installation details have not loaded yet.');
   const { license, title } = installation;
   if (license === null) return quiet(`The ${title} tier requires no license.`);

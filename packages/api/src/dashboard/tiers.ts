@@ -1,10 +1,10 @@
 import { h, type Child } from './dom.ts';
-import { titleOf, type Known } from './feed.ts';
+import { titleOf, type FeedState } from './feed.ts';
 import { day, figure } from './format.ts';
 import { facts, quiet, section, table } from './components.ts';
 
 /** Page with the installed tier, what the next tier adds, and the mechanisms of every tier. */
-export function tiers(known: Known): Child {
+export function tiers(known: FeedState): Child {
   const { tiers: all, mechanisms, installation } = known;
   if (all.length === 0 || installation === null) return quiet('The catalog has not loaded yet.');
   const own = all.findIndex(({ installed }) => installed);
@@ -35,7 +35,7 @@ export function tiers(known: Known): Child {
   ];
 }
 
-function matrix(all: Known['tiers'], mechanisms: Known['mechanisms']): HTMLElement {
+function matrix(all: FeedState['tiers'], mechanisms: FeedState['mechanisms']): HTMLElement {
   const mark = (has: boolean): Child =>
     has ? h('span', { class: 'yes' }, h('span', { class: 'hidden' }, 'yes')) : h('span', { class: 'hidden' }, 'no');
   const rows = mechanisms.map(({ id, title, installed }) => [

@@ -1,10 +1,10 @@
 import { h, type Child } from './dom.ts';
-import type { Known } from './feed.ts';
+import type { FeedState } from './feed.ts';
 import { day, figure, plural } from './format.ts';
 import { command, facts, quiet, section, table } from './components.ts';
 
 /** Page with every plugin that this node can run and the keys that signed it. */
-export function trust({ installation }: Known): Child {
+export function trust({ installation }: FeedState): Child {
   if (installation === null) return quiet('The installation details have not loaded yet.');
   const { plugins, generation, release, issued, runtime, audit } = installation;
   const keys = [...new Set(plugins.flatMap((plugin) => plugin.keys))];

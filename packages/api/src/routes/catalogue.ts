@@ -13,19 +13,19 @@ import {
   type MechanismSource,
   type TierSource,
 } from '@hypersync/manifest';
-import type { Handler, Surroundings } from '../call.ts';
+import type { Handler, ApiContext } from '../call.ts';
 
 export const listTiers: Handler = async (_call, { catalog, host }) => ({
   tiers: catalog.tiers.map((tier) => tierAsJson(tier, host)),
 });
 
-export const getTier: Handler = async ({ parameters }, surroundings) =>
-  tierAsJson(tierOf(surroundings, String(parameters['tier'])), surroundings.host);
+export const getTier: Handler = async ({ parameters }, context) =>
+  tierAsJson(tierOf(context, String(parameters['tier'])), context.host);
 
-export const listMechanisms: Handler = async ({ parameters }, surroundings) => {
-  const { id, mechanisms } = tierOf(surroundings, String(parameters['tier']));
-  const offered = surroundings.catalog.mechanisms.filter((mechanism) => mechanisms.includes(mechanism.id));
-  return { tier: id, mechanisms: offered.map((mechanism) => factsOf(mechanism, surroundings.host)) };
+export const listMechanisms: Handler = async ({ parameters }, context) => {
+  const { id, mechanisms } = tierOf(context, String(parameters['tier']));
+  const offered = context.catalog.mechanisms.filter((mechanism) => mechanisms.includes(mechanism.id));
+  return { tier: id, mechanisms: offered.map((mechanism) => factsOf(mechanism, context.host)) };
 };
 
 export const getMechanism: Handler = async ({ parameters }, { catalog, host }) => {
@@ -88,7 +88,7 @@ export const recommendMechanism: Handler = async ({ parameters }, { catalog }) =
   return { mechanisms };
 };
 
-function tierOf({ catalog }: Surroundings, name: string): TierSource {
+function tierOf({ catalog }: ApiContext, name: string): TierSource {
   const id = parseTier(name);
   return catalog.tiers.find((tier) => tier.id === id)!;
 }

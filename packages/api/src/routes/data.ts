@@ -5,7 +5,7 @@ import {
   proposed,
   snapshotLines,
   watchNode,
-  type Place,
+  type LogPosition,
   type Proposal,
   type ProposeOptions,
   type Watched,
@@ -13,7 +13,7 @@ import {
 import type { ReadLevel } from '@hypersync/interface';
 import { fromJson, toJson, type JsonValueOfBytes } from '../bytes-as-json.ts';
 import type { Handler } from '../call.ts';
-import { Plain } from '../raw-response.ts';
+import { RawResponse } from '../raw-response.ts';
 import { sessionOf } from '../idempotency.ts';
 
 interface ProposalBody {
@@ -56,7 +56,7 @@ function proposalIn({ key, value, expected, mutates = false }: ProposalBody): Pr
   const bytes = value === null ? null : fromJson(value);
   if (bytes !== null && mutates) return { kind: 'mutate', key: key ?? DEFAULT_KEY, value: bytes };
   if (bytes !== null && key === undefined) return bytes;
-  const held = expected === undefined ? {} : { expected: expected === null ? null : fromJson(expected) };
+  const held = expected === undefined ? {} : { expected === null ? null : fromJson(expected) };
   return { key: key ?? DEFAULT_KEY, value: bytes, ...held };
 }
 
@@ -74,7 +74,7 @@ export const getSnapshot: Handler = async ({ caller }, { node, clock, audit }) =
   const state = await node().entries();
   await audit?.record({ by: caller.name, event: 'snapshot.taken', facts: { epoch: state.position.epoch } });
   const lines = snapshotLines(state, new Date(clock.now()).toISOString());
-  return new Plain('application/x-ndjson', Readable.from(lines));
+  return new RawResponse('application/x-ndjson', Readable.from(lines));
 };
 
 /**
@@ -83,7 +83,7 @@ export const getSnapshot: Handler = async ({ caller }, { node, clock, audit }) =
  */
 export const watchDecisions: Handler = async ({ parameters, lastEventId }, { node, streams }) => {
   const asked = node();
-  const from = placeAfter(lastEventId ?? String(parameters['after'] ?? ''));
+  const from = positionAfter(lastEventId ?? String(parameters['after'] ?? ''));
   return streams.answer<Watched>(
     () => watchNode(asked, from),
     (event) => {
@@ -112,7 +112,7 @@ export const watchDecisions: Handler = async ({ parameters, lastEventId }, { nod
 };
 
 /** Returns the position after an event ID. An unrecognized ID gives null, which means from now. */
-function placeAfter(id: string): Place | null {
+function positionAfter(id: string): LogPosition | null {
   const [, epoch, index] = /^(\d{1,15})-(\d{1,15})$/.exec(id) ?? [];
   return index === undefined ? null : { epoch: Number(epoch), index: Number(index) + 1 };
 }

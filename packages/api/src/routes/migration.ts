@@ -14,12 +14,13 @@ interface TargetBody {
 /**
  * Selects the mechanism before the cluster forms. A running cluster needs a migration, and the error gives its command.
  */
-export const selectMechanism: Handler = async ({ body, caller }, surroundings) => {
+export const selectMechanism: Handler = async ({ body, caller }, context) => {
   const { mechanism, config = {} } = body as Partial<Selection> & { readonly mechanism: string };
-  const { nodeOrNull, select, audit } = surroundings;
+  const { nodeOrNull, select, audit } = context;
   const node = nodeOrNull();
   if (node !== null) {
-    if (isThere(node, { mechanism, config })) return { mechanism, config: node.epoch.config, effect: 'unchanged' };
+    if (matchesTarget(node, { mechanism, config }))
+      return { mechanism, config: node.epoch.config, effect: 'unchanged' };
     const flags = Object.keys(config).length === 0 ? '' : ` --protocol-config '${JSON.stringify(config)}'`;
     const command = `hypersync migrate start --to ${mechanism}${flags}`;
     const present = `The cluster already runs ${node.descriptor.id} in epoch ${node.epoch.number}`;
@@ -40,7 +41,7 @@ export const selectMechanism: Handler = async ({ body, caller }, surroundings) =
   }
   return {
     mechanism,
-    config: { ...surroundings.host.plugin(mechanism).entry.config, ...config },
+    config: { ...context.host.plugin(mechanism).entry.config, ...config },
     effect: 'at-forming',
   };
 };
@@ -64,18 +65,18 @@ export const cancelMigration: Handler = async ({ caller }, { node, audit }) => {
 export const planMigration: Handler = async ({ body }, { node }) =>
   planAsJson(await node().migration.plan(targetOf(node(), body as TargetBody)));
 
-export const startMigration: Handler = async ({ body, caller }, surroundings) => {
-  const node = surroundings.node();
+export const startMigration: Handler = async ({ body, caller }, context) => {
+  const node = context.node();
   const { fromEpoch, allowWeaker = false, ...wanted } = body as TargetBody;
   const target = targetOf(node, wanted);
   const { number } = node.epoch;
   // A retry finds that the cluster already matches the target.
-  if (isThere(node, target)) return { epoch: number, mechanism: target.mechanism, effect: 'unchanged' };
+  if (matchesTarget(node, target)) return { epoch: number, mechanism: target.mechanism, effect: 'unchanged' };
   if (fromEpoch !== undefined && fromEpoch !== number)
     throw new HyperSyncError(codes.staleEpoch, `The cluster is in epoch ${number}, not epoch ${fromEpoch}.`, {
       details: { epoch: number, fromEpoch },
     });
-  const administrator = { by: caller.name, audit: surroundings.audit };
+  const administrator = { by: caller.name, audit: context.audit };
   const plan = await migrateFor(administrator, node, target, { allowWeaker });
   return { epoch: plan.to.number, mechanism: plan.to.mechanism, effect: 'migrated' };
 };
@@ -96,7 +97,7 @@ function targetOf(node: Node, { mechanism, config, members }: TargetBody): Migra
 }
 
 /** Whether the current epoch already matches the target. */
-function isThere({ epoch }: Node, { mechanism, config = {}, members }: MigrationTarget): boolean {
+function matchesTarget({ epoch }: Node, { mechanism, config = {}, members }: MigrationTarget): boolean {
   const sameMembers = members === undefined || isDeepStrictEqual(members, epoch.members);
   const sameConfig = Object.entries(config).every(([key, value]) => epoch.config[key] === value);
   return epoch.mechanism === mechanism && sameConfig && sameMembers;

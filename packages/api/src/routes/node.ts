@@ -1,7 +1,7 @@
 import { codes, describeError, HyperSyncError } from '@hypersync/base';
 import type { Host } from '@hypersync/host';
 import type { Handler } from '../call.ts';
-import { Plain } from '../raw-response.ts';
+import { RawResponse } from '../raw-response.ts';
 import { openApi30 } from '../contract/document-30.ts';
 import { openApi31 } from '../contract/document.ts';
 
@@ -66,7 +66,7 @@ export const getInstallation: Handler = async (_call, { host, nodeOrNull, audit 
 };
 
 export const getMetrics: Handler = async (_call, { metrics, nodeOrNull }) =>
-  new Plain('text/plain; version=0.0.4; charset=utf-8', await metrics.text(nodeOrNull()));
+  new RawResponse('text/plain; version=0.0.4; charset=utf-8', await metrics.text(nodeOrNull()));
 
 /** @throws HS-2303 for an unknown code. */
 export const explainError: Handler = async ({ parameters }) => {
@@ -78,13 +78,13 @@ export const explainError: Handler = async ({ parameters }) => {
   return { code, title, cause, hint, status: http, exit };
 };
 
-export const getOpenApi = madeOnce(openApi31);
-export const getOpenApi30 = madeOnce(openApi30);
+export const getOpenApi = cachedDocument(openApi31);
+export const getOpenApi30 = cachedDocument(openApi30);
 
 /** Caches a document. Its route is public, and building it blocks the node for milliseconds. */
-function madeOnce(make: () => unknown): Handler {
-  let made: Plain | undefined;
-  return async () => (made ??= new Plain('application/json; charset=utf-8', Buffer.from(JSON.stringify(make()))));
+function cachedDocument(make: () => unknown): Handler {
+  let made: RawResponse | undefined;
+  return async () => (made ??= new RawResponse('application/json; charset=utf-8', Buffer.from(JSON.stringify(make()))));
 }
 
 function pluginsOf(host: Host): readonly object[] {

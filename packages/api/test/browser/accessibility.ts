@@ -1,6 +1,6 @@
 /**
- * What would keep somebody from reading or using the page, as sentences: contrast and names as WCAG 2.2 AA wants them, and
- * nothing wider than the window. Runs in the browser, where it is sent as text, so it stands alone.
+ * What would keep somebody from reading or using the page, as sentences: contrast and names as WCAG 2.2 AA wants them,
+ * and nothing wider than the window. Runs in the browser, where it is sent as text, so it stands alone.
  */
 export function complaintsOf(): string[] {
   type Box = { readonly tagName: string; readonly textContent: string | null };

@@ -7,7 +7,7 @@ import { collect, type Add } from './add.ts';
 import { viaApi } from './cluster.ts';
 
 /** Registers the commands for testing, diagnosis and recovery. */
-export function addTrials(add: Add): void {
+export function addDiagnostics(add: Add): void {
   const installed = () => import('../commands/installed.ts');
   const online = () => import('../commands/online.ts');
   add<SelfTestFlags>(

@@ -8,7 +8,7 @@ import {
   type Consistency,
   type Judgement,
 } from '@hypersync/manifest';
-import { whole, wrongUsage, type Context } from '../context.ts';
+import { integerFlag, usageError, type Context } from '../context.ts';
 import { table, type Style } from '../report.ts';
 
 /** Compares two or more mechanisms side by side. */
@@ -18,11 +18,11 @@ export async function compare(
   ids: readonly string[],
 ): Promise<number> {
   if (new Set(ids).size < 2)
-    throw wrongUsage('At least two different mechanisms are required, for example: hypersync compare raft pbft');
+    throw usageError('At least two different mechanisms are required, for example: hypersync compare raft pbft');
   const catalog = environment.catalog();
   const mechanisms = ids.map((id) => mechanismOf(catalog, id));
   const smallest = Math.max(...mechanisms.map(({ profile }) => profile.minNodes));
-  const nodes = flags.nodes === undefined ? smallest : whole(flags.nodes, '--nodes');
+  const nodes = flags.nodes === undefined ? smallest : integerFlag(flags.nodes, '--nodes');
   const aspects = compareMechanisms(mechanisms, nodes);
   const body = { schemaVersion: 1, kind: 'comparison', nodes, mechanisms: ids, aspects } as const;
   report.result(body, comparisonText(ids, nodes, aspects, report.style));
@@ -56,13 +56,13 @@ export interface Needs {
 /** Lists the mechanisms that meet the requirements, cheapest first, and why the others do not. */
 export async function recommendation({ environment, report }: Context, flags: Needs): Promise<number> {
   const amount = (text: string | undefined, flag: string): number | null =>
-    text === undefined ? null : whole(text, flag, { most: 1e9 });
+    text === undefined ? null : integerFlag(text, flag, { most: 1e9 });
   const memory = amount(flags.memory, '--memory');
   const requirements = {
-    nodes: whole(flags.nodes, '--nodes'),
+    nodes: integerFlag(flags.nodes, '--nodes'),
     consistency: flags.consistency,
     faults: flags.faults,
-    failures: whole(flags.failures, '--failures', { least: 0 }),
+    failures: integerFlag(flags.failures, '--failures', { least: 0 }),
     roundTripMs: amount(flags.latency, '--latency'),
     memoryBytes: memory === null ? null : memory * 2 ** 20,
     cpuCores: amount(flags.cores, '--cores'),

@@ -1,28 +1,28 @@
 import { verifyAudit } from '@hypersync/host';
-import { absolute, wrongUsage, type Context } from '../context.ts';
+import { absolute, usageError, type Context } from '../context.ts';
 import { dataDirOf } from '../data-directory.ts';
 import { ownNode } from '../endpoints.ts';
 
-export interface RecordFlags {
+export interface DataDirFlags {
   readonly config?: string;
 }
 
 /** Returns the given path, or else the data directory of the node configured on this host. */
-export function folderOf(context: Context, flags: RecordFlags, folder: string | undefined): string {
+export function resolveDataDir(context: Context, flags: DataDirFlags, folder: string | undefined): string {
   if (folder !== undefined) return absolute(context.environment, folder);
   const configuration = ownNode(context, flags);
   if (configuration !== null) return dataDirOf(context, configuration);
-  throw wrongUsage('No node was specified. Pass its data directory, or its configuration file with --config.');
+  throw usageError('No node was specified. Pass its data directory, or its configuration file with --config.');
 }
 
-export interface AuditFlags extends RecordFlags {
+export interface AuditFlags extends DataDirFlags {
   readonly head?: string;
 }
 
 /** Verifies a node's whole audit log. Fails if an entry was changed, removed or inserted. */
 export async function audit(context: Context, flags: AuditFlags, [action, folder]: readonly string[]): Promise<number> {
-  if (action !== 'verify') throw wrongUsage('The action of audit must be verify.');
-  const directory = `${folderOf(context, flags, folder)}/audit`;
+  if (action !== 'verify') throw usageError('The action of audit must be verify.');
+  const directory = `${resolveDataDir(context, flags, folder)}/audit`;
   const known = headOf(flags.head);
   const summary = await verifyAudit(directory, known === undefined ? {} : { known });
   const { entries, first, head, from, to, decisions, torn } = summary;
@@ -38,6 +38,6 @@ function headOf(text: string | undefined): { readonly number: number; readonly h
   if (text === undefined) return undefined;
   const [, number, hash] = /^(\d{1,15}):([0-9a-f]{64})$/.exec(text) ?? [];
   if (hash === undefined)
-    throw wrongUsage('--head must be of the form number:hash, as printed by hypersync audit verify.');
+    throw usageError('--head must be of the form number:hash, as printed by hypersync audit verify.');
   return { number: Number(number), hash };
 }

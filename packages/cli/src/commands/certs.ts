@@ -5,9 +5,9 @@ import { mechanismOf } from '@hypersync/manifest';
 import { ROLES, type ClientIdentity } from '@hypersync/network';
 import { clusterFiles, listeningAt, publicKeyOf, type ClusterFile, type NewMember } from '../cluster-files.ts';
 import { membersIn } from '../stored-members.ts';
-import { usualMechanism } from '../default-mechanism.ts';
+import { defaultMechanism } from '../default-mechanism.ts';
 import { offerOfVendor } from '../configuration.ts';
-import { absolute, wrongUsage, type Context } from '../context.ts';
+import { absolute, usageError, type Context } from '../context.ts';
 import { readBytes } from '../files.ts';
 
 export interface CertsFlags {
@@ -23,7 +23,7 @@ export interface CertsFlags {
  * renews certificates and adds nodes.
  */
 export async function certs(context: Context, flags: CertsFlags): Promise<number> {
-  const wanted = wantedOf(context, flags);
+  const wanted = parseRequest(context, flags);
   const { folder, members } = wanted;
   const { mechanism, ...made } = make(context, wanted);
   const newcomers = members.filter(({ id, joins }) => joins && !made.kept.includes(`${id}/node.yaml`));
@@ -31,14 +31,14 @@ export async function certs(context: Context, flags: CertsFlags): Promise<number
     { schemaVersion: 1, kind: 'certificates', mechanism: members.length === 0 ? null : mechanism, ...made },
     textOf(
       made,
-      newcomers.map((one) => letIn(folder, one)),
+      newcomers.map((one) => addMemberCommand(folder, one)),
     ),
   );
   return 0;
 }
 
 /** The nodes and clients to generate files for. */
-interface Wanted {
+interface CertsRequest {
   readonly folder: string;
   /** Whether the directory already holds the CA of a cluster. */
   readonly hasAuthority: boolean;
@@ -52,12 +52,12 @@ interface Wanted {
  * Parses the flags.
  * @throws HS-1002 for invalid usage.
  */
-function wantedOf({ environment }: Context, { out, nodes, clients: names, mechanism }: CertsFlags): Wanted {
+function parseRequest({ environment }: Context, { out, nodes, clients: names, mechanism }: CertsFlags): CertsRequest {
   const folder = absolute(environment, out);
   const clients = clientsOf(names);
   const hasAuthority = existsSync(join(folder, 'ca.key'));
   if (nodes === undefined && (clients.length === 0 || !hasAuthority))
-    throw wrongUsage(`--nodes is required, unless you only add --clients to a cluster whose ca.key is in ${folder}.`);
+    throw usageError(`--nodes is required, unless you only add --clients to a cluster whose ca.key is in ${folder}.`);
   return {
     folder,
     hasAuthority,
@@ -75,14 +75,14 @@ interface Made {
 }
 
 /** Writes the requested files, and leaves those of other members unchanged. */
-function make(context: Context, wanted: Wanted): Made & { readonly mechanism: string } {
+function make(context: Context, wanted: CertsRequest): Made & { readonly mechanism: string } {
   const { folder, hasAuthority, members, clients } = wanted;
   const { clock, random, catalog } = context.environment;
   const others =
     hasAuthority && members.length > 0
       ? membersIn(folder, new Set(members.map(({ id }) => id)), offerOfVendor(context))
       : { members: [], mechanism: null };
-  const mechanism = wanted.mechanism ?? others.mechanism ?? usualMechanism(catalog(), members.length);
+  const mechanism = wanted.mechanism ?? others.mechanism ?? defaultMechanism(catalog(), members.length);
   const authority = hasAuthority
     ? { certificate: read(join(folder, 'ca.crt')), key: read(join(folder, 'ca.key')) }
     : null;
@@ -98,20 +98,20 @@ function make(context: Context, wanted: Wanted): Made & { readonly mechanism: st
 }
 
 /** Returns the command that adds a new node to the cluster once it is running. */
-function letIn(folder: string, { id, address }: NewMember): string {
+function addMemberCommand(folder: string, { id, address }: NewMember): string {
   const publicKey = publicKeyOf(read(join(folder, id, 'signing.key')));
   return `hypersync members add ${id}=${address} --public-key ${publicKey}`;
 }
 
-function textOf({ folder, configurations, clients, kept }: Made, invitations: readonly string[]): string {
+function textOf({ folder, configurations, clients, kept }: Made, addCommands: readonly string[]): string {
   const forNodes = [
     `${folder} contains the CA (keep ca.key secret) and a directory for each node.`,
     ...(kept.length === 0 ? [] : [`These existing files were kept: ${kept.join(', ')}.`]),
     'Copy each directory to its host and start the node there, or start all of them here:',
     ...configurations.map((path) => `  hypersync serve --config ${quoted(path)}`),
-    ...(invitations.length === 0
+    ...(addCommands.length === 0
       ? []
-      : ['Then add the new nodes, on the host of an existing member:', ...invitations.map(indented)]),
+      : ['Then add the new nodes, on the host of an existing member:', ...addCommands.map(indented)]),
   ];
   return [
     ...(configurations.length === 0 ? [] : forNodes),
@@ -134,13 +134,13 @@ function clientsOf(text: string | undefined): readonly ClientIdentity[] {
     const [, name = '', word = ''] = /^([a-z0-9._-]{1,64})=([a-z]+)$/.exec(part.trim()) ?? [];
     const role = ROLES.find((one) => one === word);
     if (role !== undefined && !/^\.+$/.test(name)) return { name, role };
-    throw wrongUsage(
+    throw usageError(
       `--clients: ${JSON.stringify(part.slice(0, 80))} is not of the form name=role.`,
       `For example: --clients shop=write,grafana=read. Roles are ${ROLES.join(', ')}. Names may contain a-z 0-9 . _ -`,
     );
   });
   if (new Set(clients.map(({ name }) => name)).size < clients.length)
-    throw wrongUsage('--clients contains a duplicate name.');
+    throw usageError('--clients contains a duplicate name.');
   return clients;
 }
 
@@ -153,7 +153,7 @@ function membersOf(text: string, folder: string): readonly NewMember[] {
     const [, id = '', address = ''] =
       /^([a-z0-9._-]{1,64})=((?:\[[0-9A-Fa-f:.]+\]|[^\s:[\]]+):\d{1,5})$/.exec(part.trim()) ?? [];
     if (id === '' || /^\.+$/.test(id))
-      throw wrongUsage(
+      throw usageError(
         `--nodes: ${JSON.stringify(part.slice(0, 80))} is not of the form name=host:port.`,
         'For example: --nodes a=127.0.0.1:7001,b=127.0.0.1:7002,c=127.0.0.1:7003. Names may contain a-z 0-9 . _ -',
       );
@@ -162,9 +162,9 @@ function membersOf(text: string, folder: string): readonly NewMember[] {
     return { id, address, ...servicesBeside(address), signingKey, joins: existsSync(join(folder, 'ca.key')) };
   });
   if (new Set(members.map(({ id }) => id)).size < members.length)
-    throw wrongUsage('--nodes contains a duplicate name.');
+    throw usageError('--nodes contains a duplicate name.');
   if (new Set(members.map(({ address }) => address)).size < members.length)
-    throw wrongUsage('--nodes contains a duplicate address.');
+    throw usageError('--nodes contains a duplicate address.');
   return members;
 }
 

@@ -1,5 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import { objectOf, wrongUsage, type Context } from '../context.ts';
+import { jsonObjectFlag, usageError, type Context } from '../context.ts';
 import { remotesOf, type NodeFlags } from '../endpoints.ts';
 import type { Remote } from '../remote.ts';
 import { moreFailures, plain, quotedList, table } from '../report.ts';
@@ -32,7 +32,7 @@ export interface MembersFlags extends NodeFlags {
 export async function members(context: Context, flags: MembersFlags, args: readonly string[]): Promise<number> {
   const remotes = remotesOf(context, flags);
   const remote = remotes[0]!;
-  const present = await remote.ask<Members>('GET', '/v1/cluster/members');
+  const present = await remote.request<Members>('GET', '/v1/cluster/members');
   const [action, who, more] = args;
   if (action === undefined) {
     const { epoch, members: all, mayStillFail } = present;
@@ -41,23 +41,23 @@ export async function members(context: Context, flags: MembersFlags, args: reado
     return 0;
   }
   if (more !== undefined || who === undefined || !['add', 'remove'].includes(action))
-    throw wrongUsage('The command must be one of: members, members add name=host:port, members remove name.');
+    throw usageError('The command must be one of: members, members add name=host:port, members remove name.');
   const known = present.members.map(({ id, weight }) => ({ id, weight, address: '' }));
   const next = action === 'add' ? [...known, newMember(who, flags, present)] : known.filter(({ id }) => id !== who);
-  if (next.length === known.length) throw wrongUsage(`Node ${JSON.stringify(who)} is not a member.`);
-  const { mechanism } = await remote.ask<{ readonly mechanism: string }>('GET', '/v1/cluster/mechanism');
+  if (next.length === known.length) throw usageError(`Node ${JSON.stringify(who)} is not a member.`);
+  const { mechanism } = await remote.request<{ readonly mechanism: string }>('GET', '/v1/cluster/mechanism');
   const target = { mechanism, members: next, fromEpoch: present.epoch };
-  return moveTo(context, remotes, flags.allowWeaker === true ? { ...target, allowWeaker: true } : target);
+  return migrateTo(context, remotes, flags.allowWeaker === true ? { ...target, allowWeaker: true } : target);
 }
 
 function newMember(text: string, { publicKey, weight }: MembersFlags, { members: all, haveKeys }: Members): object {
   const [, id, address] = /^([a-z0-9._-]{1,64})=(\S+:\d{1,5})$/.exec(text) ?? [];
   if (id === undefined || address === undefined)
-    throw wrongUsage(`${JSON.stringify(text)} is not of the form name=host:port.`);
-  if (all.some((member) => member.id === id)) throw wrongUsage(`Node "${id}" is already a member.`);
+    throw usageError(`${JSON.stringify(text)} is not of the form name=host:port.`);
+  if (all.some((member) => member.id === id)) throw usageError(`Node "${id}" is already a member.`);
   // A member without a key would disable epoch certificates and block migration to mechanisms that sign.
   if (haveKeys && publicKey === undefined)
-    throw wrongUsage(
+    throw usageError(
       `Node "${id}" needs --public-key, because all current members have public keys.`,
       `The key is the public_key of node "${id}" in the peers list of its node.yaml. hypersync certs prints the complete command.`,
     );
@@ -114,12 +114,12 @@ export async function migrate(context: Context, flags: MigrateFlags, action: str
   if (action === 'verify') return verifyMigration(context, remote);
   if (action === 'cancel') return cancelMigration(context, remote);
   if (action !== 'plan' && action !== 'start')
-    throw wrongUsage('The action of migrate must be plan, start, status, verify or cancel.');
-  if (flags.to === undefined) throw wrongUsage('The target mechanism is missing. Pass it with --to.');
-  const target = wantedOf(flags.to, flags);
+    throw usageError('The action of migrate must be plan, start, status, verify or cancel.');
+  if (flags.to === undefined) throw usageError('The target mechanism is missing. Pass it with --to.');
+  const target = targetOf(flags.to, flags);
   if (action === 'start')
-    return moveTo(context, remotes, { ...target, ...(flags.allowWeaker === true ? { allowWeaker: true } : {}) });
-  const plan = await remote.ask<Plan>('POST', '/v1/cluster/migration/plan', target);
+    return migrateTo(context, remotes, { ...target, ...(flags.allowWeaker === true ? { allowWeaker: true } : {}) });
+  const plan = await remote.request<Plan>('POST', '/v1/cluster/migration/plan', target);
   const { kind: move, ...facts } = plan;
   context.report.result({ schemaVersion: 1, kind: 'migration-plan', move, ...facts }, planText(plan));
   return plan.possible ? 0 : new HyperSyncError(codes.migrationNotPossible, '').exitCode;
@@ -132,14 +132,14 @@ interface Migrated {
 }
 
 /** Starts a migration while the cluster keeps serving. Resolves when the contacted nodes are in the next epoch. */
-async function moveTo({ report }: Context, remotes: readonly Remote[], target: object): Promise<number> {
+async function migrateTo({ report }: Context, remotes: readonly Remote[], target: object): Promise<number> {
   report.note('Checking that every member is ready, then switching to the next epoch.');
-  const asked = remotes.map((remote) => remote.ask<Migrated>('POST', '/v1/cluster/migration', target));
+  const asked = remotes.map((remote) => remote.request<Migrated>('POST', '/v1/cluster/migration', target));
   const { epoch, mechanism, effect } = (await Promise.all(asked))[0]!;
-  const words = effect === 'unchanged' ? 'The cluster already matches the target' : 'The migration is complete';
+  const summary = effect === 'unchanged' ? 'The cluster already matches the target' : 'The migration is complete';
   report.result(
     { schemaVersion: 1, kind: 'migrated', epoch, mechanism, effect },
-    `${words}: ${mechanism}, epoch ${epoch}.`,
+    `${summary}: ${mechanism}, epoch ${epoch}.`,
   );
   return 0;
 }
@@ -157,11 +157,11 @@ interface Progress {
 }
 
 async function verifyMigration({ report }: Context, remote: Remote): Promise<number> {
-  const found = await remote.ask<Progress>('GET', '/v1/cluster/migration');
-  const saying = (what: boolean | null): readonly string[] =>
+  const found = await remote.request<Progress>('GET', '/v1/cluster/migration');
+  const reporting = (what: boolean | null): readonly string[] =>
     Object.keys(found.agreement).filter((member) => found.agreement[member] === what);
-  const [other, silent] = [saying(false), saying(null)];
-  const words =
+  const [other, silent] = [reporting(false), reporting(null)];
+  const summary =
     other.length > 0
       ? `These members started with a different state: ${quotedList(other)}. That is expected only between two epochs of the quorum mechanism.`
       : silent.length > 0
@@ -169,7 +169,7 @@ async function verifyMigration({ report }: Context, remote: Remote): Promise<num
         : 'Every member started with the same state.';
   report.result(
     { schemaVersion: 1, kind: 'migration', ...found },
-    `Epoch ${found.epoch} of ${found.mechanism}: ${words}${signedBy(found)}`,
+    `Epoch ${found.epoch} of ${found.mechanism}: ${summary}${signedBy(found)}`,
   );
   return other.length > 0 ? new HyperSyncError(codes.invalidEpoch, '').exitCode : 0;
 }
@@ -181,25 +181,25 @@ function signedBy({ certificate }: Progress): string {
 }
 
 async function cancelMigration({ report }: Context, remote: Remote): Promise<number> {
-  const { cancelled } = await remote.ask<{ readonly cancelled: boolean }>('POST', '/v1/cluster/migration/cancel');
-  const words = cancelled
+  const { cancelled } = await remote.request<{ readonly cancelled: boolean }>('POST', '/v1/cluster/migration/cancel');
+  const summary = cancelled
     ? 'The migration was canceled. Nothing has changed.'
     : 'Nothing was canceled: this node has no migration in progress, or its epoch is already ending. To revert, start another migration.';
-  report.result({ schemaVersion: 1, kind: 'migration-cancelled', cancelled }, words);
+  report.result({ schemaVersion: 1, kind: 'migration-cancelled', cancelled }, summary);
   return 0;
 }
 
 async function migrationStatus({ report }: Context, remote: Remote): Promise<number> {
-  const found = await remote.ask<Progress>('GET', '/v1/cluster/migration');
+  const found = await remote.request<Progress>('GET', '/v1/cluster/migration');
   const { phase, epoch, mechanism, behind } = found;
   const late = behind.length === 0 ? '' : `; members still entering it: ${quotedList(behind)}`;
   // `draining` also occurs just after a cluster forms or a node starts.
-  const words =
+  const summary =
     { idle: 'No migration is in progress', draining: 'Not every member has confirmed the current epoch yet' }[phase] ??
     `The migration is in the ${phase} phase`;
   report.result(
     { schemaVersion: 1, kind: 'migration', ...found },
-    `${words}. Epoch ${epoch} runs ${mechanism}${late}.`,
+    `${summary}. Epoch ${epoch} runs ${mechanism}${late}.`,
   );
   return 0;
 }
@@ -215,13 +215,13 @@ function planText({ from, to, kind, losses, askers, problems, possible, reason }
     ...(possible
       ? [
           `To migrate, run: hypersync migrate start --to ${to.mechanism}${kind === 'consent' ? ' --allow-weaker' : ''}`,
-          ...toWhom(askers),
+          ...byzantineHint(askers),
         ]
       : []),
   ].join('\n');
 }
 
-function toWhom(askers: number): readonly string[] {
+function byzantineHint(askers: number): readonly string[] {
   const why = 'Byzantine members do not trust relayed migration requests';
   return askers === 1 ? [] : [`${why}. Pass at least ${askers} of them to --api, separated by commas.`];
 }
@@ -235,10 +235,10 @@ export interface SelectFlags extends NodeFlags {
  * migration command.
  */
 export async function select(context: Context, flags: SelectFlags, mechanism: string): Promise<number> {
-  const wanted = wantedOf(mechanism, flags);
+  const wanted = targetOf(mechanism, flags);
   const selected: { readonly api: string; readonly effect: string }[] = [];
   for (const remote of remotesOf(context, flags)) {
-    const { effect } = await remote.ask<{ readonly effect: string }>('PUT', '/v1/cluster/mechanism', wanted);
+    const { effect } = await remote.request<{ readonly effect: string }>('PUT', '/v1/cluster/mechanism', wanted);
     selected.push({ api: remote.address, effect });
   }
   const lines = selected.map(({ api, effect }) =>
@@ -252,6 +252,6 @@ export async function select(context: Context, flags: SelectFlags, mechanism: st
   return 0;
 }
 
-function wantedOf(mechanism: string, { protocolConfig: config }: SelectFlags): object {
-  return { mechanism, ...(config === undefined ? {} : { config: objectOf(config, '--protocol-config') }) };
+function targetOf(mechanism: string, { protocolConfig: config }: SelectFlags): object {
+  return { mechanism, ...(config === undefined ? {} : { config: jsonObjectFlag(config, '--protocol-config') }) };
 }

@@ -1,7 +1,7 @@
-import { wrongUsage, type Context } from '../context.ts';
+import { usageError, type Context } from '../context.ts';
 
 /** Completion data for one command. */
-export interface CommandWords {
+export interface CommandInfo {
   readonly name: string;
   readonly summary: string;
   /** Long flags, including the dashes. */
@@ -11,12 +11,12 @@ export interface CommandWords {
 }
 
 /** Prints a shell script that completes commands, flags and mechanisms. */
-export async function completion(context: Context, commands: readonly CommandWords[], shell: string): Promise<number> {
+export async function completion(context: Context, commands: readonly CommandInfo[], shell: string): Promise<number> {
   const { environment, report } = context;
   const mechanisms = environment.catalog().mechanisms.map(({ id }) => id);
   const make = { bash, zsh: (...args: Parameters<typeof bash>) => `${ZSH}${bash(...args)}`, fish }[shell];
   if (make === undefined)
-    throw wrongUsage(`The shell ${JSON.stringify(shell.slice(0, 40))} is not supported. Use bash, zsh or fish.`);
+    throw usageError(`The shell ${JSON.stringify(shell.slice(0, 40))} is not supported. Use bash, zsh or fish.`);
   const script = make(commands, mechanisms);
   report.result({ schemaVersion: 1, kind: 'completion', shell, script }, script);
   return 0;
@@ -24,7 +24,7 @@ export async function completion(context: Context, commands: readonly CommandWor
 
 const ZSH = 'autoload -U +X bashcompinit && bashcompinit\n';
 
-function bash(commands: readonly CommandWords[], mechanisms: readonly string[]): string {
+function bash(commands: readonly CommandInfo[], mechanisms: readonly string[]): string {
   const cases = commands.map(({ name, flags, takesMechanism }) => {
     const words = [...flags, ...(takesMechanism ? mechanisms : [])];
     return `    ${name}) words='${words.join(' ')}' ;;`;
@@ -41,7 +41,7 @@ complete -o default -F _hypersync hypersync
 `;
 }
 
-function fish(commands: readonly CommandWords[], mechanisms: readonly string[]): string {
+function fish(commands: readonly CommandInfo[], mechanisms: readonly string[]): string {
   const lines = commands.flatMap(({ name, summary, flags, takesMechanism }) => {
     const within = `complete -c hypersync -n '__fish_seen_subcommand_from ${name}'`;
     return [

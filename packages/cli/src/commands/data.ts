@@ -1,6 +1,6 @@
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { ReadLevel } from '@hypersync/interface';
-import { whole, wrongUsage, type Context } from '../context.ts';
+import { integerFlag, usageError, type Context } from '../context.ts';
 import { clientOf, withClient, type NodeFlags } from '../endpoints.ts';
 import { allOf } from '../read-stream.ts';
 import { plain } from '../report.ts';
@@ -13,11 +13,11 @@ export interface ProposeFlags extends NodeFlags {
 /** Writes a value and waits until the cluster has agreed on it. `-` reads it from standard input. */
 export async function propose(context: Context, flags: ProposeFlags, [key, value]: readonly string[]): Promise<number> {
   if (key === undefined || value === undefined)
-    throw wrongUsage('A key and a value are required, for example: hypersync propose color blue');
+    throw usageError('A key and a value are required, for example: hypersync propose color blue');
   const { expected } = flags;
   const { stdin } = context.environment;
-  const timeoutMs = 1000 * whole(flags.timeout, '--timeout');
-  const options = { timeoutMs, ...(expected === undefined ? {} : { expected: expected === '' ? null : expected }) };
+  const timeoutMs = 1000 * integerFlag(flags.timeout, '--timeout');
+  const options = { timeoutMs, ...(expected === undefined ? {} : { expected === '' ? null : expected }) };
   const written = await withClient(context, flags, async (client) => {
     const wanted = value === '-' ? await allOf(stdin(), LIMITS.proposalBytes, 'Standard input') : value;
     return client.propose(key, wanted, options);
@@ -45,7 +45,7 @@ export interface ReadFlags extends NodeFlags {
 /** Prints the value of a key, or several values if concurrent writes left siblings. */
 export async function read(context: Context, flags: ReadFlags, key: string): Promise<number> {
   const { level } = flags;
-  const options = { timeoutMs: 1000 * whole(flags.timeout, '--timeout'), ...(level === undefined ? {} : { level }) };
+  const options = { timeoutMs: 1000 * integerFlag(flags.timeout, '--timeout'), ...(level === undefined ? {} : { level }) };
   const found = await withClient(context, flags, (client) => client.read(key, options));
   const values = found.values.map(({ bytes }) => asText(bytes));
   const { position, node } = found;
@@ -61,18 +61,18 @@ export async function read(context: Context, flags: ReadFlags, key: string): Pro
 export async function watch(context: Context, flags: NodeFlags): Promise<number> {
   const client = clientOf(context, flags);
   const { interrupted } = context.environment;
-  const news = client.watch();
-  interrupted.addEventListener('abort', () => void news.return?.(), { once: true });
+  const events = client.watch();
+  interrupted.addEventListener('abort', () => void events.return?.(), { once: true });
   try {
-    for await (const item of news) {
+    for await (const item of events) {
       const { report } = context;
       if (item.type === 'decision') {
         const { key, position, proposer, applied } = item;
         const value = item.value === null ? null : asText(item.value);
         const body = { schemaVersion: 1, kind: 'decision', key, value, position, proposer, applied } as const;
         const what = value === null ? 'deleted' : plain(value);
-        const words = key === '' ? what : `${plain(key)} ${value === null ? 'was' : '='} ${what}`;
-        report.item(body, applied ? words : report.style.dim(`${words} (not applied)`));
+        const line = key === '' ? what : `${plain(key)} ${value === null ? 'was' : '='} ${what}`;
+        report.item(body, applied ? line : report.style.dim(`${line} (not applied)`));
       } else if (item.type === 'gap') {
         const { epoch, index } = item.next;
         const text = `Some decisions were missed. The watch continues at epoch ${epoch}, decision ${index}.`;

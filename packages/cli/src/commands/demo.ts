@@ -7,10 +7,10 @@ import { createInterface } from 'node:readline';
 import { codes, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import { freePort } from '@hypersync/network';
 import { clusterFiles } from '../cluster-files.ts';
-import { aborted, whole, type Context } from '../context.ts';
+import { aborted, integerFlag, type Context } from '../context.ts';
 import { withInstallation } from '../installation.ts';
 import { table } from '../report.ts';
-import { usualMechanism } from '../default-mechanism.ts';
+import { defaultMechanism } from '../default-mechanism.ts';
 import { writeFiles } from './certs.ts';
 
 export interface DemoFlags {
@@ -26,7 +26,7 @@ interface DemoNode {
 }
 
 /** The first line that `serve --output json` prints. */
-interface FirstWords {
+interface StartupLine {
   readonly api?: string;
   readonly error?: { readonly code: ErrorCode; readonly message: string; readonly hint: string };
 }
@@ -34,7 +34,7 @@ interface FirstWords {
 /** Runs a cluster of real processes on this machine until interrupted, then deletes its files. */
 export async function demo(context: Context, flags: DemoFlags): Promise<number> {
   const { environment, report } = context;
-  const count = whole(flags.nodes, '--nodes', { most: 16 });
+  const count = integerFlag(flags.nodes, '--nodes', { most: 16 });
   const mechanism = await chooseMechanism(context, flags.mechanism, count);
   const folder = mkdtempSync(join(tmpdir(), 'hypersync-demo-'));
   const processes: ChildProcess[] = [];
@@ -49,8 +49,8 @@ export async function demo(context: Context, flags: DemoFlags): Promise<number> 
       addresses: members.map(({ clientAddress }) => clientAddress),
       folder: join(folder, 'clients/app'),
     };
-    const shown = { mechanism, folder, nodes, client, value };
-    report.item({ schemaVersion: 1, kind: 'demo', ...shown }, demoText(context, shown));
+    const info = { mechanism, folder, nodes, client, value };
+    report.item({ schemaVersion: 1, kind: 'demo', ...info }, demoText(context, info));
     await aborted(environment.interrupted);
     return 0;
   } catch (thrown) {
@@ -68,7 +68,7 @@ function chooseMechanism(context: Context, wanted: string | undefined, nodes: nu
     if (wanted !== undefined) return host.plugin(wanted).id;
     const catalog = context.environment.catalog();
     const installed = catalog.mechanisms.filter(({ id }) => host.mechanisms.some((one) => one.id === id));
-    return usualMechanism({ ...catalog, mechanisms: installed }, nodes);
+    return defaultMechanism({ ...catalog, mechanisms: installed }, nodes);
   });
 }
 
@@ -102,14 +102,14 @@ function startNode({ environment, root }: Context, configuration: string): Child
  * @throws The node's startup error, or HS-2020 if it exits without output.
  */
 async function ready(process: ChildProcess, id: string): Promise<DemoNode> {
-  let said = '';
-  process.stderr?.setEncoding('utf8').on('data', (text: string) => (said = (said + text).slice(-2000)));
+  let stderr = '';
+  process.stderr?.setEncoding('utf8').on('data', (text: string) => (stderr = (stderr + text).slice(-2000)));
   const ended = once(process, 'close').then(([code]) => {
-    throw new HyperSyncError(codes.nodeNotRunning, `Node "${id}" exited with code ${code}:\n${said}`);
+    throw new HyperSyncError(codes.nodeNotRunning, `Node "${id}" exited with code ${code}:\n${stderr}`);
   });
   const lines = createInterface({ input: process.stdout! });
   const [line] = await Promise.race([once(lines, 'line') as Promise<[string]>, ended]);
-  const { api = '', error } = JSON.parse(line) as FirstWords;
+  const { api = '', error } = JSON.parse(line) as StartupLine;
   if (error !== undefined) throw new HyperSyncError(error.code, `Node "${id}": ${error.message}`, { hint: error.hint });
   return { id, pid: process.pid ?? 0, api };
 }
@@ -128,7 +128,7 @@ async function firstDecision(api: string): Promise<string> {
   );
 }
 
-interface Shown {
+interface DemoInfo {
   readonly mechanism: string;
   readonly folder: string;
   readonly nodes: readonly DemoNode[];
@@ -137,7 +137,7 @@ interface Shown {
   readonly value: string;
 }
 
-function demoText({ root }: Context, { mechanism, folder, nodes, client, value }: Shown): string {
+function demoText({ root }: Context, { mechanism, folder, nodes, client, value }: DemoInfo): string {
   const launcher = `${root}/bin/hypersync`;
   const hypersync = root !== null && existsSync(launcher) ? launcher : 'hypersync';
   return [

@@ -1,6 +1,6 @@
 import { codes, ERRORS } from '@hypersync/base';
 import { selfTest, type MechanismResult, type SelfTestResult } from '@hypersync/host';
-import { objectOf, whole, wrongUsage, type Context } from '../context.ts';
+import { jsonObjectFlag, integerFlag, usageError, type Context } from '../context.ts';
 import { withInstallation } from '../installation.ts';
 import { decisionLine, runOnce } from './run-once.ts';
 
@@ -19,7 +19,7 @@ export function selfTestInstalled(context: Context, flags: SelfTestFlags): Promi
   return withInstallation(context, flags.generation, async (host) => {
     const result = await selfTest({
       host,
-      timeoutMs: 1000 * whole(flags.timeout, '--timeout'),
+      timeoutMs: 1000 * integerFlag(flags.timeout, '--timeout'),
       ...(flags.mechanism === undefined ? {} : { mechanisms: flags.mechanism.map((id) => host.plugin(id).id) }),
       onProgress: (done) => report.note(lineOf(done)),
     });
@@ -57,19 +57,19 @@ export function run(context: Context, flags: RunFlags): Promise<number> {
   const { report, environment } = context;
   const [mechanism, second] = flags.mechanism ?? [];
   if (mechanism === undefined || second !== undefined)
-    throw wrongUsage('The run command requires exactly one --mechanism.');
-  const config = flags.config === undefined ? {} : objectOf(flags.config, '--config');
+    throw usageError('The run command requires exactly one --mechanism.');
+  const config = flags.config === undefined ? {} : jsonObjectFlag(flags.config, '--config');
   return withInstallation(context, flags.generation, async (host) => {
     const plugin = host.plugin(mechanism);
     const smallest = Math.max(plugin.entry.profile.minNodes, plugin.descriptor.faults.minNodes);
     const result = await runOnce({
       host,
       mechanism,
-      nodes: flags.nodes === undefined ? smallest : whole(flags.nodes, '--nodes'),
+      nodes: flags.nodes === undefined ? smallest : integerFlag(flags.nodes, '--nodes'),
       config,
       values: flags.propose ?? [],
       key: flags.key ?? null,
-      timeoutMs: 1000 * whole(flags.timeout, '--timeout'),
+      timeoutMs: 1000 * integerFlag(flags.timeout, '--timeout'),
       interrupted: environment.interrupted,
       onProgress: (line) => report.note(line),
     });

@@ -1,8 +1,8 @@
 import { statSync } from 'node:fs';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { recoverNode } from '@hypersync/host';
-import { foundersOf, offerOf, readConfiguration, type ConfigurationFlags } from '../configuration.ts';
-import { wrongUsage, type Context } from '../context.ts';
+import { bootstrapMembersOf, offerOf, readConfiguration, type ConfigurationFlags } from '../configuration.ts';
+import { usageError, type Context } from '../context.ts';
 import { dataDirOf, hasEpochs } from '../data-directory.ts';
 import { withInstallation } from '../installation.ts';
 import { quotedList } from '../report.ts';
@@ -17,7 +17,7 @@ export interface RecoverFlags extends ConfigurationFlags {
  */
 export async function recover(context: Context, flags: RecoverFlags): Promise<number> {
   if (flags.forceNewCluster !== true)
-    throw wrongUsage(
+    throw usageError(
       'Recovery is only for a cluster that has permanently lost its majority. Confirm this with --force-new-cluster.',
       'If the other members may return, wait for them. Recovery discards any decisions that only they have.',
     );
@@ -30,11 +30,11 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
         hint: 'If the node runs as a service, or otherwise with --data-dir, pass the same --data-dir here.',
       });
     // Read the signing key before dropping privileges, because it may be readable only by root.
-    const founders = foundersOf(configuration);
+    const bootstrap = bootstrapMembersOf(configuration);
     using acting = new DisposableStack();
     acting.defer(actAsOwnerOf(dataDir));
     context.report.note('Reading the state of this member. Its data directory is not changed until that succeeds.');
-    const { epoch, kept } = await recoverNode({ ...founders, host, dataDir });
+    const { epoch, kept } = await recoverNode({ ...bootstrap, host, dataDir });
     const ids = epoch.members.map(({ id }) => id);
     const body = {
       schemaVersion: 1,

@@ -10,13 +10,13 @@ import {
   type EpochRecord,
   type ReplayedCall,
 } from '@hypersync/host';
-import { absolute, whole, wrongUsage, type Context } from '../context.ts';
+import { absolute, integerFlag, usageError, type Context } from '../context.ts';
 import { readBytes } from '../files.ts';
 import { withInstallation } from '../installation.ts';
 import { plain } from '../report.ts';
-import { folderOf, type RecordFlags } from './audit.ts';
+import { resolveDataDir, type DataDirFlags } from './audit.ts';
 
-export interface ReplayFlags extends RecordFlags {
+export interface ReplayFlags extends DataDirFlags {
   readonly epoch?: string;
   readonly incarnation?: string;
   readonly generation?: string;
@@ -29,10 +29,10 @@ export interface ReplayFlags extends RecordFlags {
  */
 export async function replay(context: Context, flags: ReplayFlags, named: readonly string[]): Promise<number> {
   const { report, environment } = context;
-  const sources = (named.length === 0 ? [undefined] : named).map((name) => folderOf(context, flags, name));
+  const sources = (named.length === 0 ? [undefined] : named).map((name) => resolveDataDir(context, flags, name));
   if (flags.save !== undefined) return save(context, flags, sources, absolute(environment, flags.save));
   const which =
-    flags.incarnation === undefined ? {} : { incarnation: whole(flags.incarnation, '--incarnation', NUMBERS) };
+    flags.incarnation === undefined ? {} : { incarnation: integerFlag(flags.incarnation, '--incarnation', NUMBERS) };
   return withInstallation(context, flags.generation, async (host) => {
     const counts = { same: 0, different: 0, unchecked: 0 };
     const decided: Decided = new Map();
@@ -40,8 +40,8 @@ export async function replay(context: Context, flags: ReplayFlags, named: readon
     for (const source of sources) {
       const record = await recordAt(source, flags);
       const summary = await summarizeRecord(record);
-      const told = which.incarnation ?? summary.incarnations.at(-1);
-      report.note(plain(`${source} contains ${contents(summary)}. Replaying incarnation ${told}:`));
+      const incarnation = which.incarnation ?? summary.incarnations.at(-1);
+      report.note(plain(`${source} contains ${contents(summary)}. Replaying incarnation ${incarnation}:`));
       for await (const call of replayNode(host, record, { decided, ...which })) {
         if (environment.interrupted.aborted) break;
         counts[call.verdict]++;
@@ -62,10 +62,10 @@ const NUMBERS = { most: 1e9 };
 /** Loads a recording from a data directory or a saved file. */
 async function recordAt(source: string, { epoch }: ReplayFlags): Promise<EpochRecord> {
   if (isFolder(source))
-    return recordInFolder(source, epoch === undefined ? undefined : whole(epoch, '--epoch', NUMBERS));
+    return recordInFolder(source, epoch === undefined ? undefined : integerFlag(epoch, '--epoch', NUMBERS));
   const bytes = readBytes(source, LIMITS.savedRecordBytes);
   if (epoch !== undefined)
-    throw wrongUsage(`--epoch applies only to a data directory; ${source} is a file with a single epoch.`);
+    throw usageError(`--epoch applies only to a data directory; ${source} is a file with a single epoch.`);
   return unpackRecord(source, bytes);
 }
 
@@ -82,7 +82,7 @@ function isFolder(path: string): boolean {
 async function save(context: Context, flags: ReplayFlags, sources: readonly string[], file: string): Promise<number> {
   const [source = ''] = sources;
   if (sources.length > 1 || flags.incarnation !== undefined)
-    throw wrongUsage(
+    throw usageError(
       '--save writes all incarnations of one epoch of one node, so it takes one source and no --incarnation.',
       'Save one file per node. hypersync replay accepts several files.',
     );

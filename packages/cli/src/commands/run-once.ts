@@ -66,14 +66,14 @@ async function proposeAll(cluster: Cluster, request: RunRequest): Promise<readon
   const collecting = (async () => {
     for await (const event of events) {
       if (event.type !== 'decision') continue;
-      const said = proposed(cluster.descriptor, event.decision);
+      const write = proposed(cluster.descriptor, event.decision);
       const { position } = event.decision;
-      decisions.push({ node: event.node, position, key: said.key, value: Buffer.from(said.value ?? []).toString() });
+      decisions.push({ node: event.node, position, key: write.key, value: Buffer.from(write.value ?? []).toString() });
     }
   })();
   const one = async (value: string, at: { readonly node?: string }): Promise<void> => {
     const { node, position } = await cluster.propose(key === null ? value : { key, value }, { timeoutMs, ...at });
-    onProgress(`Node "${node}" committed ${JSON.stringify(value)} at ${placeOf(position)}`);
+    onProgress(`Node "${node}" committed ${JSON.stringify(value)} at ${formatPosition(position)}`);
   };
   if (cluster.descriptor.guarantee === 'approximate') await everyNode(cluster, values, one);
   else for (const value of values) await one(value, {});
@@ -105,11 +105,11 @@ function decisionsOf({ descriptor, nodes }: Cluster, values: number): number {
 
 /** Formats a decision as one line: node, position and value. */
 export function decisionLine({ node, position, key, value }: DecisionReport): string {
-  return `${node}\t${placeOf(position)}\t${key === '' ? '' : `${key} = `}${value}\n`;
+  return `${node}\t${formatPosition(position)}\t${key === '' ? '' : `${key} = `}${value}\n`;
 }
 
 /** Formats a position compactly. */
-function placeOf(position: Position): string {
+function formatPosition(position: Position): string {
   switch (position.class) {
     case 'total-order':
       return `#${position.index}`;

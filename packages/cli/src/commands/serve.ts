@@ -15,16 +15,22 @@ import type { NodeConfiguration } from '@hypersync/manifest';
 import { podApi, type ClientService, type DiscoverySource } from '@hypersync/network';
 import { checkMechanism } from '../check-mechanism.ts';
 import { checkStart } from '../check-start.ts';
-import { foundersOf, offerOf, readConfiguration, readCredentials, type ConfigurationFlags } from '../configuration.ts';
+import {
+  bootstrapMembersOf,
+  offerOf,
+  readConfiguration,
+  readCredentials,
+  type ConfigurationFlags,
+} from '../configuration.ts';
 import { aborted, type Context } from '../context.ts';
 import { dataDirOf } from '../data-directory.ts';
 import type { Environment } from '../environment.ts';
 import { openEventLog } from '../event-log.ts';
 import { withInstallation } from '../installation.ts';
-import { reloadAccess, serveClients, startApi, tellRefusals } from '../node-services.ts';
+import { reloadAccess, serveClients, startApi, logRefusals } from '../node-services.ts';
 import { quotedList } from '../report.ts';
-import { configuredSelection, keepSelection, readSelection } from '../selection.ts';
-import { tellSystemd } from '../systemd.ts';
+import { configuredSelection, writeSelection, readSelection } from '../selection.ts';
+import { notifySystemd } from '../systemd.ts';
 
 /** Runs one node until SIGTERM or SIGINT. */
 export function serve(context: Context, flags: ConfigurationFlags): Promise<number> {
@@ -41,13 +47,13 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     const audit = await openAuditLog({ directory: `${dataDir}/audit`, node: nodeId });
     opened.defer(() => audit.close());
     const choice = choiceOf(host, configuration, dataDir);
-    const shown = { credentials: readCredentials(configuration) };
+    const current = { credentials: readCredentials(configuration) };
     // The API opens before the node and closes after it, so that probes are answered throughout.
-    const api = await startApi(context, configuration, { host, shown, audit, log, ...choice });
+    const api = await startApi(context, configuration, { host, current, audit, log, ...choice });
     if (api !== null) opened.defer(() => api.close());
     const chosen = choice.made ?? (await selected(context, api, choice.later));
     if (chosen === null) return 0;
-    const tell = logEvents(log);
+    const logEvent = logEvents(log);
     const traces = tracesOf(configuration, log);
     if (traces !== null) opened.defer(() => traces.close());
     const made = createNode({
@@ -55,7 +61,7 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
       ...chosen,
       ...(traces === null ? {} : { traces }),
       witness: (event) => {
-        tell(event);
+        logEvent(event);
         audit.witness(event);
       },
     });
@@ -64,14 +70,14 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     api?.attach(node);
     const clients = await serveClients(node, configuration, audit);
     if (clients !== null) opened.defer(() => clients.close());
-    opened.defer(tellRefusals({ peers: made, clients, api }, { audit, log }));
+    opened.defer(logRefusals({ peers: made, clients, api }, { audit, log }));
     await announce(context, node, configuration, { api, clients });
-    const services = { shown, node: made, clients, api, audit };
+    const services = { current, node: made, clients, api, audit };
     const forget = environment.onHangUp(() => reloadAccess(log, configuration, services));
     await aborted(environment.interrupted);
     forget();
     log.info({ event: 'node.stopping' }, 'The node is stopping: transferring leadership and answering open requests.');
-    await tellSystemd(environment, 'stopping', 'Transferring leadership');
+    await notifySystemd(environment, 'stopping', 'Transferring leadership');
     return 0;
   });
 }
@@ -99,7 +105,7 @@ function choiceOf(host: Host, configuration: NodeConfiguration, dataDir: string)
   const select = async (selection: Selection): Promise<void> => {
     await checkMechanism(host, configuration, dataDir, selection);
     if (isMade) throw new HyperSyncError(codes.nodeNotReady, 'The node is already starting with an earlier selection.');
-    keepSelection(dataDir, selection);
+    writeSelection(dataDir, selection);
     isMade = true;
     resolve(selection);
   };
@@ -120,9 +126,9 @@ async function selected(
         hint: 'Set protocol.type, or set api_address and then run hypersync select.',
       },
     );
-  const words = `No mechanism is selected yet. Run: hypersync select <mechanism> --api ${api.address}`;
-  report.note(words);
-  await tellSystemd(environment, 'ready', words);
+  const line = `No mechanism is selected yet. Run: hypersync select <mechanism> --api ${api.address}`;
+  report.note(line);
+  await notifySystemd(environment, 'ready', line);
   return Promise.race([later, aborted(environment.interrupted).then(() => null)]);
 }
 
@@ -136,7 +142,7 @@ function nodeOptions(
   const discovery = sourceOf(configuration, environment);
   return {
     host,
-    ...foundersOf(configuration),
+    ...bootstrapMembersOf(configuration),
     dataDir,
     holdsLock: true,
     bindAddress: configuration.bindAddress,
@@ -175,9 +181,9 @@ async function announce(
   const { bindAddress: peers, clusterName: cluster } = configuration;
   const api = services.api?.address ?? null;
   const clients = services.clients?.address ?? null;
-  const part = node.isMember ? partOf(node) : { epoch: null, mechanism: null, members: [] };
-  const { mechanism, epoch, members } = part;
-  const words = [
+  const membership = node.isMember ? membershipOf(node) : { epoch: null, mechanism: null, members: [] };
+  const { mechanism, epoch, members } = membership;
+  const line = [
     mechanism === null
       ? `Node "${node.id}" is waiting to be added to the cluster`
       : `Node "${node.id}" is running ${mechanism.id} ${mechanism.version}, epoch ${epoch}, members ${quotedList(members)}`,
@@ -185,11 +191,14 @@ async function announce(
     ...(clients === null ? [] : [`clients at ${clients}`]),
     ...(api === null ? [] : [`API at ${api}`]),
   ].join('; ');
-  context.report.item({ schemaVersion: 1, kind: 'node', node: node.id, cluster, ...part, peers, clients, api }, words);
-  await tellSystemd(context.environment, 'ready', words);
+  context.report.item(
+    { schemaVersion: 1, kind: 'node', node: node.id, cluster, ...membership, peers, clients, api },
+    line,
+  );
+  await notifySystemd(context.environment, 'ready', line);
 }
 
-function partOf({ epoch, descriptor }: Node) {
+function membershipOf({ epoch, descriptor }: Node) {
   const mechanism = { id: descriptor.id, version: descriptor.version };
   return { epoch: epoch.number, mechanism, members: epoch.members.map(({ id }) => id) };
 }

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { codes, HyperSyncError, cannotWrite } from '@hypersync/base';
 import { SnapshotReader, type SnapshotHead } from '@hypersync/host';
 import type { KeyedValues } from '@hypersync/interface';
-import { absolute, wrongUsage, type Context } from '../context.ts';
+import { absolute, usageError, type Context } from '../context.ts';
 import { remoteOf, withClient, type NodeFlags } from '../endpoints.ts';
 import { linesOf } from '../read-stream.ts';
 
@@ -12,13 +12,13 @@ export async function snapshot(context: Context, flags: NodeFlags, args: readonl
   const [action, name = ''] = args;
   const file = absolute(context.environment, name);
   const perform = { save, verify, restore }[action ?? ''];
-  if (perform === undefined) throw wrongUsage('The action of snapshot must be save, verify or restore.');
-  const { head, entries, words } = await perform(context, flags, file);
+  if (perform === undefined) throw usageError('The action of snapshot must be save, verify or restore.');
+  const { head, entries, outcome } = await perform(context, flags, file);
   const { mechanism, position, at } = head;
   const body = { schemaVersion: 1, kind: 'snapshot', action, file, entries, mechanism, position, at };
   context.report.result(
     { ...body, schemaVersion: 1, kind: 'snapshot' },
-    `${file} ${words}: ${entries === 1 ? '1 key' : `${entries} keys`} as of ${at}.`,
+    `${file} ${outcome}: ${entries === 1 ? '1 key' : `${entries} keys`} as of ${at}.`,
   );
   return 0;
 }
@@ -26,7 +26,7 @@ export async function snapshot(context: Context, flags: NodeFlags, args: readonl
 interface Done {
   readonly head: SnapshotHead;
   readonly entries: number;
-  readonly words: string;
+  readonly outcome: string;
 }
 
 /** Writes to `<file>.partial` and renames it when complete, so that the target is never incomplete. */
@@ -49,7 +49,7 @@ async function save(context: Context, flags: NodeFlags, file: string): Promise<D
     out.end();
     await Promise.race([closed, failed]);
     renameSync(partial, file);
-    return { head, entries: reader.entries, words: 'was saved' };
+    return { head, entries: reader.entries, outcome: 'was saved' };
   } catch (thrown) {
     out.destroy();
     rmSync(partial, { force: true });
@@ -58,11 +58,11 @@ async function save(context: Context, flags: NodeFlags, file: string): Promise<D
 }
 
 async function verify(context: Context, _flags: NodeFlags, file: string): Promise<Done> {
-  return { ...(await readSnapshot(context, file, async () => {})), words: 'is intact' };
+  return { ...(await readSnapshot(context, file, async () => {})), outcome: 'is intact' };
 }
 
 /** Maximum number of concurrent writes. */
-const AT_ONCE = 64;
+const MAX_IN_FLIGHT = 64;
 
 /**
  * Writes every key of the file and leaves other keys unchanged. The whole file is verified before the first write.
@@ -71,28 +71,29 @@ const AT_ONCE = 64;
 async function restore(context: Context, flags: NodeFlags, file: string): Promise<Done> {
   await readSnapshot(context, file, async () => {});
   return withClient(context, flags, async (client) => {
-    let crowded = 0;
+    let withSiblings = 0;
     const open = new Set<Promise<unknown>>();
     const failures: unknown[] = [];
-    const demandSuccess = (): void => {
+    const throwIfFailed = (): void => {
       if (failures.length > 0) throw failures[0];
     };
     const done = await readSnapshot(context, file, async ({ key, values }) => {
       const value = values.at(-1);
       if (value === undefined) return;
-      if (values.length > 1) crowded++;
+      if (values.length > 1) withSiblings++;
       const writing = client
         .propose(key, value)
         .catch((thrown: unknown) => failures.push(thrown))
         .finally(() => open.delete(writing));
       open.add(writing);
-      if (open.size >= AT_ONCE) await Promise.race(open);
-      demandSuccess();
+      if (open.size >= MAX_IN_FLIGHT) await Promise.race(open);
+      throwIfFailed();
     });
     await Promise.all(open);
-    demandSuccess();
-    if (crowded > 0) context.report.note(`Keys with several values: ${crowded}. The last value of each was restored.`);
-    return { ...done, words: 'was restored' };
+    throwIfFailed();
+    if (withSiblings > 0)
+      context.report.note(`Keys with several values: ${withSiblings}. The last value of each was restored.`);
+    return { ...done, outcome: 'was restored' };
   });
 }
 

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import { whole, type Context } from '../context.ts';
+import { integerFlag, type Context } from '../context.ts';
 import { ownNode, remoteOf, type NodeFlags } from '../endpoints.ts';
 import { withInstallation } from '../installation.ts';
 import type { Remote } from '../remote.ts';
@@ -41,8 +41,8 @@ interface Running {
 /** Shows the desired, installed and running state side by side. Exits with an error if the node is not ready. */
 export async function status(context: Context, flags: StatusFlags): Promise<number> {
   const remote = remoteOf(context, flags);
-  const seconds = flags.wait === undefined ? 0 : whole(flags.wait, '--wait');
-  const { running, problem } = await look(remote, seconds * 1000, context.environment.interrupted);
+  const seconds = flags.wait === undefined ? 0 : integerFlag(flags.wait, '--wait');
+  const { running, problem } = await poll(remote, seconds * 1000, context.environment.interrupted);
   const isHere = flags.api === undefined;
   const desired = isHere ? desiredOf(context, flags) : null;
   const installed = isHere ? await installedOf(context) : null;
@@ -57,10 +57,10 @@ export async function status(context: Context, flags: StatusFlags): Promise<numb
 }
 
 /** Minimum timeout for the last request of `--wait`. */
-const LAST_LOOK_MS = 1000;
+const LAST_POLL_MS = 1000;
 
 /** Polls the node until it is ready or `waitMs` has elapsed. */
-async function look(
+async function poll(
   remote: Remote,
   waitMs: number,
   interrupted: AbortSignal,
@@ -70,12 +70,12 @@ async function look(
     let running: Running | null = null;
     let problem: HyperSyncError | null = null;
     try {
-      const left = Math.max(LAST_LOOK_MS, deadline - performance.now());
-      running = await runningOf(waitMs === 0 ? remote : remote.within(left));
+      const left = Math.max(LAST_POLL_MS, deadline - performance.now());
+      running = await runningOf(waitMs === 0 ? remote : remote.withTimeout(left));
       problem = problemOf(running);
     } catch (thrown) {
       if (interrupted.aborted) throw thrown;
-      problem = whyNot(errorFrom(thrown));
+      problem = withJoinHint(errorFrom(thrown));
     }
     if (problem === null || performance.now() >= deadline) return { running, problem };
     await delay(Math.min(500, Math.max(1, deadline - performance.now())), undefined, { signal: interrupted });
@@ -89,23 +89,23 @@ function problemOf(running: Running): HyperSyncError | null {
       hint: `Run hypersync explain ${fault.split(':', 1)[0]} for the remedy, and check the log of node "${node}" for the cause.`,
     });
   if (ready) return null;
-  const away = awayFrom(running);
+  const unreachable = unreachableMembers(running);
   const hint =
-    away.length === 0
+    unreachable.length === 0
       ? 'All members are reachable. Wait a moment for them to elect a leader.'
-      : `Start the unreachable members (${quotedList(away)}) or repair the network to them. hypersync members shows the problem with each.`;
+      : `Start the unreachable members (${quotedList(unreachable)}) or repair the network to them. hypersync members shows the problem with each.`;
   return new HyperSyncError(codes.requestTimeout, `Node "${node}" cannot reach a quorum.`, { hint });
 }
 
 /** Adds the remedy for a node that is waiting to join, the only case in which a running node has no epoch to report. */
-function whyNot(problem: HyperSyncError): HyperSyncError {
+function withJoinHint(problem: HyperSyncError): HyperSyncError {
   if (problem.code !== codes.nodeNotRunning) return problem;
   return new HyperSyncError(codes.nodeNotReady, problem.message, {
     hint: 'On the host of a member, run the command that hypersync certs printed: hypersync members add NAME=HOST:PORT --public-key KEY. A node that is already a member rejoins automatically.',
   });
 }
 
-const awayFrom = ({ members }: Running): readonly string[] =>
+const unreachableMembers = ({ members }: Running): readonly string[] =>
   members.filter(({ connected }) => !connected).map(({ id }) => id);
 
 interface ClusterAnswer {
@@ -122,8 +122,8 @@ interface ClusterAnswer {
 
 async function runningOf(remote: Remote): Promise<Running> {
   const [cluster, installation] = await Promise.all([
-    remote.ask<ClusterAnswer>('GET', '/v1/cluster'),
-    remote.ask<{ readonly generation: number }>('GET', '/v1/node'),
+    remote.request<ClusterAnswer>('GET', '/v1/cluster'),
+    remote.request<{ readonly generation: number }>('GET', '/v1/node'),
   ]);
   const { node, epoch, leader, mayStillFail, migration, fault, mechanism } = cluster;
   return {
@@ -161,13 +161,13 @@ async function installedOf(context: Context): Promise<Installed | null> {
   }
 }
 
-interface Parts {
+interface States {
   readonly desired: Desired | null;
   readonly installed: Installed | null;
   readonly running: Running | null;
 }
 
-function statusText({ desired, installed, running }: Parts, problem: HyperSyncError | null, style: Style): string {
+function statusText({ desired, installed, running }: States, problem: HyperSyncError | null, style: Style): string {
   const id = running?.mechanism.id ?? desired?.mechanism ?? null;
   const version = id === null ? undefined : installed?.mechanisms[id];
   const rows = [
@@ -190,12 +190,12 @@ const mechanismText = (running: Running | null): string =>
 function clusterLines(running: Running | null, problem: HyperSyncError | null, style: Style): readonly string[] {
   if (running === null) return ['', style.red(problem?.message ?? 'The node is not responding.')];
   const { node, leader, members, mayStillFail, ready } = running;
-  const away = awayFrom(running);
+  const unreachable = unreachableMembers(running);
   const health = ready ? style.green('is ready') : style.red('is not ready');
   return [
     '',
     `Node "${node}" ${health}. The cluster has ${members.length === 1 ? '1 member' : `${members.length} members`} and ${leader === null ? 'no leader' : `is led by node "${leader}"`}.`,
-    ...(away.length === 0 ? [] : [style.yellow(`Unreachable members: ${quotedList(away)}.`)]),
+    ...(unreachable.length === 0 ? [] : [style.yellow(`Unreachable members: ${quotedList(unreachable)}.`)]),
     mayStillFail < 0
       ? style.red('The cluster has lost its quorum and makes no decisions.')
       : `The cluster tolerates ${moreFailures(mayStillFail)}.`,
@@ -211,7 +211,7 @@ function migrationLines({ migration, epoch }: Running): readonly string[] {
 }
 
 /** Describes any drift between the desired, installed and running state, and how to fix it. */
-function advice({ desired, installed, running }: Parts, style: Style): readonly string[] {
+function advice({ desired, installed, running }: States, style: Style): readonly string[] {
   const lines: string[] = [];
   if (installed !== null && running !== null && installed.generation !== running.generation)
     lines.push(`The node runs generation ${running.generation}. Restart it to run generation ${installed.generation}.`);

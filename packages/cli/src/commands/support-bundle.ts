@@ -12,7 +12,7 @@ export interface BundleFlags extends NodeFlags {
 /** Fields that are always redacted. The sender reviews the rest before sharing the file. */
 const REDACTED = new Set(['customer', 'serial', 'token', 'key']);
 /** Matches the user info and query string of URLs, where trace collectors take their credentials. */
-const SECRETS_OF_ADDRESSES = /(?<=\bhttps?:\/\/)[^\s/?#]*(?=@)|(?<=\bhttps?:\/\/[^\s?#]*\?)[^\s#]+/gi;
+const URL_SECRETS = /(?<=\bhttps?:\/\/)[^\s/?#]*(?=@)|(?<=\bhttps?:\/\/[^\s?#]*\?)[^\s#]+/gi;
 
 /**
  * Writes the configured, installed and running state to one readable file for support. Works without a license, a
@@ -25,12 +25,12 @@ export async function supportBundle(context: Context, flags: BundleFlags): Promi
     ['configuration', () => ownNode(context, flags)],
     ['installation', () => installationOf(context)],
     ...['node', 'cluster', 'cluster/mechanism', 'cluster/migration', 'cluster/activity', 'cluster/events'].map(
-      (path) => [path, () => remoteOf(context, flags).ask<JsonValue>('GET', `/v1/${path}`)] as const,
+      (path) => [path, () => remoteOf(context, flags).request<JsonValue>('GET', `/v1/${path}`)] as const,
     ),
   ];
   // Collect concurrently, so that an unresponsive node costs only one timeout.
   const sections = Object.fromEntries(
-    await Promise.all(parts.map(async ([name, take]) => [name, redacted(await takenOrMissing(take))] as const)),
+    await Promise.all(parts.map(async ([name, take]) => [name, redacted(await collect(take))] as const)),
   );
   const at = new Date(environment.clock.now()).toISOString();
   const file = absolute(environment, flags.out ?? `hypersync-support-${at.slice(0, 19).replaceAll(':', '')}.json`);
@@ -53,7 +53,7 @@ export async function supportBundle(context: Context, flags: BundleFlags): Promi
 }
 
 /** Records a failure in place of the section, because it is often the reason for the support request. */
-async function takenOrMissing(take: () => unknown): Promise<unknown> {
+async function collect(take: () => unknown): Promise<unknown> {
   try {
     return await take();
   } catch (thrown) {
@@ -73,7 +73,7 @@ function installationOf(context: Context): Promise<unknown> {
 
 function redacted(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(redacted);
-  if (typeof value === 'string') return value.replaceAll(SECRETS_OF_ADDRESSES, 'redacted');
+  if (typeof value === 'string') return value.replaceAll(URL_SECRETS, 'redacted');
   if (typeof value !== 'object' || value === null) return value;
   const entries = Object.entries(value).map(([key, inner]) => [key, REDACTED.has(key) ? 'redacted' : redacted(inner)]);
   return Object.fromEntries(entries);

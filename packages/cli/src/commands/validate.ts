@@ -2,7 +2,7 @@ import { codes, isHyperSyncError } from '@hypersync/base';
 import type { NodeConfiguration } from '@hypersync/manifest';
 import { checkMechanism } from '../check-mechanism.ts';
 import { findConfiguration, offerOf, offerOfVendor, readConfiguration } from '../configuration.ts';
-import { wrongUsage, type Context } from '../context.ts';
+import { usageError, type Context } from '../context.ts';
 import { dataDirOf } from '../data-directory.ts';
 import { withInstallation } from '../installation.ts';
 import { configuredSelection } from '../selection.ts';
@@ -14,7 +14,7 @@ import { configuredSelection } from '../selection.ts';
 export async function validate(context: Context, file: string | undefined): Promise<number> {
   const flags = file === undefined ? {} : { config: file };
   const path = findConfiguration(context, flags);
-  if (path === null) throw wrongUsage('No configuration file was given, and none exists in the default locations.');
+  if (path === null) throw usageError('No configuration file was given, and none exists in the default locations.');
   const { configuration, askedPlugin } = await examine(context, flags);
   // Imported lazily, because it pulls in the REST API, which no other command in this chunk needs.
   (await import('../check-start.ts')).checkStart(configuration);

@@ -1,7 +1,7 @@
 import { promises as dns } from 'node:dns';
 import { codes, errorFrom, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import { retryDelay } from '../primitives/backoff.ts';
-import { dnsSource, type Names } from './dns.ts';
+import { dnsSource, type Resolver } from './dns.ts';
 import { kubernetesSource, type KubernetesApi } from './kubernetes.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
 import type { DiscoveredPeer, PeerSource } from './source.ts';
@@ -36,9 +36,9 @@ export interface Discovery {
 export function discover(
   source: DiscoverySource,
   handlers: DiscoveryHandlers,
-  seams: { readonly time?: TransportTime; readonly random?: Random; readonly names?: Names } = {},
+  deps: { readonly time?: TransportTime; readonly random?: Random; readonly names?: Resolver } = {},
 ): Discovery {
-  const { time = systemTime, random = systemRandom, names = dns } = seams;
+  const { time = systemTime, random = systemRandom, names = dns } = deps;
   const stop = new AbortController();
   let wakeUp = (): void => {};
   const pause = (ms: number): Promise<void> =>
@@ -55,9 +55,9 @@ export function discover(
     await missing.promise;
     missing = Promise.withResolvers();
   };
-  const asked =
+  const peerSource =
     source.kind === 'kubernetes' ? kubernetesSource(source, pause) : dnsSource(source, names, pause, missed);
-  void follow(asked, handlers, stop.signal, (failures) => pause(retryDelay(failures, random)));
+  void follow(peerSource, handlers, stop.signal, (failures) => pause(retryDelay(failures, random)));
   return {
     miss: () => missing.resolve(),
     stop() {
@@ -75,24 +75,24 @@ async function follow(
   backOff: (failures: number) => Promise<void>,
 ): Promise<void> {
   let known: string | null = null;
-  let told: string | null = null;
+  let lastError: string | null = null;
   for (let failures = 0; !signal.aborted;) {
     try {
-      const peers = inOrder(await source.list(signal));
+      const peers = sortedByAddress(await source.list(signal));
       if (signal.aborted) return;
       if (known !== JSON.stringify(peers)) found(peers);
-      [known, told, failures] = [JSON.stringify(peers), null, 0];
+      [known, lastError, failures] = [JSON.stringify(peers), null, 0];
       await source.change(signal);
     } catch (error) {
       if (signal.aborted) return;
       const message = `Member discovery failed: ${errorFrom(error).message}`;
-      if (message !== told) failed(new HyperSyncError(codes.discoveryFailed, message, { cause: error }));
-      told = message;
+      if (message !== lastError) failed(new HyperSyncError(codes.discoveryFailed, message, { cause: error }));
+      lastError = message;
       await backOff(failures++);
     }
   }
 }
 
-function inOrder(peers: readonly DiscoveredPeer[]): readonly DiscoveredPeer[] {
+function sortedByAddress(peers: readonly DiscoveredPeer[]): readonly DiscoveredPeer[] {
   return [...peers].sort((a, b) => (a.address < b.address ? -1 : 1));
 }

@@ -3,20 +3,20 @@ import { formatAddress } from '../primitives/address.ts';
 import type { PeerSource } from './source.ts';
 
 /** The subset of `node:dns` that discovery uses. */
-export interface Names {
+export interface Resolver {
   /** Uses the system resolver, which honors search domains and the hosts file. */
   lookup(name: string, options: { readonly all: true }): Promise<LookupAddress[]>;
   resolveSrv(name: string): Promise<SrvRecord[]>;
 }
 
 /** Minimum interval between lookups, however many members are unreachable. */
-const SPACING_MS = 1000;
+const MIN_INTERVAL_MS = 1000;
 
 export function dnsSource(
   source:
     | { readonly kind: 'dns'; readonly name: string; readonly port: number }
     | { readonly kind: 'srv'; readonly name: string },
-  names: Names,
+  names: Resolver,
   pause: (ms: number) => Promise<void>,
   missed: () => Promise<void>,
 ): PeerSource {
@@ -33,6 +33,6 @@ export function dnsSource(
       }));
     },
     /** DNS has no change notifications, so it is queried only when a member needs to be reached. */
-    change: () => pause(SPACING_MS).then(missed),
+    change: () => pause(MIN_INTERVAL_MS).then(missed),
   };
 }

@@ -36,8 +36,8 @@ interface EndpointSlice {
 }
 
 /** Debounce delay: a rolling update causes many changes at once. */
-const SETTLE_MS = 500;
-const ANSWER_MS = 10_000;
+const DEBOUNCE_MS = 500;
+const REQUEST_TIMEOUT_MS = 10_000;
 /** Server-side timeout of a watch. Without it, a connection that died silently would never be detected. */
 const WATCH_SECONDS = 60;
 /** Polling interval for when lists work but watches fail. The caller's backoff grows only while lists fail. */
@@ -54,7 +54,7 @@ export function kubernetesSource(
 ): PeerSource {
   let version = '';
   let isPolling = false;
-  const ask = async (query: string, signal: AbortSignal): Promise<IncomingMessage> => {
+  const request = async (query: string, signal: AbortSignal): Promise<IncomingMessage> => {
     const file = (name: string): Promise<string> => readFile(join(api.account, name), 'utf8');
     const [token, ca, namespace] = await Promise.all([file('token'), file('ca.crt'), file('namespace')]);
     const selector = encodeURIComponent(`kubernetes.io/service-name=${service}`);
@@ -72,8 +72,8 @@ export function kubernetesSource(
   };
   return {
     async list(signal) {
-      const bytes = await withTimeLimit(ANSWER_MS, { signal, time }, async (limited) =>
-        readAll(await ask('', limited)),
+      const bytes = await withTimeLimit(REQUEST_TIMEOUT_MS, { signal, time }, async (limited) =>
+        readAll(await request('', limited)),
       );
       const limits = { maxBytes: LIMITS.discoveryBytes, maxDepth: 32, source: api.address };
       const { metadata, items = [] } = parseJson(bytes, limits) as {
@@ -87,8 +87,8 @@ export function kubernetesSource(
     async change(signal) {
       const query = `&watch=true&timeoutSeconds=${WATCH_SECONDS}&resourceVersion=${encodeURIComponent(version)}`;
       try {
-        await withTimeLimit(WATCH_SECONDS * 1000 + ANSWER_MS, { signal, time }, async (limited) => {
-          const response = await ask(query, limited);
+        await withTimeLimit(WATCH_SECONDS * 1000 + REQUEST_TIMEOUT_MS, { signal, time }, async (limited) => {
+          const response = await request(query, limited);
           await new Promise<void>((resolve) => response.once('data', () => resolve()).once('close', resolve));
           response.destroy();
         });
@@ -99,7 +99,7 @@ export function kubernetesSource(
           throw error;
         }
       }
-      await pause(isPolling ? POLL_MS : SETTLE_MS);
+      await pause(isPolling ? POLL_MS : DEBOUNCE_MS);
     },
   };
 }

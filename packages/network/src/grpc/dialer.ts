@@ -1,6 +1,6 @@
 import { createSecureContext, type PeerCertificate, type SecureContextOptions } from 'node:tls';
 import { ChannelCredentials, Client, connectivityState, Metadata, type ClientDuplexStream } from '@grpc/grpc-js';
-import { demandLoopback, formatAddress, parseAddress } from '../primitives/address.ts';
+import { assertLoopback, formatAddress, parseAddress } from '../primitives/address.ts';
 
 export interface Dialled {
   /** The dialed `host:port`. */
@@ -36,7 +36,7 @@ export function dial(options: {
   readonly keepalive?: true;
 }): Dialled {
   const address = parseAddress(options.address);
-  if (options.tls === null) demandLoopback(address);
+  if (options.tls === null) assertLoopback(address);
   const credentials =
     options.tls === null
       ? ChannelCredentials.createInsecure()

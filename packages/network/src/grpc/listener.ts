@@ -5,7 +5,7 @@ import { Server, ServerCredentials, type ServerDuplexStream, type ServiceDefinit
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { formatAddress, listenAddress } from '../primitives/address.ts';
 import { WINDOW } from './dialer.ts';
-import { peerOf, Places } from './connection-limiter.ts';
+import { peerOf, ConnectionLimiter } from './connection-limiter.ts';
 
 export type Call = ServerDuplexStream<Buffer, Buffer>;
 
@@ -68,35 +68,35 @@ export async function listen(options: {
     'grpc.max_concurrent_streams': 16,
     ...(options.keepalive === true ? KEEPALIVE : {}),
   });
-  const guests = new Map<string, Guest>();
+  const connections = new Map<string, IdleGuard>();
   const accept = (call: Call): void => {
-    const guest = guests.get(call.getPeer());
-    if (guest === undefined) return;
-    widen(call);
-    if (!options.accept(call, guest.socket)) return;
-    places.admit(guest.socket);
-    guest.stay(call);
+    const connection = connections.get(call.getPeer());
+    if (connection === undefined) return;
+    enlargeWindow(call);
+    if (!options.accept(call, connection.socket)) return;
+    limiter.admit(connection.socket);
+    connection.track(call);
   };
   grpc.addService({ stream: streamMethod(options.path) }, { stream: accept });
   const injector = grpc.createConnectionInjector(ServerCredentials.createInsecure());
   const open = (socket: Socket): void => {
     const peer = peerOf(socket);
-    if (guests.has(peer)) {
+    if (connections.has(peer)) {
       // The same remote address and port, connected to another local address. Calls are matched to sockets by that key,
       // so calls on one connection would be attributed to the other's certificate.
       refused('a second connection from the same address and port', socket.remoteAddress);
       return void socket.destroy();
     }
-    if (socket instanceof TLSSocket && socket.authorized) places.admit(socket);
-    guests.set(peer, new Guest(socket, handshakeMs));
-    socket.once('close', () => guests.delete(peer));
+    if (socket instanceof TLSSocket && socket.authorized) limiter.admit(socket);
+    connections.set(peer, new IdleGuard(socket, handshakeMs));
+    socket.once('close', () => connections.delete(peer));
     socket.setNoDelay(true);
     injector.injectConnection(socket);
   };
   const handshake = { ALPNProtocols: ['h2'], requestCert: true, rejectUnauthorized: options.certificateNeeded };
   const server =
     tls === null ? createServer(open) : createTlsServer({ ...tls, ...handshake, handshakeTimeout: handshakeMs }, open);
-  const places = new Places(server, options.connections, refused);
+  const limiter = new ConnectionLimiter(server, options.connections, refused);
   await bind(server, wanted);
   return {
     address: formatAddress({ host: wanted.host, port: (server.address() as AddressInfo).port }),
@@ -104,7 +104,7 @@ export async function listen(options: {
     async close() {
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
       grpc.forceShutdown();
-      places.clear();
+      limiter.clear();
       await closed;
     },
   };
@@ -114,19 +114,19 @@ export async function listen(options: {
  * Closes a connection that has had no accepted call for the timeout. A rejected client could otherwise leave it
  * half-open and hold a connection slot forever.
  */
-class Guest {
+class IdleGuard {
   readonly socket: Socket;
-  readonly #patienceMs: number;
+  readonly #timeoutMs: number;
   #calls = 0;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(socket: Socket, patienceMs: number) {
+  constructor(socket: Socket, timeoutMs: number) {
     this.socket = socket;
-    this.#patienceMs = patienceMs;
+    this.#timeoutMs = timeoutMs;
     this.#wait();
   }
 
-  stay(call: Call): void {
+  track(call: Call): void {
     clearTimeout(this.#timer);
     this.#calls++;
     call.once('close', () => {
@@ -135,7 +135,7 @@ class Guest {
   }
 
   #wait(): void {
-    this.#timer = setTimeout(() => this.socket.destroy(), this.#patienceMs).unref();
+    this.#timer = setTimeout(() => this.socket.destroy(), this.#timeoutMs).unref();
   }
 }
 
@@ -143,7 +143,7 @@ class Guest {
  * Enlarges the server's flow-control window. grpc-js has that option only for clients, and the default of 64 KiB per
  * round trip limits throughput on high-latency links.
  */
-function widen(call: Call): void {
+function enlargeWindow(call: Call): void {
   const { call: inner } = call as unknown as { call: { stream: ServerHttp2Stream } };
   const { session } = inner.stream;
   session?.settings({ initialWindowSize: WINDOW });
@@ -154,7 +154,7 @@ function widen(call: Call): void {
  * Hint for EADDRNOTAVAIL. `hypersync certs` uses a node's advertised address as its listen address too, which fails
  * behind NAT.
  */
-function notOfThisMachine(port: number): string {
+function unavailableAddressHint(port: number): string {
   return `This machine does not have that address. Behind NAT or a proxy, set bind_address and client_address to a local address such as 0.0.0.0:${port}, and put the public address in the peers list of the other nodes.`;
 }
 
@@ -162,7 +162,7 @@ async function bind(server: NetServer, address: { readonly host: string; readonl
   await new Promise<void>((resolve, reject) => {
     server.once('error', (cause: NodeJS.ErrnoException) => {
       const message = `The node cannot listen on ${formatAddress(address)}: ${cause.message}.`;
-      const advice = cause.code === 'EADDRNOTAVAIL' ? { hint: notOfThisMachine(address.port) } : {};
+      const advice = cause.code === 'EADDRNOTAVAIL' ? { hint: unavailableAddressHint(address.port) } : {};
       reject(new HyperSyncError(codes.invalidAddress, message, { cause, ...advice }));
     });
     server.listen(address, resolve);

@@ -5,15 +5,15 @@ import { plainReason, type Dialled } from '../grpc/dialer.ts';
 import type { LaneContext } from './lane-link.ts';
 
 /** Timeout for one request. */
-const PATIENCE_MS = 5000;
+const TIMEOUT_MS = 5000;
 /** Minimum delay between requests, because the peer usually dials on its own. */
-const LEAST_MS = 250;
+const MIN_DELAY_MS = 250;
 
 /**
  * Runs on the side that does not dial, and repeatedly asks the peer to dial until it has. The peer then connects at
  * once instead of waiting out its backoff. A node that was removed while offline learns so from the rejection.
  */
-export class Knocking {
+export class DialBack {
   readonly #context: Pick<LaneContext, 'time' | 'random'>;
   readonly #dial: () => Dialled;
   readonly #refused: (problem: string) => void;
@@ -38,14 +38,14 @@ export class Knocking {
   }
 
   #wait(): void {
-    const delay = LEAST_MS + retryDelay(this.#attempt++, this.#context.random);
-    this.#cancel = this.#after(delay, () => this.#knock());
+    const delay = MIN_DELAY_MS + retryDelay(this.#attempt++, this.#context.random);
+    this.#cancel = this.#after(delay, () => this.#request());
   }
 
-  #knock(): void {
+  #request(): void {
     try {
       const { stream, close } = this.#dial();
-      const giveUp = this.#after(PATIENCE_MS, close);
+      const giveUp = this.#after(TIMEOUT_MS, close);
       const cancel = (this.#cancel = (): void => {
         giveUp();
         close();
@@ -53,14 +53,14 @@ export class Knocking {
       stream.resume().once('status', ({ code, details }: StatusObject) => {
         const isOver = this.#cancel !== cancel;
         cancel();
-        if (!isOver) this.#again(code === status.OK ? null : plainReason(details));
+        if (!isOver) this.#retry(code === status.OK ? null : plainReason(details));
       });
     } catch (error) {
-      this.#again(errorFrom(error).message);
+      this.#retry(errorFrom(error).message);
     }
   }
 
-  #again(problem: string | null): void {
+  #retry(problem: string | null): void {
     this.#wait();
     if (problem !== null) this.#refused(problem);
   }

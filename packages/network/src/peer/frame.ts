@@ -29,7 +29,7 @@ export const PART_OVERHEAD = 24;
  * Limit on the fields of a frame, above what an outbox produces. Ten times as many empty parts would fit, and each
  * costs CPU time.
  */
-const MOST_FIELDS = 3000;
+const MAX_FIELDS = 3000;
 
 const [PARTS, PING, PONG] = [0x0a, 0x10, 0x18];
 const [CHANNEL, REMAINING, PAYLOAD] = [0x08, 0x10, 0x1a];
@@ -100,7 +100,7 @@ function writeVarint(frame: Buffer, start: number, value: number): number {
 export function readFrame(frame: Uint8Array, reader: FrameReader): boolean {
   const cursor = new Cursor(frame, 0, frame.length);
   for (let fields = 1; cursor.more(); fields++) {
-    if (fields > MOST_FIELDS) return false;
+    if (fields > MAX_FIELDS) return false;
     const tag = cursor.varint();
     if (tag === PARTS) readPart(cursor, reader);
     else if (tag === PING) reader.ping(cursor.varint());

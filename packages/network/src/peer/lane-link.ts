@@ -6,7 +6,7 @@ import { plainReason, type Dialled } from '../grpc/dialer.ts';
 import type { Call } from '../grpc/listener.ts';
 import { LaneStream, type LaneListener } from './lane-stream.ts';
 import type { TransportTime } from '../primitives/time.ts';
-import type { Greeting } from './transport.ts';
+import type { HandshakeMessage } from './transport.ts';
 
 /** State shared by all lanes of a transport. */
 export interface LaneContext {
@@ -30,7 +30,7 @@ interface Connection {
   /** Age in heartbeat intervals. */
   age: number;
   /** The last handshake message sent on this connection. */
-  greeted: Greeting | null;
+  sentHandshake: HandshakeMessage | null;
   hangUp(): void;
 }
 
@@ -63,7 +63,7 @@ export class LaneLink {
   }
 
   /** Dials immediately, skipping the backoff, because the peer is known to be up. */
-  hurry(): void {
+  dialNow(): void {
     if (this.#connection !== null || this.#ended !== null || this.#dial === null) return;
     this.#cancelRetry();
     this.#open(this.#dial);
@@ -74,7 +74,7 @@ export class LaneLink {
     if (this.#dial === null || this.ready || !hasLeft(this.#address)) return;
     this.#attempt = 0;
     this.hangUp('the peer changed its address');
-    this.hurry();
+    this.dialNow();
   }
 
   get ready(): boolean {
@@ -89,10 +89,10 @@ export class LaneLink {
     return this.#connection?.lane.roundTrip ?? null;
   }
 
-  send(channel: number, bytes: Uint8Array, greeting: Greeting | null): boolean {
+  send(channel: number, bytes: Uint8Array, handshake: HandshakeMessage | null): boolean {
     const connection = this.#connection;
     const allowed = bytes.length <= this.#context.limits.messageBytes && connection?.ready === true;
-    const sent = allowed && greet(connection, greeting) && connection.lane.send(channel, bytes);
+    const sent = allowed && sendHandshake(connection, handshake) && connection.lane.send(channel, bytes);
     if (!sent) this.dropped++;
     return sent;
   }
@@ -102,7 +102,7 @@ export class LaneLink {
     this.hangUp('the peer reconnected');
     const connection = this.#begin(call, hangUp);
     call.once('end', () => call.end());
-    call.once('close', () => this.#over(connection, 'the peer closed the connection'));
+    call.once('close', () => this.#onClosed(connection, 'the peer closed the connection'));
     call.sendMetadata(new Metadata());
     this.#ready(connection);
   }
@@ -112,7 +112,7 @@ export class LaneLink {
     const connection = this.#connection;
     if (connection === null) return;
     connection.age++;
-    const silent = connection.ready ? connection.lane.unheard : connection.age;
+    const silent = connection.ready ? connection.lane.silentBeats : connection.age;
     if (silent >= SILENT_BEATS) this.hangUp('the connection timed out');
     else if (connection.ready) connection.lane.beat();
   }
@@ -120,7 +120,7 @@ export class LaneLink {
   hangUp(problem: string): void {
     const connection = this.#connection;
     if (connection === null) return;
-    this.#over(connection, problem);
+    this.#onClosed(connection, problem);
     connection.hangUp();
   }
 
@@ -140,7 +140,7 @@ export class LaneLink {
       const connection = this.#begin(stream, close);
       stream.once('metadata', () => this.#ready(connection));
       stream.once('status', ({ code, details }: StatusObject) => {
-        this.#over(connection, code === status.OK ? 'the peer closed the connection' : plainReason(details));
+        this.#onClosed(connection, code === status.OK ? 'the peer closed the connection' : plainReason(details));
         close();
       });
     } catch (error) {
@@ -161,7 +161,7 @@ export class LaneLink {
         this.hangUp(`the peer sent ${what}`);
       },
     });
-    this.#connection = { lane, ready: false, age: 0, greeted: null, hangUp };
+    this.#connection = { lane, ready: false, age: 0, sentHandshake: null, hangUp };
     return this.#connection;
   }
 
@@ -172,7 +172,7 @@ export class LaneLink {
     this.#owner.changed(null);
   }
 
-  #over(connection: Connection, problem: string): void {
+  #onClosed(connection: Connection, problem: string): void {
     if (this.#connection !== connection) return;
     this.#connection = null;
     this.dropped += connection.lane.unsent;
@@ -194,9 +194,9 @@ export class LaneLink {
 }
 
 /** Sends the handshake message unless this connection already has. Returns false if the queue has no space for it. */
-function greet(connection: Connection, greeting: Greeting | null): boolean {
-  if (greeting === null || greeting === connection.greeted) return true;
-  if (!connection.lane.send(greeting.channel, greeting.bytes)) return false;
-  connection.greeted = greeting;
+function sendHandshake(connection: Connection, handshake: HandshakeMessage | null): boolean {
+  if (handshake === null || handshake === connection.sentHandshake) return true;
+  if (!connection.lane.send(handshake.channel, handshake.bytes)) return false;
+  connection.sentHandshake = handshake;
   return true;
 }

@@ -30,7 +30,7 @@ export class LaneStream implements FrameReader {
    * Heartbeats sent since the last incoming frame. A count rather than a duration, so that a pause of this process is
    * not blamed on the peer.
    */
-  unheard = 0;
+  silentBeats = 0;
 
   constructor(
     stream: FrameStream,
@@ -68,7 +68,7 @@ export class LaneStream implements FrameReader {
   }
 
   beat(): void {
-    this.unheard++;
+    this.silentBeats++;
     this.#ping = this.#time.monotonic() >>> 0;
     this.#writer.wake();
   }
@@ -89,7 +89,7 @@ export class LaneStream implements FrameReader {
 
   #read(frame: Buffer): void {
     if (this.#inbox.fault !== null) return;
-    this.unheard = 0;
+    this.silentBeats = 0;
     if (!readFrame(plainView(frame), this)) this.#inbox.fault ??= 'a malformed frame';
     if (this.#inbox.fault !== null) return this.#listener.fault(this.#inbox.fault);
     if (!this.#heartbeat) return;

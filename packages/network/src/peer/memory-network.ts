@@ -1,5 +1,5 @@
 import { SUSPECT_PHI, type Lane, type NodeId } from '@hypersync/interface';
-import type { Greeting, PeerAddress, PeerState, Transport, TransportHandlers } from './transport.ts';
+import type { HandshakeMessage, PeerAddress, PeerState, Transport, TransportHandlers } from './transport.ts';
 
 /**
  * In-process network for tests and embedded clusters. Every transport opened on it reaches every other, in order and
@@ -43,7 +43,7 @@ class MemoryTransport implements Transport {
   readonly #dropped = new Map<NodeId, number>();
   readonly #heard = new Set<NodeId>();
   /** The last handshake message received, by lane and sender. */
-  readonly #greetings = new Map<string, Greeting>();
+  readonly #handshakes = new Map<string, HandshakeMessage>();
   #peers: readonly PeerAddress[] = [];
   #closed = false;
 
@@ -66,8 +66,8 @@ class MemoryTransport implements Transport {
       this.#dropped.set(to, (this.#dropped.get(to) ?? 0) + 1);
       return false;
     }
-    const greeting = this.#handlers.greeting?.() ?? null;
-    queueMicrotask(() => peer.#receive(this.self, channel, bytes, lane, greeting));
+    const handshake = this.#handlers.greeting?.() ?? null;
+    queueMicrotask(() => peer.#receive(this.self, channel, bytes, lane, handshake));
     return true;
   }
 
@@ -108,12 +108,12 @@ class MemoryTransport implements Transport {
     return this.#peers.some((peer) => peer.id === id);
   }
 
-  #receive(from: NodeId, channel: number, bytes: Uint8Array, lane: Lane, greeting: Greeting | null): void {
+  #receive(from: NodeId, channel: number, bytes: Uint8Array, lane: Lane, handshake: HandshakeMessage | null): void {
     if (this.#closed || !this.#knows(from)) return;
     this.#heard.add(from);
-    if (greeting !== null && greeting !== this.#greetings.get(`${lane} ${from}`)) {
-      this.#greetings.set(`${lane} ${from}`, greeting);
-      this.#handlers.message(from, greeting.channel, greeting.bytes, lane);
+    if (handshake !== null && handshake !== this.#handshakes.get(`${lane} ${from}`)) {
+      this.#handshakes.set(`${lane} ${from}`, handshake);
+      this.#handlers.message(from, handshake.channel, handshake.bytes, lane);
     }
     this.#handlers.message(from, channel, bytes, lane);
   }

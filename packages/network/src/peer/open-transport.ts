@@ -6,7 +6,7 @@ import { SUSPECT_PHI, type Lane, type NodeId } from '@hypersync/interface';
 import { memberTlsOptions, type Credentials } from '../tls/credentials.ts';
 import { discover, type Discovery, type DiscoverySource } from '../discovery/discovery.ts';
 import type { DiscoveredPeer } from '../discovery/source.ts';
-import type { Names } from '../discovery/dns.ts';
+import type { Resolver } from '../discovery/dns.ts';
 import { dial, type Dialled } from '../grpc/dialer.ts';
 import { listen, type Call, type GrpcListener } from '../grpc/listener.ts';
 import { describeNode, nodeOf } from '../tls/identity.ts';
@@ -15,7 +15,7 @@ import { PeerLink, type PeerContext, type Purpose } from './peer-link.ts';
 import { Refusals, type Refusal } from '../primitives/refusals.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
 import type { PeerAddress, PeerState, Transport, TransportHandlers } from './transport.ts';
-import { Whereabouts } from './address-book.ts';
+import { AddressBook } from './address-book.ts';
 
 export interface TransportOptions {
   readonly self: NodeId;
@@ -42,7 +42,7 @@ export interface TransportOptions {
   readonly limits?: Partial<TransportLimits>;
   readonly time?: TransportTime;
   readonly random?: Random;
-  readonly names?: Names;
+  readonly names?: Resolver;
 }
 
 /** Discovery settings. `failed` receives HS-2209; the last list stays in use and the lookup is retried. */
@@ -78,7 +78,7 @@ const METHOD = '/hypersync.network.v1.Peers/Exchange';
 /** Maximum size of an encoded frame: the payload plus framing overhead. */
 const FRAME_BYTES = FRAME_PAYLOAD + 1024;
 /** Failure detector checks per heartbeat interval. */
-const LOOKS = 4;
+const CHECKS_PER_BEAT = 4;
 
 /**
  * Opens a transport that uses gRPC over mutual TLS 1.3. Of each pair of members, the one with the smaller ID dials,
@@ -109,7 +109,7 @@ class MemberTransport implements GrpcTransport {
   readonly #limits: TransportLimits;
   readonly #links = new Map<NodeId, PeerLink>();
   readonly #refusals = new Refusals();
-  readonly #whereabouts: Whereabouts;
+  readonly #addressBook: AddressBook;
   #discovery: Discovery | null = null;
   #tls: SecureContextOptions | null;
   #listener: GrpcListener | null = null;
@@ -135,7 +135,7 @@ class MemberTransport implements GrpcTransport {
       threshold: suspectThreshold,
       fault: (peer, what) => this.#refusals.add(codes.protocolViolation, `node "${peer.id}" sent ${what}`),
     };
-    this.#whereabouts = new Whereabouts(random);
+    this.#addressBook = new AddressBook(random);
   }
 
   async listen(address: string): Promise<void> {
@@ -153,11 +153,11 @@ class MemberTransport implements GrpcTransport {
     this.#tick();
   }
 
-  follow({ source, failed }: TransportDiscovery, names?: Names): void {
+  follow({ source, failed }: TransportDiscovery, names?: Resolver): void {
     const { time, random } = this.#context;
     const found = (peers: readonly DiscoveredPeer[]): void => {
-      this.#whereabouts.found(peers);
-      for (const [id, link] of this.#links) link.redirect((address) => this.#whereabouts.hasLeft(id, address));
+      this.#addressBook.update(peers);
+      for (const [id, link] of this.#links) link.redirect((address) => this.#addressBook.hasLeft(id, address));
     };
     this.#discovery = discover(source, { found, failed }, { time, random, ...(names && { names }) });
   }
@@ -217,7 +217,7 @@ class MemberTransport implements GrpcTransport {
   readonly #dial = (peer: PeerAddress, purpose: Purpose): Dialled => {
     const { id } = peer;
     this.#discovery?.miss();
-    const address = this.#whereabouts.of(peer);
+    const address = this.#addressBook.nextAddress(peer);
     return dial({
       address,
       tls: this.#tls,
@@ -231,7 +231,7 @@ class MemberTransport implements GrpcTransport {
       },
       mismatch: ({ subjectaltname }) => {
         const named = nodeOf(subjectaltname);
-        if (named !== null) this.#whereabouts.met(named, address);
+        if (named !== null) this.#addressBook.confirm(named, address);
         if (named === id) return;
         return new HyperSyncError(
           codes.peerIdentityMismatch,
@@ -245,9 +245,9 @@ class MemberTransport implements GrpcTransport {
    * Authenticates an incoming call. The certificate identifies the caller, and the call's metadata must agree with it.
    */
   #accept(call: Call, socket: Socket): boolean {
-    const said = (key: string): string => String(call.metadata.get(`hypersync-${key}`)[0] ?? '');
-    const from = socket instanceof TLSSocket ? nodeOf(socket.getPeerCertificate().subjectaltname) : said('from');
-    const lane = said('lane');
+    const header = (key: string): string => String(call.metadata.get(`hypersync-${key}`)[0] ?? '');
+    const from = socket instanceof TLSSocket ? nodeOf(socket.getPeerCertificate().subjectaltname) : header('from');
+    const lane = header('lane');
     const link = this.#links.get(from ?? '');
     const refuse = (code: ErrorCode, message: string): false => {
       this.#refusals.add(code, message, socket.remoteAddress);
@@ -255,24 +255,24 @@ class MemberTransport implements GrpcTransport {
       call.emit('error', { code: status.PERMISSION_DENIED, details: `${code}: ${message}` });
       return false;
     };
-    if (from === null || from !== said('from'))
+    if (from === null || from !== header('from'))
       return refuse(
         codes.peerIdentityMismatch,
-        `the certificate names ${describeNode(from)}, not node "${said('from')}"`,
+        `the certificate names ${describeNode(from)}, not node "${header('from')}"`,
       );
-    if (said('to') !== this.self)
+    if (header('to') !== this.self)
       return refuse(
         codes.peerIdentityMismatch,
-        `the call is addressed to node "${said('to')}" but reached node "${this.self}"`,
+        `the call is addressed to node "${header('to')}" but reached node "${this.self}"`,
       );
-    if (said('cluster') !== this.#cluster)
+    if (header('cluster') !== this.#cluster)
       return refuse(codes.clusterMismatch, `nodes "${this.self}" and "${from}" belong to different clusters`);
     if (link === undefined)
       return refuse(codes.peerNotAMember, `node "${this.self}" does not list node "${from}" as a member`);
     if (lane === 'knock' && from > this.self) {
       call.end();
       this.#discovery?.miss();
-      link.knocked();
+      link.onDialBack();
       return false;
     }
     if (from > this.self)
@@ -291,13 +291,13 @@ class MemberTransport implements GrpcTransport {
    */
   #tick(late = 0): void {
     for (const link of this.#links.values()) {
-      link.excuse(late);
-      if (this.#ticks % LOOKS === 0) link.beat();
-      link.watch();
+      link.discountPause(late);
+      if (this.#ticks % CHECKS_PER_BEAT === 0) link.beat();
+      link.checkSuspicion();
     }
     this.#ticks++;
     const { time, interval } = this.#context;
-    const due = time.monotonic() + interval / LOOKS;
+    const due = time.monotonic() + interval / CHECKS_PER_BEAT;
     this.#cancelTick = time.wake(due, () => this.#tick(Math.max(0, time.monotonic() - due)));
   }
 }

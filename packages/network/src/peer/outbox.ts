@@ -38,23 +38,23 @@ export class Outbox {
     const cost = bytes.length + MESSAGE_COST;
     if (this.#cost + cost > this.#limit) return false;
     this.#cost += cost;
-    const keepsMore = this.length >= BACKLOG && 2 * bytes.length < bytes.buffer.byteLength;
-    this.#waiting.push({ channel, bytes: keepsMore ? new Uint8Array(bytes) : bytes });
+    const pinsBuffer = this.length >= BACKLOG && 2 * bytes.length < bytes.buffer.byteLength;
+    this.#waiting.push({ channel, bytes: pinsBuffer ? new Uint8Array(bytes) : bytes });
     return true;
   }
 
   /** Dequeues the parts for the next frame. Only messages larger than a frame are split. */
   take(): Part[] {
     const parts: Part[] = [];
-    for (let room = FRAME_PAYLOAD; room > 0;) {
+    for (let space = FRAME_PAYLOAD; space > 0;) {
       const message = this.#waiting[this.#head] ?? null;
       if (message === null) break;
       const { channel, bytes } = message;
-      if (parts.length > 0 && bytes.length > room) break;
-      const to = Math.min(bytes.length, this.#sent + room);
+      if (parts.length > 0 && bytes.length > space) break;
+      const to = Math.min(bytes.length, this.#sent + space);
       const payload = this.#sent === 0 && to === bytes.length ? bytes : bytes.subarray(this.#sent, to);
       parts.push({ channel, remaining: bytes.length - to, payload });
-      room -= payload.length + PART_OVERHEAD;
+      space -= payload.length + PART_OVERHEAD;
       this.#sent = to;
       if (to === bytes.length) this.#done(bytes.length);
     }

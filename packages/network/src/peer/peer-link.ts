@@ -1,7 +1,7 @@
 import { SUSPECT_PHI, type Lane } from '@hypersync/interface';
 import type { Dialled } from '../grpc/dialer.ts';
 import type { Call } from '../grpc/listener.ts';
-import { Knocking } from './dial-back.ts';
+import { DialBack } from './dial-back.ts';
 import { LaneLink, type LaneContext, type LaneOwner } from './lane-link.ts';
 import { PhiAccrual } from './phi-accrual.ts';
 import type { PeerAddress, PeerState, TransportHandlers } from './transport.ts';
@@ -28,7 +28,7 @@ export class PeerLink {
   readonly #lanes: Readonly<Record<Lane, LaneLink>>;
   readonly #detector: PhiAccrual;
   /** Null if this side dials. */
-  readonly #knocking: Knocking | null;
+  readonly #dialBack: DialBack | null;
   /** A changed address takes effect at the next connection attempt. */
   peer: PeerAddress;
   #heard = false;
@@ -38,7 +38,7 @@ export class PeerLink {
   #connected = false;
   #isOver = false;
   /** Whether the control lane, which feeds the failure detector, was up at the last change. */
-  #couldHear = false;
+  #controlWasUp = false;
   #problem: string | null = 'not connected yet';
 
   /** @param dials Whether this side dials. */
@@ -54,9 +54,9 @@ export class PeerLink {
     const link = (lane: Lane): LaneLink =>
       new LaneLink(context, this.#ownerOf(lane), dials ? () => dial(this.peer, lane) : null);
     this.#lanes = { control: link('control'), bulk: link('bulk') };
-    const knock = (): Dialled => dial(this.peer, 'knock');
-    this.#knocking = dials ? null : new Knocking(context, knock, (problem) => this.refuse(problem));
-    this.#knocking?.begin();
+    const requestDial = (): Dialled => dial(this.peer, 'knock');
+    this.#dialBack = dials ? null : new DialBack(context, requestDial, (problem) => this.refuse(problem));
+    this.#dialBack?.begin();
     this.#lanes.control.start();
     this.#lanes.bulk.start();
   }
@@ -85,9 +85,9 @@ export class PeerLink {
   }
 
   /** Handles a dial-back request by dialing both lanes immediately. */
-  knocked(): void {
-    this.#lanes.control.hurry();
-    this.#lanes.bulk.hurry();
+  onDialBack(): void {
+    this.#lanes.control.dialNow();
+    this.#lanes.bulk.dialNow();
   }
 
   /** Restarts pending connection attempts after addresses have changed. Working connections are kept. */
@@ -95,8 +95,8 @@ export class PeerLink {
     this.#lanes.control.redirect(hasLeft);
     this.#lanes.bulk.redirect(hasLeft);
     if (this.#connected || this.#isOver) return;
-    this.#knocking?.end();
-    this.#knocking?.begin();
+    this.#dialBack?.end();
+    this.#dialBack?.begin();
   }
 
   /** Records that this node rejected the peer, or the peer rejected this node. */
@@ -105,8 +105,8 @@ export class PeerLink {
   }
 
   /** Discounts a pause of this process, in microseconds, from the peer's silence. */
-  excuse(duration: number): void {
-    this.#detector.excuse(this.#context.time.monotonic(), duration);
+  discountPause(duration: number): void {
+    this.#detector.discountPause(this.#context.time.monotonic(), duration);
   }
 
   beat(): void {
@@ -115,7 +115,7 @@ export class PeerLink {
   }
 
   /** Calls the `suspicion` handler if phi has crossed a step since the last check. */
-  watch(): void {
+  checkSuspicion(): void {
     const share = this.#detector.phi(this.#context.time.monotonic()) / this.#context.threshold;
     const step = STEPS.filter((value) => share >= value).length;
     if (step === this.#step) return;
@@ -125,7 +125,7 @@ export class PeerLink {
 
   async end(): Promise<void> {
     this.#isOver = true;
-    this.#knocking?.end();
+    this.#dialBack?.end();
     await Promise.all([this.#lanes.control.end(), this.#lanes.bulk.end()]);
   }
 
@@ -154,16 +154,16 @@ export class PeerLink {
     if (this.#steady) this.#detector.heartbeat(now);
     else this.#detector.resume(now);
     this.#heard = this.#steady = true;
-    this.watch();
+    this.checkSuspicion();
   }
 
   #changed(problem: string | null): void {
-    const canHear = this.#lanes.control.ready;
-    if (this.#couldHear && !canHear) this.#context.handlers.suspicion(this.peer.id, SUSPECT_PHI);
-    this.#couldHear = canHear;
+    const controlIsUp = this.#lanes.control.ready;
+    if (this.#controlWasUp && !controlIsUp) this.#context.handlers.suspicion(this.peer.id, SUSPECT_PHI);
+    this.#controlWasUp = controlIsUp;
     const connected = this.#lanes.control.ready && this.#lanes.bulk.ready;
-    if (connected) this.#knocking?.end();
-    else if (!this.#isOver) this.#knocking?.begin();
+    if (connected) this.#dialBack?.end();
+    else if (!this.#isOver) this.#dialBack?.begin();
     if (connected === this.#connected && (connected || problem === null || problem === this.#problem)) return;
     this.#connected = connected;
     this.#problem = connected ? null : (problem ?? this.#problem ?? 'only one of two lanes is connected');

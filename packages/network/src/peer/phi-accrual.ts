@@ -7,7 +7,7 @@ const WINDOW = 1000;
  * any one unit.
  */
 export class PhiAccrual {
-  readonly #least: number;
+  readonly #minDeviation: number;
   readonly #intervals: number[];
   #next = 0;
   #mean = 0;
@@ -20,8 +20,8 @@ export class PhiAccrual {
    * @param now Counts as the first heartbeat.
    */
   constructor(interval: number, now: number) {
-    this.#least = interval / 4;
-    this.#intervals = [interval - this.#least, interval + this.#least];
+    this.#minDeviation = interval / 4;
+    this.#intervals = [interval - this.#minDeviation, interval + this.#minDeviation];
     this.#last = now;
     this.#estimate();
   }
@@ -39,7 +39,7 @@ export class PhiAccrual {
   }
 
   /** Discounts `duration` from the current silence because the local process was paused. */
-  excuse(now: number, duration: number): void {
+  discountPause(now: number, duration: number): void {
     this.#last = Math.min(now, this.#last + duration);
   }
 
@@ -53,7 +53,7 @@ export class PhiAccrual {
     for (const interval of this.#intervals) sum += interval;
     this.#mean = sum / length;
     for (const interval of this.#intervals) squares += (interval - this.#mean) ** 2;
-    this.#deviation = Math.max(Math.sqrt(squares / length), this.#least);
+    this.#deviation = Math.max(Math.sqrt(squares / length), this.#minDeviation);
   }
 }
 

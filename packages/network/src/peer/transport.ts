@@ -29,11 +29,11 @@ export interface TransportHandlers {
    * before the first message on each lane of each connection, and again whenever a different object is returned. If it
    * cannot be queued, the message is dropped too.
    */
-  greeting?(): Greeting | null;
+  greeting?(): HandshakeMessage | null;
 }
 
 /** Message that precedes all others on a connection. See `TransportHandlers.greeting`. */
-export interface Greeting {
+export interface HandshakeMessage {
   readonly channel: number;
   readonly bytes: Uint8Array;
 }

@@ -25,7 +25,7 @@ export function parseAddress(address: string): HostPort {
  */
 export function listenAddress(address: string, hasTls: boolean): HostPort {
   const wanted = parseAddress(address);
-  if (!hasTls) demandLoopback(wanted);
+  if (!hasTls) assertLoopback(wanted);
   return wanted;
 }
 
@@ -38,7 +38,7 @@ loopback.addSubnet('127.0.0.0', 8, 'ipv4');
 loopback.addAddress('::1', 'ipv6');
 
 /** @throws HS-2203 unless the host is a loopback address or `localhost`. */
-export function demandLoopback({ host }: HostPort): void {
+export function assertLoopback({ host }: HostPort): void {
   const local = isIP(host) === 0 ? host === 'localhost' : loopback.check(host, isIP(host) === 6 ? 'ipv6' : 'ipv4');
   if (!local)
     throw new HyperSyncError(codes.plaintextRejected, `TLS is required because ${host} is not a loopback address.`);

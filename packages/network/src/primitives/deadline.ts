@@ -17,12 +17,12 @@ export class Deadline {
   readonly #timer: NodeJS.Timeout;
   readonly #calls: (Waiter | null)[] = [];
   #open = 0;
-  #isOver = false;
+  #isClosed = false;
 
   private constructor(now: number, ms: number) {
     this.#at = now + ms;
     this.#timer = setTimeout(() => {
-      this.#isOver = true;
+      this.#isClosed = true;
       for (const waiter of this.#calls) waiter?.late();
     }, ms);
   }
@@ -31,7 +31,7 @@ export class Deadline {
   static after(ms: number): Deadline {
     const now = performance.now();
     const latest = Deadline.#latest;
-    if (latest !== null && latest.#suits(now, ms)) return latest;
+    if (latest !== null && latest.#fits(now, ms)) return latest;
     // Round to whole milliseconds, because Node.js keeps one timer list per duration.
     return (Deadline.#latest = new Deadline(now, Math.max(1, Math.ceil(ms), Math.floor(ms * (1 + SLACK)))));
   }
@@ -43,31 +43,31 @@ export class Deadline {
   }
 
   /** Unregisters a waiter. The timer is cleared with the last one, so that it does not keep the process alive. */
-  leave(place: number): void {
-    this.#calls[place] = null;
+  leave(slot: number): void {
+    this.#calls[slot] = null;
     if (--this.#open > 0) return;
-    this.#isOver = true;
+    this.#isClosed = true;
     clearTimeout(this.#timer);
   }
 
-  #suits(now: number, ms: number): boolean {
+  #fits(now: number, ms: number): boolean {
     const later = this.#at - (now + ms);
-    return !this.#isOver && later >= 0 && later <= ms * SLACK;
+    return !this.#isClosed && later >= 0 && later <= ms * SLACK;
   }
 }
 
 /** Settles like `answer`, or with the result of `late` if `ms` (plus up to 1%) elapses first. `late` must not throw. */
-export function within<T>(answer: Promise<T>, ms: number, late: () => T | Promise<never>): Promise<T> {
+export function withDeadline<T>(answer: Promise<T>, ms: number, late: () => T | Promise<never>): Promise<T> {
   const deadline = Deadline.after(ms);
   return new Promise((resolve, reject) => {
-    const place = deadline.enter({ late: () => resolve(late()) });
+    const slot = deadline.enter({ late: () => resolve(late()) });
     answer.then(
       (value) => {
-        deadline.leave(place);
+        deadline.leave(slot);
         resolve(value);
       },
       (error: unknown) => {
-        deadline.leave(place);
+        deadline.leave(slot);
         reject(error);
       },
     );

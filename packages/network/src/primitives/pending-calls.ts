@@ -2,7 +2,7 @@
  * Pending calls by request ID. A plain `Map` with high churn leaves its old hash tables in V8's old generation, where
  * they retain whole requests until the next full collection. With this indirection they retain only empty cells.
  */
-export class OpenCalls<T> {
+export class PendingCalls<T> {
   readonly #cells = new Map<number, { waiting: T | undefined }>();
 
   get size(): number {

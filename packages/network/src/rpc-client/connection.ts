@@ -3,11 +3,18 @@ import { fromBinary } from '@bufbuild/protobuf';
 import { codes, HyperSyncError, LIMITS, type JsonValue, type Random } from '@hypersync/base';
 import * as codec from '../rpc/codec.ts';
 import { ClientLink } from './link.ts';
-import type { ClientNews, CommittedAnswer, Place, ProposeRequest, ReadRequest, ValuesAnswer } from '../rpc/messages.ts';
+import type {
+  ClientWatchEvent,
+  CommittedAnswer,
+  LogPosition,
+  ProposeRequest,
+  ReadRequest,
+  ValuesAnswer,
+} from '../rpc/messages.ts';
 import { ClientWatch } from './watch.ts';
 import { AnswersSchema, type Answer } from '../generated/client_pb.ts';
 import { tlsOptions, type ClientCredentials } from '../tls/credentials.ts';
-import { OpenCalls } from '../primitives/pending-calls.ts';
+import { PendingCalls } from '../primitives/pending-calls.ts';
 import { encodeProposal, encodeRead } from '../rpc/fast-codec.ts';
 import type { TransportTime } from '../primitives/time.ts';
 
@@ -34,7 +41,7 @@ export interface ClientConnection {
   propose(request: ProposeRequest): Promise<CommittedAnswer>;
   read(request: ReadRequest): Promise<ValuesAnswer>;
   /** Streams node events and decisions, starting now or at `from` as far as the node still retains them. */
-  watch(from?: Place): AsyncIterableIterator<ClientNews>;
+  watch(from?: LogPosition): AsyncIterableIterator<ClientWatchEvent>;
   status(): Promise<JsonValue>;
   admin(command: string, body: JsonValue): Promise<JsonValue>;
   /** Drops this node and moves on to the next address. Requests in flight fail with HS-2213. */
@@ -90,18 +97,18 @@ const closedError = (): HyperSyncError =>
 const LARGEST_ID = 0xffff_ffff;
 
 /** Receives the replies to a request (a watch has many), or the error that ended it. */
-type Taker = (answer: Answer | HyperSyncError) => void;
+type ReplyHandler = (answer: Answer | HyperSyncError) => void;
 
 /** Encodes a request once it has an ID. */
 type Encode = (id: number) => Uint8Array;
 
-function asking(ask: codec.Ask): Encode {
+function encoderOf(ask: codec.Ask): Encode {
   return (id) => codec.encodeRequest(id, ask);
 }
 
 class Connection implements NodeConnection {
   readonly #link: ClientLink;
-  readonly #takers = new OpenCalls<Taker>();
+  readonly #pending = new PendingCalls<ReplyHandler>();
   /** Encoded requests that are waiting for a connection. */
   readonly #unsent = new Map<number, Uint8Array>();
   #lastId = 0;
@@ -114,7 +121,7 @@ class Connection implements NodeConnection {
         this.#unsent.clear();
       },
       received: (frame) => {
-        for (const answer of fromBinary(AnswersSchema, frame).answers) this.#takers.get(answer.id)?.(answer);
+        for (const answer of fromBinary(AnswersSchema, frame).answers) this.#pending.get(answer.id)?.(answer);
       },
       lost: ({ code, message }) => {
         const error = new HyperSyncError(code, message, { details: { sent: true } });
@@ -133,31 +140,34 @@ class Connection implements NodeConnection {
   }
 
   propose(request: ProposeRequest): Promise<CommittedAnswer> {
-    return this.#ask((id) => encodeProposal(id, request), codec.committedAnswer);
+    return this.#request((id) => encodeProposal(id, request), codec.committedAnswer);
   }
 
   read(request: ReadRequest): Promise<ValuesAnswer> {
-    return this.#ask((id) => encodeRead(id, request), codec.valuesAnswer);
+    return this.#request((id) => encodeRead(id, request), codec.valuesAnswer);
   }
 
   status(): Promise<JsonValue> {
-    return this.#ask(asking({ case: 'status', value: {} }), codec.jsonAnswer);
+    return this.#request(encoderOf({ case: 'status', value: {} }), codec.jsonAnswer);
   }
 
   admin(command: string, body: JsonValue): Promise<JsonValue> {
-    return this.#ask(asking({ case: 'admin', value: { command, body: JSON.stringify(body) } }), codec.jsonAnswer);
+    return this.#request(
+      encoderOf({ case: 'admin', value: { command, body: JSON.stringify(body) } }),
+      codec.jsonAnswer,
+    );
   }
 
-  watch(from?: Place): AsyncIterableIterator<ClientNews> {
+  watch(from?: LogPosition): AsyncIterableIterator<ClientWatchEvent> {
     const watch = new ClientWatch(() => {
-      this.#takers.take(id);
+      this.#pending.take(id);
       if (!this.#unsent.delete(id)) this.#link.writer?.add(codec.encodeRequest(id, { case: 'unwatch', value: {} }));
     });
     const value = from === undefined ? {} : { fromEpoch: BigInt(from.epoch), fromIndex: BigInt(from.index) };
-    const id = this.#send(asking({ case: 'watch', value }), (answer) => {
-      const news = take(answer, codec.clientNews);
+    const id = this.#send(encoderOf({ case: 'watch', value }), (answer) => {
+      const news = take(answer, codec.watchEvent);
       if (!(news instanceof HyperSyncError)) return watch.push(news);
-      this.#takers.take(id);
+      this.#pending.take(id);
       watch.fail(news);
     });
     return watch;
@@ -173,10 +183,10 @@ class Connection implements NodeConnection {
     this.#fail(() => true, closedError());
   }
 
-  #ask<T>(encode: Encode, read: (answer: Answer) => T | undefined): Promise<T> {
+  #request<T>(encode: Encode, read: (answer: Answer) => T | undefined): Promise<T> {
     return new Promise((resolve, reject) => {
       const id = this.#send(encode, (answer) => {
-        this.#takers.take(id);
+        this.#pending.take(id);
         const value = take(answer, read);
         if (value instanceof HyperSyncError) reject(value);
         else resolve(value);
@@ -185,8 +195,8 @@ class Connection implements NodeConnection {
   }
 
   /** Sends or queues a request, and returns its ID, which is unique among those in flight. */
-  #send(encode: Encode, taker: Taker): number {
-    const open = this.#takers.size;
+  #send(encode: Encode, handler: ReplyHandler): number {
+    const open = this.#pending.size;
     if (this.#closed || open >= LIMITS.clientRequests) {
       const error = this.#closed
         ? closedError()
@@ -194,24 +204,24 @@ class Connection implements NodeConnection {
             codes.inFlightLimitReached,
             `In-flight limit reached: this client has ${open} open requests.`,
           );
-      queueMicrotask(() => taker(error));
+      queueMicrotask(() => handler(error));
       return 0;
     }
     do this.#lastId = this.#lastId === LARGEST_ID ? 1 : this.#lastId + 1;
-    while (this.#takers.get(this.#lastId) !== undefined);
+    while (this.#pending.get(this.#lastId) !== undefined);
     const id = this.#lastId;
     const request = encode(id);
-    this.#takers.set(id, taker);
+    this.#pending.set(id, handler);
     if (this.#link.writer === null) this.#unsent.set(id, request.slice());
     else this.#link.writer.add(request);
     return id;
   }
 
   #fail(which: (id: number) => boolean, error: HyperSyncError): void {
-    for (const id of this.#takers.ids()) {
+    for (const id of this.#pending.ids()) {
       if (!which(id)) continue;
       this.#unsent.delete(id);
-      this.#takers.get(id)?.(error);
+      this.#pending.get(id)?.(error);
     }
   }
 }

@@ -4,7 +4,7 @@ import type { ErrorCode, Random } from '@hypersync/base';
 import { parseAddress } from '../primitives/address.ts';
 import { retryDelay } from '../primitives/backoff.ts';
 import { BatchWriter } from '../rpc/batch-writer.ts';
-import { ANSWER_BYTES, CLIENT_METHOD } from '../rpc/messages.ts';
+import { MAX_REPLY_BYTES, CLIENT_METHOD } from '../rpc/messages.ts';
 import { plainView } from '../grpc/frame-writer.ts';
 import { dial, plainReason, type Dialled } from '../grpc/dialer.ts';
 import { nodeOf } from '../tls/identity.ts';
@@ -89,7 +89,7 @@ export class ClientLink {
       },
       path: CLIENT_METHOD,
       metadata: token === undefined ? {} : { authorization: `Bearer ${token}` },
-      frameBytes: ANSWER_BYTES,
+      frameBytes: MAX_REPLY_BYTES,
       keepalive: true,
     });
   }
@@ -149,12 +149,12 @@ export class ClientLink {
 function errorOf(address: string, reason: string): HyperSyncError {
   const [, code = '', message = ''] = /^(HS-\d{4}): (.*)$/s.exec(reason) ?? [];
   if (describeError(code) !== null) return new HyperSyncError(code as ErrorCode, `${address}: ${message}`);
-  const hint = MISTAKES.find(([sign]) => sign.test(reason))?.[1];
+  const hint = HINTS.find(([sign]) => sign.test(reason))?.[1];
   return new HyperSyncError(codes.connectionLost, `${address}: ${reason}`, hint === undefined ? {} : { hint });
 }
 
 /** Hints for configuration errors, matched on the messages of the TLS and gRPC libraries. */
-const MISTAKES: readonly (readonly [RegExp, string])[] = [
+const HINTS: readonly (readonly [RegExp, string])[] = [
   [
     /certificate in certificate chain|unable to verify|unable to get (local )?issuer/,
     'The CA certificate (ca) does not belong to this cluster. Use the ca.crt of the cluster.',

@@ -18,7 +18,7 @@ export class SessionPool {
    * proposal that may still be pending must remain its last.
    */
   async use<T>(body: (session: number, sequence: number) => Promise<T>): Promise<T> {
-    const slot = this.#free.pop() ?? { session: this.#name(), sequence: 0 };
+    const slot = this.#free.pop() ?? { session: this.#newId(), sequence: 0 };
     slot.sequence++;
     try {
       const result = await body(slot.session, slot.sequence);
@@ -31,7 +31,7 @@ export class SessionPool {
   }
 
   /** Returns a random session ID of at least 1; session 0 means none. */
-  #name(): number {
+  #newId(): number {
     const bytes = new DataView(this.#random.bytes(6).buffer);
     return bytes.getUint16(0) * 2 ** 32 + bytes.getUint32(2) + 1;
   }

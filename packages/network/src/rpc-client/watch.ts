@@ -1,31 +1,31 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { ClientNews } from '../rpc/messages.ts';
+import type { ClientWatchEvent } from '../rpc/messages.ts';
 
 /** Maximum bytes buffered for a slow consumer. */
-const HELD_BYTES = 16 * 1024 * 1024;
+const MAX_BUFFERED_BYTES = 16 * 1024 * 1024;
 
 /** Buffers the events of a watch for a single consumer. Leaving the consumer's loop ends the watch. */
-export class ClientWatch implements AsyncIterableIterator<ClientNews> {
+export class ClientWatch implements AsyncIterableIterator<ClientWatchEvent> {
   readonly #stop: () => void;
-  #held: ClientNews[] = [];
+  #buffer: ClientWatchEvent[] = [];
   #bytes = 0;
   #end: { readonly error: HyperSyncError | null } | null = null;
-  #waiting: PromiseWithResolvers<IteratorResult<ClientNews>> | null = null;
+  #waiting: PromiseWithResolvers<IteratorResult<ClientWatchEvent>> | null = null;
 
   constructor(stop: () => void) {
     this.#stop = stop;
   }
 
-  push(news: ClientNews): void {
+  push(event: ClientWatchEvent): void {
     if (this.#end !== null) return;
     if (this.#waiting !== null) {
-      this.#waiting.resolve({ done: false, value: news });
+      this.#waiting.resolve({ done: false, value: event });
       this.#waiting = null;
       return;
     }
-    this.#held.push(news);
-    this.#bytes += costOf(news);
-    if (this.#bytes <= HELD_BYTES) return;
+    this.#buffer.push(event);
+    this.#bytes += costOf(event);
+    if (this.#bytes <= MAX_BUFFERED_BYTES) return;
     this.#stop();
     this.fail(
       new HyperSyncError(
@@ -47,11 +47,11 @@ export class ClientWatch implements AsyncIterableIterator<ClientNews> {
     return this;
   }
 
-  next(): Promise<IteratorResult<ClientNews>> {
-    const news = this.#held.shift();
-    if (news !== undefined) {
-      this.#bytes -= costOf(news);
-      return Promise.resolve({ done: false, value: news });
+  next(): Promise<IteratorResult<ClientWatchEvent>> {
+    const event = this.#buffer.shift();
+    if (event !== undefined) {
+      this.#bytes -= costOf(event);
+      return Promise.resolve({ done: false, value: event });
     }
     if (this.#end?.error != null) return Promise.reject(this.#end.error);
     if (this.#end !== null) return Promise.resolve({ done: true, value: undefined });
@@ -59,14 +59,14 @@ export class ClientWatch implements AsyncIterableIterator<ClientNews> {
     return this.#waiting.promise;
   }
 
-  return(): Promise<IteratorResult<ClientNews>> {
+  return(): Promise<IteratorResult<ClientWatchEvent>> {
     if (this.#end === null) this.#stop();
     this.fail(null);
-    [this.#held, this.#bytes] = [[], 0];
+    [this.#buffer, this.#bytes] = [[], 0];
     return Promise.resolve({ done: true, value: undefined });
   }
 }
 
-function costOf(news: ClientNews): number {
-  return 200 + (news.type === 'decision' ? (news.value?.length ?? 0) + news.certificate.length : 0);
+function costOf(event: ClientWatchEvent): number {
+  return 200 + (event.type === 'decision' ? (event.value?.length ?? 0) + event.certificate.length : 0);
 }

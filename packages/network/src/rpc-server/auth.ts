@@ -24,7 +24,7 @@ export interface ClientToken {
  * Authenticates clients by bearer token, or else by certificate. On a plaintext (loopback) listener without a token
  * list, every caller is an admin.
  */
-export class ClientAccess {
+export class ClientAuthenticator {
   /** May be replaced at any time. An empty list, unlike null, means that every token has been revoked. */
   tokens: readonly ClientToken[] | null;
 
@@ -53,7 +53,7 @@ export class ClientAccess {
   }
 
   /** Whether a connected client would still authenticate with the same name and role. */
-  stillKnows({ name, role }: ClientIdentity, authorization: string, socket: Socket): boolean {
+  isStillValid({ name, role }: ClientIdentity, authorization: string, socket: Socket): boolean {
     try {
       const now = this.identify(authorization, socket);
       return now.name === name && now.role === role;
@@ -77,33 +77,33 @@ export function holderOf(token: string, tokens: readonly ClientToken[]): ClientI
  */
 export function certifiedClient(socket: TLSSocket, tokens: readonly ClientToken[]): ClientIdentity | null {
   if (!socket.authorized) return null;
-  const { digests, names } = shownOn(socket);
+  const { digests, names } = certificateOf(socket);
   const listed = tokens.findLast(({ sha256 }) => digests.includes(sha256));
   if (listed !== undefined) return identityOf(listed);
   const node = nodeOf(names);
   return node === null ? clientOf(names) : { name: node, role: 'admin' };
 }
 
-interface Shown {
+interface PeerCertificateInfo {
   readonly digests: readonly string[];
   readonly names: string | undefined;
 }
 
 /** Cached per socket: a TLS 1.3 connection keeps its certificate, and parsing it costs more than a request. */
-const shown = new WeakMap<TLSSocket, Shown>();
+const certificateCache = new WeakMap<TLSSocket, PeerCertificateInfo>();
 
 /**
  * Returns the digests and alternative names of the peer's certificate. Entries should use the public key's digest,
  * because signatures are malleable and the holder can change the certificate's fingerprint. The fingerprint is matched
  * too, so that existing revocations that use it stay effective.
  */
-function shownOn(socket: TLSSocket): Shown {
-  if (!shown.has(socket)) {
+function certificateOf(socket: TLSSocket): PeerCertificateInfo {
+  if (!certificateCache.has(socket)) {
     const { raw, subjectaltname: names } = socket.getPeerCertificate();
     const key = new X509Certificate(raw).publicKey.export({ type: 'spki', format: 'der' });
-    shown.set(socket, { digests: [sha256Hex(key), sha256Hex(raw)], names });
+    certificateCache.set(socket, { digests: [sha256Hex(key), sha256Hex(raw)], names });
   }
-  return shown.get(socket)!;
+  return certificateCache.get(socket)!;
 }
 
 function identityOf({ name, role }: ClientToken): ClientIdentity | null {
@@ -111,7 +111,7 @@ function identityOf({ name, role }: ClientToken): ClientIdentity | null {
 }
 
 /** @throws HS-2211 if the client's role is below `needed`. */
-export function demandRole({ name, role }: ClientIdentity, needed: Role): void {
+export function requireRole({ name, role }: ClientIdentity, needed: Role): void {
   if (ROLES.indexOf(role) >= ROLES.indexOf(needed)) return;
   throw new HyperSyncError(
     codes.clientForbidden,

@@ -1,11 +1,11 @@
 /** A client stream with unread replies. `unread` shrinks without notification as the client reads. */
 export interface Reader {
   readonly unread: number;
-  sendAway(): void;
+  disconnect(): void;
 }
 
 /** Limits on requests in flight (a count) and on their total size (bytes). */
-export interface ShareLimits {
+export interface QuotaLimits {
   readonly requests: number;
   readonly requestBytes: number;
   /** Maximum bytes of unread replies. */
@@ -13,9 +13,9 @@ export interface ShareLimits {
 }
 
 /** In-flight quota of one client across all its connections. A parent quota covers all clients together. */
-export class Share {
-  readonly #limits: ShareLimits;
-  readonly #whole: Share | null;
+export class Quota {
+  readonly #limits: QuotaLimits;
+  readonly #parent: Quota | null;
   #requests = 0;
   #requestBytes = 0;
   /** Unread bytes of each reader when last sampled. */
@@ -23,16 +23,16 @@ export class Share {
   /** Sum of the samples, which is an upper bound on the current total. */
   #unread = 0;
 
-  constructor(limits: ShareLimits, whole: Share | null = null) {
+  constructor(limits: QuotaLimits, parent: Quota | null = null) {
     this.#limits = limits;
-    this.#whole = whole;
+    this.#parent = parent;
   }
 
   /** Reserves quota for a request. Returns false, and reserves nothing, if that would exceed a limit. */
   open(bytes: number): boolean {
     const { requests, requestBytes } = this.#limits;
     if (this.#requests >= requests || this.#requestBytes + bytes > requestBytes) return false;
-    if (this.#whole?.open(bytes) === false) return false;
+    if (this.#parent?.open(bytes) === false) return false;
     this.#requests++;
     this.#requestBytes += bytes;
     return true;
@@ -42,29 +42,29 @@ export class Share {
   close(bytes: number): void {
     this.#requests--;
     this.#requestBytes -= bytes;
-    this.#whole?.close(bytes);
+    this.#parent?.close(bytes);
   }
 
   /**
    * Records that a reader has more unread replies. If the total exceeds the limit, disconnects the reader with the
    * most.
    */
-  grown(reader: Reader): void {
-    this.#look(reader);
+  onReply(reader: Reader): void {
+    this.#sample(reader);
     if (this.#unread > this.#limits.answerBytes) {
-      for (const each of this.#readers.keys()) this.#look(each);
-      if (this.#unread > this.#limits.answerBytes) this.#slowest()?.sendAway();
+      for (const each of this.#readers.keys()) this.#sample(each);
+      if (this.#unread > this.#limits.answerBytes) this.#slowest()?.disconnect();
     }
-    this.#whole?.grown(reader);
+    this.#parent?.onReply(reader);
   }
 
-  gone(reader: Reader): void {
+  remove(reader: Reader): void {
     this.#unread -= this.#readers.get(reader) ?? 0;
     this.#readers.delete(reader);
-    this.#whole?.gone(reader);
+    this.#parent?.remove(reader);
   }
 
-  #look(reader: Reader): void {
+  #sample(reader: Reader): void {
     const { unread } = reader;
     this.#unread += unread - (this.#readers.get(reader) ?? 0);
     this.#readers.set(reader, unread);

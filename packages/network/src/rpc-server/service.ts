@@ -1,8 +1,8 @@
 import { Metadata, status } from '@grpc/grpc-js';
 import { codes, errorFrom, HyperSyncError, LIMITS, type ErrorCode } from '@hypersync/base';
-import { ClientAccess, type ClientToken } from './auth.ts';
-import { Share } from './quota.ts';
-import { ClientSession, type ClientHandler, type ClientLimits, type SessionParts } from './session.ts';
+import { ClientAuthenticator, type ClientToken } from './auth.ts';
+import { Quota } from './quota.ts';
+import { ClientSession, type ClientHandler, type ClientLimits, type SessionDeps } from './session.ts';
 import { tlsOptions, type Credentials } from '../tls/credentials.ts';
 import { listen } from '../grpc/listener.ts';
 import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
@@ -46,9 +46,9 @@ export interface ClientService {
 }
 
 /** The limits for all clients together are this multiple of the per-client limits. */
-const AT_THEIR_LIMITS = 4;
+const TOTAL_LIMIT_FACTOR = 4;
 
-const USUAL_LIMITS: ClientLimits = {
+const DEFAULT_LIMITS: ClientLimits = {
   requests: LIMITS.clientRequests,
   requestBytes: LIMITS.clientRequestBytes,
   answerBytes: LIMITS.clientAnswerBytes,
@@ -59,22 +59,22 @@ const USUAL_LIMITS: ClientLimits = {
 class Accounts {
   readonly #limits: ClientLimits;
   readonly #time: TransportTime;
-  readonly #all: Share;
-  readonly #known = new Map<string, Pick<SessionParts, 'share' | 'proposals'>>();
+  readonly #all: Quota;
+  readonly #known = new Map<string, Pick<SessionDeps, 'quota' | 'proposals'>>();
 
   constructor(limits: ClientLimits, time: TransportTime) {
     this.#limits = limits;
     this.#time = time;
-    this.#all = new Share({
-      requests: AT_THEIR_LIMITS * limits.requests,
-      requestBytes: AT_THEIR_LIMITS * limits.requestBytes,
-      answerBytes: AT_THEIR_LIMITS * limits.answerBytes,
+    this.#all = new Quota({
+      requests: TOTAL_LIMIT_FACTOR * limits.requests,
+      requestBytes: TOTAL_LIMIT_FACTOR * limits.requestBytes,
+      answerBytes: TOTAL_LIMIT_FACTOR * limits.answerBytes,
     });
   }
 
-  of(name: string): Pick<SessionParts, 'share' | 'proposals'> {
+  of(name: string): Pick<SessionDeps, 'quota' | 'proposals'> {
     const account = this.#known.get(name) ?? {
-      share: new Share(this.#limits, this.#all),
+      quota: new Quota(this.#limits, this.#all),
       proposals: new TokenBucket(this.#limits.proposalsPerSecond, this.#time),
     };
     this.#known.set(name, account);
@@ -95,8 +95,8 @@ export async function openClientService(options: ClientServiceOptions): Promise<
       'No TLS credentials were given, and plaintext was not enabled with `insecure`.',
     );
   }
-  const access = new ClientAccess(tokens);
-  const accounts = new Accounts({ ...USUAL_LIMITS, ...options.limits }, time);
+  const access = new ClientAuthenticator(tokens);
+  const accounts = new Accounts({ ...DEFAULT_LIMITS, ...options.limits }, time);
   /** Maps each session to a check that disconnects it if its access has been revoked. */
   const sessions = new Map<ClientSession, () => void>();
   const refusals = new Refusals();
@@ -115,9 +115,9 @@ export async function openClientService(options: ClientServiceOptions): Promise<
         const authorization = String(call.metadata.get('authorization')[0] ?? '');
         const client = access.identify(authorization, socket);
         const hangUp = (): void => void socket.destroy();
-        const refused: SessionParts['refused'] = (code, what) => refusals.add(code, what, socket.remoteAddress);
+        const refused: SessionDeps['refused'] = (code, what) => refusals.add(code, what, socket.remoteAddress);
         const session = new ClientSession(call, { handler, client, ...accounts.of(client.name), hangUp, refused });
-        sessions.set(session, () => access.stillKnows(client, authorization, socket) || hangUp());
+        sessions.set(session, () => access.isStillValid(client, authorization, socket) || hangUp());
         call.once('close', () => sessions.delete(session));
         call.sendMetadata(new Metadata());
         return true;

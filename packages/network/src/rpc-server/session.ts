@@ -1,26 +1,26 @@
 import { codes, errorFrom, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
 import { BatchWriter } from '../rpc/batch-writer.ts';
-import { demandRole } from './auth.ts';
+import { requireRole } from './auth.ts';
 import {
   decodeRequests,
   encodeAnswer,
-  newsOutcome,
+  watchEventOutcome,
   proposeRequest,
   readRequest,
   rejectedOutcome,
   watchedFrom,
 } from '../rpc/codec.ts';
 import {
-  ANSWER_BYTES,
-  type ClientNews,
+  MAX_REPLY_BYTES,
+  type ClientWatchEvent,
   type CommittedAnswer,
-  type Place,
+  type LogPosition,
   type ProposeRequest,
   type ReadRequest,
   type ValuesAnswer,
 } from '../rpc/messages.ts';
 import type { ClientIdentity, Role } from '../tls/identity.ts';
-import type { Reader, Share, ShareLimits } from './quota.ts';
+import type { Reader, Quota, QuotaLimits } from './quota.ts';
 import type { Request, Watch } from '../generated/client_pb.ts';
 import { plainView } from '../grpc/frame-writer.ts';
 import type { Call } from '../grpc/listener.ts';
@@ -38,20 +38,20 @@ export interface ClientHandler {
    * Streams events from decision `from`, as far as it is retained, or from now if null. The iterator's `return` must
    * settle a pending `next`.
    */
-  watch(from: Place | null, client: ClientIdentity): AsyncIterable<ClientNews>;
+  watch(from: LogPosition | null, client: ClientIdentity): AsyncIterable<ClientWatchEvent>;
   status(client: ClientIdentity): Promise<JsonValue>;
   admin(command: string, body: JsonValue, client: ClientIdentity): Promise<JsonValue>;
 }
 
 /** Limits for one client, across all its connections. */
-export interface ClientLimits extends ShareLimits {
+export interface ClientLimits extends QuotaLimits {
   readonly proposalsPerSecond: number;
 }
 
-export interface SessionParts {
+export interface SessionDeps {
   readonly handler: ClientHandler;
   readonly client: ClientIdentity;
-  readonly share: Share;
+  readonly quota: Quota;
   readonly proposals: TokenBucket;
   /** Closes the connection immediately. */
   readonly hangUp: () => void;
@@ -65,43 +65,43 @@ export interface SessionParts {
   ) => void;
 }
 
-const NOTHING_TO_END = (): void => {};
+const NO_CANCEL = (): void => {};
 /** Number of requests after which the session yields to the event loop, so that heartbeats are not delayed. */
-const IN_A_ROW = 1024;
+const YIELD_AFTER = 1024;
 
 /** One stream of one client. Requests run concurrently and are answered as they complete. */
 export class ClientSession implements Reader {
-  readonly #parts: SessionParts;
+  readonly #deps: SessionDeps;
   readonly #call: Call;
   readonly #writer: BatchWriter;
-  #inARow = 0;
+  #sinceYield = 0;
   /** Requests in flight, each with a function that cancels it if it is a watch. */
   readonly #open = new Map<number, () => void>();
   #idle: (() => void) | null = null;
   /** Whether the stream is closed, so that replies are discarded. */
-  #over = false;
+  #isClosed = false;
   readonly #closed: Promise<void>;
 
-  constructor(call: Call, parts: SessionParts) {
-    this.#parts = parts;
+  constructor(call: Call, deps: SessionDeps) {
+    this.#deps = deps;
     this.#call = call;
     this.#writer = new BatchWriter(call);
     call.on('data', (frame: Buffer) => this.#read(frame));
     call.once('end', () => this.#writer.end());
     this.#closed = new Promise((resolve) => call.once('close', resolve));
     void this.#closed.then(() => {
-      this.#over = true;
+      this.#isClosed = true;
       this.#writer.abandon();
-      parts.share.gone(this);
+      deps.quota.remove(this);
       for (const stop of this.#open.values()) stop();
     });
   }
 
   get unread(): number {
-    return this.#over ? 0 : this.#writer.size;
+    return this.#isClosed ? 0 : this.#writer.size;
   }
 
-  sendAway(): void {
+  disconnect(): void {
     this.#refuse(codes.inFlightLimitReached, 'is not reading its replies');
   }
 
@@ -128,8 +128,8 @@ export class ClientSession implements Reader {
 
   #take(requests: readonly Request[], bytes: number): void {
     for (const [at, request] of requests.entries()) {
-      if (this.#over) return;
-      if (this.#inARow++ === IN_A_ROW) return this.#takeLater(requests.slice(at), bytes);
+      if (this.#isClosed) return;
+      if (this.#sinceYield++ === YIELD_AFTER) return this.#takeLater(requests.slice(at), bytes);
       const open = this.#open.get(request.id);
       if (request.ask.case === 'unwatch') open?.();
       else if (open === undefined) this.#serve(request, bytes);
@@ -140,7 +140,7 @@ export class ClientSession implements Reader {
   #takeLater(requests: readonly Request[], bytes: number): void {
     this.#call.pause();
     setImmediate(() => {
-      this.#inARow = 0;
+      this.#sinceYield = 0;
       // New frames arrive only after this task, and not at all if `#take` pauses the stream again.
       this.#call.resume();
       this.#take(requests, bytes);
@@ -153,38 +153,38 @@ export class ClientSession implements Reader {
    */
   #serve(request: Request, bytes: number): void {
     const { id } = request;
-    const { client, share } = this.#parts;
-    if (!share.open(bytes)) {
+    const { client, quota } = this.#deps;
+    if (!quota.open(bytes)) {
       const why = `client "${client.name}", or all clients together, cannot open more requests`;
-      return this.#answer(id, rejection(id, tooMuch(why)));
+      return this.#answer(id, rejection(id, limitReached(why)));
     }
-    this.#open.set(id, NOTHING_TO_END);
+    this.#open.set(id, NO_CANCEL);
     try {
-      this.#ask(request, bytes);
+      this.#dispatch(request, bytes);
     } catch (thrown) {
       this.#close(id, bytes, rejection(id, thrown));
     }
   }
 
-  #ask({ id, ask }: Request, bytes: number): void {
-    const { handler, client, proposals } = this.#parts;
+  #dispatch({ id, ask }: Request, bytes: number): void {
+    const { handler, client, proposals } = this.#deps;
     if (this.#idle !== null) throw new HyperSyncError(codes.connectionLost, 'The node is shutting down.');
     switch (ask.case) {
       case 'propose':
-        this.#demand('write');
-        if (!proposals.take()) throw tooMuch(`client "${client.name}" exceeded its proposals per second`);
-        return this.#tell(id, bytes, handler.propose(proposeRequest(ask.value), client), encodeCommitted);
+        this.#requireRole('write');
+        if (!proposals.take()) throw limitReached(`client "${client.name}" exceeded its proposals per second`);
+        return this.#reply(id, bytes, handler.propose(proposeRequest(ask.value), client), encodeCommitted);
       case 'read':
-        return this.#tell(id, bytes, handler.read(readRequest(ask.value), client), encodeValues);
+        return this.#reply(id, bytes, handler.read(readRequest(ask.value), client), encodeValues);
       case 'watch':
-        return this.#tell(id, bytes, this.#watch(id, ask.value), () => null);
+        return this.#reply(id, bytes, this.#watch(id, ask.value), () => null);
       case 'status':
-        return this.#tell(id, bytes, handler.status(client), json);
+        return this.#reply(id, bytes, handler.status(client), json);
       case 'admin': {
-        this.#demand('admin');
+        this.#requireRole('admin');
         const { command, body } = ask.value;
         const limits = { maxBytes: LIMITS.configBytes, maxDepth: 32, source: command };
-        return this.#tell(id, bytes, handler.admin(command, parseJson(toUtf8(body), limits), client), json);
+        return this.#reply(id, bytes, handler.admin(command, parseJson(toUtf8(body), limits), client), json);
       }
       case 'unwatch':
       case undefined:
@@ -195,7 +195,7 @@ export class ClientSession implements Reader {
     }
   }
 
-  #tell<T>(id: number, bytes: number, result: Promise<T>, encode: (id: number, result: T) => Uint8Array | null): void {
+  #reply<T>(id: number, bytes: number, result: Promise<T>, encode: (id: number, result: T) => Uint8Array | null): void {
     result.then(
       (value) => this.#close(id, bytes, orRejection(encode, id, value)),
       (thrown: unknown) => this.#close(id, bytes, rejection(id, thrown)),
@@ -206,49 +206,49 @@ export class ClientSession implements Reader {
   #close(id: number, bytes: number, answer: Uint8Array | null): void {
     if (answer !== null) this.#answer(id, answer);
     this.#open.delete(id);
-    this.#parts.share.close(bytes);
+    this.#deps.quota.close(bytes);
     if (this.#open.size === 0) this.#idle?.();
   }
 
   /** @throws HS-2211 if the client lacks the role. */
-  #demand(role: Role): void {
+  #requireRole(role: Role): void {
     try {
-      demandRole(this.#parts.client, role);
+      requireRole(this.#deps.client, role);
     } catch (thrown) {
-      this.#parts.refused(codes.clientForbidden, errorFrom(thrown).message);
+      this.#deps.refused(codes.clientForbidden, errorFrom(thrown).message);
       throw thrown;
     }
   }
 
   /** Streams a watch with backpressure: the next event is fetched only while the client keeps reading. */
   async #watch(id: number, request: Watch): Promise<void> {
-    const { handler, client } = this.#parts;
-    const news = handler.watch(watchedFrom(request), client)[Symbol.asyncIterator]();
+    const { handler, client } = this.#deps;
+    const events = handler.watch(watchedFrom(request), client)[Symbol.asyncIterator]();
     let stopped = false;
     this.#open.set(id, () => {
       stopped = true;
-      void news.return?.();
+      void events.return?.();
     });
-    for (let next = await news.next(); next.done !== true; next = await news.next()) {
-      this.#answer(id, encodeAnswer(id, newsOutcome(next.value)));
-      await this.#writer.room();
+    for (let next = await events.next(); next.done !== true; next = await events.next()) {
+      this.#answer(id, encodeAnswer(id, watchEventOutcome(next.value)));
+      await this.#writer.drained();
     }
     if (stopped && this.#idle === null) return;
     throw new HyperSyncError(codes.connectionLost, 'The watch ended because its node stopped.');
   }
 
   #answer(id: number, answer: Uint8Array): void {
-    if (this.#over) return;
+    if (this.#isClosed) return;
     // An oversized reply would close the connection, failing every other request on it, each time it was requested.
-    this.#writer.add(answer.length <= ANSWER_BYTES ? answer : rejection(id, tooLarge(answer)));
-    this.#parts.share.grown(this);
+    this.#writer.add(answer.length <= MAX_REPLY_BYTES ? answer : rejection(id, tooLarge(answer)));
+    this.#deps.quota.onReply(this);
   }
 
   #refuse(code: typeof codes.protocolViolation | typeof codes.inFlightLimitReached, what: string): void {
-    if (this.#over) return;
-    this.#over = true;
-    this.#parts.refused(code, `client "${this.#parts.client.name}" ${what}`);
-    this.#parts.hangUp();
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#deps.refused(code, `client "${this.#deps.client.name}" ${what}`);
+    this.#deps.hangUp();
   }
 }
 
@@ -264,10 +264,10 @@ function orRejection<T>(
   }
 }
 
-const tooMuch = (what: string): HyperSyncError =>
+const limitReached = (what: string): HyperSyncError =>
   new HyperSyncError(codes.inFlightLimitReached, `Limit reached: ${what}.`);
 const tooLarge = ({ length }: Uint8Array): HyperSyncError =>
-  new HyperSyncError(codes.limitExceeded, `The reply is ${length} bytes long; the limit is ${ANSWER_BYTES}.`);
+  new HyperSyncError(codes.limitExceeded, `The reply is ${length} bytes long; the limit is ${MAX_REPLY_BYTES}.`);
 const rejection = (id: number, thrown: unknown): Uint8Array => encodeAnswer(id, rejectedOutcome(thrown));
 const json = (id: number, value: JsonValue): Uint8Array =>
   encodeAnswer(id, { case: 'json', value: JSON.stringify(value) });

@@ -7,7 +7,7 @@ export class BatchWriter {
   /** Completed frames. `#last` is the frame being filled. */
   #full: Buffer[] = [];
   readonly #last = new BorderWriter(FRAME_PAYLOAD, 1024);
-  #roomy: (() => void)[] = [];
+  #waiters: (() => void)[] = [];
   /** Queued bytes. */
   size = 0;
 
@@ -26,8 +26,8 @@ export class BatchWriter {
   }
 
   /** Backpressure for producers that can wait. Resolves when less than one frame is queued or the stream is closed. */
-  async room(): Promise<void> {
-    if (this.size >= FRAME_PAYLOAD) await new Promise<void>((resolve) => this.#roomy.push(resolve));
+  async drained(): Promise<void> {
+    if (this.size >= FRAME_PAYLOAD) await new Promise<void>((resolve) => this.#waiters.push(resolve));
   }
 
   /** Half-closes the stream once the queue is drained. */
@@ -39,7 +39,7 @@ export class BatchWriter {
   abandon(): void {
     [this.#full, this.size] = [[], 0];
     this.#last.reset();
-    for (const resolve of this.#roomy.splice(0)) resolve();
+    for (const resolve of this.#waiters.splice(0)) resolve();
   }
 
   #frame(): Buffer | null {
@@ -47,7 +47,7 @@ export class BatchWriter {
     const frame = this.#full.shift() ?? Buffer.from(this.#last.written());
     this.size -= frame.length;
     if (this.size === 0) this.#last.reset();
-    if (this.size < FRAME_PAYLOAD) for (const resolve of this.#roomy.splice(0)) resolve();
+    if (this.size < FRAME_PAYLOAD) for (const resolve of this.#waiters.splice(0)) resolve();
     return frame;
   }
 }

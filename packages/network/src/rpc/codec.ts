@@ -14,9 +14,9 @@ import {
 } from '@hypersync/base';
 import type { Position, SessionToken } from '@hypersync/interface';
 import type {
-  ClientNews,
+  ClientWatchEvent,
   CommittedAnswer,
-  Place,
+  LogPosition,
   ProposalKind,
   ProposeRequest,
   ReadRequest,
@@ -69,7 +69,7 @@ export function decodeRequests(frame: Uint8Array): readonly Request[] {
   const requests: Request[] = [];
   // The list is decoded by hand, so that the count is checked before each request is allocated.
   for (let count = 1; reader.pos < reader.len; count++) {
-    if (count > MOST_REQUESTS) throw new RangeError(`more than ${MOST_REQUESTS} requests in a frame`);
+    if (count > MAX_REQUESTS) throw new RangeError(`more than ${MAX_REQUESTS} requests in a frame`);
     const [field, type] = reader.tag();
     if (field !== RequestsSchema.field.requests.number) reader.skip(type, field);
     else requests.push(fromBinary(RequestSchema, reader.bytes(), { readUnknownFields: false }));
@@ -81,7 +81,7 @@ export function decodeRequests(frame: Uint8Array): readonly Request[] {
  * Limit on requests per frame: as many minimal requests as fit in a client's batch. A frame of the maximum size could
  * hold half a million, which is seconds of work.
  */
-const MOST_REQUESTS = 16_384;
+const MAX_REQUESTS = 16_384;
 
 /**
  * Validates and converts a `Propose` message.
@@ -118,20 +118,20 @@ export function readRequest({ key, level, after }: Read): ReadRequest {
 }
 
 function seenPosition(json: string): Position {
-  const position = saidBy(json) as Partial<Position> | null;
+  const position = parseClientJson(json) as Partial<Position> | null;
   if (typeof position?.class === 'string') return position as Position;
   throw new HyperSyncError(codes.protocolViolation, 'Invalid proposal: `seen` is not a valid position.');
 }
 
 function sessionToken(json: string): SessionToken {
-  const token = saidBy(json) as Partial<SessionToken> | null;
+  const token = parseClientJson(json) as Partial<SessionToken> | null;
   if (Number.isSafeInteger(token?.epoch) && typeof token?.seen === 'object' && token.seen !== null)
     return token as SessionToken;
   throw new HyperSyncError(codes.protocolViolation, 'Invalid request: `after` is not a valid session token.');
 }
 
 /** Parses JSON from a client; null if it is invalid. The mechanism validates the contents. */
-function saidBy(json: string): JsonValue {
+function parseClientJson(json: string): JsonValue {
   try {
     return parseJson(toUtf8(json), { maxBytes: LIMITS.epochBytes, maxDepth: 3, source: 'A client' });
   } catch {
@@ -143,37 +143,37 @@ function saidBy(json: string): JsonValue {
  * Returns the start position of a watch; null means from now.
  * @throws HS-2207 for numbers above 2^53.
  */
-export function watchedFrom({ fromEpoch, fromIndex }: Watch): Place | null {
+export function watchedFrom({ fromEpoch, fromIndex }: Watch): LogPosition | null {
   if (fromIndex === undefined) return null;
   const [epoch, index] = [Number(fromEpoch), Number(fromIndex)];
   if (Number.isSafeInteger(epoch) && Number.isSafeInteger(index)) return { epoch, index };
   throw new HyperSyncError(codes.protocolViolation, 'Invalid watch: `from_epoch` or `from_index` is out of range.');
 }
 
-export function newsOutcome(news: ClientNews): Outcome {
-  if (news.type === 'event') {
-    return { case: 'news', value: { what: { case: 'event', value: JSON.stringify(news.event) } } };
+export function watchEventOutcome(event: ClientWatchEvent): Outcome {
+  if (event.type === 'event') {
+    return { case: 'news', value: { what: { case: 'event', value: JSON.stringify(event.event) } } };
   }
-  if (news.type === 'bearing') {
-    const { next, missed } = news;
+  if (event.type === 'bearing') {
+    const { next, missed } = event;
     const value = { epoch: BigInt(next.epoch), index: BigInt(next.index), missed };
     return { case: 'news', value: { what: { case: 'bearing', value } } };
   }
-  const { type: _type, position, value: written, applied, ...decision } = news;
+  const { type: _type, position, value: written, applied, ...decision } = event;
   const changed = written === null ? {} : { value: written };
   const value = { position: JSON.stringify(position), ...decision, ...changed, void: !applied };
   return { case: 'news', value: { what: { case: 'decision', value } } };
 }
 
 /** Exit codes of transient errors: unavailable, locked or busy, and no quorum. */
-const PASSING: readonly number[] = [69, 75, 83];
+const TRANSIENT_EXIT_CODES: readonly number[] = [69, 75, 83];
 
 /** Encodes an error as a rejection. `details.retryable` overrides the default that follows from the code. */
 export function rejectedOutcome(thrown: unknown): Outcome {
   const error = errorFrom(thrown);
-  const { retryable = PASSING.includes(error.exitCode) } = error.details;
+  const { retryable = TRANSIENT_EXIT_CODES.includes(error.exitCode) } = error.details;
   const { code, message } = error;
-  return { case: 'rejected', value: { code, message, retryable: retryable === true } };
+  return { case: 'rejected', value: { code, message, retryable === true } };
 }
 
 /** Converts a node's rejection to an error with `details.retryable`. */
@@ -204,7 +204,7 @@ export function jsonAnswer({ outcome }: Answer): JsonValue | undefined {
   return outcome.case === 'json' ? (JSON.parse(outcome.value) as JsonValue) : undefined;
 }
 
-export function clientNews({ outcome }: Answer): ClientNews | undefined {
+export function watchEvent({ outcome }: Answer): ClientWatchEvent | undefined {
   if (outcome.case !== 'news') return undefined;
   const { what } = outcome.value;
   if (what.case === 'event') return { type: 'event', event: JSON.parse(what.value) as JsonValue };

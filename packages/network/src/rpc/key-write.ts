@@ -69,7 +69,7 @@ export function decodeWrite(bytes: Uint8Array): KeyWrite | null {
  * Checks that a key is valid for every mechanism, so that it survives any migration.
  * @throws HS-2019 for malformed Unicode, HS-1008 if the key is too long.
  */
-export function demandKey(key: string, maxBytes: number = LIMITS.keyBytes): void {
+export function assertValidKey(key: string, maxBytes: number = LIMITS.keyBytes): void {
   if (!key.isWellFormed())
     throw new HyperSyncError(codes.unsupportedOperation, 'The key is not valid Unicode: it contains a lone surrogate.');
   const size = Buffer.byteLength(key);

@@ -5,7 +5,7 @@ import type { NodeId, Position, SessionToken } from '@hypersync/interface';
 export const CLIENT_METHOD = '/hypersync.client.v1.Clients/Talk';
 
 /** Maximum size of an encoded reply that a client accepts, in bytes. */
-export const ANSWER_BYTES = 2 * LIMITS.messageBytes;
+export const MAX_REPLY_BYTES = 2 * LIMITS.messageBytes;
 
 /**
  * Kind of operation; the mechanism determines which are supported. `compare` writes, and `compare-delete` deletes, only
@@ -64,7 +64,7 @@ export interface ValuesAnswer {
 }
 
 /** Position of a decision in a cluster's log. */
-export interface Place {
+export interface LogPosition {
   readonly epoch: number;
   /** Index within the epoch, starting at 1. */
   readonly index: number;
@@ -74,8 +74,8 @@ export interface Place {
  * Event of a watch: a decision, a node event as JSON, or a `bearing`. A bearing is the watch cursor: it gives the
  * position of the next decision when the watch starts, and again, with `missed` set, after a gap.
  */
-export type ClientNews =
-  | { readonly type: 'bearing'; readonly next: Place; readonly missed: boolean }
+export type ClientWatchEvent =
+  | { readonly type: 'bearing'; readonly next: LogPosition; readonly missed: boolean }
   | {
       readonly type: 'decision';
       readonly position: Position;

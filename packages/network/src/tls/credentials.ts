@@ -22,7 +22,7 @@ export function tlsOptions(credentials: ClientCredentials): SecureContextOptions
   const own = 'key' in credentials ? { cert: credentials.certificate, key: credentials.key } : {};
   const options: SecureContextOptions = { ca: credentials.ca, ...own, minVersion: 'TLSv1.3' };
   try {
-    demandAuthorities(credentials.ca);
+    assertCaCertificates(credentials.ca);
     createSecureContext(options);
     return options;
   } catch (cause) {
@@ -40,7 +40,7 @@ export function tlsOptions(credentials: ClientCredentials): SecureContextOptions
  * Checks that `ca` has at least one certificate and that all of them parse. Node.js skips unparsable entries, and for
  * an empty string it trusts the public root CAs.
  */
-function demandAuthorities(ca: string): void {
+function assertCaCertificates(ca: string): void {
   const blocks = ca.split(/(?=-----BEGIN )/).filter((block) => /^-----BEGIN [A-Z ]*CERTIFICATE-/.test(block));
   if (blocks.map((block) => new X509Certificate(block)).length === 0)
     throw new RangeError('ca contains no certificate');

@@ -102,7 +102,7 @@ export const CATALOGUE_SCHEMAS: Readonly<Record<string, Schema>> = {
         values: list(
           object('The value for one mechanism.', {
             text: text('Human-readable value.'),
-            best: flag('Whether this value is the best among differing values.'),
+            best: flag('Whether this value is the best, and better than at least one other.'),
           }),
           'In the same order as `mechanisms`.',
         ),

@@ -1,0 +1,32 @@
+/** @file Former names of exports, kept for programs written against earlier releases. */
+import { ConnectionLimiter } from './grpc/connection-limiter.ts';
+import type { HandshakeMessage } from './peer/transport.ts';
+import { withDeadline } from './primitives/deadline.ts';
+import { PendingCalls } from './primitives/pending-calls.ts';
+import { assertValidKey } from './rpc/key-write.ts';
+import type { ClientWatchEvent, LogPosition } from './rpc/messages.ts';
+
+/** @deprecated Use {@link ClientWatchEvent}. */
+export type ClientNews = ClientWatchEvent;
+
+/** @deprecated Use {@link assertValidKey}. */
+export const demandKey = assertValidKey;
+
+/** @deprecated Use {@link HandshakeMessage}. */
+export type Greeting = HandshakeMessage;
+
+/** @deprecated Use {@link PendingCalls}. */
+export const OpenCalls = PendingCalls;
+/** @deprecated Use {@link PendingCalls}. */
+export type OpenCalls<T> = PendingCalls<T>;
+
+/** @deprecated Use {@link LogPosition}. */
+export type Place = LogPosition;
+
+/** @deprecated Use {@link ConnectionLimiter}. */
+export const Places = ConnectionLimiter;
+/** @deprecated Use {@link ConnectionLimiter}. */
+export type Places = ConnectionLimiter;
+
+/** @deprecated Use {@link withDeadline}. */
+export const within = withDeadline;
