@@ -15,7 +15,7 @@ export async function runCommand({ flags, perform }: CommandLine, environment: E
   const { env, ownRoot } = environment;
   const report = createReporter(environment, flags.output ?? (env['HYPERSYNC_OUTPUT'] === 'json' ? 'json' : 'text'));
   const root = flags.root ?? (env['HYPERSYNC_ROOT'] === '' ? undefined : env['HYPERSYNC_ROOT']);
-  const context: Context = { environment, report, root === undefined ? ownRoot : absolute(environment, root) };
+  const context: Context = { environment, report, root: root === undefined ? ownRoot : absolute(environment, root) };
   try {
     return await perform(context);
   } catch (thrown) {

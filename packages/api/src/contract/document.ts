@@ -105,7 +105,7 @@ function answerObject({ description, schema, type, stream }: Answer, example: un
     ...(schema === null
       ? {}
       : { 'application/json': { schema: refTo(schema), ...(example === undefined ? {} : { example }) } }),
-    ...(type === undefined ? {} : { [type]: { schema: { type === 'application/json' ? 'object' : 'string' } } }),
+    ...(type === undefined ? {} : { [type]: { schema: { type: type === 'application/json' ? 'object' : 'string' } } }),
     ...(stream === undefined
       ? {}
       : {

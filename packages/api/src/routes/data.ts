@@ -5,12 +5,12 @@ import {
   proposed,
   snapshotLines,
   watchNode,
-  type LogPosition,
   type Proposal,
   type ProposeOptions,
   type Watched,
 } from '@hypersync/host';
 import type { ReadLevel } from '@hypersync/interface';
+import type { LogPosition } from '@hypersync/network';
 import { fromJson, toJson, type JsonValueOfBytes } from '../bytes-as-json.ts';
 import type { Handler } from '../call.ts';
 import { RawResponse } from '../raw-response.ts';
@@ -56,7 +56,7 @@ function proposalIn({ key, value, expected, mutates = false }: ProposalBody): Pr
   const bytes = value === null ? null : fromJson(value);
   if (bytes !== null && mutates) return { kind: 'mutate', key: key ?? DEFAULT_KEY, value: bytes };
   if (bytes !== null && key === undefined) return bytes;
-  const held = expected === undefined ? {} : { expected === null ? null : fromJson(expected) };
+  const held = expected === undefined ? {} : { expected: expected === null ? null : fromJson(expected) };
   return { key: key ?? DEFAULT_KEY, value: bytes, ...held };
 }
 

@@ -17,7 +17,7 @@ export async function propose(context: Context, flags: ProposeFlags, [key, value
   const { expected } = flags;
   const { stdin } = context.environment;
   const timeoutMs = 1000 * integerFlag(flags.timeout, '--timeout');
-  const options = { timeoutMs, ...(expected === undefined ? {} : { expected === '' ? null : expected }) };
+  const options = { timeoutMs, ...(expected === undefined ? {} : { expected: expected === '' ? null : expected }) };
   const written = await withClient(context, flags, async (client) => {
     const wanted = value === '-' ? await allOf(stdin(), LIMITS.proposalBytes, 'Standard input') : value;
     return client.propose(key, wanted, options);
@@ -45,7 +45,10 @@ export interface ReadFlags extends NodeFlags {
 /** Prints the value of a key, or several values if concurrent writes left siblings. */
 export async function read(context: Context, flags: ReadFlags, key: string): Promise<number> {
   const { level } = flags;
-  const options = { timeoutMs: 1000 * integerFlag(flags.timeout, '--timeout'), ...(level === undefined ? {} : { level }) };
+  const options = {
+    timeoutMs: 1000 * integerFlag(flags.timeout, '--timeout'),
+    ...(level === undefined ? {} : { level }),
+  };
   const found = await withClient(context, flags, (client) => client.read(key, options));
   const values = found.values.map(({ bytes }) => asText(bytes));
   const { position, node } = found;

@@ -173,7 +173,7 @@ export function rejectedOutcome(thrown: unknown): Outcome {
   const error = errorFrom(thrown);
   const { retryable = TRANSIENT_EXIT_CODES.includes(error.exitCode) } = error.details;
   const { code, message } = error;
-  return { case: 'rejected', value: { code, message, retryable === true } };
+  return { case: 'rejected', value: { code, message, retryable: retryable === true } };
 }
 
 /** Converts a node's rejection to an error with `details.retryable`. */
