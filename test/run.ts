@@ -22,6 +22,8 @@ interface Part {
   /** Its share of the time: seconds of wall time on two cores (DESIGN 10). */
   readonly share: number;
   readonly what: string;
+  /** Too slow for a plain `npm test`. It runs with HYPERSYNC_STRICT=1, or when it is named. */
+  readonly isStrictOnly?: true;
 }
 
 interface Counts {
@@ -51,6 +53,7 @@ const STAGES: readonly (readonly Part[])[] = [
     { name: 'chaos', share: 60, what: 'hosts that die and lose their network, under load' },
     { name: 'clients', share: 40, what: 'stock npm, pnpm and Verdaccio' },
   ],
+  [{ name: 'compat', share: 240, what: 'compatibility with every released commit', isStrictOnly: true }],
 ];
 
 /** Waits for the network while the checks run; a test that comes sooner, or where this fails, fetches them itself and says so. */
@@ -141,7 +144,9 @@ function main(wanted: readonly string[]): number {
     return 64;
   }
   const folder = mkdtempSync(join(tmpdir(), 'hypersync-test-'));
-  const stages = STAGES.map((parts) => parts.filter(({ name }) => wanted.length === 0 || wanted.includes(name)));
+  const isSelected = ({ name, isStrictOnly }: Part): boolean =>
+    wanted.length === 0 ? IS_STRICT || isStrictOnly !== true : wanted.includes(name);
+  const stages = STAGES.map((parts) => parts.filter(isSelected));
   if (wanted.length === 0) fetchClients();
   const slowness = watchPace();
   const rows = stages.filter((parts) => parts.length > 0).flatMap((parts) => runStage(parts, folder));

@@ -51,6 +51,7 @@ export default defineConfig({
       project('e2e', ['test/e2e/*.test.ts'], 240),
       project('browser', [BROWSER], 120),
       project('chaos', ['test/chaos/*.test.ts'], 240),
+      project('compat', ['test/compat/*.test.ts'], 400),
       project('clients', ['test/clients/*.test.ts'], 240),
     ],
     coverage: {

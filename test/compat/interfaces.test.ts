@@ -1,0 +1,55 @@
+import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { run } from '../e2e/vendor.ts';
+import { checkOut, CURRENT, type Checkout } from './checkout.ts';
+import { RELEASES } from './releases.ts';
+import { commandLineSurface } from './surface/command-line.ts';
+import { restSurface, schemaSurface } from './surface/json.ts';
+import { missing } from './surface/missing.ts';
+import { protobufSurface } from './surface/protobuf.ts';
+import { breakingTypeChanges, tsconfig } from './surface/types.ts';
+
+async function errorSurface({ root }: Checkout) {
+  const base = pathToFileURL(join(root, 'packages/base/src/index.ts')).href;
+  const { ERRORS, EXIT_CODES } = (await import(base)) as typeof import('@hypersync/base');
+  return [
+    ...Object.entries(ERRORS).map(([code, { exit, http }]) => `${code}: exit code ${exit}, HTTP ${http}`),
+    ...Object.keys(EXIT_CODES).map((code) => `exit code ${code}`),
+  ];
+}
+
+describe.for(RELEASES)('the interfaces of $version', (release) => {
+  let released: Checkout;
+  beforeAll(async () => void (released = await checkOut(release)));
+
+  it('every export and every member of its types still exists', () => {
+    expect(breakingTypeChanges(released.packages(), CURRENT.packages())).toEqual([]);
+  });
+
+  it.for([
+    ['command and flag', commandLineSurface],
+    ['REST route', restSurface],
+    ['JSON field', schemaSurface],
+    ['protobuf field', protobufSurface],
+    ['error code', errorSurface],
+  ] as const)('every %s still exists', async ([, surface]) => {
+    const [before, after] = await Promise.all([surface(released), surface(CURRENT)]);
+    expect(missing(before, after)).toEqual([]);
+  });
+
+  it('its examples and mechanisms compile against the current packages', async () => {
+    const project = mkdtempSync(join(tmpdir(), 'hypersync-compat-'));
+    onTestFinished(() => rmSync(project, { recursive: true }));
+    const files = released.find('packages/{examples,mechanisms/*}/src/**/*.ts');
+    expect(files.length).toBeGreaterThan(0);
+    for (const file of files) cpSync(join(released.root, file), join(project, file));
+    symlinkSync(join(CURRENT.root, 'node_modules'), join(project, 'node_modules'));
+    writeFileSync(join(project, 'package.json'), '{ "type": "module" }');
+    writeFileSync(join(project, 'tsconfig.json'), tsconfig({ files }));
+    const tsc = join(CURRENT.root, 'node_modules/typescript/bin/tsc');
+    expect(await run(process.execPath, [tsc, '-p', project])).toMatchObject({ stdout: '', code: 0 });
+  });
+});

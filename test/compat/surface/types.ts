@@ -1,0 +1,213 @@
+/** @file Compares the exports of two sets of packages, and every member that is reachable from their types. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { SyntaxKind, type ParameterDeclaration } from 'typescript/unstable/ast';
+import { API, SignatureKind, SymbolFlags, type Project, type Symbol, type Type } from 'typescript/unstable/sync';
+import { CURRENT, type Package } from '../checkout.ts';
+
+/** Generic types can expand without end, so the comparison stops at this depth. */
+const MAX_DEPTH = 12;
+
+/** String literal types that programs match on. Other literals, such as message texts, count as `string`. */
+const IDENTIFIER = /^([a-z][\w.-]*|HS-\d+)$/;
+
+/** A property, parameter, result or type argument. */
+interface Member {
+  readonly types: readonly Type[];
+  readonly isRequired: boolean;
+}
+
+/** What a type, or all alternatives of a union together, consist of. */
+interface Shape {
+  /** Primitive types, literals and the names of library types. */
+  readonly kinds: ReadonlySet<string>;
+  /** Keyed by a path segment: `.name`, `(argument 1)`, `()`, `<0>` or `[]`. */
+  readonly members: ReadonlyMap<string, Member>;
+}
+
+/**
+ * Lists the changes from `released` to `current` that can break a program: a removed export, member or union
+ * alternative, a new required input, and a result that may now be null or undefined.
+ */
+export function breakingTypeChanges(released: readonly Package[], current: readonly Package[]): readonly string[] {
+  const [before, after] = [entryPoints(released), entryPoints(current)];
+  const directory = mkdtempSync(join(tmpdir(), 'hypersync-types-'));
+  const config = join(directory, 'tsconfig.json');
+  writeFileSync(config, tsconfig({ files: [...before.values(), ...after.values()] }));
+  const api = new API({ cwd: directory });
+  try {
+    const comparison = new Comparison(api.updateSnapshot({ openProjects: [config] }).getProjects()[0]!);
+    for (const [specifier, file] of before) comparison.compareModules(specifier, file, after.get(specifier));
+    return comparison.problems;
+  } finally {
+    api.close();
+    rmSync(directory, { recursive: true });
+  }
+}
+
+/** Returns a `tsconfig.json` with the repository's compiler options, for sources outside the repository. */
+export function tsconfig(sources: { readonly files: readonly string[] }): string {
+  // Without `deduplicatePackages: false`, the compiler treats two copies of one package name and version as the same.
+  const compilerOptions = { typeRoots: [join(CURRENT.root, 'node_modules/@types')], deduplicatePackages: false };
+  return JSON.stringify({ extends: join(CURRENT.root, 'tsconfig.json'), compilerOptions, include: [], ...sources });
+}
+
+/** Maps each import specifier to its TypeScript source or declaration file. */
+function entryPoints(packages: readonly Package[]): ReadonlyMap<string, string> {
+  const entries = packages.flatMap(({ name, directory, exports = {} }) =>
+    Object.entries(exports).map(
+      ([subpath, target]) =>
+        [name + subpath.slice(1), join(directory, typeof target === 'string' ? target : target.types)] as const,
+    ),
+  );
+  return new Map(entries.filter(([, file]) => file.endsWith('.ts')));
+}
+
+class Comparison {
+  readonly problems: string[] = [];
+  readonly #project: Project;
+  readonly #visited = new Set<string>();
+  readonly #shapes = new Map<number, Shape>();
+
+  constructor(project: Project) {
+    this.#project = project;
+  }
+
+  compareModules(specifier: string, released: string, current: string | undefined): void {
+    if (current === undefined) return void this.problems.push(`${specifier} was removed`);
+    const [before, after] = [this.#exportsOf(released), this.#exportsOf(current)];
+    for (const [name, type] of before) {
+      const now = after.get(name);
+      if (now === undefined) this.problems.push(`${specifier}: ${name} was removed`);
+      else this.#compare([type], [now], [`${specifier}: ${name}`], false);
+    }
+  }
+
+  /** Keyed by `name` for a value and by `type name` for a type. A class has both entries. */
+  #exportsOf(file: string): ReadonlyMap<string, Type> {
+    const { checker, program } = this.#project;
+    const found = new Map<string, Type>();
+    for (const exported of checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(file)!)!)) {
+      const symbol = exported.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported;
+      if (symbol.flags & SymbolFlags.Value) found.set(exported.name, checker.getTypeOfSymbol(symbol)!);
+      if (symbol.flags & SymbolFlags.Type) found.set(`type ${exported.name}`, checker.getDeclaredTypeOfSymbol(symbol));
+    }
+    return found;
+  }
+
+  /** @param isInput Whether the user's program supplies values of this type, rather than receiving them. */
+  #compare(released: readonly Type[], current: readonly Type[], path: readonly string[], isInput: boolean): void {
+    const key = JSON.stringify([released.map(({ id }) => id), current.map(({ id }) => id), isInput]);
+    if (path.length > MAX_DEPTH || this.#visited.has(key)) return;
+    this.#visited.add(key);
+    const [before, after] = [this.#shapeOfUnion(released), this.#shapeOfUnion(current)];
+    const report = (problem: string): void => void this.problems.push(path.join('') + problem);
+    for (const kind of before.kinds) {
+      const isNarrowedResult = !isInput && isNullish(kind);
+      const isWidenedLiteral = kind.startsWith('"') && after.kinds.has('string');
+      if (!after.kinds.has(kind) && !isNarrowedResult && !isWidenedLiteral) report(` no longer includes ${kind}`);
+    }
+    for (const kind of after.kinds) {
+      if (!isInput && isNullish(kind) && !before.kinds.has(kind)) report(` may now be ${kind}`);
+    }
+    for (const [name, { isRequired }] of after.members) {
+      const isSupplied = isInput !== isArgument(name);
+      if (isSupplied && isRequired && !before.members.get(name)?.isRequired) report(`${name} is now required`);
+    }
+    for (const [name, { types }] of before.members) {
+      const now = after.members.get(name);
+      if (now === undefined) report(`${name} was removed`);
+      else this.#compare(types, now.types, [...path, name], isInput !== isArgument(name));
+    }
+  }
+
+  #shapeOfUnion(types: readonly Type[]): Shape {
+    const alternatives = new Set(types.flatMap((type) => (type.isUnionType() ? type.getTypes() : [type])));
+    const shapes = [...alternatives].map((type) => this.#shapeOf(type));
+    const objects = shapes.map(({ members }) => members).filter(({ size }) => size > 0);
+    const merge = (name: string): Member => ({
+      types: [...new Set(objects.flatMap((members) => members.get(name)?.types ?? []))],
+      isRequired: objects.every((members) => members.get(name)?.isRequired),
+    });
+    return {
+      kinds: new Set(shapes.flatMap(({ kinds }) => [...kinds])),
+      members: new Map(objects.flatMap((members) => [...members.keys()]).map((name) => [name, merge(name)])),
+    };
+  }
+
+  #shapeOf(type: Type): Shape {
+    const shape = this.#shapes.get(type.id) ?? this.#inspect(type);
+    this.#shapes.set(type.id, shape);
+    return shape;
+  }
+
+  #inspect(type: Type): Shape {
+    const { checker } = this.#project;
+    const named = (kind: string, typeArguments: readonly Type[] = []): Shape => ({
+      kinds: new Set([kind]),
+      members: new Map(typeArguments.map((argument, i) => [`<${i}>`, { types: [argument], isRequired: false }])),
+    });
+    if (type.isLiteralType()) {
+      const { value } = type;
+      return named(typeof value === 'string' && IDENTIFIER.test(value) ? `"${value}"` : typeof value);
+    }
+    if (type.isIntrinsicType()) return named(type.intrinsicName);
+    const primitive = type.isIntersectionType() ? type.getTypes().find((part) => part.isIntrinsicType()) : undefined;
+    if (primitive !== undefined) return this.#shapeOf(primitive);
+    if (!type.isObjectType() && !type.isIntersectionType()) return named('a generic type');
+    if (type.isTypeReference() && checker.isArrayLikeType(type) && !this.#isOwn(type.getSymbol())) {
+      return named('an array', checker.getTypeArguments(type));
+    }
+    const symbol = type.getSymbol();
+    if (symbol !== undefined && symbol.flags & (SymbolFlags.Class | SymbolFlags.Interface) && !this.#isOwn(symbol)) {
+      return named(symbol.name, type.isTypeReference() ? checker.getTypeArguments(type) : []);
+    }
+    return { kinds: new Set(), members: new Map([...this.#properties(type), ...this.#signatures(type)]) };
+  }
+
+  /** Whether this project declares the symbol, as opposed to the language or a dependency. */
+  #isOwn(symbol: Symbol | undefined): boolean {
+    return symbol?.declarations.some(({ path }) => !path.includes('/node_modules/')) ?? false;
+  }
+
+  *#properties(type: Type): Iterable<[string, Member]> {
+    const { checker } = this.#project;
+    for (const property of checker.getPropertiesOfType(type)) {
+      // The compiler gives `#private` fields and symbol-keyed members mangled names that differ between declarations.
+      if (/[#@]/.test(property.name) || property.name === 'prototype') continue;
+      const isRequired = (property.flags & SymbolFlags.Optional) === 0;
+      yield [`.${property.name}`, { types: [checker.getTypeOfSymbol(property)!], isRequired }];
+    }
+    const indexed = checker.getIndexInfosOfType(type).map(({ valueType }) => valueType);
+    if (indexed.length > 0) yield ['[]', { types: indexed, isRequired: false }];
+  }
+
+  *#signatures(type: Type): Iterable<[string, Member]> {
+    const { checker } = this.#project;
+    const kinds = [SignatureKind.Call, SignatureKind.Construct];
+    const overloads = kinds.flatMap((kind) => checker.getSignaturesOfType(type, kind));
+    if (overloads.length === 0) return;
+    yield ['()', { types: overloads.map((one) => checker.getReturnTypeOfSignature(one)!), isRequired: false }];
+    const lists = overloads.map((overload) => overload.getParameters());
+    for (let i = 0; lists.some((list) => i < list.length); i++) {
+      const types = lists.flatMap((list) => list.slice(i, i + 1)).map((one) => checker.getTypeOfSymbol(one)!);
+      yield [`(argument ${i + 1})`, { types, isRequired: lists.every((list) => this.#isRequired(list[i])) }];
+    }
+  }
+
+  #isRequired(parameter: Symbol | undefined): boolean {
+    const node = parameter?.valueDeclaration?.resolve(this.#project);
+    if (node?.kind !== SyntaxKind.Parameter) return false;
+    const { questionToken, initializer, dotDotDotToken } = node as ParameterDeclaration;
+    return (questionToken ?? initializer ?? dotDotDotToken) === undefined;
+  }
+}
+
+function isNullish(kind: string): boolean {
+  return kind === 'null' || kind === 'undefined';
+}
+
+function isArgument(segment: string): boolean {
+  return segment.startsWith('(argument');
+}
