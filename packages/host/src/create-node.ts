@@ -21,64 +21,94 @@ import { KeyValue } from './state/key-value.ts';
 import type { StateMachine } from './state/state-machine.ts';
 import type { Traces } from './telemetry/traces.ts';
 
+/** Options for {@link createNode}. */
 export interface CreateNodeOptions extends Founders {
   readonly host: Host;
-  /** `host:port` to listen on for peers. */
+  /** The `host:port` on which to listen for peers. */
   readonly bindAddress: string;
-  /** Where the addresses of members are looked up, before those in `peers`. It never says who is a member. */
+  /** Resolves members' addresses, taking precedence over those in `peers`. It never changes who is a member. */
   readonly discovery?: DiscoverySource;
-  /** A newcomer to a running cluster: founds nothing, but waits until its peers take it in (`Migration` with other members). */
+  /**
+   * Joins a running cluster instead of bootstrapping one. The node waits until a migration adds it as a member.
+   *
+   * @default false
+   */
   readonly joins?: boolean;
-  /** What the cluster is founded with; a running one changes it by migration. */
+  /** The mechanism with which to bootstrap the cluster. A running cluster changes its mechanism by migration. */
   readonly mechanism: string;
-  /** Over the defaults of the mechanism and tier. */
+  /** Mechanism settings, which override the defaults of the mechanism and tier. */
   readonly config?: Readonly<Record<string, unknown>>;
-  /** A folder of this node alone: locked from `start` to `stop`. */
+  /** This node's data directory. It is locked from `start` until `stop`. */
   readonly dataDir: string;
-  /** @internal The caller holds `lockDataFolder`, for files of its own that it opens before the node starts. */
+  /**
+   * @internal The caller already holds `lockDataFolder`, because it opens its own files there before the node starts.
+   */
   readonly holdsLock?: boolean;
-  /** Mutual TLS; `null` is plain text, for loopback only. */
+  /** Credentials for mutual TLS. `null` disables TLS, which is allowed only on loopback. */
   readonly credentials: Credentials | null;
-  /** What members have in common and other clusters have not; default `hypersync`. */
+  /** A name shared by all members, which keeps nodes of other clusters out. @default 'hypersync' */
   readonly clusterName?: string;
-  /** How far this machine's clock may be off, milliseconds; default 100. */
+  /** Bound on the error of this machine's wall clock, in ms. @default 100 */
   readonly clockErrorMs?: number;
+  /** Interval between the transport's heartbeats to each peer, in ms. @default 1000 */
   readonly heartbeatIntervalMs?: number;
+  /** The phi value at which the failure detector suspects a peer. @default 8 */
   readonly suspectThreshold?: number;
-  /** Keeps the newest of what the mechanism is asked beside its log, for `replayRecord`. */
+  /** Records the mechanism's most recent inputs in the data directory, for `replayRecord`. @default false */
   readonly record?: boolean;
-  /** How long calls wait that name no time; default 10 seconds, once. */
+  /** Retry policy for calls without their own timeout. The default is one attempt of 10,000 ms. */
   readonly patience?: Patience;
+  /** Overrides of the plugin's time and memory limits. */
   readonly limits?: Partial<PluginLimits>;
+  /** Number of events buffered for a slow subscriber. @default 10000 */
   readonly eventBuffer?: number;
-  /** Is told of every event first, at once and in order, from the node's first moment; must be quick, and not throw. */
+  /**
+   * Called synchronously with every event, in order and before other subscribers, from the start of the node. It must
+   * return quickly and must not throw.
+   */
   readonly witness?: (event: NodeEvent) => void;
   readonly random?: Random;
-  /** Tells a collector how long requests took. */
+  /** Exports request spans to an OpenTelemetry collector. */
   readonly traces?: Traces;
 }
 
-/** A node before it starts: the moment to register an application's state machine. */
+/** A node that has not started yet. Register the application's state machine before calling `start`. */
 export interface NewNode {
-  /** In place of the built-in keys and values. The same on every member, from the cluster's first day on. */
+  /**
+   * Replaces the built-in key-value store. Every member must use the same state machine for the whole life of the
+   * cluster.
+   */
   registerStateMachine(machine: StateMachine): void;
-  /** Listens, goes on from what is durable, or founds the cluster with its peers. */
+  /** Starts listening, then resumes from the data directory, or bootstraps or joins the cluster if that is empty. */
   start(): Promise<Node>;
   /**
-   * Before `start`, once, when the majority is gone for good: what this node has, as its state machine makes it, begins a later epoch with
-   * `peers` as the other members. Nothing can start on the data folder meanwhile, and the audit log in it is told. Throws as `start`, HS-2050 for an empty folder,
-   * HS-2053 for a mechanism where one member cannot speak for all; then the epochs are as they were.
+   * Forces a new cluster from this node's data after a majority is permanently lost. Call it once, before `start`. The
+   * local state, as the registered state machine computes it, starts a later epoch with `peers` as the other members.
+   * The data directory is locked meanwhile, and the recovery is written to its audit log. If recovery is refused, the
+   * stored epochs are unchanged.
+   *
+   * @throws HS-2050 if the data directory holds no epoch.
+   * @throws HS-2053 if one member's data is not enough to recover this mechanism.
+   * @throws The errors of `start`.
    */
   recover(): Promise<Epoch>;
-  /** Once started: for connections from now on; those that are open stay. Throws HS-2202, and then nothing has changed. */
+  /**
+   * Replaces the TLS credentials of a started node. Open connections are not affected.
+   *
+   * @throws HS-2202 if the credentials are unusable; the old ones then stay in use.
+   */
   reload(credentials: Credentials): void;
-  /** Who was refused as a peer, by code: as `GrpcTransport.refusals`. */
+  /** Counts refused peer connections by error code; see `GrpcTransport.refusals`. */
   refusals(): ReturnType<GrpcTransport['refusals']>;
 }
 
 /**
- * One member of a cluster of machines. Throws HS-2012 to HS-2016 for what this installation or the mechanism does not allow,
- * HS-2026 for a data folder that is in use, HS-2051 for one of another node or state machine, HS-22xx when it cannot listen.
+ * Creates one member of a networked cluster. The errors below are thrown by `start`.
+ *
+ * @throws HS-2012 to HS-2016 if the installation or the mechanism does not allow this cluster.
+ * @throws HS-2026 if the data directory is in use.
+ * @throws HS-2051 if the data directory belongs to another node or state machine.
+ * @throws HS-22xx if the node cannot listen.
  */
 export function createNode(options: CreateNodeOptions): NewNode {
   let machine: StateMachine = new KeyValue();
@@ -116,7 +146,7 @@ async function start(
     random,
     onCut: (cut) => node.emit({ type: 'log-cut', node: self, ...cut }),
   });
-  // What the cluster was founded with may be uninstalled long since.
+  // Prefer the stored epoch: the mechanism that the cluster was bootstrapped with may no longer be installed.
   const latest = await storage.latest();
   const epoch = latest?.beginning.epoch ?? foundingEpoch(options);
   admit(epoch, latest === null ? epoch.members.length : null);
@@ -150,7 +180,7 @@ async function start(
     await node.start();
     return node;
   } catch (thrown) {
-    // A worker or a listener that stays would keep the process alive, and nobody would start it again.
+    // A leftover worker or listener would keep the process alive, and a service manager would then not restart it.
     await node.stop({ drainMs: 0 });
     await realms.end(errorFrom(thrown));
     throw thrown;
@@ -186,7 +216,7 @@ function foundingEpoch(options: CreateNodeOptions): Epoch {
   return { number: 1, mechanism, config, members: membersOf(options) };
 }
 
-/** Machines' clocks differ: mechanisms that ask for the time are told by how much. */
+/** Returns the system clock with the given error bound, which is passed to mechanisms that use wall time. */
 function timeWithin(errorMs: number): Time {
   return { ...systemTime, wall: () => ({ ...systemTime.wall(), uncertainty: errorMs * 1000 }) };
 }

@@ -1,4 +1,7 @@
-/** @file The host runtime as a library: open a verified installation, start a cluster of its mechanisms, propose, read, watch. */
+/**
+ * @file The host runtime as a library: open a verified installation, run a node or a cluster, and propose, read and
+ * watch.
+ */
 export type { TrustAnchor } from '@hypersync/trust';
 export { openHost, type Host, type InstalledMechanism } from './plugins/host.ts';
 export { startCluster, type ClusterOptions } from './embedded/start-cluster.ts';

@@ -10,29 +10,38 @@ import { DecisionDigest } from './decision-digest.ts';
 import { NOTHING_BEFORE, sealEntry, type AuditEntry } from './entry.ts';
 import { auditFile, auditFiles, lastEntry, linesOf, WRITE_BYTES } from './files.ts';
 
-/** What somebody did, or wanted to. */
+/** An administrative action, or an attempt at one, to record in the audit log. */
 export interface AuditedAct {
-  /** Name of a token or certificate; `local` for whoever works on this machine, `node` for the node itself. */
+  /**
+   * The actor: the name of a token or certificate, `local` for a command run on this machine, or `node` for the node
+   * itself.
+   */
   readonly by: string;
   readonly event: string;
   readonly facts?: Readonly<Record<string, JsonValue>>;
 }
 
+/** Identifies the last entry of an audit log, and through the hash chain all earlier ones. */
 export interface AuditHead {
-  /** Of the last entry; 0 before the first. */
+  /** Number of the last entry; 0 if the log is empty. */
   readonly number: number;
   readonly hash: string;
 }
 
-/** Decisions wait at most so long for their digest. */
+/** Longest time before a decision is covered by a digest entry, in microseconds. */
 const DIGEST_MICROS = 10_000_000;
-/** Entries that wait for a disk that fails; more are counted, and that is what is then written. */
+/**
+ * Limit on entries buffered while the disk is failing. Further entries are only counted, and the count is logged later.
+ */
 const MOST_WAITING = 10_000;
 
 /**
- * An append-only log in which each entry holds the hash of the one before: who changes, removes or inserts one has to write
- * all later ones anew. Acts are durable before they are done; decisions are digested in batches. Opened once per folder.
- * Throws HS-2027, and HS-2081 where the last entry was changed.
+ * Opens the audit log, an append-only hash chain. Each entry contains the hash of its predecessor, so modifying,
+ * removing or inserting an entry requires rewriting all later ones. Administrative actions are made durable before they
+ * are carried out; decisions are logged as one digest per batch. Open each directory only once at a time.
+ *
+ * @throws HS-2027 on an I/O error.
+ * @throws HS-2081 if the last entry was modified.
  */
 export async function openAuditLog(options: {
   readonly directory: string;
@@ -44,7 +53,7 @@ export async function openAuditLog(options: {
   try {
     await files.makeFolder(directory);
   } catch (thrown) {
-    throw storageError(thrown, `Making ${directory}`);
+    throw storageError(thrown, `Cannot create ${directory}`);
   }
   let head: AuditHead = { number: 0, hash: NOTHING_BEFORE };
   let place = { path: '', size: Number.POSITIVE_INFINITY };
@@ -52,12 +61,13 @@ export async function openAuditLog(options: {
     const { lines, size, torn } = await linesOf(path, files);
     const last = lastEntry(lines, path);
     if (last === null) {
-      // A crash while its first entry was written, or damage: its name is needed again, and what it holds may be.
+      // The file's first entry was torn by a crash or is damaged. Its name is needed again, so move it aside instead of
+      // overwriting data that may matter.
       if (torn) await setAside(path, `${path}.torn-${time.wall().at}`, files);
       continue;
     }
     head = { number: last.number, hash: last.hash };
-    // What a crash tore stays where it is; the log goes on in a new file.
+    // Leave a torn tail in place and continue in a new file.
     if (!torn) place = { path, size };
     break;
   }
@@ -68,7 +78,7 @@ async function setAside(path: string, to: string, files: LogFiles): Promise<void
   try {
     await files.rename(path, to);
   } catch (thrown) {
-    throw storageError(thrown, `Moving ${path}`);
+    throw storageError(thrown, `Cannot rename ${path}`);
   }
 }
 
@@ -81,6 +91,7 @@ interface AuditLogParts {
   readonly place: { readonly path: string; readonly size: number };
 }
 
+/** An open audit log. Created by {@link openAuditLog}. */
 export class AuditLog {
   readonly #parts: AuditLogParts;
   readonly #digest: DecisionDigest;
@@ -103,17 +114,17 @@ export class AuditLog {
     );
   }
 
-  /** Kept somewhere else, it shows later that nothing up to it was taken away. */
+  /** The number and hash of the last entry. Store it elsewhere to detect later that the log was truncated. */
   get head(): AuditHead {
     return this.#head;
   }
 
-  /** Why entries wait to be written; null while they do not. */
+  /** The error that is keeping buffered entries from being written, or null. */
   get problem(): HyperSyncError | null {
     return this.#problem;
   }
 
-  /** For `createNode`. */
+  /** Logs a node's events. Pass it to `createNode` as `witness`. */
   readonly witness = (event: NodeEvent): void => {
     if (event.type === 'decision') {
       this.#digest.add(event.decision);
@@ -122,28 +133,40 @@ export class AuditLog {
       );
       return;
     }
-    // Peers come and go without anybody having decided anything.
+    // Connects and disconnects are not actions or decisions, so they are not audited.
     if (event.type === 'peer') return;
     const { id, facts } = tellEvent(event);
     this.#append({ by: 'node', event: id, facts });
   };
 
-  /** Resolves when the act is durable: do it only then. Throws HS-2027. */
+  /**
+   * Logs an action and resolves when the entry is durable. Carry out the action only afterwards.
+   *
+   * @throws HS-2027 if the entry cannot be written.
+   */
   async record(act: AuditedAct): Promise<void> {
-    // The disk may work again, and so make room.
+    // The disk may have recovered, in which case this write frees buffer space.
     if (this.#problem !== null) await this.#writeSoon();
     const isTaken = this.#append(act);
     await this.#writing;
     if (this.#problem !== null) throw this.#problem;
-    if (!isTaken) throw new HyperSyncError(codes.storageFailed, `Too many entries wait for ${this.#place.path}.`);
+    if (!isTaken)
+      throw new HyperSyncError(
+        codes.storageFailed,
+        `Too many audit entries are waiting to be written to ${this.#place.path}.`,
+      );
   }
 
-  /** For what has happened already: nobody waits for the disk. */
+  /** Logs something that has already happened, without waiting for the disk. */
   note(act: AuditedAct): void {
     this.#append(act);
   }
 
-  /** Writes what waits. Throws HS-2027. */
+  /**
+   * Writes the buffered entries and closes the file.
+   *
+   * @throws HS-2027 if they cannot be written.
+   */
   async close(): Promise<void> {
     this.#endBatch();
     await this.#writeSoon();
@@ -157,7 +180,7 @@ export class AuditLog {
     this.#digest.end();
   }
 
-  /** False where too much waits already: then it is only counted. */
+  /** Buffers an entry. Returns false, and only counts the entry, if the buffer is full. */
   #append({ by, event, facts = {} }: AuditedAct): boolean {
     void this.#writeSoon();
     if (this.#waiting.length >= MOST_WAITING) {
@@ -173,7 +196,7 @@ export class AuditLog {
     return true;
   }
 
-  /** After the write that runs, and once for all who ask until then. */
+  /** Schedules a write after the one in progress. All callers until it starts share it. */
   #writeSoon(): Promise<void> {
     if (!this.#isWriteDue) this.#writing = this.#writing.then(() => this.#write());
     this.#isWriteDue = true;
@@ -186,7 +209,7 @@ export class AuditLog {
     if (entries > 0) this.#append({ by: 'node', event: 'audit.skipped', facts: { entries } });
   }
 
-  /** What fails stays, and goes with the next entry to the same place. */
+  /** Writes the buffered entries. After a failure they stay buffered, and the next write retries at the same offset. */
   async #write(): Promise<void> {
     this.#isWriteDue = false;
     try {
@@ -201,11 +224,11 @@ export class AuditLog {
         this.#tellSkipped();
       }
     } catch (thrown) {
-      this.#problem = storageError(thrown, `Writing ${this.#place.path}`);
+      this.#problem = storageError(thrown, `Cannot write ${this.#place.path}`);
     }
   }
 
-  /** A file ends with the line that reaches its limit, however much waits. */
+  /** Returns the lines for one write. The line that reaches the write's or the file's size limit is the last. */
   #linesThatFit(): readonly string[] {
     const lines: string[] = [];
     let room = Math.min(WRITE_BYTES, LIMITS.auditFileBytes - this.#place.size);
@@ -231,7 +254,7 @@ export class AuditLog {
   }
 }
 
-/** Facts that no line can hold are represented by their digest. */
+/** Replaces facts that are too large for one line with their size and digest. */
 function bounded(facts: AuditEntry['facts']): AuditEntry['facts'] {
   const bytes = canonicalJsonBytes(facts);
   return bytes.length <= LIMITS.auditLineBytes / 2 ? facts : { bytes: bytes.length, sha256: sha256Hex(bytes) };

@@ -1,21 +1,27 @@
 import { createHash, type Hash } from 'node:crypto';
 import { BorderWriter, type Decision } from '@hypersync/interface';
 
-/** Decisions that one digest stands for. */
+/** A range of decisions and their digest. */
 export interface DecisionBatch {
   readonly epoch: number;
-  /** Total order: index of the first and the last; in other classes decisions are counted as they came here. */
+  /**
+   * Log index of the first decision (`to`: of the last). Without a total order, decisions are numbered in local
+   * delivery order.
+   */
   readonly from: number;
   readonly to: number;
-  /** SHA-256, hex. In a total order the same on every member for the same `from` and `to`. */
+  /** SHA-256, in hex. Under total order, all members compute the same digest for the same range. */
   readonly digest: string;
 }
 
-/** Batches end at multiples of this, so that members can be compared. */
+/** A batch always ends at a multiple of this index, so that members' digests can be compared. */
 const ALIGNED = 65_536;
 const BUFFER_BYTES = 64 * 1024;
 
-/** Digests decisions in batches: a copy for each, a hash for many, so that the log keeps its speed. */
+/**
+ * Digests decisions in batches. Each decision is copied to a buffer that is hashed in bulk, which keeps the cost per
+ * decision low.
+ */
 export class DecisionDigest {
   readonly #writer = new BorderWriter(Number.MAX_SAFE_INTEGER, 2 * BUFFER_BYTES);
   readonly #done: (batch: DecisionBatch) => void;
@@ -48,7 +54,7 @@ export class DecisionDigest {
     if (place % ALIGNED === 0) this.end();
   }
 
-  /** Hands over what there is since the last batch. */
+  /** Ends the current batch and reports it, unless it is empty. */
   end(): void {
     if (this.#from === 0) return;
     this.#digest();

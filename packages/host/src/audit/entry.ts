@@ -9,45 +9,60 @@ import {
   type JsonValue,
 } from '@hypersync/base';
 
-/** One line of the audit log. */
+/** One entry of the audit log, stored as one line of canonical JSON. */
 export interface AuditEntry {
-  /** From 1 on, without gaps. */
+  /** Sequence number, starting at 1, without gaps. */
   readonly number: number;
-  /** ISO 8601, UTC, by this machine's clock. */
+  /** Time by this machine's clock, in ISO 8601, UTC. */
   readonly at: string;
   readonly node: string;
-  /** Who did it: as `AuditedAct.by`. */
+  /** The actor; see {@link AuditedAct.by}. */
   readonly by: string;
-  /** `migration.started`, `decisions`, ...: the ids of `tellEvent`, and those of administrative acts. */
+  /**
+   * An event ID from `describeEvent`, the name of an administrative action such as `migration.asked`, or `decisions`.
+   */
   readonly event: string;
   readonly facts: Readonly<Record<string, JsonValue>>;
-  /** `hash` of the entry before; of the first: zeros. */
+  /** The `hash` of the previous entry; all zeros in the first entry. */
   readonly previous: string;
-  /** SHA-256 over the canonical JSON of all the rest, hex. */
+  /** SHA-256 of the canonical JSON of all other fields, in hex. */
   readonly hash: string;
 }
 
 export const NOTHING_BEFORE = '0'.repeat(64);
 
-/** An entry with its hash, and the line that stands for it. */
+/** Computes an entry's hash and the line to store for it. */
 export function sealEntry(entry: Omit<AuditEntry, 'hash'>): { readonly hash: string; readonly line: string } {
   const hash = hashOf(entry);
   return { hash, line: `${canonicalJson({ ...entry, hash })}\n` };
 }
 
-/** Throws HS-2081 for anything that `sealEntry` did not make. `source` is file and line. */
+/**
+ * Parses one line and checks its hash.
+ *
+ * @param source The file and line number, for error messages.
+ * @throws HS-2081 if the line is not a valid entry.
+ */
 export function readEntry(line: Uint8Array, source: string): AuditEntry {
   let entry: AuditEntry;
   try {
     entry = parseJson(line, { maxBytes: LIMITS.auditLineBytes, maxDepth: 8, source }) as unknown as AuditEntry;
   } catch (cause) {
-    throw new HyperSyncError(codes.auditLogModified, `${source} is no entry: ${(cause as Error).message}`, { cause });
+    throw new HyperSyncError(
+      codes.auditLogModified,
+      `${source} is not a valid audit entry: ${(cause as Error).message}`,
+      { cause },
+    );
   }
   const { hash, ...rest } = Object(entry) as AuditEntry;
   if (hash === hashOf(rest)) return entry;
-  throw new HyperSyncError(codes.auditLogModified, `${source} was changed: its hash is another.`, {
-    details: { source },
-  });
+  throw new HyperSyncError(
+    codes.auditLogModified,
+    `The audit entry at ${source} was modified: its hash does not match.`,
+    {
+      details: { source },
+    },
+  );
 }
 
 function hashOf(entry: Omit<AuditEntry, 'hash'>): string {

@@ -7,15 +7,19 @@ import { readEntry, type AuditEntry } from './entry.ts';
 const SUFFIX = '.ndjson';
 const NEWLINE = 0x0a;
 
-/** A write ends with the line that reaches so many bytes: no more than that can be torn. */
+/** A write ends with the line that reaches this size, which bounds how much a crash can tear. */
 export const WRITE_BYTES = 64 * 1024;
 
-/** A file is named by the number of its first entry, so that names are in order. */
+/** Returns the path of an audit file. Files are named after their first entry's number, so names sort in log order. */
 export function auditFile(directory: string, first: number): string {
   return join(directory, `${String(first).padStart(12, '0')}${SUFFIX}`);
 }
 
-/** Paths, oldest first. Throws HS-2027. */
+/**
+ * Lists the paths of the audit files, oldest first.
+ *
+ * @throws HS-2027 on an I/O error.
+ */
 export async function auditFiles(directory: string, files: LogFiles): Promise<readonly string[]> {
   try {
     const names = await files.list(directory);
@@ -24,11 +28,16 @@ export async function auditFiles(directory: string, files: LogFiles): Promise<re
       .sort()
       .map((name) => join(directory, name));
   } catch (thrown) {
-    throw storageError(thrown, `Reading ${directory}`);
+    throw storageError(thrown, `Cannot read ${directory}`);
   }
 }
 
-/** The whole lines of a file, and what a crash left of one more. Throws HS-2027, HS-2081 for a file that is too large or has a hole. */
+/**
+ * Reads the complete lines of an audit file, and reports whether a torn write follows them.
+ *
+ * @throws HS-2027 on an I/O error.
+ * @throws HS-2081 if the file is too large, or has a hole that a torn write cannot explain.
+ */
 export async function linesOf(
   path: string,
   files: LogFiles,
@@ -38,19 +47,19 @@ export async function linesOf(
     bytes = await files.read(path, LIMITS.auditFileBytes + LIMITS.auditLineBytes);
   } catch (thrown) {
     if ((thrown as NodeJS.ErrnoException).code === 'EFBIG')
-      throw new HyperSyncError(codes.auditLogModified, `${path} is larger than any file of an audit log.`, {
+      throw new HyperSyncError(codes.auditLogModified, `${path} exceeds the maximum size of an audit log file.`, {
         cause: thrown,
       });
-    throw storageError(thrown, `Reading ${path}`);
+    throw storageError(thrown, `Cannot read ${path}`);
   }
-  // Of a write that a power cut tore, a later part may be there without an earlier one: then there are zeros between.
+  // After a power loss, a later part of a write may be on disk without an earlier part. The gap reads as zeros.
   const hole = bytes.indexOf(0);
   if (hole >= 0 && bytes.length - hole > WRITE_BYTES + LIMITS.auditLineBytes)
     throw new HyperSyncError(
       codes.auditLogModified,
-      `${path} has lost what was at byte ${hole}, long before its end.`,
+      `${path} has lost data at byte ${hole}, too far from its end to be a torn write.`,
       {
-        hint: 'Check the disk. Move the folder audit aside and keep it; the node then begins a new log.',
+        hint: 'Check the disk. Move the "audit" directory aside and keep it; the node then starts a new audit log.',
       },
     );
   if (hole >= 0) bytes = bytes.subarray(0, hole);

@@ -5,27 +5,31 @@ import type { AuditHead } from './audit-log.ts';
 import { NOTHING_BEFORE, readEntry, type AuditEntry } from './entry.ts';
 import { auditFile, auditFiles, linesOf } from './files.ts';
 
-/** What a sound audit log holds. */
+/** A summary of an audit log that passed verification. */
 export interface AuditSummary {
   readonly entries: number;
-  /** Number of the first; larger than 1 where old files were archived. */
+  /** Number of the first entry. It is greater than 1 if older files were archived. */
   readonly first: number;
   readonly head: AuditHead;
-  /** Times of the first and the last entry; null where there is none. */
+  /** Time of the first entry (`to`: of the last); null if the log is empty. */
   readonly from: string | null;
   readonly to: string | null;
-  /** How many entries of each kind. */
+  /** Number of entries by event ID. */
   readonly events: Readonly<Record<string, number>>;
-  /** Decisions that the digests stand for. */
+  /** Number of decisions that the digest entries cover. */
   readonly decisions: number;
-  /** Lines that a crash tore; nothing was acknowledged of them. */
+  /** Number of files that end in a write torn by a crash. Such writes were never acknowledged. */
   readonly torn: number;
 }
 
 /**
- * Reads all of it and holds every entry against its hash and the one before. `known`: a head that was written down
- * elsewhere, which must be among the entries: without it nobody can tell that the end was cut off. Throws HS-2081 with file
- * and line of the first thing that is wrong, HS-2027.
+ * Reads a whole audit log and checks each entry's hash and its link to the previous entry.
+ *
+ * @param options.known A head that was stored elsewhere and must appear in the log. Without it, truncation cannot be
+ * detected.
+ * @param options.entry Called with each verified entry.
+ * @throws HS-2081 with the file and line of the first violation.
+ * @throws HS-2027 on an I/O error.
  */
 export async function verifyAudit(
   directory: string,
@@ -45,7 +49,7 @@ export async function verifyAudit(
       if (i === 0 && path !== auditFile(directory, entry.number))
         throw new HyperSyncError(
           codes.auditLogModified,
-          `${path} begins with entry ${entry.number}: those before it were removed.`,
+          `${path} starts with entry ${entry.number}: earlier entries were removed from it.`,
         );
       if (found.entries === 0) head = { number: entry.number - 1, hash: firstBefore(entry, source) };
       follow(head, entry, source);
@@ -63,23 +67,29 @@ export async function verifyAudit(
   if (!met)
     throw new HyperSyncError(
       codes.auditLogModified,
-      `${directory} has no entry ${known?.number} with the hash that was written down.`,
+      `The audit log in ${directory} has no entry ${known?.number} with the expected hash.`,
     );
   return { ...found, head, events };
 }
 
-/** The first entry of all has nothing before it; where older files were archived, the first one here names their last. */
+/**
+ * Returns the hash that precedes the oldest entry present: zeros for entry 1, otherwise that of the last archived
+ * entry.
+ */
 function firstBefore({ number, previous }: AuditEntry, source: string): string {
   if (number > 1 || previous === NOTHING_BEFORE) return previous;
-  throw new HyperSyncError(codes.auditLogModified, `${source} is the first entry, and names one before it.`);
+  throw new HyperSyncError(
+    codes.auditLogModified,
+    `The audit entry at ${source} is the first of the log but refers to a previous entry.`,
+  );
 }
 
 function follow(head: AuditHead, { number, previous }: AuditEntry, source: string): void {
   if (number === head.number + 1 && previous === head.hash) return;
-  const what = number === head.number + 1 ? 'does not follow the entry before it' : `follows entry ${head.number}`;
+  const what = number === head.number + 1 ? 'does not link to the previous entry' : `follows entry ${head.number}`;
   throw new HyperSyncError(
     codes.auditLogModified,
-    `${source}, entry ${number}, ${what}: something was changed, removed or added.`,
+    `Audit entry ${number} at ${source} ${what}: entries were modified, removed or inserted.`,
     {
       details: { source, number },
     },

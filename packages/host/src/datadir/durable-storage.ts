@@ -19,25 +19,29 @@ import { durableLives, type Lives } from './storage-ids.ts';
 
 const KEPT = 'before-recovery';
 
-/** Hears where a write was cut off that a crash had torn. */
+/** Called with the position at which a torn write was truncated from the log. */
 type OnCut = (cut: NonNullable<Recovery['cut']>) => void;
 
 /**
- * A node's data folder:
+ * Opens a node's data directory, which has this layout:
  *
- *     node               whose it is
- *     application        that its state is of an application's own machine, not keys and values
- *     lives              which folder this is, and those of the other members in this epoch
- *     epochs/<k>/begin   how epoch k began here
- *     epochs/<k>/used    that there is such a log
- *     epochs/<k>/log/    what its mechanism keeps
- *     epochs/<k>/record/ what it was asked, for a replay; stays until the next epoch is over, too
- *     epochs/<k>/keep    that a recovery was about to replace it
- *     before-recovery/   epochs that a recovery has replaced; nothing reads or removes them
- *     audit/             the audit log
- *     lock               held by the node while it runs, and by a recovery
+ * ```text
+ * node                the ID of the node that owns the directory
+ * application         marker: the state belongs to a custom state machine, not the built-in key-value store
+ * lives               the storage IDs of this directory and of the other members (see storage-ids.ts)
+ * epochs/<k>/begin    the genesis of epoch k and this member's state offer (see encodeEntry)
+ * epochs/<k>/used     marker: the epoch's write-ahead log has been created
+ * epochs/<k>/log/     the mechanism's write-ahead log and checkpoints (see storage/wal/log-format.ts)
+ * epochs/<k>/record/  the mechanism's recorded inputs, for replay; kept until the next epoch has ended too
+ * epochs/<k>/keep     marker: a recovery replaces this epoch, so it is moved instead of deleted
+ * before-recovery/    epochs that a recovery has replaced; they are never read or deleted
+ * audit/              the audit log
+ * lock                held by a running node or by a recovery
+ * ```
  *
- * Throws HS-2051 for a folder of another node.
+ * `node`, `lives`, `begin` and the markers are durable files (see storage/durable-file.ts).
+ *
+ * @throws HS-2051 if the directory belongs to another node.
  */
 export async function durableStorage(
   directory: string,
@@ -58,8 +62,11 @@ export async function durableStorage(
         if (bytes !== null) return decodeEntrance(bytes, file);
       }
       if (lives.epoch === 0) return null;
-      // The others would know the folder by its name, and believe it.
-      throw new HyperSyncError(codes.storageCorrupt, `${join(epochs, String(lives.epoch))} is gone.`);
+      // The storage ID has survived, so peers would trust this node although it has lost the epoch's data.
+      throw new HyperSyncError(
+        codes.storageCorrupt,
+        `The epoch directory ${join(epochs, String(lives.epoch))} is missing or incomplete.`,
+      );
     },
     async begin(entrance) {
       const folder = join(epochs, String(entrance.beginning.epoch.number));
@@ -75,8 +82,11 @@ export async function durableStorage(
 }
 
 /**
- * A machine would go through the log of another one without a complaint, and its snapshot would take the log's place. `isNew`: no
- * epoch has begun in the folder. Throws HS-2051.
+ * Checks that the data directory was written by the same kind of state machine (built-in or custom), and marks a new
+ * one. The wrong kind would apply the log without an error, and its snapshot would then replace the log.
+ *
+ * @param isNew Whether no epoch has started in this directory yet.
+ * @throws HS-2051 on a mismatch.
  */
 export async function claimForMachine(directory: string, machine: StateMachine, isNew: boolean): Promise<void> {
   const mark = join(directory, 'application');
@@ -85,41 +95,56 @@ export async function claimForMachine(directory: string, machine: StateMachine, 
   if (isMarked)
     throw new HyperSyncError(
       codes.dataDirectoryMismatch,
-      `${directory} is of an application with a state machine of its own.`,
+      `The data directory ${directory} belongs to an application with a custom state machine.`,
       {
-        hint: 'Only that application can work with it: after registerStateMachine it calls start(), or recover() when the majority is gone for good.',
+        hint: 'Only that application can open it. After registerStateMachine(), it calls start(), or recover() if a majority is permanently lost.',
       },
     );
   if (isNew) return writeDurably(mark, Buffer.of(1));
   throw new HyperSyncError(
     codes.dataDirectoryMismatch,
-    `${directory} holds keys and values, not the state of an application's machine.`,
+    `The data directory ${directory} belongs to the built-in key-value store, not to a custom state machine.`,
     {
-      hint: 'Register no state machine, or found a new cluster in empty folders.',
+      hint: 'Do not register a state machine, or bootstrap a new cluster with empty data directories.',
     },
   );
 }
 
-/** Keeps other programs out of a data folder until what it returns is called, or the process ends. Throws HS-2026, HS-2027. */
+/**
+ * Locks a data directory against other processes, until the returned function is called or the process exits.
+ *
+ * @throws HS-2026 if the directory is already locked.
+ * @throws HS-2027 on an I/O error.
+ */
 export async function lockDataFolder(directory: string): Promise<() => void> {
   try {
     await nodeLogFiles.makeFolder(directory);
     const release = nodeLockFiles.acquire(join(directory, 'lock'), 'exclusive');
-    if (release === null) throw new HyperSyncError(codes.storageLocked, `Another process uses ${directory}.`);
+    if (release === null)
+      throw new HyperSyncError(codes.storageLocked, `The data directory ${directory} is in use by another process.`);
     return release;
   } catch (thrown) {
-    throw storageError(thrown, `Opening ${directory}`);
+    throw storageError(thrown, `Cannot open ${directory}`);
   }
 }
 
-/** The epochs that there are now will not be removed, whoever ends them. Returns where they go then. Throws HS-2027. */
+/**
+ * Marks all existing epochs so that they are moved instead of deleted when they are retired.
+ *
+ * @returns The directory to which they will be moved.
+ * @throws HS-2027 on an I/O error.
+ */
 export async function keepEpochs(directory: string): Promise<string> {
   const epochs = join(directory, 'epochs');
   for (const epoch of await numbersIn(epochs)) await writeDurably(join(epochs, String(epoch), 'keep'), Buffer.of(1));
   return join(directory, KEPT);
 }
 
-/** Of the epochs before one that has begun, those that are to be kept. Throws HS-2027. */
+/**
+ * Moves the marked epochs older than `current` to `before-recovery`.
+ *
+ * @throws HS-2027 on an I/O error.
+ */
 export async function moveKeptEpochs(directory: string, begun: number): Promise<void> {
   const [epochs, kept] = [join(directory, 'epochs'), join(directory, KEPT)];
   try {
@@ -130,23 +155,30 @@ export async function moveKeptEpochs(directory: string, begun: number): Promise<
       await nodeLogFiles.syncFolder(kept);
     }
   } catch (thrown) {
-    throw storageError(thrown, `Epoch ${begun} has begun. Moving those before it`);
+    throw storageError(thrown, `Epoch ${begun} has started, but the earlier epochs cannot be moved`);
   }
 }
 
-/** Right after a migration is when somebody wants to replay how the epoch ended. */
+/**
+ * Deletes an epoch's directory. The previous epoch keeps its recording, because a replay is most often wanted right
+ * after a migration.
+ */
 async function removeEpoch(folder: string, isLast: boolean): Promise<void> {
   const keepsRecord = isLast && existsSync(join(folder, 'record'));
   const names = keepsRecord ? (await readdir(folder)).filter((name) => name !== 'record') : ['.'];
   for (const name of names) await rm(join(folder, name), { recursive: true, force: true });
 }
 
-/** A log that was there and is gone is no new one: the node would forget what it has promised. */
+/**
+ * Opens an epoch's log. A log that existed and is now missing is an error: with an empty one, the node would forget its
+ * votes.
+ */
 async function openLog(epoch: string, lives: Lives, onCut: OnCut): Promise<Disk> {
   const [mark, directory] = [join(epoch, 'used'), join(epoch, 'log')];
   const used = (await readDurable(mark, 16)) !== null;
   const hasLog = existsSync(directory) && (await readdir(directory)).some((name) => parseFileName(name) !== null);
-  if (used && !hasLog) throw new HyperSyncError(codes.storageCorrupt, `${directory} is gone.`);
+  if (used && !hasLog)
+    throw new HyperSyncError(codes.storageCorrupt, `The write-ahead log in ${directory} is missing.`);
   const onRecovery = ({ cut }: Recovery): void => {
     if (cut !== null) onCut(cut);
   };
@@ -161,7 +193,7 @@ async function claim(file: string, self: NodeId): Promise<void> {
   if (Buffer.from(owner).toString() !== self)
     throw new HyperSyncError(
       codes.dataDirectoryMismatch,
-      `${file} says that this is the data of ${Buffer.from(owner).toString()}, not of ${self}.`,
+      `According to ${file}, this data directory belongs to node "${Buffer.from(owner).toString()}", not to node "${self}".`,
     );
 }
 
@@ -173,6 +205,7 @@ async function numbersIn(folder: string): Promise<number[]> {
     .sort((a, b) => a - b);
 }
 
+/** Encodes the `begin` file: the length-prefixed genesis, a flag, and the offered entries if the flag is set. */
 function encodeEntrance({ beginning, offer }: Entrance): Uint8Array {
   const writer = new BorderWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
   writer.bytes(encodeBeginning(beginning));

@@ -3,20 +3,20 @@ import type { Disk } from '../storage/disk.ts';
 import { MemoryDisk } from '../storage/memory-disk.ts';
 import { memoryLives, type Lives } from './storage-ids.ts';
 
-/** What a node keeps: how each epoch began for it, and each epoch's disk. */
+/** A node's persistent state: the genesis and the disk of each epoch. */
 export interface NodeStorage {
   readonly lives: Lives;
-  /** The newest epoch that this node has begun; null for a node that never ran. */
+  /** Returns the newest epoch that this node has entered, or null if it has never run. */
   latest(): Promise<Entrance | null>;
-  /** Durable once it resolves: from then on the node never goes back behind this epoch. */
+  /** Durably records the entry into an epoch. Once this resolves, the node never returns to an earlier epoch. */
   begin(entrance: Entrance): Promise<void>;
-  /** As the last incarnation left it. */
+  /** Opens an epoch's disk, with the contents that the last incarnation left. */
   openDisk(epoch: number): Promise<Disk>;
-  /** Nobody needs the epochs before this one any more. */
+  /** Discards all epochs older than `before`. */
   retire(before: number): Promise<void>;
 }
 
-/** For clusters that live no longer than their process. */
+/** Returns in-memory storage, for clusters that end with their process. */
 export function memoryStorage(life?: string): NodeStorage {
   const disks = new Map<number, Disk>();
   let latest: Entrance | null = null;

@@ -3,23 +3,32 @@ import type { NodeId } from '@hypersync/interface';
 import { readDurable, replaceDurably, writeDurably } from '../storage/durable-file.ts';
 
 /**
- * Which data folders take part in an epoch. A member that comes back with an empty one has forgotten what it promised and what it was given: it would vote
- * as if nothing had been decided. So each folder has a name of its own, and whoever shows another one than before is told from one that was only away.
+ * Tracks which data directory each member uses in the current epoch. A member that rejoins with an empty directory has
+ * lost its votes and its log, and would vote as if nothing had been decided. Each data directory therefore has a random
+ * storage ID, which distinguishes such a member from one that was only unreachable.
  */
 export interface Lives {
-  /** Of this node's folder. */
+  /** The storage ID of this node's data directory. */
   readonly own: string;
-  /** The latest in which it has met a member; 0 for none. */
+  /** The latest epoch in which this node has seen another member; 0 if none. */
   readonly epoch: number;
-  /** False for another folder than the first one that this member showed in the epoch. */
+  /** Whether `id` is the first storage ID that the member presented in this epoch. Stores it if there is none yet. */
   recognises(epoch: number, member: NodeId, life: string): boolean;
-  /** The epoch in which the others know this node by another folder; 0 for none. Those who know may be away at its next start. */
+  /**
+   * The epoch in which peers reported that this node has lost its state; 0 if none. It is stored because those peers
+   * may be unreachable when this node next starts.
+   */
   readonly forgotten: number;
   noteForgotten(epoch: number): void;
-  /** Resolves when all of this is durable. Throws HS-2027, and tries again at the next call. */
+  /**
+   * Resolves when all changes are durable.
+   *
+   * @throws HS-2027 on an I/O error; the next call retries.
+   */
   flush(): Promise<void>;
 }
 
+/** The JSON content of the `lives` file. The field names are part of the on-disk format. */
 interface Kept {
   readonly own: string;
   readonly epoch: number;
@@ -29,7 +38,7 @@ interface Kept {
 
 const MAX_BYTES = 64 * 1024;
 
-/** In a file: a member that was seen stays known when this node starts again. */
+/** Keeps the storage IDs in a file, so that they survive a restart. */
 export async function durableLives(path: string, random: Random): Promise<Lives> {
   const bytes = await readDurable(path, MAX_BYTES);
   const kept =
@@ -39,7 +48,7 @@ export async function durableLives(path: string, random: Random): Promise<Lives>
   return new KeptLives(start, (now) => replaceDurably(path, canonicalJsonBytes({ ...now })));
 }
 
-/** For clusters that live no longer than their process. */
+/** Keeps the storage IDs in memory, for clusters that end with their process. */
 export const memoryLives = (own = 'in memory'): Lives => new KeptLives({ own, epoch: 0, others: {} }, async () => {});
 
 class KeptLives implements Lives {
@@ -89,7 +98,7 @@ class KeptLives implements Lives {
 
   #change(changed: Partial<Kept>): void {
     this.#now = { ...this.#now, ...changed };
-    // Together with those that this turn still brings. A failure is told to the next flush of the log.
+    // Write once for all changes of this turn. A failure resurfaces at the log's next flush, which calls `flush` first.
     queueMicrotask(() => void this.flush().catch(() => {}));
   }
 }

@@ -1,21 +1,22 @@
 import type { NodeId } from '@hypersync/interface';
 
-/** Of all senders together, bytes. */
+/** Capacity for all senders together, in bytes. */
 const ROOM = 64 * 1024 * 1024;
-/** What a message costs beside its bytes. */
+/** Bytes charged per message in addition to its payload. */
 const MESSAGE_COST = 256;
-/** A view of so little may keep a whole frame alive (64 KiB): worth a copy where many wait. */
+/** A message smaller than this may keep a whole 64 KiB frame alive, so it is copied when the queue is long. */
 const SMALL = 4096;
 const CROWDED = ROOM / 64;
 
 /**
- * Room for messages that wait for a step, shared by their senders: each may hold as much as is still free (dynamic thresholds, Choudhury
- * and Hahne 1998). Who floods takes at most half, and the others still find some.
+ * Shares the memory for queued messages among their senders. Each sender may hold at most as much as is still free
+ * (dynamic thresholds; Choudhury and Hahne, 1998). A flooding sender thus gets at most half, and space remains for the
+ * others.
  */
 export class InboxQuota {
   readonly #held = new Map<NodeId, number>();
   #all = 0;
-  /** Messages for which there was no room. */
+  /** Number of messages dropped for lack of space. */
   dropped = 0;
 
   enter(from: NodeId, { length }: Uint8Array): boolean {
@@ -34,7 +35,7 @@ export class InboxQuota {
     this.#all -= length + MESSAGE_COST;
   }
 
-  /** The same bytes, as they should be kept until they are read. */
+  /** Returns the bytes to queue: a copy if the view would keep a much larger buffer alive. */
   toKeep(bytes: Uint8Array): Uint8Array {
     return this.#all > CROWDED && bytes.length < SMALL ? bytes.slice() : bytes;
   }

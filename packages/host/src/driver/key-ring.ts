@@ -2,17 +2,17 @@ import { createPublicKey, generateKeyPairSync, sign, verify, type KeyObject } fr
 import { codes, HyperSyncError, toUtf8 } from '@hypersync/base';
 import type { Descriptor, NodeId } from '@hypersync/interface';
 
-/** Answers a mechanism's crypto effects. Ed25519 (RFC 8032); off the main thread, in Node's pool. */
+/** Signs and verifies for a mechanism, with Ed25519 (RFC 8032), in Node's thread pool. */
 export interface KeyRing {
   sign(self: NodeId, message: Uint8Array): Promise<Uint8Array>;
-  /** False for a signer that is no member, and for a signature of any other length. */
+  /** Resolves to false if the signature is invalid or malformed, or the signer is not a member. */
   verify(signer: NodeId, message: Uint8Array, signature: Uint8Array): Promise<boolean>;
 }
 
-/** What precedes the raw key in the DER of an Ed25519 public key (RFC 8410). */
+/** The DER prefix of an Ed25519 public key (RFC 8410); the raw key follows it. */
 const DER_PREFIX = Buffer.from('302a300506032b6570032100', 'hex');
 
-/** Fresh keys for the members of one in-process cluster; private keys never leave it. */
+/** Generates keys for all members of an in-process cluster. The private keys stay inside the key ring. */
 export function createKeyRing(members: readonly NodeId[]): KeyRing {
   const keys = new Map(members.map((member) => [member, generateKeyPairSync('ed25519')]));
   return ringOf(
@@ -21,7 +21,10 @@ export function createKeyRing(members: readonly NodeId[]): KeyRing {
   );
 }
 
-/** This node's own key, and its peers' as 64 hex digits. A member without a key never signed anything. */
+/**
+ * Builds a key ring from this node's private key and the members' public keys (64 hex digits each). No signature
+ * verifies for a member without a key.
+ */
 export function keyRingFrom(
   self: NodeId,
   privateKey: KeyObject | null,
@@ -35,7 +38,12 @@ export function keyRingFrom(
   );
 }
 
-/** `keyless`: members without a public key. Throws HS-2056 where there are some and the mechanism signs. */
+/**
+ * Checks that all members have public keys if the mechanism signs its messages.
+ *
+ * @param keyless The members without a public key.
+ * @throws HS-2056 if a required key is missing.
+ */
 export function demandKeys(
   { id: mechanism, authentication }: Pick<Descriptor, 'id' | 'authentication'>,
   keyless: readonly NodeId[],
@@ -43,26 +51,34 @@ export function demandKeys(
   if (authentication === 'signed' && keyless.length > 0)
     throw new HyperSyncError(
       codes.memberCannotSign,
-      `${mechanism} signs its messages, and no public key is stated for ${keyless.join(', ')}.`,
+      `Mechanism "${mechanism}" signs its messages, but these members have no public key: ${keyless.join(', ')}.`,
     );
 }
 
-/** Throws HS-1007 for anything but 64 hex digits. */
+/**
+ * Parses a raw Ed25519 public key.
+ *
+ * @throws HS-1007 unless it is 64 lowercase hex digits.
+ */
 export function publicKeyFrom(hex: string): KeyObject {
   if (!/^[0-9a-f]{64}$/.test(hex))
-    throw new HyperSyncError(codes.invalidConfiguration, `${JSON.stringify(hex.slice(0, 80))} is no public key.`, {
-      hint: 'A public key of a member is 64 hex digits (Ed25519); hypersync certs writes them.',
-    });
+    throw new HyperSyncError(
+      codes.invalidConfiguration,
+      `${JSON.stringify(hex.slice(0, 80))} is not a valid public key.`,
+      {
+        hint: 'The public key of a member is 64 hex digits (Ed25519). Run "hypersync certs" to generate keys.',
+      },
+    );
   return createPublicKey({ key: Buffer.concat([DER_PREFIX, Buffer.from(hex, 'hex')]), format: 'der', type: 'spki' });
 }
 
-/** As members write it into their configurations. */
+/** Returns the raw public key in hex, the form used in configuration files. */
 export function publicKeyOf(privateKey: KeyObject): string {
   const der = createPublicKey(privateKey).export({ type: 'spki', format: 'der' });
   return der.subarray(DER_PREFIX.length).toString('hex');
 }
 
-/** Whether the others would take this member's signatures for its own. */
+/** Whether this node's private key matches the public key that the other members have for it. */
 export async function isRecognised(keys: KeyRing, self: NodeId): Promise<boolean> {
   const message = toUtf8('hypersync: is this my key?');
   const signature = await keys.sign(self, message).catch(() => null);
@@ -77,7 +93,7 @@ function ringOf(
     sign: (self, message) =>
       new Promise((resolve, reject) => {
         const key = privateKeyOf(self);
-        if (key === undefined) return reject(new RangeError(`${self} is no member`));
+        if (key === undefined) return reject(new RangeError(`No signing key is available for node "${self}".`));
         sign(null, message, key, (error, signature) => (error === null ? resolve(signature) : reject(error)));
       }),
     verify: (signer, message, signature) =>

@@ -1,23 +1,30 @@
 import { createPublicKey, sign, verify, type KeyObject } from 'node:crypto';
 import { ML_DSA_87, type MessageSigner, type SignatureVerifier } from '@hypersync/governance';
 
-/** What precedes the raw key in the DER of an ML-DSA-87 public key (RFC 9881). */
+/** The DER prefix of an ML-DSA-87 public key (RFC 9881); the raw key follows it. */
 const DER_PREFIX = Buffer.from('30820a32300b060960864801650304031303820a2100', 'hex');
-/** A committee's keys are parsed once; more than so many committees at a time are not expected. */
+/** Size of the cache of parsed public keys, which should hold the keys of all committees in use. */
 const MAX_KEYS = 1024;
 
-/** ML-DSA-87 (FIPS 204) for `MultiSignatureManager`, in Node's pool of threads, so that a node goes on while it computes. */
+/**
+ * ML-DSA-87 (FIPS 204) signing and verification for `MultiSignatureManager`. Both run in Node's thread pool, so they do
+ * not block the node.
+ */
 export interface MultiSignatureDriver {
-  /** As `registerPublicKey` takes it. */
+  /** The raw public key, in the form that `registerPublicKey` takes. */
   readonly publicKey: Uint8Array;
   readonly sign: MessageSigner;
-  /** False for a key that is none and for any signature that does not fit; never rejects. */
+  /** Yields false for a malformed key or an invalid signature; never rejects. */
   readonly verify: SignatureVerifier;
 }
 
-/** The private key, of `generateKeyPair('ml-dsa-87')`, stays here. Throws RangeError for one of another kind. */
+/**
+ * Creates a driver that signs with a key from `generateKeyPair('ml-dsa-87')`. The key stays inside the driver.
+ *
+ * @throws RangeError for a key of another type.
+ */
 export function multiSignatureDriver(privateKey: KeyObject): MultiSignatureDriver {
-  if (privateKey.asymmetricKeyType !== 'ml-dsa-87') throw new RangeError('a private key of ML-DSA-87 is needed');
+  if (privateKey.asymmetricKeyType !== 'ml-dsa-87') throw new RangeError('The private key must be an ML-DSA-87 key.');
   const keys = new Map<string, KeyObject | null>();
   const keyOf = (raw: Uint8Array): KeyObject | null => {
     const name = Buffer.from(raw).toString('latin1');

@@ -37,30 +37,33 @@ import type { Disk } from '../storage/disk.ts';
 import { InboxQuota } from './inbox-quota.ts';
 import type { KeyRing } from './key-ring.ts';
 
-/** What a node tells its surroundings. Called in the order in which the driver's duties demand it. */
+/** The driver's outputs. They are called in the order given at {@link NodeDriver}. */
 export interface NodePort {
-  /** To one node, or to `all` other members. */
+  /** Sends to one node, or to all other members if `to` is `all`. */
   send(to: NodeId, bytes: Uint8Array, lane: Lane): void;
-  /** In order; a throw (a decision out of order) stops the node. */
+  /** Delivers the next decision. Throwing, for example on a decision out of order, stops the driver. */
   deliver(decision: Decision): void;
   install(snapshot: Install): void;
   evidence(report: Misbehaviour): void;
   sealed(end: Sealed): void;
-  /** Role, leader, term or readiness changed. */
+  /** Called when the role, leader, term or readiness has changed. */
   status(status: Status): void;
-  /** After every step: something may be different now. */
+  /** Called after every step, so that waiting callers can recheck their conditions. */
   stepped(): void;
-  /** Whom the mechanism counts with now (membership `joint`). */
+  /** Reports the members that the mechanism now counts on (mechanisms with `joint` membership changes). */
   membership(membership: Membership): void;
   failed(error: HyperSyncError): void;
 }
 
-/** Is told the one outcome of a ticket, maybe at once, maybe in the midst of a step's effects. Must neither throw nor call the driver. */
+/**
+ * Receives the outcome of one request, exactly once. It may be called synchronously or in the middle of a step's
+ * effects, so it must not throw or call the driver.
+ */
 export interface TicketHolder {
   resolve(outcome: Outcome): void;
 }
 
-/** For callers that are not in their thousands. */
+/** Promise wrapper around {@link OutcomeListener}. Use it only on low-volume paths. */
 export function outcomeOf(request: (holder: TicketHolder) => void): Promise<Outcome> {
   return new Promise((resolve) => request({ resolve }));
 }
@@ -68,7 +71,7 @@ export function outcomeOf(request: (holder: TicketHolder) => void): Promise<Outc
 export interface NodeOptions {
   readonly realm: Realm;
   readonly init: MechanismInit;
-  /** Whether the mechanism wants the true time with every batch. */
+  /** Whether the mechanism gets the wall time with every batch of inputs. */
   readonly tellsTime: boolean;
   readonly disk: Disk;
   readonly keys: KeyRing;
@@ -76,24 +79,45 @@ export interface NodeOptions {
   readonly port: NodePort;
 }
 
-/** One batch ends at so many bytes or inputs, whichever comes first; one input alone may be larger. */
+/** A batch ends when it reaches either limit. A single input may exceed the byte limit. */
 const BATCH_BYTES = 1024 * 1024;
 const BATCH_INPUTS = 4096;
 const REQUEST_BYTES = 1024 * 1024 * 1024;
 const MAX_TICKETS = 65_536;
 const MAX_GATED = 65_536;
-/** Steps in a row after which a mechanism may still want a time that has come; one that goes on would keep a core busy for ever. */
+/**
+ * Limit on consecutive steps that ask for a deadline that has already passed. A mechanism that kept doing so would
+ * occupy a core forever.
+ */
 const MOST_HURRIED = 1000;
 
 /**
- * Drives one mechanism: gathers inputs while a step runs, carries out effects in the order that `Effects` demands, wakes it
- * at its deadline. Steps and writes begin when the turn of the event loop ends: what it brought goes together, and what it had
- * to say has left. A fault of the plugin ends this node and nothing else; its tickets end as unknown.
+ * Runs one incarnation of a mechanism. The mechanism is a state machine without I/O: each step takes a batch of inputs
+ * and returns effects, which the driver carries out.
+ *
+ * Inputs queue up while a step runs. A step, like a disk flush, starts at the end of an event loop turn, so that all
+ * input of that turn forms one batch and the turn's outgoing messages leave first. After each step, the driver does the
+ * following, in the order that the interface's `Effects` requires:
+ *
+ * 1. Write the `persist` batches and schedule a flush. The disk is the slowest part, so it starts first. Batches
+ *    written during a flush share the next one (group commit).
+ * 2. Send the messages without `after`. They depend on nothing durable, so they travel while the disk syncs.
+ * 3. Start the crypto operations. They run in the thread pool, and their results return as inputs.
+ * 4. Install the snapshot, if any, and then deliver the decisions in order. The decisions follow the snapshot.
+ * 5. Resolve the requests. This comes after delivery so that callers see a state that includes those decisions.
+ * 6. Send each message with `after` once the write with that token is durable. A vote must not leave the node while a
+ *    crash could still make the node forget it.
+ * 7. Report evidence, membership changes, the end of the epoch and status changes. The end of the epoch comes after
+ *    delivery so that the state passed to the next epoch is complete.
+ * 8. Set the timer for the mechanism's next deadline, which is its only way to run without input.
+ *
+ * The interface calls a request ID a ticket, and the ID of a write or crypto operation a token. A plugin fault or a
+ * violation of the interface stops only this driver, and its pending requests resolve as `unknown`.
  */
 export class NodeDriver {
   readonly #options: NodeOptions;
   readonly #writer = new BorderWriter(REQUEST_BYTES, 64 * 1024);
-  /** What the node itself waits for, and control messages, go before everything else. */
+  /** Timers, completed writes and crypto operations, and control messages. They go before all other inputs. */
   readonly #urgent: Input[] = [];
   readonly #normal: Input[] = [];
   readonly #tickets = new OpenCalls<TicketHolder>();
@@ -120,17 +144,17 @@ export class NodeDriver {
     return this.#options.init.self;
   }
 
-  /** As of the last step that changed role, leader, term or readiness. */
+  /** The status as of the last step that changed the role, leader, term or readiness. */
   get lastStatus(): Status | null {
     return this.#status;
   }
 
-  /** Null while it runs. */
+  /** Why the driver stopped; null while it runs. */
   get ended(): HyperSyncError | null {
     return this.#ended;
   }
 
-  /** Messages dropped because too many waited. */
+  /** Number of incoming messages dropped because the queue was full. */
   get dropped(): number {
     return this.#inbox.dropped;
   }
@@ -139,7 +163,11 @@ export class NodeDriver {
     return this.#tickets.size;
   }
 
-  /** Creates the mechanism from the disk's durable image. Throws HS-2009 to HS-2011. */
+  /**
+   * Creates the mechanism from the disk's durable contents.
+   *
+   * @throws HS-2009 to HS-2011 if the plugin fails.
+   */
   async start(): Promise<void> {
     this.#writer.reset();
     encodeInit(this.#writer, this.#options.init, this.#options.disk.image());
@@ -149,13 +177,17 @@ export class NodeDriver {
     this.#wake();
   }
 
-  /** Where too much waits already, the message is dropped, as a network would. */
+  /** Queues a message, or drops it like a congested network if the sender is over its quota. */
   receive(from: NodeId, bytes: Uint8Array, lane: Lane): void {
     if (!this.#inbox.enter(from, bytes)) return;
     this.#push({ t: 'message', from, bytes: this.#inbox.toKeep(bytes) }, lane === 'control');
   }
 
-  /** `after`: causal class, what this node must have first. */
+  /**
+   * Proposes an operation.
+   *
+   * @param after Under causal consistency, the writes that this node must have seen first.
+   */
   propose(holder: TicketHolder, op: Op, session: number, sequence: number, after?: VersionVector): void {
     const input = { t: 'propose', ticket: this.#nextTicket++, op, session, sequence } as const;
     this.#submit(holder, after === undefined ? input : { ...input, after });
@@ -166,12 +198,19 @@ export class NodeDriver {
     this.#submit(holder, after === undefined ? input : { ...input, after });
   }
 
-  /** Ends the epoch, without those who are lost for good; the outcome says whether by this sign. */
+  /**
+   * Proposes a stop sign, which ends the epoch. The outcome says whether this stop sign was the one decided.
+   *
+   * @param lost Permanently lost members, for which the mechanism must not wait.
+   */
   seal(sign: StopSign, lost: readonly NodeId[] = []): Promise<Outcome> {
     return outcomeOf((holder) => this.#submit(holder, { t: 'stop', ticket: this.#nextTicket++, sign, lost }));
   }
 
-  /** Hands leadership to `to`; null: this node is about to go, and whatever others need it for goes to whoever suits best. */
+  /**
+   * Transfers leadership to `to`. Null means that this node is about to become unavailable, and the mechanism chooses
+   * who takes over its duties.
+   */
   transfer(to: NodeId | null): Promise<Outcome> {
     return outcomeOf((holder) => this.#submit(holder, { t: 'transfer', ticket: this.#nextTicket++, to }));
   }
@@ -180,12 +219,14 @@ export class NodeDriver {
     return outcomeOf((holder) => this.#submit(holder, { t: 'reconfigure', ticket: this.#nextTicket++, membership }));
   }
 
-  /** The failure detector's word on a peer. */
+  /** Passes on the failure detector's suspicion level for a peer. */
   suspect(node: NodeId, phi: number): void {
     this.#push({ t: 'suspicion', node, phi }, false);
   }
 
-  /** Tells the mechanism that the application's state up to `index` is kept in `state`, whose memory is the driver's from now on. */
+  /**
+   * Gives the mechanism a snapshot of the application state up to `index`. The driver takes ownership of the buffer.
+   */
   compact(index: number, state: Uint8Array): void {
     this.#push({ t: 'compact', index, state }, false);
   }
@@ -195,7 +236,7 @@ export class NodeDriver {
     return decodeStatus(await this.#options.realm.call('status', new Uint8Array()));
   }
 
-  /** Open tickets end as unknown: nobody will answer them any more. */
+  /** Stops the driver. Pending requests resolve as `unknown`, because no answer can arrive any more. */
   stop(reason: HyperSyncError): void {
     if (this.#ended !== null) return;
     this.#ended = reason;
@@ -275,7 +316,10 @@ export class NodeDriver {
     queue.splice(0, taken);
   }
 
-  /** A client may say what cannot be written down, such as half a character: that ends its request, and not this node. */
+  /**
+   * Encodes an input. A client request that cannot be encoded, such as one with a lone surrogate, is rejected without
+   * stopping the node.
+   */
   #write(input: Input): void {
     const { length } = this.#writer;
     try {
@@ -287,7 +331,7 @@ export class NodeDriver {
     }
   }
 
-  /** The driver's duties, in order. */
+  /** Carries out steps 1 to 8 of the class comment. */
   #perform(reply: StepReply): void {
     const { effects } = reply;
     const { port } = this.#options;
@@ -317,7 +361,7 @@ export class NodeDriver {
     if (this.#flushWanted && !this.#flushing) void this.#flush();
   }
 
-  /** One at a time: whatever is written while one runs goes together with the next (group commit). */
+  /** Runs one flush at a time. Batches written meanwhile share the next flush (group commit). */
   async #flush(): Promise<void> {
     const { disk } = this.#options;
     this.#flushing = true;
@@ -346,8 +390,9 @@ export class NodeDriver {
   #gate(send: Send, after: Token): void {
     const { disk, port } = this.#options;
     if (after <= disk.durable) return port.send(send.to, send.bytes, send.lane);
-    if (after > disk.newest) throw this.#broke(`a message waits for token ${after}, which nothing was persisted under`);
-    if (this.#gated.length >= MAX_GATED) throw this.#broke('too many messages wait for the disk');
+    if (after > disk.newest) throw this.#broke(`a message depends on token ${after}, which was never persisted`);
+    if (this.#gated.length >= MAX_GATED)
+      throw this.#broke('too many messages are waiting for writes to become durable');
     this.#gated.push({ after, send });
   }
 
@@ -369,32 +414,36 @@ export class NodeDriver {
 
   #resolve(ticket: Ticket, outcome: Outcome): void {
     const holder = this.#tickets.take(ticket);
-    if (holder === undefined) throw this.#broke(`ticket ${ticket} was answered twice, or never given`);
+    if (holder === undefined) throw this.#broke(`request ${ticket} was answered twice or was never submitted`);
     holder.resolve(outcome);
   }
 
   #arm(deadline: Micros | null): void {
     this.#hurried = deadline !== null && deadline <= this.#now ? this.#hurried + 1 : 0;
     if (this.#hurried > MOST_HURRIED)
-      throw this.#broke(`it still wants time ${deadline}, ${MOST_HURRIED} steps after it`);
+      throw this.#broke(`it still asks for the expired deadline ${deadline} after ${MOST_HURRIED} steps`);
     if (this.#ended === null) this.#alarm.set(deadline);
   }
 
   #broke(what: string): HyperSyncError {
-    return new HyperSyncError(codes.pluginViolatedInterface, `Node ${this.id}: ${what}.`, {
-      details: { node: this.id },
-    });
+    return new HyperSyncError(
+      codes.pluginViolatedInterface,
+      `The mechanism on node "${this.id}" violated the interface: ${what}.`,
+      {
+        details: { node: this.id },
+      },
+    );
   }
 }
 
-/** Replies come out of a confined realm: what does not decode is the plugin's fault, not ours. */
+/** Decodes a step's reply. It comes from the sandbox, so a decoding error is a plugin fault. */
 function readReply(bytes: Uint8Array): StepReply {
   try {
     return decodeEffects(bytes);
   } catch (cause) {
     throw new HyperSyncError(
       codes.pluginViolatedInterface,
-      `A reply of the plugin cannot be read: ${(cause as Error).message}.`,
+      `The plugin's reply cannot be decoded: ${(cause as Error).message}.`,
       {
         cause,
       },

@@ -13,25 +13,26 @@ import type { KeyValue } from '../state/key-value.ts';
 import type { Proposal } from '../state/operations.ts';
 
 export interface ClusterCallOptions extends CallOptions {
-  /** The node to ask; default: the leader where there is one, else any in turn. */
+  /** The node to call. The default is the leader if there is one, otherwise the running nodes in turn. */
   readonly node?: NodeId;
 }
 
 export interface NodeReport {
   readonly node: NodeId;
-  /** Null when the node does not run; `error` then says why. */
+  /** The mechanism's status; null if the node is not running, in which case `error` says why. */
   readonly status: Status | null;
   readonly error: HyperSyncError | null;
-  /** Total order: decisions applied by the built-in state. */
+  /** Under total order, the number of this epoch's decisions applied to the built-in state. */
   readonly applied: number;
-  /** Messages dropped because too many waited. */
+  /** Number of incoming messages dropped because the queue was full. */
   readonly dropped: number;
 }
 
+/** The status of an in-process cluster and each of its nodes. */
 export interface ClusterReport {
   readonly mechanism: string;
   readonly guarantee: Descriptor['guarantee'];
-  /** As the nodes see it last; null for mechanisms without one. */
+  /** The last known leader; null for leaderless mechanisms. */
   readonly leader: NodeId | null;
   readonly nodes: readonly NodeReport[];
 }
@@ -39,13 +40,13 @@ export interface ClusterReport {
 /** @internal */
 export interface ClusterParts {
   readonly nodes: ReadonlyMap<NodeId, { readonly node: Node; readonly machine: KeyValue }>;
-  /** What all nodes share. */
+  /** The event stream, notifier and source of randomness are shared by all nodes. */
   readonly events: EventStream<NodeEvent>;
   readonly news: News;
   readonly random: Random;
 }
 
-/** Several nodes in this process, without a network or a disk. Made by `startCluster`. */
+/** A cluster whose nodes all run in this process, with in-memory transport and storage. Created by `startCluster`. */
 export class Cluster {
   readonly #parts: ClusterParts;
   readonly #sessions: SessionPool;
@@ -62,24 +63,24 @@ export class Cluster {
     return [...this.#parts.nodes.keys()];
   }
 
-  /** Of the present mechanism. */
+  /** The descriptor of the current mechanism. */
   get descriptor(): Descriptor {
     return this.#all[0]!.descriptor;
   }
 
-  /** As `Node.propose`, at the best node; another one goes on with it if that fails. */
+  /** Calls {@link Node.propose}. Unless a node is specified, fails over to another node if the first one stops. */
   propose(proposal: Proposal, options: ClusterCallOptions = {}): Promise<Committed> {
     return this.#sessions.use((id, sequence) =>
       this.#ask(options, (node, timeoutMs) => node.propose(proposal, { timeoutMs, session: { id, sequence } })),
     );
   }
 
-  /** As `Node.read`. */
+  /** Calls {@link Node.read}, choosing the node as `propose` does. */
   read(key: string, options: ClusterCallOptions & { readonly level?: ReadLevel } = {}): Promise<ReadAnswer> {
     return this.#ask(options, (node, timeoutMs) => node.read(key, { ...options, timeoutMs }));
   }
 
-  /** Asks every node; a node that does not answer is reported with its error. */
+  /** Returns the status of every node. A node that cannot answer is reported with its error. */
   async status(): Promise<ClusterReport> {
     const nodes = this.#all.map(async (node): Promise<NodeReport> => {
       const facts = { node: node.id, applied: node.member.state.applied, dropped: node.member.driver.dropped };
@@ -93,24 +94,33 @@ export class Cluster {
     return { mechanism: id, guarantee, leader: this.#leader, nodes: await Promise.all(nodes) };
   }
 
-  /** Why a node does not run; null while it does. */
+  /** Returns why a node is not running, or null if it is. */
   fault(node: NodeId): HyperSyncError | null {
     return this.#node(node).fault;
   }
 
-  /** From now on; ends when the cluster stops. A reader that falls far behind is told how many events it lost. */
+  /**
+   * Subscribes to future events until the cluster stops. A subscriber that falls far behind gets a `lagged` event with
+   * the number it missed.
+   */
   events(): AsyncIterableIterator<NodeEvent | Lagged> {
     return this.#parts.events.subscribe();
   }
 
-  /** The built-in state of a node (total order): how many decisions it has applied, the latest in order, and its keys. */
+  /**
+   * Returns a node's built-in state under total order: the number of applied decisions, the most recent values, and key
+   * lookup.
+   */
   state(node: NodeId): { readonly applied: number } & Pick<KeyValue, 'recent' | 'read'> {
     const { applied } = this.#node(node).member.state;
     const { machine } = this.#parts.nodes.get(node)!;
     return { applied, recent: machine.recent, read: (key) => machine.read(key) };
   }
 
-  /** As `Migration.start` of as many nodes as it takes; then waits until every running node is in the next epoch. */
+  /**
+   * Calls {@link Migration.start} on as many nodes as must authorize it, then waits up to 5 s for all running nodes to
+   * enter the next epoch.
+   */
   async migrate(target: MigrationTarget, options: { readonly allowWeaker?: boolean } = {}): Promise<MigrationPlan> {
     const first = this.#choose(undefined);
     const others = this.#all.filter((node) => node !== first && node.fault === null);
@@ -123,17 +133,17 @@ export class Cluster {
     return plan!;
   }
 
-  /** As `Node.restart`. */
+  /** Calls {@link Node.restart}. */
   restart(node: NodeId): Promise<void> {
     return this.#node(node).restart();
   }
 
-  /** True as soon as `condition` holds, looked at after every step of any node; false when the time is over. */
+  /** Waits for `condition`, checking it after every step of any node. Resolves to false on timeout. */
   until(condition: () => boolean, timeoutMs: number): Promise<boolean> {
     return this.#parts.news.until(condition, timeoutMs);
   }
 
-  /** Waits for open calls (at most `drainMs`, default 1,000), then ends every node and its worker. */
+  /** Waits for pending requests for at most `drainMs` (default 1,000), then stops all nodes and their workers. */
   async stop(options: { readonly drainMs?: number } = {}): Promise<void> {
     if (this.#stopped) return;
     this.#stopped = true;
@@ -146,7 +156,7 @@ export class Cluster {
     return [...this.#parts.nodes.values()].map(({ node }) => node);
   }
 
-  /** Whom the most advanced nodes follow. */
+  /** A running node that considers itself the leader, or else the leader known to the first node. */
   get #leader(): NodeId | null {
     return this.#all.find((node) => node.leader === node.id && node.fault === null)?.id ?? this.#all[0]!.leader;
   }
@@ -158,7 +168,7 @@ export class Cluster {
       try {
         return await call(node, Math.max(1, deadline - performance.now()));
       } catch (error) {
-        // A node that fails leaves the call to another one; the session keeps it to one effect.
+        // Retry on another node if this one has stopped. The session ID prevents a second effect.
         const gone = isHyperSyncError(error) && error.code === codes.nodeNotRunning && options.node === undefined;
         if (!gone || performance.now() >= deadline) throw error;
       }
@@ -166,7 +176,7 @@ export class Cluster {
   }
 
   #choose(wanted: NodeId | undefined): Node {
-    if (this.#stopped) throw new HyperSyncError(codes.clusterStopped, 'The cluster was stopped.');
+    if (this.#stopped) throw new HyperSyncError(codes.clusterStopped, 'The cluster has been stopped.');
     if (wanted !== undefined) return this.#node(wanted);
     const running = this.#all.filter(({ fault }) => fault === null);
     const leader = running.find(({ id }) => id === this.#leader);
@@ -178,8 +188,8 @@ export class Cluster {
   #node(id: NodeId): Node {
     const node = this.#parts.nodes.get(id)?.node;
     if (node !== undefined) return node;
-    throw new HyperSyncError(codes.nodeNotRunning, `There is no node ${id}.`, {
-      hint: `The nodes are ${this.nodes.join(', ')}.`,
+    throw new HyperSyncError(codes.nodeNotRunning, `The cluster has no node "${id}".`, {
+      hint: `Its nodes are: ${this.nodes.join(', ')}.`,
     });
   }
 }

@@ -1,4 +1,7 @@
-/** What a self-test asks of a cluster, by class: to agree on a few values in the way its descriptor promises. */
+/**
+ * @file The checks of the self-test: a cluster must agree on a few values with the guarantee that its descriptor
+ * states.
+ */
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Decision, NodeId } from '@hypersync/interface';
 import { DEFAULT_KEY, readCoordinates } from '../state/operations.ts';
@@ -6,7 +9,7 @@ import type { Cluster } from './cluster.ts';
 
 const VALUES = 3;
 
-/** Proposes what the class can do and waits until every node shows it. Returns how many values. */
+/** Proposes values suited to the mechanism's guarantee and waits until every node has them. Returns their number. */
 export async function agree(
   cluster: Cluster,
   deadline: number,
@@ -24,7 +27,7 @@ export async function agree(
   }
 }
 
-/** Every node has every value exactly once, all in the same order. */
+/** Checks that every node delivers every value exactly once, in the same order. */
 async function agreeInOrder(cluster: Cluster, deadline: number): Promise<number> {
   const values = valuesOf(cluster);
   const committed = await Promise.all(
@@ -32,7 +35,8 @@ async function agreeInOrder(cluster: Cluster, deadline: number): Promise<number>
   );
   const last = Math.max(...committed.map(({ position }) => (position.class === 'total-order' ? position.index : 0)));
   const complete = (): boolean => cluster.nodes.every((node) => cluster.state(node).applied >= last);
-  if (!(await cluster.until(complete, left(deadline)))) throw disagreement(cluster, 'some node did not deliver all');
+  if (!(await cluster.until(complete, left(deadline))))
+    throw disagreement(cluster, 'a node did not deliver all values');
   const sequences = cluster.nodes.map((node) => {
     const delivered = cluster.state(node).recent.slice(0, last);
     return delivered.map((value) => Buffer.from(value).toString());
@@ -40,12 +44,13 @@ async function agreeInOrder(cluster: Cluster, deadline: number): Promise<number>
   for (const sequence of sequences) {
     const once = values.every((value) => sequence.filter((other) => other === value).length === 1);
     if (!once) throw disagreement(cluster, 'a node did not deliver every value exactly once');
-    if (sequence.join('\n') !== sequences[0]?.join('\n')) throw disagreement(cluster, 'the orders differ');
+    if (sequence.join('\n') !== sequences[0]?.join('\n'))
+      throw disagreement(cluster, 'nodes delivered the values in different orders');
   }
   return values.length;
 }
 
-/** Every node can read, or was given, each value. */
+/** Checks that every node delivers each value or can read it. */
 async function agreeOnValues(cluster: Cluster, deadline: number): Promise<number> {
   const seen = new Map<NodeId, string[]>(cluster.nodes.map((node) => [node, []]));
   const events = cluster.events();
@@ -60,7 +65,7 @@ async function agreeOnValues(cluster: Cluster, deadline: number): Promise<number
       await cluster.propose(value, { timeoutMs: left(deadline), ...nth(cluster, i) });
       const given = (node: NodeId): boolean => seen.get(node)?.some((text) => text.endsWith(value)) === true;
       while (!(await everyNodeShows(cluster, value, given, deadline))) {
-        if (left(deadline) <= 1) throw disagreement(cluster, `some node did not come to know ${value}`);
+        if (left(deadline) <= 1) throw disagreement(cluster, `a node did not learn the value "${value}"`);
         await cluster.until(() => cluster.nodes.every(given), 20);
       }
     }
@@ -86,7 +91,10 @@ async function everyNodeShows(
   return true;
 }
 
-/** Every node puts in another point; what comes out lies close together and, in a flat space, within what was put in. */
+/**
+ * Gives each node a different input, and checks that the outputs are close together and, in a flat space, within the
+ * range of the inputs.
+ */
 async function agreeNearby(cluster: Cluster, deadline: number, dimension: number): Promise<number> {
   const events = cluster.events();
   const inputs = cluster.nodes.map((_, i) => pointBeside(dimension, i / cluster.nodes.length));
@@ -98,21 +106,24 @@ async function agreeNearby(cluster: Cluster, deadline: number, dimension: number
   }
   const outputs = [...decided.values()];
   const axes = outputs[0]?.length ?? 0;
-  if (axes === 0) throw disagreement(cluster, 'an output is no point');
+  if (axes === 0) throw disagreement(cluster, 'an output is not a point');
   for (let axis = 0; axis < axes; axis++) {
     const [least, most] = range(outputs.map((output) => output[axis] ?? Number.NaN));
-    if (!(most - least <= NEAR)) throw disagreement(cluster, 'the outputs are far apart');
+    if (!(most - least <= NEAR)) throw disagreement(cluster, 'the outputs are too far apart');
     if (axes !== dimension) continue;
     const [low, high] = range(inputs.map((input) => input[axis]!));
-    if (!(least >= low - NEAR && most <= high + NEAR)) throw disagreement(cluster, 'an output lies beyond the inputs');
+    if (!(least >= low - NEAR && most <= high + NEAR))
+      throw disagreement(cluster, 'an output is outside the range of the inputs');
   }
   return decided.size;
 }
 
-/** Coarser than any default epsilon, finer than the inputs are apart. */
+/** Tolerance for outputs: larger than any default epsilon, and smaller than the distance between the inputs. */
 const NEAR = 0.05;
 
-/** Near the origin, so that curved spaces, where it is a direction from their base, take it too. */
+/**
+ * Returns a point near the origin. Curved spaces read it as a direction from their base point, so they accept it too.
+ */
 function pointBeside(dimension: number, aside: number): readonly number[] {
   return Array.from({ length: dimension }, (_, axis) => (axis === 0 ? 0.4 * aside : 0));
 }
@@ -125,7 +136,7 @@ function valuesOf(cluster: Cluster): string[] {
   return Array.from({ length: VALUES }, (_, i) => `self-test ${cluster.descriptor.id} ${i + 1}`);
 }
 
-/** Proposals enter at different nodes where no leader takes them all. */
+/** Spreads proposals over the nodes of a leaderless mechanism. */
 function nth(cluster: Cluster, i: number): { node?: NodeId } {
   const node = cluster.nodes[i % cluster.nodes.length];
   return cluster.descriptor.capabilities.leader || node === undefined ? {} : { node };
@@ -136,7 +147,10 @@ function textOf(decision: Decision): string {
 }
 
 function disagreement(cluster: Cluster, what: string): HyperSyncError {
-  return new HyperSyncError(codes.selfTestFailed, `${cluster.descriptor.id}: ${what}.`);
+  return new HyperSyncError(
+    codes.selfTestFailed,
+    `Mechanism "${cluster.descriptor.id}" failed the self-test: ${what}.`,
+  );
 }
 
 function left(deadline: number): number {

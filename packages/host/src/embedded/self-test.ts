@@ -5,13 +5,14 @@ import type { Cluster } from './cluster.ts';
 import { agree } from './self-test-checks.ts';
 import { startCluster } from './start-cluster.ts';
 
+/** The self-test result of one mechanism. */
 export interface MechanismResult {
   readonly mechanism: string;
   readonly version: string;
   readonly guarantee: Guarantee;
   readonly nodes: number;
   readonly ok: boolean;
-  /** What was proposed and then seen on every node. */
+  /** Number of values that were proposed and then seen on every node. */
   readonly decided: number;
   readonly ms: number;
   readonly error: { readonly code: ErrorCode; readonly message: string; readonly hint: string } | null;
@@ -30,18 +31,18 @@ export interface SelfTestResult {
 
 export interface SelfTestOptions {
   readonly host: Host;
-  /** For all mechanisms together. */
+  /** Timeout for all mechanisms together, in ms. */
   readonly timeoutMs: number;
-  /** Clusters at a time; they mostly wait for their own timers. Default 4. */
+  /** Number of clusters to run concurrently. They spend most of their time waiting for timers. @default 4 */
   readonly parallel?: number;
-  /** Default: all that are installed. */
+  /** The mechanisms to test. The default is all installed mechanisms. */
   readonly mechanisms?: readonly string[];
   readonly onProgress?: (result: MechanismResult) => void;
 }
 
 /**
- * Loads every plugin and has a small cluster of it agree: each class is held to what it promises. Never throws for a plugin;
- * its error is in the result.
+ * Runs a small cluster of each plugin and checks that it reaches agreement with the guarantee that it states. A
+ * plugin's failure is reported in the result, not thrown.
  */
 export async function selfTest(options: SelfTestOptions): Promise<SelfTestResult> {
   const { host, timeoutMs } = options;
@@ -49,7 +50,7 @@ export async function selfTest(options: SelfTestOptions): Promise<SelfTestResult
   const deadline = started + timeoutMs;
   const slow = (id: string): number => (host.plugin(id).descriptor.timing === 'synchronous-slots' ? 0 : 1);
   const ids = options.mechanisms ?? host.mechanisms.map(({ id }) => id);
-  // The slowest first, so that they do not begin when the others have ended.
+  // Start the slowest mechanisms first, so that they overlap with the others.
   const waiting = [...ids].sort((a, b) => slow(a) - slow(b));
   const results: MechanismResult[] = [];
   const one = async (): Promise<void> => {
@@ -86,7 +87,10 @@ async function testMechanism(host: Host, mechanism: string, deadline: number): P
   }
 }
 
-/** Mechanisms with slots go by wall time however idle they are: tried in quick motion first, then as configured. */
+/**
+ * Runs one mechanism's check. Slot-based mechanisms advance by wall time even when idle, so they are tried with
+ * shortened timers first, and then as configured.
+ */
 async function agreement(host: Host, mechanism: string, nodes: number, deadline: number): Promise<number> {
   const { entry, descriptor } = host.plugin(mechanism);
   if (descriptor.timing === 'synchronous-slots') {
@@ -100,7 +104,7 @@ async function agreement(host: Host, mechanism: string, nodes: number, deadline:
   return attempt(host, mechanism, nodes, deadline, {});
 }
 
-/** Every time of at least 100 ms at a tenth. Within one process messages take microseconds. */
+/** Divides every duration of at least 100 ms by ten. This is safe because in-process messages take microseconds. */
 function inQuickMotion(config: Readonly<Record<string, unknown>>): Record<string, unknown> {
   const times = Object.entries(config).filter(([key, value]) => key.endsWith('Ms') && Number(value) >= 100);
   return Object.fromEntries(times.map(([key, value]) => [key, Math.ceil(Number(value) / 10)]));
@@ -117,7 +121,7 @@ async function attempt(
   const limit = timeLimit(deadline, mechanism);
   try {
     const forming = startCluster({ host, mechanism, nodes, config, workers: 'shared', purpose: 'diagnosis' });
-    // A cluster that comes up after the time is over must still be ended.
+    // A cluster that starts after the timeout must still be stopped.
     forming.then((late) => limit.over() && void late.stop({ drainMs: 0 })).catch(() => {});
     cluster = await Promise.race([forming, limit.reached]);
     const settings = { ...host.plugin(mechanism).entry.config, ...config };
@@ -130,7 +134,7 @@ async function attempt(
   }
 }
 
-/** Why a node of it ended by itself: that says more than what was noticed of it. */
+/** Returns the fault that stopped a node, if any. It is more informative than the symptom that the check saw. */
 function faultOf(cluster: Cluster | null): HyperSyncError | null {
   const ended = cluster?.nodes.map((node) => cluster.fault(node)) ?? [];
   return ended.find((error) => error !== null) ?? null;
@@ -156,7 +160,12 @@ function timeLimit(deadline: number, mechanism: string): TimeLimit {
   const reached = new Promise<never>((_, reject) => {
     timer = setTimeout(() => {
       over = true;
-      reject(new HyperSyncError(codes.selfTestTimeout, `The time was over before ${mechanism} had agreed.`));
+      reject(
+        new HyperSyncError(
+          codes.selfTestTimeout,
+          `The self-test timed out before mechanism "${mechanism}" reached agreement.`,
+        ),
+      );
     }, left(deadline));
   });
   reached.catch(() => {});

@@ -18,33 +18,39 @@ import { DEFAULT_LIMITS, type PluginLimits } from '../sandbox/plugin-worker.ts';
 import { KeyValue } from '../state/key-value.ts';
 import { Cluster } from './cluster.ts';
 
+/** Options for {@link startCluster}. */
 export interface ClusterOptions {
   readonly host: Host;
-  /** Id of an installed mechanism. */
+  /** The ID of an installed mechanism. */
   readonly mechanism: string;
-  /** How many (they are called n1, n2, ...), or their names: 1 to 64 of `a-z 0-9 . _ -`. */
+  /** The number of nodes (named n1, n2, ...), or their names: 1 to 64 characters of `a-z 0-9 . _ -` each. */
   readonly nodes: number | readonly NodeId[];
-  /** Over the defaults of the mechanism and tier. */
+  /** Mechanism settings, which override the defaults of the mechanism and tier. */
   readonly config?: Readonly<Record<string, unknown>>;
-  /** Positive integers; default 1 each. */
+  /** Voting weights, as positive integers. The default is 1 for each node. */
   readonly weights?: Readonly<Record<NodeId, number>>;
   readonly limits?: Partial<PluginLimits>;
   /**
-   * `per-node` (default): a fault of one node's plugin ends that node only. `shared`: all realms in one worker, which starts
-   * sooner; a node that loops or runs out of memory ends all.
+   * `per-node` gives each node its own worker thread, so a plugin fault stops only that node. `shared` runs all
+   * sandboxes in one thread, which starts faster, but a node that loops or runs out of memory stops all of them.
+   *
+   * @default 'per-node'
    */
   readonly workers?: 'per-node' | 'shared';
-  /** Events kept for a reader that is behind; default 10,000. */
+  /** Number of events buffered for a slow subscriber. @default 10000 */
   readonly eventBuffer?: number;
-  /** `diagnosis` needs no license. */
+  /** A cluster for `diagnosis` needs no license. @default 'work' */
   readonly purpose?: 'work' | 'diagnosis';
   readonly time?: Time;
   readonly random?: Random;
 }
 
 /**
- * Starts a cluster of confined nodes in this process: in-memory transport and storage, real signatures, real clocks. Throws
- * HS-2012 to HS-2016 before anything runs, HS-2007 to HS-2011 when the plugin does not come up.
+ * Starts a cluster of sandboxed nodes in this process, with in-memory transport and storage, real signatures and real
+ * clocks.
+ *
+ * @throws HS-2012 to HS-2016 if the installation or the mechanism does not allow this cluster.
+ * @throws HS-2007 to HS-2011 if the plugin fails to start.
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   const { host } = options;
@@ -100,21 +106,24 @@ function membersOf({ nodes, weights }: ClusterOptions): readonly ClusterMember[]
   const names = typeof nodes === 'number' ? Array.from({ length: nodes }, (_, i) => `n${i + 1}`) : nodes;
   const members = names.map((id) => ({ id, address: '', weight: weights?.[id] ?? 1, publicKey: '' }));
   for (const { id, weight } of members) {
-    if (!/^[a-z0-9._-]{1,64}$/.test(id)) throw wrongMember(`the name ${JSON.stringify(id.slice(0, 80))}`);
+    if (!/^[a-z0-9._-]{1,64}$/.test(id))
+      throw wrongMember(`${JSON.stringify(id.slice(0, 80))} is not a valid node name`);
     if (!Number.isSafeInteger(weight) || weight < 1 || weight > 2 ** 32)
-      throw wrongMember(`the weight ${weight} of ${id}`);
+      throw wrongMember(`node "${id}" has the invalid weight ${weight}`);
   }
-  if (new Set(names).size !== names.length) throw wrongMember('a name twice');
+  if (new Set(names).size !== names.length) throw wrongMember('a node name is used twice');
   return members.sort((a, b) => (a.id < b.id ? -1 : 1));
 }
 
 function wrongMember(what: string): HyperSyncError {
-  return new HyperSyncError(codes.invalidConfiguration, `The cluster was given ${what}.`, {
-    hint: 'Names are 1 to 64 characters of a-z 0-9 . _ - and differ; weights are integers from 1 to 2^32.',
+  return new HyperSyncError(codes.invalidConfiguration, `The list of nodes is invalid: ${what}.`, {
+    hint: 'Names must be unique and have 1 to 64 characters from [a-z0-9._-]. Weights are integers from 1 to 2^32.',
   });
 }
 
-/** Runs `body` for every item, `atOnce` at a time; the first failure is thrown once all that run have ended. */
+/**
+ * Runs `body` for every item, `concurrency` at a time. The first error is thrown after all running calls have settled.
+ */
 async function eachOf<T>(items: readonly T[], atOnce: number, body: (item: T) => Promise<void>): Promise<void> {
   const waiting = [...items];
   const results = await Promise.allSettled(

@@ -10,64 +10,68 @@ import type { KeyRing } from '../driver/key-ring.ts';
 import type { ClusterMember } from './epoch.ts';
 import type { PeerMessage } from './peer-messages.ts';
 
-/** How an epoch began, signed by members with more than two thirds of the votes: whoever has their keys can check it, at any time. */
+/**
+ * Signatures on an epoch's record and initial state, by members with more than two thirds of the voting weight. It can
+ * be verified at any time with the members' public keys.
+ */
 export interface EpochCertificate {
   readonly epoch: number;
   readonly mechanism: string;
-  /** SHA-512 of the epoch's record (mechanism, configuration, members and their weights), hex. */
+  /** SHA-512 of the epoch record (mechanism, configuration, members and weights), in hex. */
   readonly record: string;
-  /** SHA-512 of all that it began with, the state included, hex. */
+  /** SHA-512 of the epoch's genesis, which is its record and its initial state, in hex. */
   readonly beginning: string;
-  /** How many agree: above two thirds, above 75 %, above 82 % of the weight. */
+  /** The share of the voting weight that has signed: more than two thirds, more than 75 % or more than 82 %. */
   readonly confidence: ThreatLevel;
   readonly signatures: readonly EpochSignature[];
 }
 
+/** One member's signature in an {@link EpochCertificate}. */
 export interface EpochSignature {
   readonly member: NodeId;
-  /** SHA-512 of the plugin that this member runs, hex: during an upgrade they differ. */
+  /** SHA-512 of the plugin that this member runs, in hex. It differs between members during an upgrade. */
   readonly plugin: string;
-  /** Ed25519 over `epochStatement`, hex. */
+  /** Ed25519 signature on the text from `epochStatement`, in hex. */
   readonly signature: string;
 }
 
-/** An epoch as this node began it. */
+/** This node's view of the epoch to certify. */
 export interface Begun extends Pick<EpochCertificate, 'epoch' | 'mechanism' | 'record' | 'beginning'> {
   readonly members: readonly ClusterMember[];
-  /** The bytes that run here. */
+  /** The plugin module that this node runs. */
   readonly plugin: Uint8Array;
   readonly keys: KeyRing;
 }
 
 export interface NotaryOptions {
   readonly self: NodeId;
-  /** Microseconds on a clock that never goes back. */
+  /** A monotonic clock, in microseconds. */
   readonly now: () => number;
   readonly later: (callback: () => void, ms: number) => void;
   readonly send: (to: NodeId, message: PeerMessage) => void;
-  /** What the network is like: while it is bad, no less agreement is asked for than before. */
+  /** Current network conditions. While they are poor, the required quorum is not lowered. */
   readonly stability: () => Stability;
-  /** Called once for each epoch. */
+  /** Called once per epoch, when enough members have signed. */
   readonly certified: (certificate: EpochCertificate) => void;
 }
 
-/** Of one epoch. */
+/** The signatures collected for one epoch. */
 interface Deed {
   readonly begun: Begun;
   readonly plugin: string;
   readonly signatures: Map<NodeId, EpochSignature>;
-  /** Whose signature is being checked: one at a time. */
+  /** Members whose signature is being verified. Each member gets one verification at a time. */
   readonly checking: Set<NodeId>;
   own: PeerMessage | null;
-  /** When more than two thirds had signed. */
+  /** When more than two thirds of the weight had signed. */
   enoughSince: number | null;
   issued: boolean;
 }
 
-/** SHA-512, hex. */
+/** SHA-512 in hex. */
 const DIGEST = /^[0-9a-f]{128}$/;
 
-/** What a member signs. Plain text, so that any tool can check it. */
+/** Returns the statement that a member signs. It is plain text so that standard tools can verify the signature. */
 export function epochStatement(
   { epoch, record, beginning }: Pick<EpochCertificate, 'epoch' | 'record' | 'beginning'>,
   plugin: string,
@@ -78,8 +82,9 @@ export function epochStatement(
 }
 
 /**
- * Signs how the present epoch began and gathers the others' signatures. After evidence against members it waits for more of them, but
- * never for long: two thirds are enough in the end. Without keys of the members there is no certificate.
+ * Signs the current epoch's genesis and collects the other members' signatures into a certificate. After proof of
+ * misbehavior it waits for a larger quorum, but falls back to two thirds after a timeout. A cluster whose members have
+ * no keys gets no certificates.
  */
 export class Notary {
   readonly #options: NotaryOptions;
@@ -90,12 +95,12 @@ export class Notary {
     this.#options = options;
   }
 
-  /** How much agreement is asked for at present; null before the first epoch. */
+  /** The adaptive quorum that certificates currently need; null before the first epoch. */
   get quorum(): AdaptiveQuorumManager | null {
     return this.#quorum;
   }
 
-  /** Of the present epoch, with all signatures so far; null until there are enough. */
+  /** The current epoch's certificate with all signatures so far; null until there are enough. */
   get certificate(): EpochCertificate | null {
     return this.#deed?.issued === true ? this.#write(this.#deed) : null;
   }
@@ -113,7 +118,7 @@ export class Notary {
     if (begun.members.find(({ id }) => id === self)?.publicKey === '') return;
     const signing = begun.keys.sign(self, epochStatement(begun, plugin)).catch(() => null);
     void signing.then((signature) => {
-      // A member that has no signing key leaves it to the others.
+      // A member without a signing key leaves the signing to the others.
       if (signature === null || this.#deed !== deed) return;
       deed.own = { t: 'vouch', epoch: begun.epoch, beginning: begun.beginning, plugin, signature };
       for (const { id } of begun.members) this.tell(id);
@@ -121,7 +126,7 @@ export class Notary {
     });
   }
 
-  /** Gives a peer our signature: at first, and whenever it may have missed it. */
+  /** Sends our signature to a peer. Call it again whenever the peer may have missed it. */
   tell(to: NodeId): void {
     const own = this.#deed?.own ?? null;
     if (own !== null && to !== this.#options.self) this.#options.send(to, own);
@@ -137,13 +142,13 @@ export class Notary {
     void deed.begun.keys.verify(from, epochStatement(deed.begun, plugin), signature).then((valid) => {
       deed.checking.delete(from);
       if (!valid || this.#deed !== deed) return;
-      // It may have entered after us, and then dropped ours.
+      // The peer may have entered the epoch after us, in which case it dropped our signature.
       this.tell(from);
       this.#add(deed, { member: from, plugin, signature: toHex(signature) });
     });
   }
 
-  /** Proof against a member: from now on more agreement is waited for. */
+  /** Takes note of proven misbehavior, which raises the quorum that certificates wait for. */
   saw({ culprit, kind, provable }: Misbehaviour): void {
     const deed = this.#deed;
     if (!provable || deed === null || this.#quorum?.reportDetection(culprit, kind) !== true) return;

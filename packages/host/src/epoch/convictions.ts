@@ -1,7 +1,10 @@
 import { decodeConvictions, type Conviction } from '@hypersync/governance';
 import type { BorderReader, BorderWriter } from '@hypersync/interface';
 
-/** Whom evidence in the log of an epoch has convicted, of what, and at which decision; with the key that it had then, or an empty one. */
+/**
+ * A member whose misbehavior was proved by evidence committed in an epoch's log. `publicKey` is its key at that time,
+ * or empty.
+ */
 export interface Convicted extends Conviction {
   readonly publicKey: string;
 }
@@ -11,7 +14,10 @@ interface Named {
   readonly publicKey: string;
 }
 
-/** Out of the state with which an ordered mechanism ended its epoch: the same on every honest member. */
+/**
+ * Extracts the convictions from the state with which a total-order mechanism sealed its epoch. They are the same on
+ * every honest member.
+ */
 export function convictedIn(sealed: Uint8Array, members: readonly Named[]): readonly Convicted[] {
   return (decodeConvictions(sealed) ?? []).map((conviction) => ({
     ...conviction,
@@ -19,7 +25,10 @@ export function convictedIn(sealed: Uint8Array, members: readonly Named[]): read
   }));
 }
 
-/** Those that a migration would take in again, by name or by key. Who is a member already was taken in with consent before. */
+/**
+ * Returns the convicted members that a migration would add again, matched by name or by key. Current members are left
+ * out, because their readmission has already been approved.
+ */
 export function readmitted(
   convictions: readonly Convicted[],
   present: readonly Named[],
@@ -31,7 +40,7 @@ export function readmitted(
 }
 
 export function tellConviction({ member, offence, epoch }: Conviction): string {
-  return `${member}, convicted of ${offence} in epoch ${epoch}`;
+  return `node "${member}", convicted of ${offence} in epoch ${epoch}`;
 }
 
 export function writeConvictions(writer: BorderWriter, convictions: readonly Convicted[]): void {
@@ -42,7 +51,11 @@ export function writeConvictions(writer: BorderWriter, convictions: readonly Con
   }
 }
 
-/** Throws RangeError for foreign bytes. */
+/**
+ * Decodes what `writeConvictions` wrote.
+ *
+ * @throws RangeError on malformed input.
+ */
 export function readConvictions(reader: BorderReader): readonly Convicted[] {
   return reader.list(() => ({
     member: reader.text(),

@@ -27,26 +27,26 @@ import { holdsState, imageFrom } from './state-import.ts';
 
 export type RealmRecorder = (realm: Realm, plugin: AdmittedPlugin, epoch: number) => Promise<Realm>;
 
-/** What a member takes from its surroundings. */
+/** The dependencies of an {@link EpochMember}. */
 export interface MemberParts {
   readonly plugin: AdmittedPlugin;
   readonly keys: KeyRing;
   readonly time: Time;
-  /** That of the epoch before, where this process took part in it. */
+  /** The previous epoch's `dedupSince`, if this process took part in that epoch. */
   readonly remembersSince?: number | undefined;
-  /** 32 bits of chance for each incarnation. */
+  /** Returns 32 random bits to seed an incarnation. */
   readonly seed: () => number;
-  /** A fresh realm with the plugin in it; ends with its incarnation. */
+  /** Loads the plugin into a new realm, which lasts for one incarnation. */
   readonly openRealm: (plugin: AdmittedPlugin) => Promise<Realm>;
-  /** Around that realm, where what it is asked is to be replayed later. */
+  /** Wraps the realm to record its inputs for replay. */
   readonly record?: RealmRecorder;
-  /** The epoch's storage, as the last incarnation left it. */
+  /** Opens the epoch's disk, with the contents that the last incarnation left. */
   readonly openDisk: (epoch: number) => Promise<Disk>;
   readonly send: (to: NodeId, bytes: Uint8Array, lane: Lane) => void;
   readonly events: MemberEvents;
 }
 
-/** Called in the order in which things happen. */
+/** Callbacks for the mechanism's outputs, called in the order in which they occur. */
 export interface MemberEvents {
   decided(decision: Decision, applied: boolean): void;
   membership(membership: Membership): void;
@@ -60,14 +60,17 @@ export interface MemberEvents {
 const CERTIFICATES_KEPT = 1024;
 const NO_CERTIFICATE = new Uint8Array();
 
-/** This node's part in one epoch, through incarnations of its plugin: disk and application state stay, the mechanism comes and goes. */
+/**
+ * This node's participation in one epoch. It spans several incarnations of the mechanism: a restart replaces the realm
+ * and the driver, and keeps the disk's contents and the application state.
+ */
 export class EpochMember {
   readonly beginning: Beginning;
   readonly state: ReplicatedState;
   readonly self: NodeId;
   /**
-   * When, on the clock of `performance`, operations began of which a repetition is recognised: a state that was handed on by keys comes without
-   * what clients were answered.
+   * Retries can be deduplicated only for operations first sent after this time (`performance.now()`). State that is
+   * transferred as key-value entries arrives without the deduplication table.
    */
   readonly remembersSince: number;
   readonly deps: MemberParts;
@@ -77,7 +80,7 @@ export class EpochMember {
   #lastOutput: Uint8Array | null = null;
   #sealed = false;
   #retired: HyperSyncError | null = null;
-  /** By index of their decisions, the latest ones. */
+  /** The certificates of the most recent decisions, by log index. */
   readonly #certificates = new Map<number, Uint8Array>();
   readonly #schedule: SnapshotSchedule;
   #handingOver = false;
@@ -97,11 +100,11 @@ export class EpochMember {
   }
 
   get driver(): NodeDriver {
-    if (this.#driver === null) throw new HyperSyncError(codes.nodeNotRunning, `${this.self} has not started.`);
+    if (this.#driver === null) throw new HyperSyncError(codes.nodeNotRunning, `Node "${this.self}" has not started.`);
     return this.#driver;
   }
 
-  /** Whether the epoch is over here: nothing more is decided in it. */
+  /** Whether the epoch has ended on this node, so that nothing more is decided in it. */
   get sealed(): boolean {
     return this.#sealed;
   }
@@ -110,20 +113,20 @@ export class EpochMember {
     return this.deps.plugin.descriptor;
   }
 
-  /** Approximate agreement: the point agreed on last, as people write it, for the next epoch. */
+  /** Under approximate agreement, the last agreed point as JSON text, for transfer to the next epoch. */
   get lastOutput(): readonly KeyedValues[] {
     const point = this.#lastOutput === null ? null : readCoordinates(this.#lastOutput);
     return point === null ? [] : [{ key: DEFAULT_KEY, values: [toUtf8(JSON.stringify(point))] }];
   }
 
-  /** The proof of a decision, while it is one of the latest; else empty. */
+  /** Returns the certificate of a recent decision, or empty bytes if there is none. */
   certificateOf(index: number): Uint8Array {
     return this.#certificates.get(index) ?? NO_CERTIFICATE;
   }
 
-  /** Once loaded. */
+  /** The plugin's realm, once loaded. */
   get realm(): Realm {
-    if (this.#realm === null) throw new HyperSyncError(codes.nodeNotRunning, `${this.self} has not started.`);
+    if (this.#realm === null) throw new HyperSyncError(codes.nodeNotRunning, `Node "${this.self}" has not started.`);
     return this.#realm;
   }
 
@@ -131,7 +134,10 @@ export class EpochMember {
     this.#driver?.receive(from, bytes, lane);
   }
 
-  /** Between `load` and `run` the node can receive, so that nobody's first message is lost. */
+  /**
+   * Opens the realm and the disk. Messages that arrive between `load` and `run` are queued, so peers' first messages
+   * are not lost.
+   */
   async load(): Promise<void> {
     const { plugin, keys, time, openRealm, openDisk, record } = this.deps;
     const { number } = this.beginning.epoch;
@@ -161,16 +167,20 @@ export class EpochMember {
     }
   }
 
-  /** Goes on from what is durable, in a new realm. Throws why it was retired, also where that happens meanwhile. */
+  /**
+   * Restarts the mechanism from its durable state, in a new realm.
+   *
+   * @throws The reason for retiring the member, if it was retired before or during the restart.
+   */
   async restart(): Promise<void> {
-    await this.end(new HyperSyncError(codes.nodeNotRunning, `${this.self} is being restarted.`));
+    await this.end(new HyperSyncError(codes.nodeNotRunning, `Node "${this.self}" is restarting.`));
     await this.load();
     if (this.#retired === null) return this.run();
     await this.end(this.#retired);
     throw this.#retired;
   }
 
-  /** Ends it for good. */
+  /** Stops the member permanently. */
   retire(reason: HyperSyncError): Promise<void> {
     this.#retired = reason;
     return this.end(reason);
@@ -182,7 +192,7 @@ export class EpochMember {
 
   /** The epoch's disk, once loaded. */
   get disk(): Disk {
-    if (this.#disk === null) throw new HyperSyncError(codes.nodeNotRunning, `${this.self} has not started.`);
+    if (this.#disk === null) throw new HyperSyncError(codes.nodeNotRunning, `Node "${this.self}" has not started.`);
     return this.#disk;
   }
 
@@ -208,7 +218,10 @@ export class EpochMember {
     };
   }
 
-  /** A mechanism that holds its own state finds what the epoch before left it, as if it had written that itself. */
+  /**
+   * Writes the transferred state to an empty disk, so that a mechanism that stores its own state finds it there as if
+   * it had written it.
+   */
   async #inherit(init: MechanismInit): Promise<void> {
     const { carried } = this.beginning;
     if (!holdsState(this.descriptor) || (carried.kind !== 'own' && carried.kind !== 'keyed')) return;
@@ -218,13 +231,13 @@ export class EpochMember {
       const { id } = this.deps.plugin;
       throw new HyperSyncError(
         codes.invalidEpoch,
-        `${id} cannot begin epoch ${number} with what the epoch before left.`,
+        `Mechanism "${id}" cannot start epoch ${number} with the state of the previous epoch.`,
       );
     }
     const disk = this.#disk!;
     disk.write({ token: 1, sync: true, writes: [...image].map(([key, value]) => ({ op: 'put', key, value })) });
     await disk.flush();
-    // The mechanism counts its tokens from 1: this was an incarnation of its own.
+    // Reopen the disk, because the write above used token 1 and the mechanism also counts from 1.
     await disk.close();
     this.#disk = await this.deps.openDisk(number);
   }
@@ -257,7 +270,10 @@ export class EpochMember {
     };
   }
 
-  /** Gap-free, once, in order: anything else stops this node before it harms the application. False where it changed nothing. */
+  /**
+   * Applies a decision. A gap, duplicate or reordering stops the node before it can corrupt the application state.
+   * Returns false if the decision changed nothing.
+   */
   #apply(decision: Decision, index: number): boolean {
     let applied: boolean;
     try {
@@ -265,7 +281,7 @@ export class EpochMember {
     } catch (cause) {
       throw new HyperSyncError(
         codes.pluginViolatedInterface,
-        `${this.self} cannot apply decision ${index}: ${(cause as Error).message}.`,
+        `Node "${this.self}" cannot apply decision ${index}: ${(cause as Error).message}.`,
         {
           cause,
         },
@@ -285,7 +301,10 @@ export class EpochMember {
     this.driver.compact(index, snapshot);
   }
 
-  /** Whether a snapshot has to wait: a leader that will be busy with it for a while lets another one lead before. */
+  /**
+   * Returns whether a due snapshot must wait. A leader that would stall on a large snapshot transfers its leadership
+   * first.
+   */
   #handsOver(): boolean {
     const { driver, self, descriptor, beginning } = this;
     const isMissed = driver.lastStatus?.leader === self && beginning.epoch.members.length > 1;
@@ -305,7 +324,7 @@ export class EpochMember {
     if (index <= this.state.applied) {
       throw new HyperSyncError(
         codes.pluginViolatedInterface,
-        `${this.self} was to go back from decision ${this.state.applied} to ${index}.`,
+        `The mechanism on node "${this.self}" tried to install a snapshot at index ${index}, but decision ${this.state.applied} is already applied.`,
       );
     }
     try {
@@ -313,7 +332,7 @@ export class EpochMember {
     } catch (cause) {
       throw new HyperSyncError(
         codes.pluginViolatedInterface,
-        `${this.self} was given a snapshot that is none of ours.`,
+        `Node "${this.self}" received a snapshot that its state machine cannot restore.`,
         { cause },
       );
     }

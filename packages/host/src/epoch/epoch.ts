@@ -10,31 +10,41 @@ import {
 import type { PlainConfig } from '../plugins/config.ts';
 import { readConvictions, writeConvictions, type Convicted } from './convictions.ts';
 
-/** Who takes part, and how the others reach and recognise them. */
+/** A member of the cluster, with the address and key by which the others reach and authenticate it. */
 export interface ClusterMember {
   readonly id: NodeId;
-  /** `host:port` for members whose own configuration does not say how to reach it; empty in a founding epoch. */
+  /** The `host:port` used by nodes that have no address configured for this member. Empty in the bootstrap epoch. */
   readonly address: string;
   readonly weight: number;
-  /** Ed25519, raw, 64 hex digits: what its signed messages are checked with. Empty where no mechanism of the cluster signs. */
+  /**
+   * The raw Ed25519 key that verifies its signed messages, as 64 hex digits. It may be empty unless the mechanism
+   * signs.
+   */
   readonly publicKey: string;
 }
 
-/** The reign of one mechanism in a cluster. The same on every member, byte by byte. */
+/**
+ * The epoch record. An epoch is a period in which a cluster runs one mechanism with one configuration and member list.
+ * The record is byte-identical on all members.
+ */
 export interface Epoch {
-  /** Counted from 1. */
+  /** The epoch number, starting at 1. */
   readonly number: number;
   readonly mechanism: string;
-  /** Every key, defaults included: members may run plugin versions with other defaults. */
+  /** All settings, including defaults, because members may run plugin versions with different defaults. */
   readonly config: PlainConfig;
-  /** Sorted by id. */
+  /** The members, sorted by ID. */
   readonly members: readonly ClusterMember[];
 }
 
 /**
- * What an epoch takes over. `application`: the state machine's snapshot, from total order to total order. `own`: the sealed
- * state of the same mechanism. `keyed`: values by key, between any others. `awaited`: members may have ended with different
- * states, and the epoch's first decisions say which counts.
+ * The state that an epoch takes over from its predecessor.
+ *
+ * - `nothing`: no state.
+ * - `awaited`: members may have ended with different states. They propose them, and the first decisions select one.
+ * - `application`: the state machine's snapshot, between two total-order mechanisms.
+ * - `own`: the sealed state of the same mechanism.
+ * - `keyed`: key-value entries, between any other pair.
  */
 export type Carried =
   | { readonly kind: 'nothing' }
@@ -43,18 +53,27 @@ export type Carried =
   | { readonly kind: 'own'; readonly state: Uint8Array }
   | { readonly kind: 'keyed'; readonly entries: readonly KeyedValues[] };
 
-/** All that a member must have durable to take part in an epoch from its first moment. */
+/**
+ * An epoch's record and initial state: everything that a member must store durably before it takes part. Files,
+ * messages and certificates call it the epoch's "beginning".
+ */
 export interface Beginning {
   readonly epoch: Epoch;
   readonly carried: Carried;
-  /** Of all epochs before, oldest first: their logs, where the evidence was, are dropped. Default: none. */
+  /**
+   * The convictions of all earlier epochs, oldest first. They are carried forward because the logs with the evidence
+   * are deleted. The default is none.
+   */
   readonly convictions?: readonly Convicted[] | undefined;
 }
 
-/** A beginning, and what only this member brings to it. */
+/** The genesis of an epoch, together with this member's own contribution to it. */
 export interface Entrance {
   readonly beginning: Beginning;
-  /** How the epoch before ended here, where that may differ from the others: offered to them all. Null: nothing to offer. */
+  /**
+   * This member's final state of the previous epoch, if members may differ. It is proposed as the initial state. Null
+   * if there is nothing to offer.
+   */
   readonly offer: readonly KeyedValues[] | null;
 }
 
@@ -64,11 +83,16 @@ export function encodeEpoch(epoch: Epoch): Uint8Array {
   return canonicalJsonBytes(epoch as unknown as JsonValue);
 }
 
-/** For bytes that a member of the cluster encoded; where from, for the error (HS-2050). */
+/**
+ * Decodes and validates an epoch record.
+ *
+ * @param source Where the bytes came from, for error messages.
+ * @throws HS-2050 if the record is invalid.
+ */
 export function decodeEpoch(bytes: Uint8Array, source: string): Epoch {
   const value = parseJson(bytes, { maxBytes: LIMITS.epochBytes, maxDepth: 6, source });
   if (isEpoch(value)) return value;
-  throw new HyperSyncError(codes.invalidEpoch, `${source} describes no epoch.`);
+  throw new HyperSyncError(codes.invalidEpoch, `${source} does not contain a valid epoch record.`);
 }
 
 function isEpoch(value: unknown): value is Epoch {
@@ -83,7 +107,7 @@ function isClusterMember(value: unknown): value is ClusterMember {
   return [value['id'], value['address'], value['publicKey']].every((text) => typeof text === 'string');
 }
 
-/** By id, each once. */
+/** Whether the members are sorted by ID, without duplicates. */
 const areSorted = (members: readonly ClusterMember[]): boolean =>
   members.every(({ id }, i) => i === 0 || members[i - 1]!.id < id);
 
@@ -93,6 +117,10 @@ const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) > 0;
 const isPlain = (value: unknown): boolean => ['string', 'number', 'boolean'].includes(typeof value);
 
+/**
+ * Encodes a genesis for storage, transfer and hashing: the epoch record as canonical JSON, the index of the state's
+ * kind in `KINDS`, the state if that kind has one, and the convictions if there are any.
+ */
 export function encodeBeginning({ epoch, carried, convictions = [] }: Beginning): Uint8Array {
   const writer = new BorderWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
   writer.bytes(encodeEpoch(epoch));
@@ -113,7 +141,9 @@ export function decodeBeginning(bytes: Uint8Array, source: string): Beginning {
     reader.end();
     return { epoch, carried, convictions };
   } catch (cause) {
-    throw new HyperSyncError(codes.invalidEpoch, `${source} is no beginning of an epoch.`, { cause });
+    throw new HyperSyncError(codes.invalidEpoch, `${source} does not contain a valid initial state of an epoch.`, {
+      cause,
+    });
   }
 }
 
@@ -129,6 +159,6 @@ function readCarried(reader: BorderReader, kind: Carried['kind'] | undefined): C
     case 'keyed':
       return { kind, entries: readEntries(reader) };
     case undefined:
-      throw new RangeError('an unknown kind of inheritance');
+      throw new RangeError('unknown kind of transferred state');
   }
 }

@@ -1,20 +1,20 @@
 import type { Descriptor, FaultBounds, Member } from '@hypersync/interface';
 import type { PlainConfig } from '../plugins/config.ts';
 
-/** The members of an epoch, and what their mechanism bears. */
+/** The members of an epoch, and the faults that its mechanism and configuration tolerate. */
 export interface Electorate {
   readonly members: readonly Member[];
   readonly faults: FaultBounds;
   readonly config: PlainConfig;
 }
 
-/** Where crashes are borne, and lies only as far as the configuration says: how many members may lie. */
+/** Returns how many Byzantine members a crash-tolerant mechanism is configured to tolerate. */
 export function faultyStores(config: PlainConfig): number {
   const { faultyStores: count } = config;
   return typeof count === 'number' ? count : 0;
 }
 
-/** More members say so than may lie. */
+/** Whether more members satisfy the predicate than may be Byzantine, so that at least one of them is honest. */
 export function isHonest({ members, faults, config }: Electorate, says: (member: Member) => boolean): boolean {
   const saying = members.filter(says);
   if (faults.model === 'crash') return saying.length > faultyStores(config);
@@ -22,14 +22,14 @@ export function isHonest({ members, faults, config }: Electorate, says: (member:
   return weigh(saying) * faults.safety.denominator >= faults.safety.numerator * weigh(members);
 }
 
-/** Whether an epoch ends only once every member has said where it stopped, or was given up. */
+/** Whether an epoch ends only after every member has reported its final position or has been declared lost. */
 export function endsWithAll({ guarantee }: Descriptor): boolean {
   return guarantee === 'causal' || guarantee === 'convergent';
 }
 
 /**
- * Whether all members end an epoch with the same state. Registers: writes that were never acknowledged may be known to some
- * only. Approximate agreement: outputs are close, not equal.
+ * Whether all members end an epoch with the same state. With registers, unacknowledged writes may have reached only
+ * some members. With approximate agreement, outputs are close but not equal.
  */
 export function endsAlike({ guarantee }: Descriptor): boolean {
   return guarantee !== 'register' && guarantee !== 'approximate';

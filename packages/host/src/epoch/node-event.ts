@@ -4,15 +4,15 @@ import type { PeerState } from '@hypersync/network';
 import type { EpochCertificate } from './certifier.ts';
 import type { Convicted } from './convictions.ts';
 
-/** What happens on a node. Every node tells for itself: a decision appears once on each that delivers it. */
+/** An event on one node. Each node emits its own events, so a decision appears once on every node that delivers it. */
 export type NodeEvent =
-  /** `applied`: false where it changed nothing in the state: a comparison that did not hold, a repetition. */
+  /** A decision was delivered. `applied` is false if it changed nothing, as with a failed comparison or a duplicate. */
   | { readonly type: 'decision'; readonly node: NodeId; readonly decision: Decision; readonly applied: boolean }
   | { readonly type: 'leader'; readonly node: NodeId; readonly leader: NodeId; readonly term: number }
   | { readonly type: 'evidence'; readonly node: NodeId; readonly report: Misbehaviour }
   | { readonly type: 'membership'; readonly node: NodeId; readonly membership: Membership }
   | { readonly type: 'sealed'; readonly node: NodeId; readonly end: Pick<Sealed, 'position' | 'sign'> }
-  /** `convictions`: of all epochs before. */
+  /** The node entered an epoch. `convictions` covers all earlier epochs. */
   | {
       readonly type: 'epoch';
       readonly node: NodeId;
@@ -20,16 +20,18 @@ export type NodeEvent =
       readonly mechanism: string;
       readonly convictions?: readonly Convicted[] | undefined;
     }
-  /** Enough members have signed how the epoch began. */
+  /** Enough members have signed the epoch's record and initial state. */
   | { readonly type: 'certificate'; readonly node: NodeId; readonly certificate: EpochCertificate }
   | { readonly type: 'peer'; readonly node: NodeId; readonly peer: PeerState }
-  /** A peer is in this epoch with another configuration or other members: it is not listened to. */
+  /**
+   * Configuration mismatch: a peer has the same epoch number but other settings or members. Its messages are ignored.
+   */
   | { readonly type: 'stranger'; readonly node: NodeId; readonly peer: NodeId }
-  /** A member came back without the data that it had in this epoch: it is not listened to. */
+  /** A member rejoined after losing its state for this epoch. Its messages are ignored. */
   | { readonly type: 'forgetful'; readonly node: NodeId; readonly peer: NodeId }
-  /** Members that move cannot be found (HS-2209); told once, until it is for another reason. */
+  /** Address discovery failed (HS-2209). The event is repeated only when the reason changes. */
   | { readonly type: 'lookup-failed'; readonly node: NodeId; readonly error: HyperSyncError }
-  /** A write that a crash had torn was dropped from the log; it had been promised to nobody. */
+  /** A write torn by a crash was truncated from the log. It had never been acknowledged. */
   | { readonly type: 'log-cut'; readonly node: NodeId; readonly file: string; readonly offset: number }
   | { readonly type: 'node-failed'; readonly node: NodeId; readonly error: HyperSyncError }
   | { readonly type: 'node-restarted'; readonly node: NodeId };

@@ -1,15 +1,19 @@
 import { BorderReader, BorderWriter } from '@hypersync/interface';
 
-/** What members tell each other beside their mechanisms' own messages: on a channel that no epoch has. */
+/** The transport channel for control messages between hosts. Epochs use their own numbers, which start at 1. */
 export const PEER_CHANNEL = 0;
 
 /**
- * - `at`: the epoch that the sender is in, the digest of its whole beginning; whether its mechanism runs.
- * - `want`, `part`: a member that missed an epoch's end is given the next one's beginning, piece by piece.
- * - `prepare`, `ready`: can everybody go on with that epoch? `problem` is empty for yes. `over`: the sender prepares nothing any more.
- * - `life`: the data folder with which the sender takes part in the epoch, and the digest of what describes that; its greeting on every lane.
- *   `forgot`: the receiver has shown another folder there before.
- * - `vouch`: the sender's signature on how the epoch began, for its certificate.
+ * A control message between hosts. On the wire it is one byte, the index of `t` in `TAGS`, followed by the fields.
+ *
+ * - `at` announces the sender's epoch, the digest of its genesis, and whether its mechanism is running.
+ * - `want` requests, and `part` returns, one chunk of a genesis, for a member that missed the end of an epoch.
+ * - `prepare` asks a member to run the preflight checks for an epoch. `ready` answers, with an empty `problem` on
+ *   success. `over` says that the sender has stopped preparing.
+ * - `life` is the handshake message on every lane. It carries the sender's storage ID and the digest of its epoch
+ *   record.
+ * - `forgot` says that the receiver presented a different storage ID earlier in this epoch.
+ * - `vouch` carries the sender's signature for the epoch certificate.
  */
 export type PeerMessage =
   | {
@@ -100,7 +104,7 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
   return writer.written().slice();
 }
 
-/** Null on bytes that no member would have sent. */
+/** Decodes a control message. Returns null if it is malformed. */
 export function decodePeerMessage(bytes: Uint8Array): PeerMessage | null {
   try {
     const reader = new BorderReader(bytes, true);
@@ -112,13 +116,15 @@ export function decodePeerMessage(bytes: Uint8Array): PeerMessage | null {
   }
 }
 
-/** A SHA-512 in hexadecimal; names of data folders are shorter. */
+/** The length of a SHA-512 digest in hex. Storage IDs are shorter. */
 const MARK_CHARACTERS = 128;
 
-/** What the receiver keeps, some of it on its disk. */
+/**
+ * Reads a digest or storage ID. The length is bounded because the receiver keeps these values, some of them on disk.
+ */
 function mark(reader: BorderReader): string {
   const text = reader.text();
-  if (text.length > MARK_CHARACTERS) throw new RangeError('longer than any digest');
+  if (text.length > MARK_CHARACTERS) throw new RangeError('digest or storage ID is too long');
   return text;
 }
 
@@ -155,6 +161,6 @@ function read(reader: BorderReader, t: PeerMessage['t'] | undefined): PeerMessag
         signature: reader.bytes(),
       };
     case undefined:
-      throw new RangeError('an unknown message');
+      throw new RangeError('unknown message type');
   }
 }

@@ -1,43 +1,50 @@
-/** Bytes of decisions after which a snapshot is due, and at least twice the last one's. */
+/** A snapshot is due after this many bytes of decisions, or twice the size of the last snapshot if that is more. */
 const BYTES = 2 * 1024 * 1024;
-/** However small they are: a mechanism that starts again reads its whole log, in the heap that it has. At most half as many more. */
+/**
+ * A snapshot is also due after about this many decisions (at most 1.5 times as many), however small they are. A
+ * restarting mechanism must fit its whole log into its heap.
+ */
 const DECISIONS = 64 * 1024;
-/** What a decision costs beside its value. */
+/** Bytes charged per decision in addition to its value. */
 const DECISION_BYTES = 64;
-/** From here on a mechanism is busy with a snapshot for so long that others notice. */
+/** A snapshot of this size stalls a mechanism long enough for its peers to notice. */
 const LARGE_BYTES = 8 * 1024 * 1024;
 
 /**
- * When a member gives its mechanism a snapshot, which may then forget its log. It follows from the decisions alone. Byzantine mechanisms
- * need all members to do it at the same one; others do it at different ones, so that there is a quorum that is not busy.
+ * Decides when a member gives its mechanism a snapshot, which lets the mechanism compact its log. The schedule depends
+ * only on the decisions. Byzantine mechanisms need all members to snapshot at the same index. For the others, members
+ * are staggered so that a quorum stays responsive.
  */
 export class SnapshotSchedule {
-  /** From 0 to 1: how much later than the first member. */
+  /** This member's offset from the first member, as a fraction from 0 to 1. */
   readonly #delay: number;
   #bytes = 0;
   #decisions = 0;
-  /** Bytes of the last snapshot. */
+  /** Size of the last snapshot, in bytes. */
   #last: number;
-  /** Decisions since one is due; null while none is. */
+  /** Number of decisions since a snapshot became due; null while none is due. */
   #overdue: number | null = null;
 
-  /** `stateBytes`: of the state that the epoch began with, as a snapshot. */
+  /**
+   * `place` is the member's position in the stagger. `stateBytes` is the size of the snapshot with which the epoch
+   * started.
+   */
   constructor(options: { readonly place: number; readonly members: number; readonly stateBytes: number }) {
     this.#delay = options.place / options.members;
     this.#last = options.stateBytes;
   }
 
-  /** Whether the last snapshot was a large one: the next will be, too. */
+  /** Whether the last snapshot was large, and so the next one probably is too. */
   get isLarge(): boolean {
     return this.#last >= LARGE_BYTES;
   }
 
-  /** It was due long ago. */
+  /** Whether the snapshot is too far overdue to be postponed again. */
   get isLate(): boolean {
     return (this.#overdue ?? 0) > DECISIONS / 8 || this.#bytes > 1.25 * this.#bytesDue;
   }
 
-  /** After each decision, with its index: whether a snapshot is due. */
+  /** Counts a decision and returns whether a snapshot is due. */
   decided(index: number, value: Uint8Array): boolean {
     this.#bytes += value.length + DECISION_BYTES;
     this.#decisions++;
@@ -47,7 +54,7 @@ export class SnapshotSchedule {
     return this.#overdue !== null;
   }
 
-  /** Given to the mechanism, or taken over from it. */
+  /** Resets the schedule after a snapshot was taken or installed. */
   took(snapshot: Uint8Array): void {
     this.#bytes = this.#decisions = 0;
     this.#last = snapshot.length;

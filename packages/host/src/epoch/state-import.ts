@@ -10,12 +10,18 @@ import {
 } from '@hypersync/interface';
 import type { Realm } from '../sandbox/plugin-worker.ts';
 
-/** Whether the mechanism itself keeps what was written; else the application does, or there is only a point. */
+/**
+ * Whether the mechanism stores the data itself. Under total order the application does, and approximate agreement has
+ * only a point.
+ */
 export function holdsState({ guarantee }: Descriptor): boolean {
   return guarantee !== 'total-order' && guarantee !== 'approximate';
 }
 
-/** The durable image with which a member begins an epoch; null where the mechanism cannot take that over. */
+/**
+ * Has the plugin convert transferred state into the disk contents with which a member starts an epoch. Returns null if
+ * the plugin cannot import that state.
+ */
 export async function imageFrom(
   realm: Realm,
   inheritance: Inheritance,
@@ -27,7 +33,11 @@ export async function imageFrom(
 }
 
 export function tooMuchFor(mechanism: string): HyperSyncError {
-  return new HyperSyncError(codes.migrationNotPossible, `${mechanism} cannot take over what the cluster holds.`, {
-    hint: 'There is more of it than its configuration allows, or a key that it does not have.',
-  });
+  return new HyperSyncError(
+    codes.migrationNotPossible,
+    `Mechanism "${mechanism}" cannot import the cluster's current state.`,
+    {
+      hint: 'The state is larger than the configuration of that mechanism allows, or contains a key that it does not support.',
+    },
+  );
 }

@@ -12,43 +12,46 @@ import type { Rehearsal } from './preload.ts';
 
 type Life = Extract<PeerMessage, { t: 'life' }>;
 
-/** One message of a transfer. */
+/** Size of one chunk of a genesis transfer. */
 const PART_BYTES = 256 * 1024;
 const TELL_EVERY_MS = 100;
 const LOOK_MS = 1_000;
-/** Nothing came for so long: it is asked for once more, and then of somebody else. */
+/** After this long without a chunk, the request is repeated. After `GIVE_UP_MS`, another peer is asked. */
 const REMIND_MS = 3_000;
 const GIVE_UP_MS = 10_000;
-/** Before what this node could not use is tried again; doubled each time. */
+/** Delay before fetching again a genesis that this node could not use. It doubles with each attempt. */
 const FIRST_RETRY_MS = 5_000;
 const LAST_RETRY_MS = 600_000;
 
-/** So long a member that is behind may still end its epoch with the others, before it is given the next one's beginning. */
+/** How long a lagging member gets to finish its epoch normally before it fetches the next epoch's genesis. */
 export const GRACE_MS = 1_000;
 
 export interface CatchUpOptions {
   readonly now: () => number;
-  /** Calls back once. */
+  /** Calls `callback` once after a delay. */
   readonly later: (callback: () => void, ms: number) => void;
   readonly send: (to: NodeId, message: PeerMessage) => void;
-  /** Called with the encoded beginning of a later epoch that enough peers vouch for. False: that is none, or none for this node. */
+  /**
+   * Called with the encoded genesis of a later epoch that enough peers have announced. Resolves to false if it is
+   * malformed or this node cannot run it.
+   */
   readonly adopt: (from: NodeId, beginning: Uint8Array) => Promise<boolean>;
   readonly lives: Lives;
-  /** Whether this node's mechanism does. */
+  /** Whether this node's mechanism is running. */
   readonly runs: () => boolean;
-  /** Enough members say that this one took part in the epoch with another data folder. */
+  /** Called when enough members report that this node used a different data directory earlier in the epoch. */
   readonly forgot: (epoch: number) => void;
 }
 
-/** The epoch that this member is in. */
+/** The epoch that this node is in. */
 export interface OwnEpoch extends Electorate {
   readonly self: NodeId;
   readonly epoch: number;
-  /** Digest of what describes the epoch: the same on every member. */
+  /** Digest of the epoch record, which is the same on every member. */
   readonly record: string;
-  /** Digest of the beginning, state included. */
+  /** Digest of the genesis, including the initial state. */
   readonly digest: string;
-  /** The beginning, encoded: what others may want. */
+  /** The encoded genesis, which is served to lagging peers. */
   readonly bytes: Uint8Array;
 }
 
@@ -63,41 +66,45 @@ export function ownEpoch({
   return { self, epoch, record, digest, bytes, members, config, faults: descriptor.faults };
 }
 
-/** A later epoch's beginning on its way here, all of it from one peer. */
+/** A download of a later epoch's genesis, all from one peer. */
 interface Fetch {
   readonly digest: string;
   readonly source: NodeId;
   readonly parts: Uint8Array[];
   length: number;
-  /** Since the last part, milliseconds: as often as it was looked at, whatever stood still meanwhile. */
+  /**
+   * Time since the last chunk, in ms. It counts polls instead of reading a clock, so a pause of this process is not
+   * held against the peer.
+   */
   silentMs: number;
 }
 
 /**
- * For members that were away while an epoch ended: they are told where the others are, and follow once so many say the same
- * that one of them must be honest.
+ * Brings a member that missed the end of an epoch up to date. Members announce their epoch to each other. When enough
+ * of them announce the same later genesis that one must be honest, this node downloads and enters it. The class also
+ * checks peers' handshakes for a configuration mismatch or lost state.
  */
 export class CatchUp {
   readonly #options: CatchUpOptions;
   readonly #claims = new Map<NodeId, Extract<PeerMessage, { t: 'at' }>>();
-  /** The first and the last data folder that a peer showed in an epoch that is still to come here. */
+  /** The first and the latest handshake of each peer for an epoch that this node has not entered yet. */
   readonly #livesAhead = new Map<NodeId, readonly [Life, Life]>();
   readonly #strangers = new Set<NodeId>();
-  /** Members that came back without what they had promised in this epoch, and those that say so of us. */
+  /** Members that rejoined this epoch with lost state, and members that report the same of this node. */
   readonly #forgetful = new Set<NodeId>();
   readonly #reminders = new Set<NodeId>();
-  /** Who sent something else than what they vouch for: in this epoch they are not asked again. */
+  /** Peers that sent data other than what they announced. They are not asked again in this epoch. */
   readonly #useless = new Set<NodeId>();
-  /** Who did not answer: the others are asked first. */
+  /** Peers that did not answer a download request. Others are asked first. */
   readonly #silent = new Set<NodeId>();
-  /** Peers in later epochs: our own may end by itself. */
+  /** Peers in a later epoch for which a grace period is running. */
   readonly #ahead = new Set<NodeId>();
-  /** When each peer was told last, so that a busy laggard does not cause a flood. */
+  /** When we last announced our epoch to each peer. It limits the rate of announcements to a busy lagging peer. */
   readonly #told = new Map<NodeId, number>();
   #own: OwnEpoch | null = null;
   #greeting: Greeting | null = null;
   #fetch: Fetch | null = null;
-  /** The beginning that was handed over: it is entered as soon as that is possible. */
+  /** Digest of the genesis that was passed to `adopt`, and that the node will enter as soon as it can. */
   #adopted: string | null = null;
   #retryMs = FIRST_RETRY_MS;
 
@@ -105,7 +112,7 @@ export class CatchUp {
     this.#options = options;
   }
 
-  /** This member is in that epoch now. */
+  /** Call when this node has entered an epoch. */
   enter(own: OwnEpoch): void {
     this.#own = own;
     this.#fetch = null;
@@ -114,16 +121,16 @@ export class CatchUp {
     for (const gone of [this.#strangers, this.#forgetful, this.#reminders, this.#useless, this.#silent]) gone.clear();
     const life = { t: 'life', epoch: own.epoch, record: own.record, life: this.#options.lives.own } as const;
     this.#greeting = { channel: PEER_CHANNEL, bytes: encodePeerMessage(life) };
-    // Who was there before us has greeted once, and will not again.
+    // Peers that entered this epoch before us have already sent their handshake and will not repeat it.
     for (const [peer, lives] of this.#livesAhead) for (const said of lives) this.#recognise(own, peer, said);
   }
 
-  /** By which a peer knows, before this member's mechanism says anything, whether that counts. */
+  /** The handshake message. It precedes all mechanism messages, so that a peer knows whether to accept them. */
   get greeting(): Greeting | null {
     return this.#greeting;
   }
 
-  /** Tells a peer where we are. */
+  /** Announces our epoch to a peer. */
   tell(to: NodeId): void {
     if (this.#own === null) return;
     this.#told.set(to, this.#options.now());
@@ -131,18 +138,21 @@ export class CatchUp {
     this.#options.send(to, { t: 'at', epoch, digest, runs: this.#options.runs() });
   }
 
-  /** A peer spoke of an epoch that is not ours. */
+  /** Announces our epoch to a peer that is in another one, with a rate limit. */
   meet(peer: NodeId): void {
     if (this.#options.now() - (this.#told.get(peer) ?? -Infinity) >= TELL_EVERY_MS) this.tell(peer);
   }
 
-  /** Members of our epoch that have not said that they are in it, or further. */
+  /** The members of our epoch that have not announced it or a later one. */
   get behind(): readonly NodeId[] {
     const { self, epoch, members } = this.#own ?? { self: '', epoch: 0, members: [] };
     return members.map(({ id }) => id).filter((id) => id !== self && (this.#claims.get(id)?.epoch ?? 0) < epoch);
   }
 
-  /** Whether each other member began this epoch as this one did, state included; null for who has not said so yet. */
+  /**
+   * For each other member, whether it started this epoch from the same genesis; null if it has not announced this
+   * epoch.
+   */
   get agreement(): Readonly<Record<NodeId, boolean | null>> {
     const { self, epoch, digest, members } = this.#own ?? { self: '', epoch: 0, digest: '', members: [] };
     const others = members.map(({ id }) => id).filter((id) => id !== self);
@@ -154,20 +164,23 @@ export class CatchUp {
   }
 
   /**
-   * Why nothing that the peer says counts. `stranger`: it is in this same epoch by number, and not by what it consists of: of another cluster, or
-   * configured differently. `forgetful`: it takes part with another data folder than before.
+   * Returns why a peer's messages are ignored, or null if they are accepted.
+   *
+   * - `stranger`: it has the same epoch number but a different record, so it belongs to another cluster or is
+   *   configured differently.
+   * - `forgetful`: it rejoined the epoch with a different data directory.
    */
   doubtOf(peer: NodeId): 'stranger' | 'forgetful' | null {
     if (this.#strangers.has(peer)) return 'stranger';
     return this.#forgetful.has(peer) ? 'forgetful' : null;
   }
 
-  /** Why a member that can be reached takes no part; null when it does, as far as is known. */
+  /** Returns why a reachable member is not participating, or null if no reason is known. */
   absenceOf(peer: NodeId): string | null {
     const doubt = this.doubtOf(peer);
-    if (doubt === 'stranger') return 'it is of another cluster, or configured differently';
-    if (doubt === 'forgetful') return 'it came back with another data folder';
-    return this.#claims.get(peer)?.runs === false ? 'its mechanism does not run' : null;
+    if (doubt === 'stranger') return 'it belongs to another cluster or is configured differently';
+    if (doubt === 'forgetful') return 'it rejoined with a different data directory';
+    return this.#claims.get(peer)?.runs === false ? 'its mechanism is not running' : null;
   }
 
   receive(from: NodeId, message: Extract<PeerMessage, { t: 'at' | 'want' | 'part' | 'life' | 'forgot' }>): void {
@@ -177,7 +190,7 @@ export class CatchUp {
       case 'at':
         this.#claims.set(from, message);
         if (message.epoch < own.epoch) this.meet(from);
-        // Its greeting may have come while the lane for the answer was not there.
+        // Repeat the notice: the lane for it may not have been connected when the peer's handshake arrived.
         if (this.#forgetful.has(from)) this.#options.send(from, { t: 'forgot', epoch: own.epoch });
         if (message.epoch > own.epoch) this.#hear(own, from);
         return;
@@ -209,7 +222,10 @@ export class CatchUp {
     this.#options.send(from, { t: 'forgot', epoch });
   }
 
-  /** A newcomer follows at once; a member first looks whether its own epoch ends by itself. */
+  /**
+   * Handles the announcement of a later epoch. A joining node follows at once; a member first waits out the grace
+   * period.
+   */
   #hear(own: OwnEpoch, from: NodeId): void {
     if (own.epoch === 0) return this.#follow(own, from);
     if (this.#ahead.has(from)) return;
@@ -220,7 +236,7 @@ export class CatchUp {
     }, GRACE_MS);
   }
 
-  /** What was handed over could not be entered after all, and nobody tries again. */
+  /** Call when the adopted genesis could not be entered and will not be retried, so that it can be fetched again. */
   missed(): void {
     this.#adopted = null;
   }
@@ -243,7 +259,7 @@ export class CatchUp {
     this.#options.later(() => this.#look(fetch), LOOK_MS);
   }
 
-  /** Somebody who vouches for it, and was not asked in vain if there is one. */
+  /** Chooses a peer that has announced the digest, preferring one that has not timed out. */
   #sourceOf(digest: string): NodeId | null {
     const vouching = [...this.#claims].filter(([id, claim]) => claim.digest === digest && !this.#useless.has(id));
     const sources = vouching.map(([id]) => id);
@@ -277,7 +293,7 @@ export class CatchUp {
   #take(from: NodeId, { digest, offset, total, bytes }: Extract<PeerMessage, { t: 'part' }>): void {
     const fetch = this.#fetch;
     if (fetch === null || fetch.source !== from || fetch.digest !== digest || fetch.length !== offset) return;
-    // As `serve` cuts it: whoever sends it byte by byte has us wait for ever.
+    // Require full-sized chunks. Otherwise a peer could stall the download indefinitely by sending single bytes.
     const isWhole = bytes.length > 0 && bytes.length === Math.min(PART_BYTES, total - offset);
     if (!isWhole || total > LIMITS.beginningBytes) return this.#blame(fetch);
     fetch.parts.push(bytes);
@@ -289,7 +305,7 @@ export class CatchUp {
     this.#fetch = null;
     this.#adopted = digest;
     void this.#options.adopt(from, whole).then((usable) => {
-      // Everybody would send the same: what is wrong is here, and may pass.
+      // Every peer would send the same bytes, so the problem is local and may be temporary.
       if (!usable) this.#tryAgain(digest);
     });
   }
@@ -311,8 +327,8 @@ export class CatchUp {
 }
 
 /**
- * The beginning of an epoch as a peer tells it, once this node could work with it: what is durable is gone into after every restart. Null
- * for anything else, which is told to `emit`.
+ * Decodes a downloaded genesis and checks that this node can run it. The check precedes storing it, because a stored
+ * epoch is resumed at every restart. On failure, emits an event and returns null.
  */
 export async function offeredBeginning(
   from: NodeId,
@@ -323,14 +339,14 @@ export async function offeredBeginning(
 ): Promise<Beginning | null> {
   let beginning: Beginning;
   try {
-    beginning = decodeBeginning(bytes, `What ${from} sent`);
+    beginning = decodeBeginning(bytes, `The data from node "${from}"`);
   } catch {
     const report = { culprit: from, kind: 'no-beginning', provable: false, proof: new Uint8Array() };
     emit({ type: 'evidence', node: self, report });
     return null;
   }
   const { epoch } = beginning;
-  // Nothing runs here of an epoch without this node.
+  // This node will not run an epoch of which it is not a member, so there is nothing to check.
   if (!epoch.members.some(({ id }) => id === self)) return beginning;
   try {
     admit(epoch, null);

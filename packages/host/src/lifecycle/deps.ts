@@ -15,41 +15,48 @@ import type { Realm } from '../sandbox/plugin-worker.ts';
 import type { StateMachine } from '../state/state-machine.ts';
 import type { Traces } from '../telemetry/traces.ts';
 
-/** Everything that a node takes from its surroundings. */
+/** The dependencies and settings of a node. */
 export interface NodeParts {
   readonly self: NodeId;
-  /** The cluster's first epoch, for a node that has never run. */
+  /** The cluster's first epoch, used if the node has never run. */
   readonly founding: Beginning;
-  /** Such a node founds nothing, but waits until the members of `founding` let it into their present epoch. */
+  /** Instead of bootstrapping, a new node waits until the members of `bootstrap` add it to their current epoch. */
   readonly joins: boolean;
   readonly plugin: (mechanism: string) => AdmittedPlugin;
-  /** Throws where this installation may not take part in such an epoch. `from`: so many members would plan it; null once it has begun. */
+  /**
+   * Throws if this installation may not take part in the epoch.
+   *
+   * @param from The current number of members if the epoch is being planned; null if it has already started.
+   */
   readonly admit: (epoch: Epoch, from: number | null) => void;
   readonly openRealm: (plugin: AdmittedPlugin) => Promise<Realm>;
   readonly record?: RealmRecorder;
   readonly storage: NodeStorage;
-  /** Lets others have that storage; called after every stop. */
+  /** Releases the lock on the storage. Called after every stop. */
   readonly release?: () => void;
-  /** How this node reaches another one; null where only the epoch's own record says. */
+  /** Returns the locally configured address of a node, or null to use the one in the epoch record. */
   readonly addressOf: (id: NodeId) => string | null;
   readonly network: (handlers: TransportHandlers) => Promise<Transport>;
   readonly keys: (members: readonly ClusterMember[]) => KeyRing;
   readonly machine: StateMachine;
   readonly time: Time;
   readonly random: Random;
-  /** Is told of every event first, at once and in order; must be quick, and not throw. */
+  /**
+   * Called synchronously with every event, in order and before other subscribers. It must return quickly and must not
+   * throw.
+   */
   readonly witness?: (event: NodeEvent) => void;
-  /** Whether a mechanism that failed is started again, from what is durable. */
+  /** Whether a failed mechanism is restarted from its durable state. */
   readonly heals: boolean;
   readonly patience?: Patience;
-  /** Tells how long requests took. */
+  /** Exports request spans. */
   readonly traces?: Traces;
 }
 
-/** What a node is told by its epochs. */
+/** The callbacks through which the epoch manager reports to its node. */
 export interface EpochsEvents {
   readonly emit: (event: NodeEvent) => void;
   readonly news: News;
-  /** What other members ask beside the epochs themselves. */
+  /** Receives peers' migration messages. */
   readonly peerMessage: (from: NodeId, message: MigrationMessage) => void;
 }

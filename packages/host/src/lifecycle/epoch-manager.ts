@@ -26,7 +26,10 @@ import { Rehearsal } from './preload.ts';
 import { bringState, entranceTo, stateAt } from './state-transfer.ts';
 import { Supervisor } from './supervisor.ts';
 
-/** Leads a node from epoch to epoch: one mechanism at a time, the last one kept while a peer may need it. */
+/**
+ * Takes a node from epoch to epoch. One epoch is current at a time; the previous one keeps running while a slower peer
+ * may need it.
+ */
 export class Epochs {
   readonly #parts: NodeParts;
   readonly #events: EpochsEvents;
@@ -35,18 +38,21 @@ export class Epochs {
   readonly #last: LastEpoch;
   readonly #router: PeerRouter;
   readonly #supervisor: Supervisor;
-  /** Has the members sign how each epoch began. */
+  /** Collects the members' signatures on each epoch's genesis. */
   readonly notary: Notary;
   #transport: Transport | null = null;
   #member: EpochMember | null = null;
   #catchUp: CatchUp | null = null;
   #offer: Entrance['offer'] = null;
   #invited: readonly ClusterMember[] = [];
-  /** The latest epoch that was entered, or tried to: the application's state is its own from then on. */
+  /**
+   * The latest epoch that this node has stored as entered. The application state belongs to it even if loading it
+   * failed.
+   */
   #begun = 0;
   #entering = false;
   #excluded: HyperSyncError | null = null;
-  /** The exclusion that was only concluded from others' silence and refusals. */
+  /** The value of `#excluded` if removal was only inferred from peers' refusals. Such an exclusion can be lifted. */
   #disowned: HyperSyncError | null = null;
   #ended: HyperSyncError | null = null;
 
@@ -81,7 +87,7 @@ export class Epochs {
     });
   }
 
-  /** Goes on in the epoch that this node was in last, founds the cluster's first, or waits to be let in. */
+  /** Resumes the latest stored epoch, bootstraps the first epoch, or waits to join. Then opens the transport. */
   async start(): Promise<void> {
     const { storage, founding, joins, network } = this.#parts;
     const known = await storage.latest();
@@ -103,7 +109,10 @@ export class Epochs {
     else this.#become(member);
   }
 
-  /** After `start`, once every member of an embedded cluster can receive. */
+  /**
+   * Starts the mechanism. It is separate from `start` so that all nodes of an embedded cluster can receive before any
+   * of them sends.
+   */
   async run(): Promise<void> {
     if (this.#member === null) return;
     const member = this.#member;
@@ -111,31 +120,36 @@ export class Epochs {
     if (this.#parts.storage.lives.forgotten === number) return this.#forgot(number);
     const over = (): boolean => member !== this.#member || this.ended !== null;
     const options = { session: this.#chance() + 1, news: this.#events.news, over };
-    // Also where it fails: it is healed, and nobody else may have a state to offer.
+    // Offer our state even if the start fails: the mechanism will be restarted, and no other member may have a state to
+    // offer.
     await member.run().finally(() => void bringState(member, this.#offer, options));
   }
 
-  /** So that members who are to come can be asked; an empty list takes it back. */
+  /** Connects to prospective members so that they can be asked about a migration. An empty list disconnects them. */
   invite(members: readonly ClusterMember[]): void {
     this.#invited = members;
     this.#connect();
   }
 
-  /** Why the present mechanism does not run; null while it does, and on the way into the next epoch. */
+  /** Why the current mechanism is not running; null while it runs or the node is switching epochs. */
   get fault(): HyperSyncError | null {
     return this.#entering ? null : this.member.driver.ended;
   }
 
-  /** Why this node takes part in nothing any more; null while it does. */
+  /** Why this node no longer participates, because it was stopped or excluded; otherwise null. */
   get ended(): HyperSyncError | null {
     return this.#ended ?? this.#excluded;
   }
 
-  /** This node's part in the present epoch, after its end the last one. Throws HS-2020 while there is none. */
+  /**
+   * This node's member in the latest epoch that it has entered.
+   *
+   * @throws HS-2020 if it has entered none.
+   */
   get member(): EpochMember {
     if (this.#member !== null) return this.#member;
-    const what = this.#transport === null ? 'has not started' : 'waits to be let into the cluster';
-    throw new HyperSyncError(codes.nodeNotRunning, `${this.#parts.self} ${what}.`);
+    const what = this.#transport === null ? 'has not started' : 'is waiting to be added to the cluster';
+    throw new HyperSyncError(codes.nodeNotRunning, `Node "${this.#parts.self}" ${what}.`);
   }
 
   get isMember(): boolean {
@@ -146,12 +160,12 @@ export class Epochs {
     return this.#transport?.peers() ?? [];
   }
 
-  /** As the mechanism last said. */
+  /** The leader that the mechanism last reported. */
   get leader(): NodeId | null {
     return this.#reports.leader;
   }
 
-  /** What the other members say of where they are. */
+  /** What the other members have announced about their epochs. */
   get others(): Pick<CatchUp, 'behind' | 'agreement' | 'absenceOf'> {
     return this.#catchUp ?? { behind: [], agreement: {}, absenceOf: () => null };
   }
@@ -162,7 +176,7 @@ export class Epochs {
     this.#events.emit({ type: 'node-restarted', node: this.#parts.self });
   }
 
-  /** Makes ready to go on so, or throws what speaks against it. */
+  /** Checks that this node could enter the epoch and preloads its mechanism. Throws the reason if it could not. */
   rehearse(epoch: Epoch): Promise<void> {
     return rehearse(epoch, this.#member, this.#parts, this.#rehearsal);
   }
@@ -195,7 +209,7 @@ export class Epochs {
       send: (to, bytes, lane) => sendToMembers(this.#transport, epoch, to, bytes, lane),
       events: this.#eventsOf(() => member),
     });
-    // What it has opened by then would be in the way of the next attempt.
+    // On failure, close what was opened so far, which would block the next attempt.
     await orElse(member.load(), (error) => member.end(error));
     return member;
   }
@@ -219,7 +233,10 @@ export class Epochs {
     };
   }
 
-  /** When all members are here. Not at once: who is no member any more learns it in the last epoch. */
+  /**
+   * Drops the previous epoch once all members have entered this one. It waits out a grace period first, because removed
+   * members learn of their removal in the previous epoch.
+   */
   #letPreviousGoSoon(): void {
     const present = this.#member;
     const isDue = (): boolean => present === this.#member && this.#ended === null;
@@ -229,7 +246,7 @@ export class Epochs {
   #onPeer(peer: PeerState): void {
     this.#events.emit({ type: 'peer', node: this.#parts.self, peer });
     if (peer.connected) {
-      // Somebody knows it after all.
+      // A peer accepts this node, so it has not been removed after all.
       if (this.#excluded !== null && this.#excluded === this.#disowned) this.#excluded = null;
       this.#catchUp?.tell(peer.id);
       this.notary.tell(peer.id);
@@ -243,7 +260,10 @@ export class Epochs {
     this.#exclude(this.#disowned);
   }
 
-  /** Of no epoch yet: whom the configuration names is believed, as far as its mechanism would. */
+  /**
+   * Waits to join a first epoch. Until then, trusts the configured members within the configured mechanism's fault
+   * bounds.
+   */
   #wait({ epoch: { members, mechanism, config } }: Beginning): void {
     const { self, plugin } = this.#parts;
     this.invite(members);
@@ -296,7 +316,7 @@ export class Epochs {
     for (const { id } of this.peers) this.#catchUp?.tell(id);
   }
 
-  /** To the members of this epoch, and of the last while it is kept. */
+  /** Connects to the members of the current epoch, of the previous one while it runs, and to prospective members. */
   #connect(): void {
     const known = [this.#last.member, this.#member].flatMap((one) => one?.beginning.epoch.members ?? []);
     this.#transport?.connect(contactsOf([...known, ...this.#invited], this.#parts));
@@ -307,7 +327,10 @@ export class Epochs {
     this.#enter(async () => (member === this.#member ? entranceTo(member, end, this.#parts, this.#rehearsal) : null));
   }
 
-  /** Durable first, then the new mechanism, then the switch: a crash at any point goes on from the one or the other. */
+  /**
+   * Queues a transition to the epoch that `find` returns. It stores the genesis, loads the new mechanism and then
+   * switches, so after a crash at any point the node resumes in either the old or the new epoch.
+   */
   #enter(find: () => Promise<Entrance | null>): void {
     const change = async (): Promise<void> => {
       const entrance = await find();
@@ -321,10 +344,11 @@ export class Epochs {
       this.#begun = number;
       this.#offer = entrance.offer;
       const last = this.#member;
-      // One that missed the end of its epoch is still given decisions, which the new beginning holds already.
+      // A member that missed the end of its epoch could still deliver decisions that the new genesis already includes,
+      // so it is stopped.
       this.#entering = true;
       if (last?.sealed === false)
-        await last.retire(new HyperSyncError(codes.clusterStopped, `The cluster is in epoch ${number}.`));
+        await last.retire(new HyperSyncError(codes.clusterStopped, `The cluster has moved on to epoch ${number}.`));
       const entered = await this.#load(beginning);
       this.#letPreviousGo();
       this.#last.member = last?.sealed === true ? last : null;
@@ -333,7 +357,8 @@ export class Epochs {
     };
     const failed = (thrown: unknown): void => {
       this.#fail(errorFrom(thrown));
-      // The epoch before is over: without this one there is none. A full disk has room again, some time.
+      // The previous epoch has ended, so retrying is the only way forward. The cause, such as a full disk, may be
+      // temporary.
       if (this.#parts.heals) this.#supervisor.scheduleTransition(() => this.#enter(find));
       else this.#catchUp?.missed();
     };
@@ -351,7 +376,7 @@ export class Epochs {
     this.#exclude(error);
   }
 
-  /** Serves nobody any more, but stays for peers who still need the last epoch. */
+  /** Stops serving clients, but stays connected for peers that still need the last epoch. */
   #exclude(error: HyperSyncError): void {
     if (this.#excluded !== null || this.#member === null) return;
     this.#excluded = error;

@@ -1,14 +1,14 @@
 import type { Misbehaviour, NodeId, Sealed, Status } from '@hypersync/interface';
 import type { NodeEvent } from '../epoch/node-event.ts';
 
-/** Of one kind, against one member, in one epoch. */
+/** Limit on reports of one kind against one member in one epoch. */
 const MOST_ACCUSATIONS = 16;
 
 type Accusation = Extract<NodeEvent, { type: 'evidence' | 'stranger' | 'forgetful' }>;
 
 /**
- * What an epoch leaves in logs and events, which are kept: nothing of the plugin's reply that it came in, and of each member's misbehaviour so much that
- * nobody fills the others' disks with it.
+ * Turns an epoch's outputs into events. Events are retained, so their bytes are copied out of the plugin's reply
+ * buffer. Misbehavior reports are capped so that a faulty member cannot fill the others' disks.
  */
 export class EpochReports {
   readonly #self: NodeId;
@@ -21,13 +21,13 @@ export class EpochReports {
     this.#emit = emit;
   }
 
-  /** The next epoch has begun. */
+  /** Resets the counters and the leader for a new epoch. */
   begin(): void {
     this.#accusations.clear();
     this.#reign = null;
   }
 
-  /** The last one that was reported in this epoch. */
+  /** The last leader reported in this epoch. */
   get leader(): NodeId | null {
     return this.#reign?.leader ?? null;
   }
@@ -40,7 +40,7 @@ export class EpochReports {
 
   evidence(report: Misbehaviour): void {
     const own = { ...report, proof: report.proof.slice() };
-    // However much it was suspected before, proof counts by itself.
+    // Proofs have their own limit, so that earlier suspicions cannot suppress them.
     const what = report.provable ? 'proof' : 'suspicion';
     this.#accuse(`${what} ${report.culprit}`, { type: 'evidence', node: this.#self, report: own });
   }

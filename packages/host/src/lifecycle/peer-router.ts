@@ -67,20 +67,20 @@ export class PeerRouter {
   }
 }
 
-/** Of one sender: what a mechanism says in its first moments, and no more. */
+/** Limits per sender, sized for the first few messages of a mechanism. */
 const MOST_MESSAGES = 64;
 const MOST_BYTES = 256 * 1024;
 
 type Message = readonly [from: NodeId, epoch: number, bytes: Uint8Array, lane: Lane];
 
 /**
- * What quicker members say in the next epoch while this one is still on its way there. Mechanisms repeat what is lost, but only after a while,
- * and clients would wait it out.
+ * Buffers messages that faster members send in the next epoch before this node has entered it. Mechanisms retransmit
+ * lost messages, but only after a timeout that clients would have to wait out.
  */
 export class EarlyMessages {
   readonly #bySender = new Map<NodeId, Message[]>();
 
-  /** Copies it, or drops it as a network would. */
+  /** Buffers a copy of the message, or drops it if the sender is over its limit. */
   keep(from: NodeId, epoch: number, bytes: Uint8Array, lane: Lane): void {
     const kept = this.#bySender.get(from) ?? [];
     const size = kept.reduce((sum, message) => sum + message[2].length, bytes.length);
@@ -88,7 +88,7 @@ export class EarlyMessages {
       this.#bySender.set(from, [...kept, [from, epoch, bytes.slice(), lane]]);
   }
 
-  /** Each sender's in their order. */
+  /** Removes and returns all messages, preserving each sender's order. */
   take(): readonly Message[] {
     const all = [...this.#bySender.values()].flat();
     this.#bySender.clear();

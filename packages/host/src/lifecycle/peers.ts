@@ -7,7 +7,10 @@ import type { EpochMember } from '../epoch/epoch-member.ts';
 import { isHonest } from '../epoch/fault-model.ts';
 import type { NodeParts } from './deps.ts';
 
-/** The others among these members, each once, and where they are: as this node's own configuration says, else as the epoch's record does. */
+/**
+ * Returns the address of each other member, without duplicates. A locally configured address overrides the one in the
+ * epoch record.
+ */
 export function contactsOf(
   members: readonly ClusterMember[],
   { self, addressOf }: Pick<NodeParts, 'self' | 'addressOf'>,
@@ -17,7 +20,7 @@ export function contactsOf(
   return [...peers.values()];
 }
 
-/** To one member of an epoch, or to all others. */
+/** Sends a mechanism message to one member of an epoch, or to all others if `to` is `all`. */
 export function sendToMembers(
   transport: Transport | null,
   { number, members }: Epoch,
@@ -30,7 +33,7 @@ export function sendToMembers(
   for (const { id } of members) if (id !== transport.self) transport.send(id, number, bytes, lane);
 }
 
-/** What the network is like for a node now: how many of the others it hears, and how far away they are. */
+/** Summarizes current network conditions: the share of connected members and the median round-trip time. */
 export function stabilityOf(peers: readonly PeerState[]): Stability {
   const here = peers.filter(({ connected }) => connected);
   const ways = here.flatMap(({ roundTrip }) => (roundTrip === null ? [] : [roundTrip])).sort((a, b) => a - b);
@@ -41,25 +44,32 @@ export function stabilityOf(peers: readonly PeerState[]): Stability {
   };
 }
 
-/** Why a node takes part in nothing any more, though nobody stopped it. */
-
-/** `epoch`: null where the others only say that they do not know this node. */
+/**
+ * Returns the error for a node that was removed from the cluster.
+ *
+ * @param epoch The first epoch without it; null if the removal was inferred from peers' refusals.
+ */
 export function noMemberSince(self: NodeId, epoch: number | null): HyperSyncError {
-  const since = epoch === null ? 'any more: the others do not know it' : `since epoch ${epoch}`;
-  return new HyperSyncError(codes.nodeNotInCluster, `${self} is no member of the cluster ${since}.`);
+  const since = epoch === null ? 'the other members do not recognize it' : `it was removed in epoch ${epoch}`;
+  return new HyperSyncError(codes.nodeNotInCluster, `Node "${self}" is no longer a member of the cluster: ${since}.`);
 }
 
+/** Returns the error for a node that rejoined an epoch after losing its state. */
 export function forgotten(self: NodeId, epoch: number): HyperSyncError {
-  const message = `${self} took part in epoch ${epoch} with another data folder: what it promised there is gone.`;
+  const message = `Node "${self}" took part in epoch ${epoch} with a different data directory, so its votes and log for that epoch are lost.`;
   return new HyperSyncError(codes.storageCorrupt, message, { details: { node: self, epoch } });
 }
 
-/** A member that is just starting knows nobody for a moment. */
+/** How long after a refusal to wait before presuming removal. A peer that is just starting briefly refuses everyone. */
 export const DISOWNED_MS = 10_000;
 
+/** Whether the peer refused this node because it is not a member. */
 export const isRefusal = ({ problem }: PeerState): boolean => problem?.startsWith(codes.peerNotAMember) === true;
 
-/** Nobody talks to this node, and members say that they do not know it: it was removed while it was away. */
+/**
+ * Whether this node was presumably removed while it was offline: no peer is connected, and enough members refuse it as
+ * a non-member.
+ */
 export function isDisowned(
   member: Pick<EpochMember, 'beginning' | 'descriptor'> | null,
   peers: readonly PeerState[],

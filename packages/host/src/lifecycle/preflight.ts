@@ -11,8 +11,10 @@ import { exportState } from './state-export.ts';
 import { checkForm } from './state-transfer.ts';
 
 /**
- * Everything that entering the epoch will ask of this node: once the present one has ended there is no way back. Throws what speaks against it.
- * `present`: null for a newcomer.
+ * Checks everything that entering the epoch will require of this node, and preloads its mechanism. This happens in
+ * advance because the end of the current epoch cannot be undone. Throws the first problem found.
+ *
+ * @param current This node's member in the current epoch; null for a joining node.
  */
 export async function rehearse(
   epoch: Epoch,
@@ -28,7 +30,7 @@ export async function rehearse(
   if (signs && !(await isRecognised(keys(epoch.members), self)))
     throw new HyperSyncError(
       codes.memberCannotSign,
-      `${epoch.mechanism} signs, and the public key of ${self} is of another key.`,
+      `Mechanism "${epoch.mechanism}" signs its messages, but the public key of node "${self}" does not match its signing key.`,
     );
   const estate = present === null ? null : await estateFor(present, epoch, descriptor);
   await rehearsal.hold(plugin, epoch);
@@ -36,8 +38,8 @@ export async function rehearse(
 }
 
 /**
- * What the next mechanism would have to hold from its first moment; null where that is nothing, or the same mechanism goes on as it was.
- * Registers are handed on by their members' word, in the next epoch.
+ * Returns the entries that the next mechanism would have to import, or null if there are none or the same mechanism
+ * continues unchanged. It is also null for registers, whose state the members propose in the next epoch.
  */
 async function estateFor(member: EpochMember, next: Epoch, to: Descriptor): Promise<readonly KeyedValues[] | null> {
   const { descriptor, beginning, state } = member;

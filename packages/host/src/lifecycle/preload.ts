@@ -7,7 +7,7 @@ import { checkConfig } from '../plugins/config.ts';
 import type { Realm } from '../sandbox/plugin-worker.ts';
 import type { Disk } from '../storage/disk.ts';
 
-/** What was made ready for an epoch that does not come is given up after so long. */
+/** How long preloaded resources are kept for an epoch that does not start. */
 const KEPT_MS = 60_000;
 
 export interface RehearsalParts {
@@ -18,20 +18,21 @@ export interface RehearsalParts {
 interface HeldRealm {
   readonly plugin: AdmittedPlugin;
   readonly opening: Promise<Realm>;
-  /** Its members have decided something among themselves. */
+  /** The warm-up run in this realm, once it has started. */
   practice: Promise<unknown> | null;
 }
 
 /**
- * Loads the next epoch's mechanism, has it decide something for practice, and makes its log, while the present one still works: clients wait
- * out the switch, so it should wait neither for a disk nor for a compiler. What was rehearsed is what runs.
+ * Loads and warms up the next epoch's mechanism and creates its log while the current epoch still serves. Clients are
+ * blocked during the switch, so it must not wait for the disk or the JIT compiler. The next epoch then uses the
+ * preloaded realm and log.
  */
 export class Rehearsal {
   readonly #parts: RehearsalParts;
   #realm: HeldRealm | null = null;
   #disk: { readonly epoch: number; readonly opening: Promise<Disk> } | null = null;
   #expiry: NodeJS.Timeout | undefined;
-  /** The latest epoch that runs, or is about to. */
+  /** The latest epoch that is running or about to run. */
   #running = 0;
 
   constructor(parts: RehearsalParts) {
@@ -39,39 +40,50 @@ export class Rehearsal {
   }
 
   /**
-   * May be called again while it runs: everybody who is asked for a migration asks everybody. Throws HS-2007 to HS-2011 where the plugin
-   * does not load or work, HS-2015 where it refuses its configuration, HS-2024 to HS-2027 for the disk.
+   * Preloads the realm and the log. Concurrent calls are expected, because every node that is asked to migrate asks all
+   * members.
+   *
+   * @throws HS-2007 to HS-2011 if the plugin fails.
+   * @throws HS-2015 if it rejects the configuration.
+   * @throws HS-2024 to HS-2027 if the log cannot be created.
    */
   async hold(plugin: AdmittedPlugin, epoch: Epoch): Promise<void> {
-    // The question took longer than the migration.
+    // The request arrived after the migration had finished.
     if (epoch.number <= this.#running) return;
     const held = await this.#holdRealm(plugin, epoch);
     await this.#unlessLost(
       held,
       (held.practice ??= held.opening.then((realm) => realm.call('rehearse', practiceOf(epoch)))),
     );
-    // Only the next one: whoever asks for others must not fill the disk.
+    // Create a log only for the next epoch, so that a peer cannot fill the disk by naming others.
     if (epoch.number === this.#running + 1) await this.#holdDisk(epoch.number);
   }
 
-  /** Has the mechanism take over what it would begin the epoch with: after the end of the present one there is no way back. Throws HS-2053, and as `hold`. */
+  /**
+   * Checks by a trial import that the mechanism can start with these entries.
+   *
+   * @throws HS-2053 if it cannot, and the errors of `check`.
+   */
   async inherit(plugin: AdmittedPlugin, epoch: Epoch, entries: readonly KeyedValues[]): Promise<void> {
     if (!(await this.takes(plugin, epoch, { kind: 'keyed', entries }))) throw tooMuchFor(plugin.id);
   }
 
-  /** Whether the mechanism can begin the epoch with that. Throws as `check`. */
+  /** Whether the mechanism can start the epoch with this state. Throws the errors of `check`. */
   async takes(plugin: AdmittedPlugin, epoch: Epoch, inheritance: Inheritance): Promise<boolean> {
     const held = await this.#holdRealm(plugin, epoch);
     const image = held.opening.then((realm) => imageFrom(realm, inheritance, initOf(epoch)));
     return (await this.#unlessLost(held, image)) !== null;
   }
 
-  /** Loads the mechanism and asks it about its configuration. Throws as `hold`, but for the disk. */
+  /**
+   * Loads the mechanism and has it validate the configuration. Throws the errors of `preload`, except those for the
+   * log.
+   */
   async check(plugin: AdmittedPlugin, epoch: Epoch): Promise<void> {
     await this.#holdRealm(plugin, epoch);
   }
 
-  /** The realm that was rehearsed with, or a fresh one. */
+  /** Returns the preloaded realm if it holds this plugin, otherwise a new one. */
   async openRealm(plugin: AdmittedPlugin): Promise<Realm> {
     const held = this.#realm;
     if (held?.plugin !== plugin) return this.#parts.openRealm(plugin);
@@ -79,7 +91,7 @@ export class Rehearsal {
     return held.opening;
   }
 
-  /** The log that was made for this epoch, or whatever it has. */
+  /** Returns the preloaded disk if it belongs to this epoch, otherwise opens the epoch's disk. */
   async openDisk(epoch: number): Promise<Disk> {
     this.#running = epoch;
     const held = this.#disk;
@@ -92,7 +104,10 @@ export class Rehearsal {
     clearTimeout(this.#expiry);
     const disk = this.#disk;
     this.#disk = null;
-    const reason = new HyperSyncError(codes.clusterStopped, 'The migration that it was loaded for did not come.');
+    const reason = new HyperSyncError(
+      codes.clusterStopped,
+      'The migration for which the plugin was preloaded did not take place.',
+    );
     const realm = this.#realm;
     this.#realm = null;
     await Promise.all([released(realm, reason), closed(disk?.opening)]);
@@ -104,16 +119,22 @@ export class Rehearsal {
     const last = this.#realm;
     const held = last?.plugin === plugin ? last : { plugin, opening: this.#parts.openRealm(plugin), practice: null };
     this.#realm = held;
-    // Whoever waits for it is told; until then nobody does.
+    // Avoid an unhandled rejection before the promise is awaited below.
     held.opening.catch(() => {});
     if (held !== last)
-      await released(last, new HyperSyncError(codes.clusterStopped, 'Another migration came in its place.'));
+      await released(
+        last,
+        new HyperSyncError(codes.clusterStopped, 'The preloaded plugin was replaced for another migration.'),
+      );
     const realm = await this.#unlessLost(held, held.opening);
     await checkConfig(plugin, realm, epoch.config, epoch.members.length);
     return held;
   }
 
-  /** A realm that failed is no use to anybody; one whose plugin refused a configuration is. */
+  /**
+   * Awaits `work`, and discards the realm if it fails. Configuration checks bypass this, because a rejected
+   * configuration leaves the realm usable.
+   */
   async #unlessLost<T>(held: HeldRealm, work: Promise<T>): Promise<T> {
     try {
       return await work;
@@ -154,7 +175,7 @@ async function released(held: HeldRealm | null, reason: HyperSyncError): Promise
   await held?.opening.then((realm) => realm.release(reason)).catch(() => {});
 }
 
-/** Nobody needs it: neither does it matter how it fails. */
+/** Closes an unused disk and ignores errors. */
 async function closed(disk: Promise<Disk> | undefined): Promise<void> {
   await disk?.then((one) => one.close()).catch(() => {});
 }

@@ -9,14 +9,20 @@ import { entriesOf } from './state-transfer.ts';
 
 const PATIENCE_MS = 10_000;
 
-/** What one member has heard of, and how far that is. */
+/** A member's key-value state and the position that it reflects. */
 export interface Holdings extends Pick<Sealed, 'position'> {
   readonly entries: readonly KeyedValues[];
 }
 
 const exportsInFlight = new WeakMap<EpochMember, Promise<Holdings>>();
 
-/** Exports the member's durable state. Concurrent callers share one export. */
+/**
+ * Exports the durable state of a member of a causally or eventually consistent mechanism. Concurrent callers share one
+ * export.
+ *
+ * @throws HS-2009 to HS-2011 if the plugin fails.
+ * @throws HS-2017 on timeout.
+ */
 export async function exportState(member: EpochMember): Promise<Holdings> {
   const { self, beginning, disk, deps } = member;
   const pending = exportsInFlight.get(member) ?? holdingsOf(self, beginning, disk.image(), deps);
@@ -29,8 +35,8 @@ export async function exportState(member: EpochMember): Promise<Holdings> {
 }
 
 /**
- * For mechanisms whose members end an epoch with what each had heard. A twin of the member begins with a copy of its log, hears that all
- * others are gone for good, and ends the epoch alone; the epoch itself goes on. Throws HS-2009 to HS-2011, HS-2017.
+ * These mechanisms reveal their state only when an epoch ends. So a throwaway replica starts from a copy of the
+ * member's disk, treats all other members as lost and ends the epoch alone. The real epoch is not affected.
  */
 async function holdingsOf(
   self: string,
@@ -39,7 +45,7 @@ async function holdingsOf(
   { plugin, keys, time, seed, openRealm }: Pick<MemberParts, 'plugin' | 'keys' | 'time' | 'seed' | 'openRealm'>,
 ): Promise<Holdings> {
   const { promise: ended, resolve, reject } = Promise.withResolvers<Sealed>();
-  // It may fail before anybody waits for it.
+  // Avoid an unhandled rejection before the promise is awaited below.
   ended.catch(() => {});
   const nothing = (): void => {};
   const events = { decided: nothing, membership: nothing, evidence: nothing, status: nothing, stepped: nothing };
@@ -53,7 +59,7 @@ async function holdingsOf(
     send: nothing,
     events: { ...events, sealed: resolve, failed: reject },
   });
-  const late = new HyperSyncError(codes.requestTimeout, `A copy of ${self} did not say in time what it holds.`);
+  const late = new HyperSyncError(codes.requestTimeout, `The state export on node "${self}" timed out.`);
   const timer = setTimeout(() => reject(late), PATIENCE_MS);
   try {
     await twin.load();
@@ -66,6 +72,6 @@ async function holdingsOf(
     return { position, entries: await entriesOf(twin, state) };
   } finally {
     clearTimeout(timer);
-    await twin.end(new HyperSyncError(codes.clusterStopped, 'The copy has said what it holds.'));
+    await twin.end(new HyperSyncError(codes.clusterStopped, 'The state export has finished.'));
   }
 }

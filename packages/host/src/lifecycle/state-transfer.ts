@@ -15,8 +15,9 @@ import type { NodeParts } from './deps.ts';
 import type { Rehearsal } from './preload.ts';
 
 /**
- * How the next epoch begins, out of how this one ended: the stop sign describes it, the state comes from here. Clients have written since the
- * rehearsal; where the next mechanism cannot hold that, all members find so, and go on as they were.
+ * Builds the entry into the next epoch from the record in the stop sign and this member's final state. Writes since the
+ * preflight may have grown the state beyond what the next mechanism can import. All members then reach that same
+ * conclusion, and the new epoch keeps the old mechanism, configuration and members.
  */
 export async function entranceTo(
   member: EpochMember,
@@ -24,7 +25,7 @@ export async function entranceTo(
   { plugin: pluginOf }: Pick<NodeParts, 'plugin'>,
   rehearsal: Pick<Rehearsal, 'takes'>,
 ): Promise<Entrance> {
-  const wanted = decodeEpoch(end.sign.metadata, 'The stop sign');
+  const wanted = decodeEpoch(end.sign.metadata, "The migration's stop sign");
   const plugin = pluginOf(wanted.mechanism);
   const entrance = await entranceOf(member, end, wanted, plugin.descriptor);
   const { carried } = entrance.beginning;
@@ -37,7 +38,7 @@ async function entranceOf(member: EpochMember, end: Sealed, epoch: Epoch, to: De
   const from = member.descriptor;
   const before = member.beginning;
   const convicted = from.guarantee === 'total-order' ? convictedIn(end.state, before.epoch.members) : [];
-  // Whom evidence in the log convicts has no vote from here on.
+  // Members convicted by evidence in the log lose their vote from this epoch on.
   const members = epoch.members.filter(({ id }) => !convicted.some((one) => one.member === id));
   const next = { epoch: { ...epoch, members }, convictions: [...(before.convictions ?? []), ...convicted] };
   if (endsAlike(from)) return { beginning: { ...next, carried: await carry(member, end.state, to) }, offer: null };
@@ -48,7 +49,7 @@ async function entranceOf(member: EpochMember, end: Sealed, epoch: Epoch, to: De
   return { beginning: { ...next, carried: { kind } }, offer };
 }
 
-/** The application's state as an epoch begins. */
+/** Returns the application state at the start of an epoch. */
 export function stateAt({ epoch, carried }: Beginning, machine: StateMachine): ReplicatedState {
   const state = new ReplicatedState(machine);
   state.enter(epoch.number);
@@ -58,12 +59,17 @@ export function stateAt({ epoch, carried }: Beginning, machine: StateMachine): R
   return state;
 }
 
-/** Throws HS-2053 for an application whose state another kind of mechanism cannot take over, or give back. */
+/**
+ * Checks that the state machine can export or import key-value entries, if the migration leaves or enters total order.
+ *
+ * @throws HS-2053 if it lacks the required method.
+ */
 export function checkForm(machine: StateMachine, from: Descriptor, to: Descriptor): void {
   const [ordered, orders] = [from, to].map(({ guarantee }) => guarantee === 'total-order');
   const able = ordered === orders || (ordered ? 'entries' in machine : 'load' in machine);
   if (able) return;
-  const what = 'The state machine of this application has no form by keys, which the move needs (entries, load).';
+  const what =
+    "This migration transfers the state as key-value entries, but the application's state machine lacks the method for it: entries() to export, load() to import.";
   throw new HyperSyncError(codes.migrationNotPossible, what);
 }
 
@@ -77,23 +83,26 @@ async function carry(member: EpochMember, sealed: Uint8Array, to: Descriptor): P
   return { kind: 'keyed', entries: await entriesOf(member, sealed) };
 }
 
-/** Reads a state that the member sealed, also a copy of it. */
+/** Has the plugin convert a sealed state into key-value entries. */
 export async function entriesOf(member: EpochMember, sealed: Uint8Array): Promise<readonly KeyedValues[]> {
   const entries = decodeEntriesReply(await member.realm.call('entries', sealed));
   if (entries !== null) return entries;
   throw new HyperSyncError(
     codes.pluginViolatedInterface,
-    `${member.descriptor.id} cannot read the state that it sealed.`,
+    `Mechanism "${member.descriptor.id}" cannot read its own sealed state.`,
   );
 }
 
-/** The first reading of approximate agreement: the point that the epoch before left, where it left one. */
+/**
+ * Returns the first input for approximate agreement: the point that the previous epoch left under the default key, if
+ * any.
+ */
 export function firstReading(entries: readonly KeyedValues[]): readonly number[] | null {
   const value = entries.find(({ key }) => key === DEFAULT_KEY)?.values.at(-1);
   return value === undefined ? null : readPoint(value);
 }
 
-/** As people write it: `[0.5, 2]`. */
+/** Parses a point written as a JSON array, such as `[0.5, 2]`. */
 function readPoint(value: Uint8Array): readonly number[] | null {
   try {
     const point: unknown = JSON.parse(Buffer.from(value).toString());
@@ -104,11 +113,14 @@ function readPoint(value: Uint8Array): readonly number[] | null {
 }
 
 const RETRY_MS = 50;
-/** Of a part of the offered state, unless the mechanism is configured to take less. */
+/** Initial chunk size for an offered state. It is halved while the mechanism rejects chunks as too large. */
 const PART_BYTES = 256 * 1024;
 const LEAST_BYTES = 64;
 
-/** Gives a new epoch what the last one left here, where its own protocol must settle it. Ends when that is done or `over`. */
+/**
+ * Proposes this member's final state of the previous epoch, if the new epoch must agree on its initial state. Returns
+ * when the offer is committed, a state has been chosen, or `cancelled` returns true.
+ */
 export async function bringState(
   member: EpochMember,
   offer: readonly KeyedValues[] | null,
@@ -121,7 +133,8 @@ export async function bringState(
       await outcomeOf((holder) => member.driver.propose(holder, { kind: 'input', value: reading }, 0, 0));
     return;
   }
-  // It was not there when the epoch ended. An empty offer would be the quickest of all.
+  // This member did not see the previous epoch end. It must not offer an empty state, which would complete first and
+  // win.
   if (offer === null) return;
   let { session } = options;
   let partBytes = PART_BYTES;
@@ -132,7 +145,7 @@ export async function bringState(
     const outcome = await outcomeOf((holder) => member.driver.propose(holder, op, session, sequence));
     if (outcome.kind === 'committed') sequence++;
     else if (outcome.kind === 'rejected' && outcome.reason === 'too-large' && partBytes > LEAST_BYTES) {
-      // Once more from the beginning, as another offer.
+      // Start over with smaller chunks, as a new offer under a new session.
       partBytes /= 2;
       parts = offerOf(offer, partBytes);
       [session, sequence] = [session + 1, 1];

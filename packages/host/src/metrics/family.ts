@@ -1,6 +1,6 @@
 import type { Distribution, Metric } from '@hypersync/governance';
 
-/** Metrics of one name, as data. */
+/** A metric family: all samples with one metric name. */
 export interface Family {
   readonly name: string;
   readonly help: string;
@@ -15,12 +15,12 @@ export interface Sample {
 
 type Value = number | Distribution;
 
-/** Without labels. Null: there is nothing to tell now, so nothing is told. */
+/** Returns a family with one unlabeled sample, or with none if the value is null. */
 export function single(type: Metric['type'], name: string, help: string, value: Value | boolean | null): Family {
   return { name, help, type, samples: value === null ? [] : [{ labels: {}, value: plain(value) }] };
 }
 
-/** One sample for each value of a label. */
+/** Returns a family with one sample per item, distinguished by one label. Null values are left out. */
 export function each<T>(
   [type, name, help]: readonly [type: Metric['type'], name: string, help: string],
   label: string,
@@ -34,7 +34,7 @@ export function each<T>(
   return { name, help, type, samples };
 }
 
-/** Facts as labels of a sample that is always 1. */
+/** Returns an info metric: a gauge that is always 1 and carries its data in labels. */
 export function info(name: string, help: string, facts: readonly Readonly<Record<string, string>>[]): Family {
   return { name, help, type: 'gauge', samples: facts.map((labels) => ({ labels, value: 1 })) };
 }

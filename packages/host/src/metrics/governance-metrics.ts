@@ -7,21 +7,24 @@ import type { Noted } from '../telemetry/node-stats.ts';
 const seconds = (): number => performance.now() / 1000;
 
 /**
- * Governance as one node sees it, where a Byzantine mechanism runs: who would weigh how much, how much agreement the evidence
- * of late asks for, what signatures and contradictions came in. It only tells: what counts is what the mechanism decides.
+ * Computes one node's governance metrics under a Byzantine mechanism: voting weights, the adaptive quorum, signature
+ * checks and equivocations. They are informational and do not affect what the mechanism decides.
  */
 export class Oversight {
   readonly #node: Node;
   #epoch = 0;
   #voting = new WeightedVotingSystem();
-  /** Number of the last event that was looked at. */
+  /** Number of the last event processed. */
   #seen = 0;
 
   constructor(node: Node) {
     this.#node = node;
   }
 
-  /** The nineteen metrics, under the names that dashboards of other installations use. */
+  /**
+   * Returns the nineteen governance metrics. Their names have no `hypersync_` prefix, so that existing dashboards can
+   * use them.
+   */
   metrics(): readonly Metric[] {
     this.#enter();
     for (const noted of this.#node.record.noted) if (noted.number > this.#seen) this.#consider(noted);
@@ -34,7 +37,7 @@ export class Oversight {
     ];
   }
 
-  /** New members, new accounts: a stake is the weight that the configuration gives. */
+  /** Resets the voting system in a new epoch, with each member's configured weight as its stake. */
   #enter(): void {
     const { number, members } = this.#node.epoch;
     if (number === this.#epoch) return;
@@ -63,13 +66,17 @@ export class Oversight {
   #signatures(): readonly Metric[] {
     const { good, bad, certificates, checking, gathering } = this.#node.record.signatures;
     return [
-      counter('multisig_signatures_collected_total', 'Signatures of members that were good.', good),
-      counter('multisig_signatures_rejected_total', 'Signatures of members that were bad.', bad),
-      counter('multisig_aggregations_completed_total', 'Decisions with a certificate of a quorum.', certificates),
-      histogram('multisig_verification_duration_seconds', 'Time to check a signature.', checking),
+      counter('multisig_signatures_collected_total', 'Number of valid member signatures verified.', good),
+      counter('multisig_signatures_rejected_total', 'Number of invalid member signatures rejected.', bad),
+      counter(
+        'multisig_aggregations_completed_total',
+        'Number of decisions delivered with a quorum certificate.',
+        certificates,
+      ),
+      histogram('multisig_verification_duration_seconds', 'Latency of verifying one signature.', checking),
       histogram(
         'multisig_aggregation_duration_seconds',
-        'From the first signature after a certificate to the next.',
+        'Time from the first valid signature after a certificate until the next certificate.',
         gathering,
       ),
     ];
@@ -79,15 +86,28 @@ export class Oversight {
     const { record } = this.#node;
     const { found, open, settling } = record.contradictions;
     return [
-      counter('fork_detector_forks_detected_total', 'Provable contradictions of members for one place.', found),
-      counter('fork_detector_forks_resolved_total', 'Contradictions after which the cluster decided.', found - open),
+      counter('fork_detector_forks_detected_total', 'Number of proven equivocations by members.', found),
+      counter(
+        'fork_detector_forks_resolved_total',
+        'Number of equivocations after which the cluster made another decision.',
+        found - open,
+      ),
       counter(
         'fork_detector_forks_failed_total',
-        'Peers found with another history of the epoch.',
+        'Number of times that a peer presented a different record for the current epoch.',
         record.count('stranger'),
       ),
-      { name: 'fork_detector_active_forks', type: 'gauge', help: 'Contradictions not resolved.', value: open },
-      histogram('fork_detector_resolution_duration_seconds', 'From a contradiction to the next decision.', settling),
+      {
+        name: 'fork_detector_active_forks',
+        type: 'gauge',
+        help: 'Number of equivocations since the last decision.',
+        value: open,
+      },
+      histogram(
+        'fork_detector_resolution_duration_seconds',
+        'Time from an equivocation until the next decision.',
+        settling,
+      ),
     ];
   }
 }

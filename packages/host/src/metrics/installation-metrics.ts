@@ -3,7 +3,11 @@ import type { AuditLog } from '../audit/audit-log.ts';
 import type { Host } from '../plugins/host.ts';
 import { each, info, single, type Family } from './family.ts';
 
-/** What is installed, who vouched for it, and what expires. `certificates`: name to PEM. */
+/**
+ * Returns metrics about the installation: versions, signing keys, expiry times and the audit log.
+ *
+ * @param certificates PEM certificates by name.
+ */
 export function installationMetrics(
   host: Host,
   certificates: Readonly<Record<string, string>>,
@@ -12,31 +16,36 @@ export function installationMetrics(
   const { generation, tier, runtimeVersion, manifest, limits } = host;
   const plugins = host.mechanisms.map(({ id }) => host.plugin(id));
   return [
-    info('hypersync_generation_info', 'What is installed and running.', [
+    info('hypersync_generation_info', 'Generation, tier, runtime version and release that this node runs.', [
       { generation: String(generation), tier, runtime: runtimeVersion, release: String(manifest.release) },
     ]),
     info(
       'hypersync_trust_key_info',
-      'Which key admitted which plugin.',
+      'Signing keys that verified each plugin.',
       plugins.flatMap(({ id, evidence }) => evidence.keys.map((key) => ({ mechanism: id, key }))),
     ),
     single(
       'gauge',
       'hypersync_license_expiry_timestamp_seconds',
-      'When the license expires; a running cluster goes on.',
+      'Expiry time of the license. Expiry does not stop a running cluster.',
       limits.license === null ? null : limits.license.expires / 1000,
     ),
     each(
-      ['gauge', 'hypersync_certificate_expiry_timestamp_seconds', 'When a certificate expires.'],
+      ['gauge', 'hypersync_certificate_expiry_timestamp_seconds', 'Expiry time of the TLS certificate.'],
       'certificate',
       Object.entries(certificates),
       ([name, pem]) => [name, Date.parse(new X509Certificate(pem).validTo) / 1000],
     ),
-    single('counter', 'hypersync_audit_entries_total', 'Entries of the audit log.', audit?.head.number ?? null),
+    single(
+      'counter',
+      'hypersync_audit_entries_total',
+      'Number of entries in the audit log.',
+      audit?.head.number ?? null,
+    ),
     single(
       'gauge',
       'hypersync_audit_failing',
-      'Whether entries wait for a disk that fails.',
+      'Whether writes to the audit log are failing.',
       audit === null ? null : audit.problem !== null,
     ),
   ];

@@ -11,15 +11,18 @@ import type * as Prometheus from '@prometheus-io/client';
 
 export interface MetricsOptions {
   readonly host: Host;
-  /** Name (`peers`, `api`) to PEM: asked each time, since certificates are renewed. */
+  /**
+   * Returns PEM certificates by name (`peers`, `api`). It is called on every scrape, because certificates can be
+   * reloaded.
+   */
   readonly certificates?: () => Readonly<Record<string, string>>;
   readonly audit?: AuditLog;
 }
 
-/** Everything that Prometheus asks of a node. Nothing is computed while nobody asks. */
+/** Produces a node's Prometheus metrics. They are computed only when scraped. */
 export class Metrics {
   readonly #options: MetricsOptions;
-  /** The process itself; what it measures over time begins with the first question. */
+  /** The process metrics. Their collection starts with the first scrape. */
   #process: Promise<Prometheus.Registry> | null = null;
   #oversight: { readonly node: Node; readonly of: Oversight } | null = null;
 
@@ -27,7 +30,11 @@ export class Metrics {
     this.#options = options;
   }
 
-  /** In the text format of Prometheus (`text/plain; version=0.0.4`). `node`: null while it starts. */
+  /**
+   * Returns all metrics in the Prometheus text format (`text/plain; version=0.0.4`).
+   *
+   * @param node Null while the node is starting.
+   */
   async text(node: Node | null): Promise<string> {
     this.#process ??= processMetrics();
     const fixed = await this.#process;
@@ -44,7 +51,7 @@ export class Metrics {
     return [...installation, ...clusterMetrics(node, await reportOf(node)), ...this.#governance(node)];
   }
 
-  /** Where members may lie. */
+  /** Governance metrics exist only under the Byzantine fault model. */
   #governance(node: Node): readonly Family[] {
     if (node.descriptor.faults.model !== 'byzantine') return [];
     if (this.#oversight?.node !== node) this.#oversight = { node, of: new Oversight(node) };
@@ -52,7 +59,10 @@ export class Metrics {
   }
 }
 
-/** Of the library's own: gauges that call themselves totals, and names with a type in them. */
+/**
+ * Default metrics of the client library that break Prometheus naming rules: gauges ending in `_total`, and names
+ * containing a type.
+ */
 const AGAINST_CONVENTION = [
   'active_handles_total',
   'active_requests_total',
@@ -73,7 +83,7 @@ function familyOf({ name, type, help, value }: Metric): Family {
   return { name, type, help, samples: [{ labels: {}, value }] };
 }
 
-/** The library's registry formats whatever has this shape. */
+/** Wraps a family in the shape that the client library's registry can format. */
 function asMetric(family: Family): Prometheus.Metric {
   const { name, help, type, samples } = family;
   const values = samples.flatMap((sample) => valuesOf(name, sample));

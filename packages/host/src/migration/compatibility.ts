@@ -3,15 +3,20 @@ import { endsAlike, faultyStores } from '../epoch/fault-model.ts';
 import type { PlainConfig } from '../plugins/config.ts';
 
 /**
- * Whether a cluster can go on from one mechanism to another. `direct`: it promises as much as before. `consent`: something is
- * lost, which a person must have read. `refused`: there is no way.
+ * Whether a cluster can migrate from one mechanism to another.
+ *
+ * - `direct`: nothing is lost.
+ * - `consent`: guarantees or data are lost, so the operator must approve.
+ * - `refused`: the migration is impossible.
  */
 export type Move =
   | { readonly kind: 'direct' }
   | { readonly kind: 'consent'; readonly losses: readonly string[] }
   | { readonly kind: 'refused'; readonly reason: string };
 
-/** What a client may rely on, from much to little. Approximate agreement stands apart: it has points, not keys. */
+/**
+ * Ranks the guarantees by strength. Approximate agreement is a special case, because it holds a point instead of keys.
+ */
 const STRENGTH: Readonly<Record<Guarantee, number>> = {
   'total-order': 4,
   register: 3,
@@ -21,15 +26,16 @@ const STRENGTH: Readonly<Record<Guarantee, number>> = {
 };
 
 const LOST: Readonly<Record<Exclude<Guarantee, 'approximate'>, string>> = {
-  'total-order': 'one order of all operations: comparisons before a write, and applications of your own',
-  register: 'reads that see every earlier write',
-  causal: 'effects that never show before their causes',
+  'total-order': 'total order (conditional writes and custom state machines)',
+  register: 'linearizable reads',
+  causal: 'causal consistency',
   convergent: 'replicated data types',
 };
 
 /**
- * How many members have to be asked to end an epoch, at least. Where members may lie, no host believes another that an operator wants
- * it: more than a third of the votes must have heard it from the operator, or more members than the configuration lets lie.
+ * Returns the minimum number of members that the operator must ask to end an epoch. Byzantine members do not trust
+ * relayed migration requests, so the request must go directly to members with more than a third of the voting weight,
+ * or to more members than `faultyStores`.
  */
 export function askersOf(
   { faults }: Pick<Descriptor, 'faults'>,
@@ -44,7 +50,7 @@ export function askersOf(
   return count;
 }
 
-/** Whether the mechanism can still decide when only those of its members are `here`. */
+/** Whether the mechanism can make progress with only the `available` members. */
 export function canGoOn(
   { faults }: Pick<Descriptor, 'faults'>,
   config: PlainConfig,
@@ -63,7 +69,10 @@ export function canGoOn(
   return present === total || (total - present) * denominator < numerator * total;
 }
 
-/** Of two quorums that have to meet, where one may follow from the other; null where neither is configured. */
+/**
+ * Returns the larger of two intersecting quorums, deriving one from the other if necessary. Returns null if neither is
+ * configured.
+ */
 function largerQuorum(config: PlainConfig, one: string, other: string, whole: number): number | null {
   const [a, b] = [numberIn(config, one), numberIn(config, other)];
   return a + b === 0 ? null : Math.max(a || whole + 1 - b, b || whole + 1 - a);
@@ -76,12 +85,16 @@ function numberIn(config: PlainConfig, key: string): number {
 
 const weightOf = (members: readonly Member[]): number => members.reduce((sum, { weight }) => sum + weight, 0);
 
-/** Pure: the same on every node, and the source of the table in the migration guide. */
+/**
+ * Determines whether a migration between two mechanisms is possible and what it loses. The result depends only on the
+ * descriptors, so it is the same on every node. The table in the migration guide is generated from it.
+ */
 export function judgeMove(from: Descriptor, to: Descriptor): Move {
-  if (from.capabilities.stop === 'none') return { kind: 'refused', reason: `${from.id} cannot end an epoch` };
+  if (from.capabilities.stop === 'none')
+    return { kind: 'refused', reason: `Mechanism "${from.id}" does not support ending an epoch` };
   const apart = !endsAlike(from) && to.guarantee !== 'total-order' && to.guarantee !== from.guarantee;
   if (apart) {
-    const reason = `members of ${from.id} may end with different values, which only a total-order mechanism can settle: move to one first`;
+    const reason = `Members running "${from.id}" may end with different values, which only a total-order mechanism can reconcile. Migrate to one of those first`;
     return { kind: 'refused', reason };
   }
   const losses = [...lostPromises(from, to), ...lostState(from, to), ...lostTolerance(from, to)];
@@ -95,17 +108,17 @@ function lostPromises(from: Descriptor, to: Descriptor): readonly string[] {
 
 function lostState(from: Descriptor, to: Descriptor): readonly string[] {
   if (from.guarantee === 'approximate' && to.guarantee === 'approximate')
-    return from.id === to.id ? [] : ['the point agreed on last, where the new space does not have it'];
+    return from.id === to.id ? [] : ['the last agreed point, if it is not in the new space'];
   if (to.guarantee === from.guarantee && to.guarantee !== 'convergent') return [];
   if (to.guarantee === 'approximate')
-    return ['all state but a point under the key "value", which becomes the first reading'];
+    return ['all state except a point stored under the key "value", which becomes the first input'];
   const types: readonly string[] = from.operations;
   if (types.includes('mutate') && to.id !== from.id)
-    return ['data types: counters, sets and texts become plain values'];
+    return ['data types (counters, sets and texts become plain values)'];
   return [];
 }
 
 function lostTolerance(from: Descriptor, to: Descriptor): readonly string[] {
   const lies = from.faults.model === 'byzantine' && to.faults.model === 'crash';
-  return lies ? ['protection against members that lie'] : [];
+  return lies ? ['Byzantine fault tolerance'] : [];
 }

@@ -8,92 +8,106 @@ import type { MigrationMessage, PeerMessage } from '../epoch/peer-messages.ts';
 import type { News } from '../primitives/notifier.ts';
 import { askersOf, canGoOn, judgeMove, type Move } from './compatibility.ts';
 
-/** What the cluster is to go on with. */
+/** The mechanism, settings and members that the next epoch should have. */
 export interface MigrationTarget {
   readonly mechanism: string;
-  /** Over the present configuration, where the mechanism stays, else over the defaults of mechanism and tier. */
+  /**
+   * Settings that override the current configuration if the mechanism stays the same, and otherwise the defaults of the
+   * mechanism and tier.
+   */
   readonly config?: Epoch['config'];
-  /** Default: the present members. */
+  /** The members of the next epoch. The default is the current members. */
   readonly members?: Epoch['members'];
 }
 
-/** What a migration would do, and what is in its way; nothing has changed yet. */
+/** The result of a dry run: what a migration would do and what prevents it. */
 export interface MigrationPlan {
   readonly from: { readonly epoch: number; readonly mechanism: string };
   readonly to: Epoch;
-  /** Away, and no member of the next epoch: the present one ends without them. */
+  /** Members that are unreachable and not part of the next epoch. The current epoch ends without them. */
   readonly lost: readonly NodeId[];
+  /** Whether the migration is possible in principle, and what it loses. */
   readonly move: Move;
-  /** So many members have to be asked to start it, at least. */
+  /** The minimum number of members that must each receive the request from the operator. */
   readonly askers: number;
-  /** By member: empty for ready, else why not. */
+  /** Each member's preflight result: empty if it is ready, otherwise the reason, worded to follow the member's name. */
   readonly members: Readonly<Record<NodeId, string>>;
-  /** Why it cannot begin; null when it can. */
+  /** Why the migration cannot start, or null if it can. */
   readonly problem: string | null;
 }
 
 /**
- * `idle`; `preparing` while members are asked; `sealing` from the stop sign on; `draining` while members are still on their way into the
- * epoch.
+ * The phase of a migration.
+ *
+ * - `idle`: none is in progress.
+ * - `preparing`: members are running their preflight checks.
+ * - `sealing`: the stop sign has been proposed.
+ * - `draining`: some members have not entered the new epoch yet.
  */
 export type MigrationPhase = 'idle' | 'preparing' | 'sealing' | 'draining';
 
-/** `awaited`: just started, never spoken to, or silent only for a moment; it may come yet. */
+/**
+ * A peer's reachability. `pending` means that it is neither connected nor suspected, as just after a start or a brief
+ * silence.
+ */
 export type Presence = 'here' | 'awaited' | 'gone';
 
 export interface MigrationParts {
   readonly self: NodeId;
   readonly member: () => EpochMember;
-  /** Why this node takes part in nothing any more; null while it does. */
+  /** Why this node no longer participates; otherwise null. */
   readonly ended: () => HyperSyncError | null;
   readonly behind: () => readonly NodeId[];
   readonly agreement: () => Readonly<Record<NodeId, boolean | null>>;
   readonly news: News;
   readonly send: (to: NodeId, message: PeerMessage) => boolean;
   readonly presence: (member: NodeId) => Presence;
-  /** Reaches members who are to come; an empty list lets them go. */
+  /** Connects to prospective members. An empty list disconnects them. */
   readonly invite: (members: Epoch['members']) => void;
-  /** Both throw HS-2012 for what is not installed. */
+  /** This and `defaultsOf` throw HS-2012 if the mechanism is not installed. */
   readonly descriptorOf: (mechanism: string) => Descriptor;
   readonly defaultsOf: (mechanism: string) => Epoch['config'];
-  /** Loads the plugin and asks it. Throws what speaks against taking part in the epoch. */
+  /** Runs this node's preflight checks for an epoch, and throws the first problem found. */
   readonly rehearse: (epoch: Epoch) => Promise<void>;
 }
 
-/** As long as a lost connection may wait before it is tried again, and a little. */
+/** Slightly longer than the longest reconnect backoff. */
 const CONNECT_MS = 6_000;
 const PREPARE_MS = 10_000;
 const RETRY_MS = 100;
-const AWAY = 'is away';
-/** Questions of one member that wait for an answer. */
+const AWAY = 'is unreachable';
+/** Limit on unanswered `prepare` requests from one member. */
 const MOST_QUESTIONS = 4;
-/** Longer than others prepare: one that is lost meanwhile never says that it is over. */
+/**
+ * How long a peer's `prepare` keeps the phase at `preparing`. It must expire, because a peer that crashes never sends
+ * `over`.
+ */
 const HEARD_MS = CONNECT_MS + PREPARE_MS;
 
 /**
- * Moves a running cluster to its next epoch, asked by whoever wants it. Until the stop sign is decided nothing has changed and
- * it can be given up; from then on every member goes on by itself, whatever becomes of this one.
+ * Migrates a running cluster to its next epoch; any member can coordinate. Until the stop sign is decided, nothing has
+ * changed and the migration can be abandoned. After that, each member completes it independently of the coordinator.
  */
 export class Migration {
   readonly #parts: MigrationParts;
-  /** Open questions by their ids, and who has answered what. */
+  /** This node's pending `prepare` requests by ID, with the answers so far. */
   readonly #asked = new Map<number, { readonly epoch: Uint8Array; readonly answers: Map<NodeId, string> }>();
-  /** Questions of others that are not answered yet, and the end of answering them, one after the other. */
+  /** Number of unanswered `prepare` requests from each peer. They are handled one at a time. */
   readonly #questions = new Map<NodeId, number>();
   #answering = Promise.resolve();
   #lastId = 0;
   #phase: 'idle' | 'preparing' | 'sealing' = 'idle';
   #isGivenUp = false;
-  /** When other members asked, and for which epoch. */
+  /** The time and epoch number of each peer's latest `prepare`. */
   readonly #heard = new Map<NodeId, { readonly at: number; readonly epoch: number }>();
-  /** Who was asked by this node, and not yet told that it is over. */
+  /** Peers that were sent `prepare` and not yet `over`. */
   readonly #told = new Set<NodeId>();
 
   constructor(parts: MigrationParts) {
     this.#parts = parts;
   }
 
-  /** As this node knows, also where another one was asked. */
+  /** The current phase as this node sees it, also when another node coordinates. */
   get phase(): MigrationPhase {
     if (this.#phase !== 'idle') return this.#phase;
     const { sealed, beginning } = this.#parts.member();
@@ -105,23 +119,33 @@ export class Migration {
     return this.#parts.behind().length > 0 ? 'draining' : 'idle';
   }
 
-  /** As `CatchUp.agreement`: what `hypersync migrate verify` is after. */
+  /**
+   * For each other member, whether it started this epoch with the same record and state; null if it has not reported
+   * yet. `hypersync migrate verify` shows this.
+   */
   get agreement(): Readonly<Record<NodeId, boolean | null>> {
     return this.#parts.agreement();
   }
 
-  /** Gives up the migration that this node was asked for. False when there is none, or it has asked for the end of the epoch already. */
+  /**
+   * Cancels the migration that this node coordinates. Returns false if there is none, or the stop sign has already been
+   * proposed.
+   */
   cancel(): boolean {
     this.#isGivenUp = this.#phase === 'preparing';
     return this.#isGivenUp;
   }
 
-  /** Members that are still on their way into the present epoch, as far as this node knows. */
+  /** The members that have not entered the current epoch yet, as far as this node knows. */
   get behind(): readonly NodeId[] {
     return this.#parts.behind();
   }
 
-  /** Asks every member whether it could go on so. Throws HS-2054 while this node is preparing a migration. */
+  /**
+   * Runs the preflight checks on every member without migrating.
+   *
+   * @throws HS-2054 if this node is already coordinating a migration.
+   */
   async plan(target: MigrationTarget): Promise<MigrationPlan> {
     this.#demandIdle();
     try {
@@ -139,7 +163,7 @@ export class Migration {
 
   #demandIdle(): void {
     if (this.#phase !== 'idle')
-      throw new HyperSyncError(codes.migrationSuperseded, 'This node is preparing a migration already.');
+      throw new HyperSyncError(codes.migrationSuperseded, 'This node is already coordinating a migration.');
   }
 
   async #plan(target: MigrationTarget, until: number): Promise<MigrationPlan> {
@@ -166,10 +190,18 @@ export class Migration {
   }
 
   /**
-   * Plans, seals the epoch and waits until this node is in the next one. Where members may lie, others have to be asked the same
-   * meanwhile (`MigrationPlan.askers`). Throws HS-2053 where something is in the way, HS-2055 where a loss needs consent, HS-2054
-   * when another migration was first, HS-2057 when it was given up, HS-2017 when members do not answer or the epoch does not end in time, HS-2021 when this
-   * node is stopped meanwhile: the others may go on. One that asks for its own removal is done when it is out.
+   * Plans the migration, seals the epoch and waits until this node has entered the next one, or has been removed if the
+   * target excludes it. Under the Byzantine fault model, other members must receive the same request meanwhile (see
+   * {@link MigrationPlan.askers}).
+   *
+   * @param options.allowWeaker Accepts the losses listed in the plan. The default is false.
+   * @param options.timeoutMs Timeout for the whole migration, in ms. The default is 30,000.
+   * @throws HS-2053 if the plan has a problem.
+   * @throws HS-2055 if the plan has losses that were not accepted.
+   * @throws HS-2054 if another migration took precedence.
+   * @throws HS-2057 if it was cancelled.
+   * @throws HS-2017 if members do not answer or the epoch does not end in time.
+   * @throws HS-2021 if this node is stopped meanwhile. The other members may still complete the migration.
    */
   async start(
     target: MigrationTarget,
@@ -185,11 +217,11 @@ export class Migration {
       if (plan.problem !== null)
         throw new HyperSyncError(codes.migrationNotPossible, `${plan.problem}.`, { details: { plan } });
       if (plan.move.kind === 'consent' && options.allowWeaker !== true) {
-        const what = `${plan.to.mechanism} in place of ${plan.from.mechanism} gives up ${plan.move.losses.join('; ')}.`;
+        const what = `Migrating from "${plan.from.mechanism}" to "${plan.to.mechanism}" loses: ${plan.move.losses.join('; ')}.`;
         throw new HyperSyncError(codes.migrationNeedsConsent, what, { details: { losses: plan.move.losses } });
       }
       if (this.#isGivenUp)
-        throw new HyperSyncError(codes.migrationCancelled, 'The migration was given up before the epoch ended.');
+        throw new HyperSyncError(codes.migrationCancelled, 'The migration was cancelled before the epoch ended.');
       this.#phase = 'sealing';
       await this.#seal(plan, until);
       await this.#stateIsHere(until);
@@ -202,17 +234,22 @@ export class Migration {
   }
 
   /**
-   * Members that ended an epoch with different states agree on one as the next begins. Before that there is nothing that could be
-   * handed on. Throws HS-2017.
+   * Waits until the current epoch has its initial state. Members that ended the previous epoch with different states
+   * first agree on one, and until then there is no state to transfer.
+   *
+   * @throws HS-2017 on timeout.
    */
   async #stateIsHere(until: number): Promise<void> {
     const { member } = this.#parts;
     if (await this.#until(() => member().state.complete, until - performance.now())) return;
     const { number } = member().beginning.epoch;
-    throw new HyperSyncError(codes.requestTimeout, `Epoch ${number} has not yet taken over what the one before left.`);
+    throw new HyperSyncError(
+      codes.requestTimeout,
+      `Epoch ${number} has not finished importing the state of the previous epoch.`,
+    );
   }
 
-  /** As `News.until`. Throws what ended this node: it would wait for what cannot come. */
+  /** Waits for a condition; resolves to false on timeout. If the node stops or is excluded first, throws the reason. */
   async #until(condition: () => boolean, timeoutMs: number): Promise<boolean> {
     const { ended, news } = this.#parts;
     const isOver = await news.until(() => ended() !== null || condition(), timeoutMs);
@@ -220,6 +257,7 @@ export class Migration {
     throw ended()!;
   }
 
+  /** Handles a peer's migration message. */
   receive(from: NodeId, message: MigrationMessage): void {
     if (message.t === 'prepare') return this.#queue(from, message);
     if (message.t === 'over') this.#heard.delete(from);
@@ -227,7 +265,10 @@ export class Migration {
     this.#parts.news.tell();
   }
 
-  /** @internal A peer is connected again: a question to it, or its answer, may have gone with the last connection. */
+  /**
+   * @internal Repeats unanswered `prepare` requests to a peer that has reconnected. The request or its answer may have
+   * been lost with the old connection.
+   */
   askAgain(peer: NodeId): void {
     for (const [id, { epoch, answers }] of this.#asked)
       if (this.#told.has(peer) && !answers.has(peer)) this.#parts.send(peer, { t: 'prepare', id, epoch });
@@ -241,7 +282,8 @@ export class Migration {
     const everybody = [...known, ...newcomers.map((member) => member.id)].sort();
     if (newcomers.length > 0) this.#parts.invite(newcomers);
     const others = everybody.filter((member) => member !== self);
-    // A newcomer that replaces a member has its name, under which it may still count as gone.
+    // Always wait for a new member to connect. It may reuse the name of a removed member that still counts as
+    // unreachable.
     const isAwaited = (id: NodeId): boolean => (known.has(id) ? presence(id) === 'awaited' : presence(id) !== 'here');
     await this.#waitFor(() => others.filter(isAwaited), CONNECT_MS, until);
     const id = ++this.#lastId;
@@ -252,58 +294,66 @@ export class Migration {
       send(other, { t: 'prepare', id, epoch });
     }
     if (everybody.includes(self)) answers.set(self, await this.#problemWith(to));
-    // whoever is lost on the way was not asked, or cannot answer
+    // Do not wait for members that have disconnected: they did not get the request or cannot answer it.
     const silent = (): NodeId[] => others.filter((other) => !answers.has(other) && presence(other) === 'here');
     await this.#waitFor(silent, PREPARE_MS, until).finally(() => this.#asked.delete(id));
     return Object.fromEntries(everybody.map((member) => [member, answers.get(member) ?? AWAY]));
   }
 
-  /** Who is still missing after `patienceMs` counts as away. Not so where the caller's time ends before that: HS-2017. */
+  /**
+   * Waits up to `waitMs` for `missing` to become empty. Members still missing then count as unreachable.
+   *
+   * @throws HS-2017 if the caller's deadline passes first.
+   */
   async #waitFor(missing: () => readonly NodeId[], patienceMs: number, until: number): Promise<void> {
     const leftMs = until - performance.now();
     const areHere = await this.#until(() => missing().length === 0, Math.min(patienceMs, leftMs));
     if (!areHere && leftMs < patienceMs)
       throw new HyperSyncError(
         codes.requestTimeout,
-        `${missing().join(', ')} did not answer in time; nothing has changed.`,
+        `The migration did not start because these members did not answer in time: ${missing().join(', ')}. Nothing has changed.`,
       );
   }
 
-  /** Both epochs must be able to work with those that are ready. */
+  /**
+   * Returns what prevents the migration, or null. Both the current and the next epoch need a quorum among the ready
+   * members.
+   */
   #inTheWay(
     members: Readonly<Record<NodeId, string>>,
     lost: readonly NodeId[],
     present: Epoch,
     to: Epoch,
   ): string | null {
-    // Who leaves has no say: a liar, or one whose disk is full, could otherwise never be removed.
+    // Ignore objections from departing members. Otherwise a Byzantine member, or one with a full disk, could never be
+    // removed.
     const goesOn = new Set(to.members.map(({ id }) => id));
     const unable = Object.entries(members).filter(([id, problem]) => problem !== '' && goesOn.has(id));
-    const said = unable.map(([id, problem]) => `${id} ${problem}`).join('; ');
+    const said = unable.map(([id, problem]) => `Node "${id}" ${problem}`).join('; ');
     const refusal = unable.find(([, problem]) => problem !== AWAY);
     if (refusal !== undefined) return said;
     const unknown = unable.filter(([id]) => !present.members.some((member) => member.id === id));
     if (unknown.length > 0)
-      return `${unknown.map(([id]) => id).join(', ')} does not answer: a new member is started first (join: true), then taken in`;
+      return `These new members do not answer: ${unknown.map(([id]) => id).join(', ')}. Start each of them with "join: true" before adding it`;
     const { descriptor } = this.#parts.member();
     if (endsWithAll(descriptor) && unable.length > 0)
-      return `${said}, and an epoch of ${descriptor.id} ends only with all of its members: who is gone for good has to be removed`;
+      return `${said}. An epoch of "${descriptor.id}" can end only with all of its members, so remove any member that is permanently lost`;
     const away = new Set([...lost, ...unable.map(([id]) => id)]);
     const here = (members: Epoch['members']): Epoch['members'] => members.filter(({ id }) => !away.has(id));
     const next = this.#parts.descriptorOf(to.mechanism);
     const stays = ({ id }: Member): boolean => !away.has(id) && goesOn.has(id);
     const hasNewcomers = to.members.some(({ id }) => !present.members.some((member) => member.id === id));
     if (hasNewcomers && !isHonest({ ...present, faults: descriptor.faults }, stays))
-      return 'too few present members stay to hand the state to the new ones: take those in first, then remove the others';
+      return 'Too few current members remain to transfer the state to the new ones. Add the new members first, then remove the old ones';
     const enough =
       canGoOn(descriptor, present.config, present.members, here(present.members)) &&
       canGoOn(next, to.config, to.members, here(to.members));
-    return enough ? null : `${said}: without them there is no quorum`;
+    return enough ? null : `${said}. The remaining members do not form a quorum`;
   }
 
   #queue(from: NodeId, { id, epoch }: Extract<PeerMessage, { t: 'prepare' }>): void {
     const waiting = this.#questions.get(from) ?? 0;
-    if (waiting >= MOST_QUESTIONS) return this.#answer(from, id, 'is asked too much at once');
+    if (waiting >= MOST_QUESTIONS) return this.#answer(from, id, 'has too many pending migration requests');
     this.#questions.set(from, waiting + 1);
     this.#answering = this.#answering.then(async () => {
       this.#answer(from, id, await this.#problemWithProposal(from, epoch));
@@ -317,7 +367,7 @@ export class Migration {
 
   async #problemWithProposal(from: NodeId, bytes: Uint8Array): Promise<string> {
     try {
-      const epoch = decodeEpoch(bytes, `What ${from} proposes`);
+      const epoch = decodeEpoch(bytes, `The migration request from node "${from}"`);
       this.#heard.set(from, { at: performance.now(), epoch: epoch.number });
       return await this.#problemWith(epoch);
     } catch (thrown) {
@@ -330,7 +380,7 @@ export class Migration {
       await this.#parts.rehearse(epoch);
       return '';
     } catch (thrown) {
-      return isHyperSyncError(thrown) ? `says ${thrown.code}: ${thrown.message}` : `failed: ${String(thrown)}`;
+      return isHyperSyncError(thrown) ? `reports ${thrown.code}: ${thrown.message}` : `failed: ${String(thrown)}`;
     }
   }
 
@@ -346,23 +396,26 @@ export class Migration {
       const outcome = await Promise.race([member().driver.seal(sign, lost), inTime]);
       if (outcome === null) break;
       if (outcome.kind === 'rejected' && !outcome.retryable && outcome.reason !== 'superseded')
-        throw new HyperSyncError(codes.operationRejected, `The epoch was not ended: ${outcome.reason}.`);
-      // Once this member's word is decided, the rest is up to the others.
+        throw new HyperSyncError(
+          codes.operationRejected,
+          `The mechanism rejected the request to end the epoch: ${outcome.reason}.`,
+        );
+      // Once this member's request is committed, the rest depends on the other members.
       if (outcome.kind === 'committed') await this.#until(arrived, until - performance.now());
       if (outcome.kind === 'rejected') await this.#until(arrived, RETRY_MS);
     }
     if (!arrived()) {
-      const others = askers > 1 ? `: at least ${askers} members have to be asked, each by the operator` : '';
+      const others = askers > 1 ? `: the operator must send the request directly to at least ${askers} members` : '';
       throw new HyperSyncError(codes.requestTimeout, `Epoch ${to.number - 1} did not end in time${others}.`);
     }
     const now = member().beginning.epoch;
     const members = to.members.filter(({ id }) => !mayConvict || now.members.some((one) => one.id === id));
     const wanted = canonicalJson({ ...to, number: now.number, members } as unknown as JsonValue);
-    // Also a later one: this node may have been away while the others went through several.
+    // Later epochs count too: the others may have gone through several while this node was unreachable.
     if (now.number >= to.number && canonicalJson(now as unknown as JsonValue) !== wanted)
       throw new HyperSyncError(
         codes.migrationSuperseded,
-        `Epoch ${now.number}, of ${now.mechanism}, is not the one asked for: another was first or came after, or the state had outgrown it.`,
+        `The cluster is in epoch ${now.number} with mechanism "${now.mechanism}", which is not the epoch requested. Another migration came before or after this one, or the state grew too large for the target mechanism.`,
       );
   }
 }
@@ -372,13 +425,18 @@ function withLosses(move: Move, more: readonly string[]): Move {
   return { kind: 'consent', losses: [...(move.kind === 'consent' ? move.losses : []), ...more] };
 }
 
-/** What nobody else has heard of goes with those who are lost. */
+/** Under causal or eventual consistency, writes that only the lost members had received are lost with them. */
 function lostWith(lost: readonly NodeId[], from: Descriptor): readonly string[] {
-  return lost.length === 0 || !endsWithAll(from) ? [] : [`what only ${lost.join(', ')} had heard of`];
+  return lost.length === 0 || !endsWithAll(from)
+    ? []
+    : [`writes known only to the removed members (${lost.join(', ')})`];
 }
 
-/** Stores that may lie are outvoted within an epoch. After it the next one goes on with what the first member offers it. */
+/**
+ * Byzantine stores are outvoted within an epoch, but the next epoch adopts the first complete offer, which comes from a
+ * single member.
+ */
 function lostToOneWord(from: Descriptor, config: Epoch['config'], to: Descriptor): readonly string[] {
   const isOneWord = faultyStores(config) > 0 && !endsAlike(from) && to.guarantee === 'total-order';
-  return isOneWord ? ['protection against stores that lie, while the state is handed on'] : [];
+  return isOneWord ? ['protection against Byzantine stores during the state transfer'] : [];
 }

@@ -8,29 +8,35 @@ import type { Host } from '../plugins/host.ts';
 import { checkGrowth, checkNodes } from '../plugins/node-limits.ts';
 import { systemTime } from '../primitives/time.ts';
 
-/** A member as this node's configuration has it. */
+/** Another member, as configured on this node. */
 export interface PeerOptions {
   readonly id: NodeId;
-  /** `host:port`; needed unless `discovery` finds it. */
+  /** Its `host:port`. Required unless `discovery` resolves it. */
   readonly address?: string;
-  /** Positive integer; default 1. */
+  /** Its voting weight, a positive integer. @default 1 */
   readonly weight?: number;
-  /** Ed25519, 64 hex digits: needed by mechanisms that sign. */
+  /** Its Ed25519 public key, as 64 hex digits. Required by mechanisms that sign their messages. */
   readonly publicKey?: string;
 }
 
-/** Who begins a cluster, as one of them is told. */
+/** The initial members of a cluster, from the point of view of one of them. */
 export interface Founders {
   readonly nodeId: NodeId;
-  /** Own weight; default 1. */
+  /** This node's voting weight. @default 1 */
   readonly weight?: number;
-  /** PEM, Ed25519: what this node signs with, where the mechanism signs. */
+  /** This node's Ed25519 private key, in PEM. Required by mechanisms that sign their messages. */
   readonly signingKey?: string;
-  /** The other members. With the mechanism and its configuration they found the cluster, so they must agree on every member. */
+  /**
+   * The other members. The member list, mechanism and configuration define the first epoch, so they must match on all
+   * members.
+   */
   readonly peers: readonly PeerOptions[];
 }
 
-/** What this installation demands of an epoch. */
+/**
+ * Returns the check that an epoch satisfies this installation's license and node limits, and has the public keys that
+ * it needs.
+ */
 export function admission(host: Host): NodeParts['admit'] {
   return ({ mechanism, members }, from) => {
     const plugin = host.plugin(mechanism);
@@ -41,15 +47,22 @@ export function admission(host: Host): NodeParts['admit'] {
   };
 }
 
-/** Throws HS-1007 for a key of another kind. */
+/**
+ * Parses the signing key, if there is one.
+ *
+ * @throws HS-1007 if it is not an Ed25519 key.
+ */
 export function signingKeyOf({ signingKey: pem }: Founders): KeyObject | null {
   const signingKey = pem === undefined ? null : createPrivateKey(pem);
   if (signingKey !== null && signingKey.asymmetricKeyType !== 'ed25519')
-    throw new HyperSyncError(codes.invalidConfiguration, 'The signing key is of another kind than Ed25519.');
+    throw new HyperSyncError(codes.invalidConfiguration, 'The signing key is not an Ed25519 key.');
   return signingKey;
 }
 
-/** The same on every founder: in the order of their names, and without addresses, which may differ from where one looks. */
+/**
+ * Returns the initial member list, which must be identical on all members. It is sorted by ID and omits addresses,
+ * because those may differ from node to node.
+ */
 export function membersOf(options: Founders): Epoch['members'] {
   const { nodeId, peers, weight = 1 } = options;
   const signingKey = signingKeyOf(options);

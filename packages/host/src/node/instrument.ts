@@ -5,7 +5,7 @@ import type { NodeParts } from '../lifecycle/deps.ts';
 import type { Disk } from '../storage/disk.ts';
 import type { NodeRecord } from '../telemetry/node-stats.ts';
 
-/** The same surroundings, counted: what goes over the network, how long the disk takes, which signatures are good. */
+/** Wraps a node's dependencies to measure network traffic, disk flush latency and signature verification. */
 export function observedParts(parts: NodeParts, record: NodeRecord): NodeParts {
   const { network, storage, keys, time } = parts;
   const seconds = (): number => time.monotonic() / 1_000_000;

@@ -33,7 +33,10 @@ import { NodeRecord } from '../telemetry/node-stats.ts';
 import type { Traces } from '../telemetry/traces.ts';
 import { observedParts } from './instrument.ts';
 
-/** One node of a cluster, through its epochs. Made by `createNode`, and by `startCluster` for clusters in one process. */
+/**
+ * One node of a cluster, across all its epochs. Created by `createNode`, or by `startCluster` for an in-process
+ * cluster.
+ */
 export class Node {
   readonly id: NodeId;
   readonly #heals: boolean;
@@ -42,15 +45,15 @@ export class Node {
   readonly #events: EventStream<NodeEvent>;
   readonly #news: News;
   readonly #sessions: SessionPool;
-  /** Asks for the next epoch, and answers others who do. */
+  /** Starts migrations and answers other members' migration requests. */
   readonly migration: Migration;
-  /** What it has counted since its start. */
+  /** The node's statistics and recent events since it started. */
   readonly record: NodeRecord;
   readonly #witness: (event: NodeEvent) => void;
   readonly #traces: Traces | undefined;
   readonly #release: NodeParts['release'];
 
-  /** @internal Nodes of one embedded cluster share the last two. */
+  /** @internal The nodes of an embedded cluster share `events` and `notifier`. */
   constructor(parts: NodeParts, events: EventStream<NodeEvent>, news: News) {
     this.id = parts.self;
     this.#heals = parts.heals;
@@ -88,88 +91,100 @@ export class Node {
     });
   }
 
-  /** Loads the mechanism and connects; from then on the node can receive. */
+  /** Loads the mechanism and connects to peers. The node can receive messages from then on. */
   load(): Promise<void> {
     return this.#epochs.start();
   }
 
-  /** Starts the mechanism from what is durable. Throws HS-2009 to HS-2011. */
+  /**
+   * Starts the loaded mechanism from its durable state.
+   *
+   * @throws HS-2009 to HS-2011 if the plugin fails.
+   */
   run(): Promise<void> {
     return this.#epochs.run();
   }
 
+  /** Calls `load` and then `run`. */
   async start(): Promise<void> {
     await this.load();
     await this.run();
   }
 
-  /** @internal This node's part in the present epoch. */
+  /** @internal This node's member in the current epoch. */
   get member(): EpochMember {
     return this.#epochs.member;
   }
 
-  /** Why it takes part in nothing any more: stopped, or no member since an epoch. Null while it does. */
+  /** Why this node no longer participates, because it was stopped or excluded from the cluster; otherwise null. */
   get ended(): HyperSyncError | null {
     return this.#epochs.ended;
   }
 
-  /** False for a newcomer that waits to be let in. */
+  /** False while a joining node waits to be added to the cluster. */
   get isMember(): boolean {
     return this.#epochs.isMember;
   }
 
+  /** The record of the current epoch. */
   get epoch(): Epoch {
     return this.member.beginning.epoch;
   }
 
-  /** Whom the epochs before this one have convicted, oldest first; `certificate` covers it. */
+  /** Members proved to have misbehaved in earlier epochs, oldest first. The epoch's `certificate` covers this list. */
   get convictions(): readonly Convicted[] {
     return this.member.beginning.convictions ?? [];
   }
 
-  /** Who signed how the present epoch began; null until enough have, and where members have no keys. */
+  /** The current epoch's certificate; null until enough members have signed, or if members have no keys. */
   get certificate(): EpochCertificate | null {
     return this.#epochs.notary.certificate;
   }
 
-  /** @internal How much agreement certificates ask for, by late evidence; null before the first epoch. */
+  /** @internal The adaptive quorum for epoch certificates; null before the first epoch. */
   get quorum(): AdaptiveQuorumManager | null {
     return this.#epochs.notary.quorum;
   }
 
-  /** Of the present mechanism. */
+  /** The descriptor of the current mechanism. */
   get descriptor(): Descriptor {
     return this.member.descriptor;
   }
 
+  /** The state of the connection to each peer. */
   get peers(): readonly PeerState[] {
     return this.#epochs.peers;
   }
 
-  /** Why a member that can be reached takes no part; null when it does, as far as is known. */
+  /** Returns why a reachable member is not participating, or null if no reason is known. */
   absenceOf(peer: NodeId): string | null {
     return this.#epochs.others.absenceOf(peer);
   }
 
-  /** As this node knows it; null for mechanisms without one. */
+  /** The last leader known to this node; null if there is none. */
   get leader(): NodeId | null {
     return this.#epochs.leader;
   }
 
-  /** Whether its mechanism can decide something now, as it last said. */
+  /** Whether the mechanism last reported that it can make progress. */
   get isReady(): boolean {
     return this.isMember && this.fault === null && this.member.driver.lastStatus?.ready === true;
   }
 
-  /** Why its mechanism does not run; null while it does. */
+  /** Why the mechanism is not running, or null if it is. */
   get fault(): HyperSyncError | null {
     return this.#epochs.fault;
   }
 
   /**
-   * Proposes and waits until the class's promise covers it; repeats what is safe to repeat, also into the next epoch. Throws
-   * HS-2019 (no such operation), HS-2018 (rejected), HS-2017 (no answer in time: it may still take effect), HS-2058 (it may have taken
-   * effect, and must not be repeated), HS-2020, HS-2021.
+   * Proposes an operation and waits until it is committed under the mechanism's guarantee. Retries when that is safe,
+   * also across an epoch change.
+   *
+   * @throws HS-2019 if the mechanism does not support the operation.
+   * @throws HS-2018 if the mechanism rejects it.
+   * @throws HS-2017 on timeout. The operation may still take effect.
+   * @throws HS-2058 if it may have taken effect and cannot be retried safely.
+   * @throws HS-2020 or HS-2021 if the node is not running or has been stopped.
    */
   propose(proposal: Proposal, options: ProposeOptions = {}): Promise<Committed> {
     const proposeIn = (session: Proposing['session']): Promise<Committed> =>
@@ -182,7 +197,7 @@ export class Node {
     );
   }
 
-  /** @internal As `propose`, for the client service, where thousands wait at once. */
+  /** @internal Callback form of `propose`, for the client service, where thousands of requests are in flight. */
   proposeFor(caller: Caller<Committed>, proposal: Proposal, options: ProposeOptions): void {
     const { session } = options;
     if (session === undefined || this.#traces !== undefined) tell(caller, this.propose(proposal, options));
@@ -190,8 +205,8 @@ export class Node {
   }
 
   /**
-   * Reads a key at the given level (default: the mechanism's strongest). Total order: from the state machine, once it has
-   * applied what the read must see. Throws as `propose`.
+   * Reads a key at the given consistency level, by default the mechanism's strongest. Under total order, the value
+   * comes from the state machine once it has applied everything that the read must see. Throws the errors of `propose`.
    */
   read(key: string, options: ReadOptions = {}): Promise<ReadAnswer> {
     const read = (): Promise<ReadAnswer> =>
@@ -199,15 +214,18 @@ export class Node {
     return this.#traced('read', options, read);
   }
 
-  /** @internal As `read`, likewise. */
+  /** @internal Callback form of `read`, for the client service. */
   readFor(caller: Caller<ReadAnswer>, key: string, options: ReadOptions): void {
     if (this.#traces !== undefined) tell(caller, this.read(key, options));
     else ask(new Reading(this.#callee, caller, key, options), this.#callee);
   }
 
   /**
-   * All keys and values: with one order of all operations no older than this call, where members only hear of each other's writes
-   * what this one has heard of. Throws HS-2019 where neither is so or the application has no form by keys; otherwise as `read`.
+   * Returns all keys and values. Under total order, the result is at least as recent as this call. Under causal or
+   * eventual consistency, it is this node's local state.
+   *
+   * @throws HS-2019 for other guarantees, or if the state machine has no `entries` method.
+   * @throws The errors of `read`.
    */
   async entries(options: CallOptions = {}): Promise<SavedState> {
     const mechanism = this.descriptor.id;
@@ -218,48 +236,54 @@ export class Node {
     if (entries === undefined)
       throw new HyperSyncError(
         codes.unsupportedOperation,
-        `${mechanism} cannot be saved while it runs, as keys and values.`,
+        `A key-value snapshot is not available with mechanism "${mechanism}" and this state machine.`,
         {
-          hint: 'Mechanisms with one order of all operations can: migrate to one first.',
+          hint: 'Migrate to a total-order mechanism first. A custom state machine must also implement entries().',
         },
       );
     const position = { class: 'total-order', epoch: beginning.epoch.number, index: state.applied } as const;
     return { mechanism: descriptor.id, position, entries };
   }
 
-  /** What the mechanism says of itself now. Throws what ended it. */
+  /** Queries the mechanism's current status. If the mechanism has stopped, rejects with the reason. */
   status(): Promise<Status> {
     return this.member.driver.status();
   }
 
-  /** From now on; ends when the node stops. A reader that falls far behind is told how many events it lost. */
+  /**
+   * Subscribes to future events until the node stops. A subscriber that falls far behind gets a `lagged` event with the
+   * number it missed.
+   */
   events(): AsyncIterableIterator<NodeEvent | Lagged> {
     return this.#events.subscribe();
   }
 
-  /** True as soon as `condition` holds, looked at after every step of this node; false when the time is over. */
+  /** Waits for `condition`, checking it after every step of this node. Resolves to false on timeout. */
   until(condition: () => boolean, timeoutMs: number): Promise<boolean> {
     return this.#news.until(condition, timeoutMs);
   }
 
-  /** Ends the mechanism as a crash would (what was not flushed is lost) and starts it again from what is durable. */
+  /** Stops the mechanism as a crash would, losing unflushed writes, and restarts it from its durable state. */
   async restart(): Promise<void> {
     if (this.ended !== null) throw this.ended;
     await this.#epochs.restart();
   }
 
-  /** Hands leadership on, or tells those who watch it that it goes; waits for open calls (at most `drainMs`, default 1,000), then ends everything. */
+  /**
+   * Shuts the node down gracefully. It transfers leadership, or announces its departure under a leaderless mechanism,
+   * and waits for pending requests. Each wait lasts at most `drainMs` (default 1,000).
+   */
   async stop(options: { readonly drainMs?: number } = {}): Promise<void> {
     const drainMs = options.drainMs ?? 1000;
     if (drainMs > 0) await this.#leaveInOrder(drainMs);
-    await this.#epochs.end(new HyperSyncError(codes.clusterStopped, `${this.id} was stopped.`), drainMs);
+    await this.#epochs.end(new HyperSyncError(codes.clusterStopped, `Node "${this.id}" has been stopped.`), drainMs);
     this.#news.tell();
     this.record.close();
     this.#events.close();
     this.#release?.();
   }
 
-  /** @internal Tells everybody who follows this node. */
+  /** @internal Publishes an event to the statistics, the `witness` callback and all subscribers. */
   emit(event: NodeEvent): void {
     this.record.saw(event);
     this.#witness(event);
@@ -278,7 +302,7 @@ export class Node {
     if (this.ended !== null) throw this.ended;
     const { member, fault } = this;
     if (fault === null || this.#heals) return member;
-    throw new HyperSyncError(codes.nodeNotRunning, `${this.id} does not run: ${fault.message}`);
+    throw new HyperSyncError(codes.nodeNotRunning, `Node "${this.id}" is not running: ${fault.message}`);
   }
 
   async #leaveInOrder(drainMs: number): Promise<void> {
@@ -302,7 +326,7 @@ function tell<T>(caller: Caller<T>, answer: Promise<T>): void {
   );
 }
 
-/** Gone: heard before, and suspected since. */
+/** A disconnected peer counts as unreachable only once the failure detector suspects it. */
 function presenceOf(peer: PeerState | undefined): Presence {
   if (peer === undefined) return 'awaited';
   if (peer.connected) return 'here';

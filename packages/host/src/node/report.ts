@@ -4,32 +4,39 @@ import { canGoOn } from '../migration/compatibility.ts';
 import type { MigrationPhase } from '../migration/coordinator.ts';
 import type { Node } from './node.ts';
 
+/** One member, as the reporting node sees it. */
 export interface MemberReport {
   readonly id: NodeId;
   readonly weight: number;
-  /** As this node sees it; null for itself. Who can be reached and takes no part is not `connected`, and `problem` says why. */
+  /**
+   * The connection to this member; null for the reporting node. A member that is reachable but not participating is
+   * shown as not `connected`, with the reason in `problem`.
+   */
   readonly peer: PeerState | null;
 }
 
-/** What a node knows of itself and its cluster: what the command line, the REST API and the dashboard show. */
+/** A node's view of itself and its cluster, as shown by the command line, the REST API and the dashboard. */
 export interface NodeReport {
   readonly node: NodeId;
   readonly epoch: number;
   readonly mechanism: { readonly id: string; readonly version: string; readonly guarantee: Descriptor['guarantee'] };
   readonly leader: NodeId | null;
-  /** What the mechanism says of itself; null while it does not run. */
+  /** The mechanism's status; null while it is not running. */
   readonly status: Status | null;
-  /** Why it does not run: code and message; null while it does. */
+  /** Why the mechanism is not running, or null if it is. */
   readonly fault: { readonly code: string; readonly message: string } | null;
-  /** Total order: decisions of this epoch that are in the state. */
+  /** Under total order, the number of this epoch's decisions applied to the state machine. */
   readonly applied: number;
   readonly members: readonly MemberReport[];
-  /** How many of the members that are here now may still go before the cluster stops; below 0, it has stopped. */
+  /**
+   * Remaining fault tolerance: how many more members can fail before the quorum is lost. Negative if it is already
+   * lost.
+   */
   readonly mayStillFail: number;
   readonly migration: MigrationPhase;
 }
 
-/** Asks the mechanism; a node that has failed is reported, too. */
+/** Builds a node's status report. It also works for a node whose mechanism has failed. */
 export async function reportOf(node: Node): Promise<NodeReport> {
   const { descriptor, epoch, member, leader } = node;
   const fault = node.ended ?? node.fault;
@@ -44,7 +51,7 @@ export async function reportOf(node: Node): Promise<NodeReport> {
     fault: fault === null ? null : { code: fault.code, message: fault.message },
     applied: member.state.applied,
     members,
-    // Who is out knows nothing of how the others are.
+    // A stopped or excluded node knows nothing about the health of the others.
     mayStillFail: node.ended === null ? mayStillFail(node, members) : 0,
     migration: node.migration.phase,
   };
@@ -55,7 +62,7 @@ function partOf(node: Node, peer: PeerState): PeerState {
   return absence === null ? peer : { ...peer, connected: false, problem: absence };
 }
 
-/** The heaviest go first: that is how many may fail whoever they are. */
+/** Computes the worst case, in which the members with the most weight fail first. */
 function mayStillFail({ id: self, descriptor, epoch, fault }: Node, members: readonly MemberReport[]): number {
   const here = members.filter(({ id, peer }) => (id === self ? fault === null : peer?.connected === true));
   const falling = here.toSorted((a, b) => b.weight - a.weight);

@@ -13,16 +13,18 @@ import { interfaceAccepts, type PluginEntry } from '@hypersync/manifest';
 import type { VerifiedPlugin } from '@hypersync/store';
 import type { Realm } from '../sandbox/plugin-worker.ts';
 
-/** A verified plugin whose papers agree with each other. Its module has not been evaluated yet. */
+/**
+ * A verified plugin whose manifest entry, descriptor and files are consistent. Its module has not been evaluated yet.
+ */
 export interface AdmittedPlugin {
   readonly id: string;
   readonly entry: PluginEntry;
-  /** The bytes that were hashed, and that are evaluated. */
+  /** The module's bytes. Exactly these bytes were hashed and will be evaluated. */
   readonly module: Uint8Array;
   readonly descriptor: Descriptor;
-  /** Canonical text of `descriptor.json`. */
+  /** The canonical JSON of `descriptor.json`. */
   readonly signedDescriptor: string;
-  /** Which keys vouched for it, and how. */
+  /** The signatures and other evidence with which the plugin was verified. */
   readonly evidence: VerifiedPlugin['evidence'];
 }
 
@@ -30,8 +32,12 @@ const MODULE = 'plugin.mjs';
 const DESCRIPTOR = 'descriptor.json';
 
 /**
- * What can be checked without running anything: the digests once more at the place of use (HS-2003), the interface version
- * against what the signed manifest and this host accept (HS-2004), the descriptor (HS-2005) against the manifest (HS-2006).
+ * Runs the checks that need no plugin code.
+ *
+ * @throws HS-2003 if a file's digest, checked again here at the point of use, differs from the manifest.
+ * @throws HS-2004 if the signed manifest or this host does not accept the plugin's interface version.
+ * @throws HS-2005 if the descriptor is invalid.
+ * @throws HS-2006 if it contradicts the manifest.
  */
 export function admitPlugin(verified: VerifiedPlugin, interfaceRange: string): AdmittedPlugin {
   const { entry, evidence } = verified;
@@ -42,7 +48,7 @@ export function admitPlugin(verified: VerifiedPlugin, interfaceRange: string): A
     if (!interfaceAccepts(range, entry.interfaceVersion)) {
       throw new HyperSyncError(
         codes.unsupportedInterfaceVersion,
-        `${source} was built for interface ${entry.interfaceVersion}; this runtime drives ${range}.`,
+        `Plugin ${source} was built for interface ${entry.interfaceVersion}, but this runtime supports ${range}.`,
         { details: { plugin: entry.name, interfaceVersion: entry.interfaceVersion, range } },
       );
     }
@@ -52,7 +58,11 @@ export function admitPlugin(verified: VerifiedPlugin, interfaceRange: string): A
   return { id: entry.mechanism.id, entry, module, descriptor, signedDescriptor: canonical, evidence };
 }
 
-/** Throws HS-2007 unless the evaluated module exports the descriptor that was signed. */
+/**
+ * Checks that the evaluated module exports the signed descriptor.
+ *
+ * @throws HS-2007 if it does not.
+ */
 export async function checkModule(plugin: AdmittedPlugin, realm: Realm): Promise<void> {
   const source = `${plugin.entry.name} ${plugin.entry.version}`;
   const reply = await realm.call('descriptor', new Uint8Array());
@@ -60,19 +70,26 @@ export async function checkModule(plugin: AdmittedPlugin, realm: Realm): Promise
   try {
     said = canonicalJson(decodeValue(reply));
   } catch (cause) {
-    throw new HyperSyncError(codes.pluginDescriptorMismatch, `${source}: the module's descriptor is no plain data.`, {
-      cause,
-    });
+    throw new HyperSyncError(
+      codes.pluginDescriptorMismatch,
+      `Plugin ${source} exports a descriptor that is not plain data.`,
+      {
+        cause,
+      },
+    );
   }
   if (said !== plugin.signedDescriptor) {
     throw new HyperSyncError(
       codes.pluginDescriptorMismatch,
-      `${source}: the module states another descriptor than ${DESCRIPTOR}.`,
+      `Plugin ${source} exports a descriptor that differs from its ${DESCRIPTOR}.`,
     );
   }
 }
 
-/** The same major, and minors up to the host's own (`INTERFACE_VERSION`). */
+/**
+ * Returns the interface versions that a host of this version supports: the same major version, up to its own minor
+ * version.
+ */
 export function hostRange(version: string): string {
   const [major = '0', minor = '0'] = version.split('.');
   return `>=${major}.0.0 <${major}.${Number(minor) + 1}.0`;
@@ -82,8 +99,9 @@ function hashedFile({ entry, files }: VerifiedPlugin, path: string): Uint8Array 
   const bytes = files.get(path);
   const listed = entry.files.find((file) => file.path === path);
   if (bytes === undefined || listed === undefined || sha512Hex(bytes) !== listed.sha512) {
-    const what = bytes === undefined || listed === undefined ? 'is missing' : 'has other bytes than the manifest signs';
-    throw new HyperSyncError(codes.pluginModified, `${entry.name} ${entry.version}: ${path} ${what}.`, {
+    const what =
+      bytes === undefined || listed === undefined ? 'is missing' : 'does not match the digest in the signed manifest';
+    throw new HyperSyncError(codes.pluginModified, `File ${path} of plugin ${entry.name} ${entry.version} ${what}.`, {
       details: { plugin: entry.name, path },
     });
   }
@@ -101,7 +119,7 @@ function checkAgainstManifest(descriptor: Descriptor, entry: PluginEntry): void 
     if (said !== signed) {
       throw new HyperSyncError(
         codes.descriptorManifestMismatch,
-        `${entry.name} ${entry.version}: ${DESCRIPTOR} says ${field} ${said}, the signed manifest ${signed}.`,
+        `Plugin ${entry.name} ${entry.version} has ${field} "${said}" in ${DESCRIPTOR}, but "${signed}" in the signed manifest.`,
         { details: { plugin: entry.name, field, said, signed } },
       );
     }
@@ -110,13 +128,17 @@ function checkAgainstManifest(descriptor: Descriptor, entry: PluginEntry): void 
 
 const DEPTH = 8;
 
-/** A descriptor as signed: its meaning, and the one text that equal descriptors have in common. */
+/** A parsed descriptor and its canonical JSON, by which descriptors are compared. */
 export interface SignedDescriptor {
   readonly descriptor: Descriptor;
   readonly canonical: string;
 }
 
-/** Reads `descriptor.json`. Throws HS-2005. */
+/**
+ * Parses and validates `descriptor.json`.
+ *
+ * @throws HS-2005 if it is invalid.
+ */
 export function readDescriptor(bytes: Uint8Array, source: string): SignedDescriptor {
   let value: JsonValue;
   try {
@@ -127,13 +149,14 @@ export function readDescriptor(bytes: Uint8Array, source: string): SignedDescrip
   return { descriptor: asDescriptor(value, source), canonical: canonicalJson(value) };
 }
 
-/** Checks everything that a driver relies on. Throws HS-2005, which names the field. */
+/**
+ * Validates every descriptor field that the driver relies on.
+ *
+ * @throws HS-2005, naming the invalid field.
+ */
 export function asDescriptor(value: JsonValue, source: string): Descriptor {
   const refuse = (field: string): never => {
-    throw new HyperSyncError(
-      codes.invalidDescriptor,
-      `${source}: ${field} is missing or not what the interface allows.`,
-    );
+    throw new HyperSyncError(codes.invalidDescriptor, `${source}: ${field} is missing or invalid.`);
   };
   if (!isObject(value)) return refuse('the descriptor');
   for (const field of ['id', 'version', 'interfaceVersion', 'finality']) {

@@ -5,22 +5,30 @@ import type { AdmittedPlugin } from './admission.ts';
 import type { Host } from './host.ts';
 import { realmSource } from './realms.ts';
 
-/** What the configuration of a mechanism consists of. */
+/** A mechanism's configuration: a flat map of scalar values. */
 export type PlainConfig = Readonly<Record<string, string | number | boolean>>;
 
-/** Throws HS-2015 for a value that no configuration file could hold. */
+/**
+ * Checks that a configuration contains only scalar values.
+ *
+ * @throws HS-2015 if it does not.
+ */
 export function plainConfig(config: Readonly<Record<string, unknown>>): PlainConfig {
   for (const [key, value] of Object.entries(config)) {
     if (typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value)) continue;
     throw new HyperSyncError(
       codes.invalidMechanismConfig,
-      `The configuration has a ${typeof value} under ${key}, which is no plain value.`,
+      `The setting "${key}" must be a string, a finite number or a boolean, but has an unsupported value of type ${typeof value}.`,
     );
   }
   return config as PlainConfig;
 }
 
-/** Asks the plugin itself. Throws HS-2015 with every key that it refuses. */
+/**
+ * Has the plugin validate a configuration.
+ *
+ * @throws HS-2015, listing every rejected setting.
+ */
 export async function checkConfig(
   plugin: AdmittedPlugin,
   realm: Realm,
@@ -31,17 +39,17 @@ export async function checkConfig(
   encodeConfig(writer, config, nodes);
   const problems = decodeProblems(await realm.call('validateConfig', writer.written()));
   if (problems.length === 0) return;
-  const lines = problems.map(({ key, allowed, reason }) => `${key}: allowed is ${allowed} (${reason})`);
+  const lines = problems.map(({ key, allowed, reason }) => `${key}: expected ${allowed} (${reason})`);
   throw new HyperSyncError(
     codes.invalidMechanismConfig,
-    `${plugin.id} refuses its configuration. ${lines.join('; ')}.`,
+    `Mechanism "${plugin.id}" rejects its configuration: ${lines.join('; ')}.`,
     {
       details: { mechanism: plugin.id, problems },
     },
   );
 }
 
-/** Questions to the plugins of one host that are open at once. */
+/** Limit on pending validations per host. */
 const MOST_OPEN = 8;
 
 interface Queue {
@@ -52,8 +60,13 @@ interface Queue {
 const queues = new WeakMap<Host, Queue>();
 
 /**
- * What the plugin itself says against a configuration (over its defaults) for so many nodes; empty for nothing. Asked in a
- * realm that lives no longer than the question. Throws HS-2012 for what is not installed, HS-2007 to HS-2011, HS-2305 where many wait.
+ * Has a plugin validate a configuration, applied over its defaults, for a cluster of the given size. The plugin runs in
+ * a temporary sandbox.
+ *
+ * @returns The problems found; empty if the configuration is valid.
+ * @throws HS-2012 if the mechanism is not installed.
+ * @throws HS-2007 to HS-2011 if the plugin fails.
+ * @throws HS-2305 if too many validations are pending.
  */
 export async function judgeConfig(
   host: Host,
@@ -65,12 +78,12 @@ export async function judgeConfig(
   return inTurn(host, () => ask(host, plugin, config, nodes));
 }
 
-/** One after the other: each question has a thread, with memory for a whole mechanism. */
+/** Runs validations one at a time, because each needs a worker thread with enough memory for a whole mechanism. */
 function inTurn<T>(host: Host, question: () => Promise<T>): Promise<T> {
   const queue = queues.get(host) ?? { open: 0, last: Promise.resolve() };
   queues.set(host, queue);
   if (queue.open === MOST_OPEN)
-    throw new HyperSyncError(codes.rateLimited, `${MOST_OPEN} configurations wait to be judged already.`);
+    throw new HyperSyncError(codes.rateLimited, `Too many configuration checks are pending (limit: ${MOST_OPEN}).`);
   queue.open++;
   const answer = queue.last.then(question).finally(() => queue.open--);
   queue.last = answer.catch(() => {});
@@ -91,6 +104,6 @@ async function ask(
     if (!isHyperSyncError(error) || error.code !== codes.invalidMechanismConfig) throw error;
     return (error.details['problems'] ?? []) as readonly ConfigProblem[];
   } finally {
-    await realm.release(new HyperSyncError(codes.clusterStopped, 'The question was answered.'));
+    await realm.release(new HyperSyncError(codes.clusterStopped, 'The configuration check has finished.'));
   }
 }

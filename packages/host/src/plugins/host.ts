@@ -6,51 +6,60 @@ import type { RuntimeParts } from '../sandbox/plugin-worker.ts';
 import { admitPlugin, type AdmittedPlugin } from './admission.ts';
 import { readNodeLimits, type NodeLimits } from './node-limits.ts';
 
-/** A generation whose every plugin may be loaded. */
+/** A verified generation of an installation, with all its plugins ready to load. */
 export interface Host {
   readonly generation: number;
   readonly tier: TierManifest['tier'];
-  /** As signed: what this installation is. */
+  /** The signed tier manifest of this installation. */
   readonly manifest: TierManifest;
   readonly runtimeVersion: string;
-  /** By id. */
+  /** The installed mechanisms, sorted by ID. */
   readonly mechanisms: readonly InstalledMechanism[];
-  /** Throws HS-2012, which names what is installed. */
+  /**
+   * Returns a mechanism's plugin.
+   *
+   * @throws HS-2012 if it is not installed; the hint lists those that are.
+   */
   plugin(mechanism: string): AdmittedPlugin;
   readonly limits: NodeLimits;
-  /** Lets go of the generation, which `gc` may then remove. Running clusters do not need it. */
+  /** Releases the generation so that `hyper-install gc` may remove it. Running clusters are not affected. */
   close(): void;
+  /** The verified code of the sandbox. */
   readonly parts: RuntimeParts;
 }
 
+/** A summary of an installed mechanism plugin. */
 export interface InstalledMechanism extends Pick<MechanismFacts, 'id' | 'title' | 'guarantee' | 'weight'> {
   readonly version: string;
   readonly interfaceVersion: string;
   readonly minNodes: number;
-  /** 0 means no limit of its own. */
+  /** The mechanism's own limit on cluster size; 0 means no limit. */
   readonly maxNodes: number;
 }
 
 /**
- * Verifies the current generation from the anchor down and admits its plugins. Nothing of a plugin runs here; each is
- * evaluated when a cluster starts, from the bytes held since. Throws HS-2001 without an anchor, HS-12xx and HS-15xx (exit
- * 80) for anything unverified, HS-2002 to HS-2006.
+ * Verifies a generation, starting from the trust anchor, and admits its plugins. No plugin code runs here. A plugin is
+ * evaluated when a node starts, from the verified bytes held in memory.
+ *
+ * @throws HS-2001 if there is no trust anchor.
+ * @throws HS-12xx or HS-15xx (exit code 80) if verification fails.
+ * @throws HS-2002 to HS-2006 if the runtime is incomplete or a plugin is not admitted.
  */
 export async function openHost(options: {
-  /** Absolute path of the installation. */
+  /** The absolute path of the installation. */
   readonly root: string;
   readonly anchor: TrustAnchor | null;
-  /** Default: what `current` names. */
+  /** The generation to open. The default is the one that `current` points to. */
   readonly generation?: number;
   readonly fs?: FileSystem;
-  /** Default: `worker.mjs` and `prelude.mjs` of the verified runtime. */
+  /** The sandbox code. The default is `worker.mjs` and `prelude.mjs` of the verified runtime. */
   readonly parts?: RuntimeParts;
 }): Promise<Host> {
   const { root, anchor, generation, parts, fs = nodeFileSystem } = options;
   if (anchor === null)
     throw new HyperSyncError(
       codes.runtimeWithoutTrustAnchor,
-      'This runtime was not published by a vendor: it trusts nobody.',
+      'This runtime has no trust anchor, because it was not published by a vendor.',
     );
   const verified = await loadGeneration({ root, anchor, fs, ...(generation === undefined ? {} : { generation }) });
   const host = await admitGeneration(verified, parts ?? partsOf(verified));
@@ -58,8 +67,8 @@ export async function openHost(options: {
 }
 
 /**
- * Keeps the installer's `gc` away from the generation. Where this user may not write beside the installation there is no
- * lock to take: what was verified is in memory already, so the host runs on.
+ * Locks the generation against `hyper-install gc`. A user without write access to the installation cannot take the
+ * lock. The host then runs without it, since the verified bytes are already in memory.
  */
 function hold(root: string, generation: number): () => void {
   try {
@@ -70,7 +79,7 @@ function hold(root: string, generation: number): () => void {
   }
 }
 
-/** The second half of `openHost`: from verified values to a host. */
+/** Builds a host from a verified generation. This is the second half of `openHost`. */
 export async function admitGeneration(
   verified: Pick<VerifiedGeneration, 'id' | 'manifest' | 'plugins' | 'license' | 'licenseKeys' | 'latestSignedTime'>,
   parts: RuntimeParts,
@@ -97,7 +106,7 @@ export async function admitGeneration(
         codes.mechanismNotInstalled,
         `The mechanism ${JSON.stringify(mechanism.slice(0, 64))} is not installed.`,
         {
-          hint: `Installed are: ${mechanisms.map(({ id }) => id).join(', ')}.`,
+          hint: `The installed mechanisms are: ${mechanisms.map(({ id }) => id).join(', ')}.`,
           details: { mechanism, installed: mechanisms.map(({ id }) => id) },
         },
       );
@@ -105,14 +114,14 @@ export async function admitGeneration(
   };
 }
 
-/** The worker and the prelude as verified bytes: what runs is what was hashed. */
+/** Takes the worker and the prelude from the verified bytes, so that the code that runs is the code that was hashed. */
 function partsOf({ runtimeFiles, manifest }: VerifiedGeneration): RuntimeParts {
   const text = (path: string): string => {
     const bytes = runtimeFiles.get(path);
     if (bytes === undefined) {
       throw new HyperSyncError(
         codes.runtimeIncomplete,
-        `${manifest.runtime.name} ${manifest.runtime.version} has no ${path}.`,
+        `Runtime ${manifest.runtime.name} ${manifest.runtime.version} does not contain ${path}.`,
       );
     }
     return fromUtf8(bytes);

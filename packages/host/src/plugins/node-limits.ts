@@ -10,23 +10,26 @@ import {
   type TierManifest,
 } from '@hypersync/manifest';
 
-/** What bounds the number of nodes of a cluster on this installation. 0 means no bound. */
+/** The limits that the tier and the license put on cluster size. A limit of 0 means unlimited. */
 export interface NodeLimits {
   readonly tier: TierManifest['tier'];
   readonly byTier: number;
-  /** Null without a license, where the tier needs none. */
+  /** The license's limit; null if no license applies. */
   readonly byLicense: number | null;
-  /** Genuine, whatever its dates say; null without one. */
+  /** The license, if its signature is valid, regardless of its dates; otherwise null. */
   readonly license: License | null;
-  /** The newest time in signed metadata of the installation, milliseconds since 1970: a clock before it is wrong. */
+  /**
+   * The latest time in the installation's signed metadata, in ms since the Unix epoch. A clock that is earlier is
+   * wrong.
+   */
   readonly latestSignedTime: number;
-  /** Why no cluster may be formed at all; null when one may. */
+  /** Why no cluster may be formed at all, or null if one may. */
   readonly refusal: HyperSyncError | null;
 }
 
 /**
- * The license is verified, not its dates: an expired license never stops a cluster from running here (DESIGN 5.4). A license
- * that does not verify, or none where the tier demands one, does.
+ * Reads the limits and verifies the license, ignoring its dates: an expired license never stops a cluster. A license
+ * that is invalid, or missing although the tier requires one, sets `refusal`.
  */
 export async function readNodeLimits(options: {
   readonly manifest: TierManifest;
@@ -38,7 +41,7 @@ export async function readNodeLimits(options: {
   const base = { tier: manifest.tier, byTier: manifest.maxNodes, latestSignedTime };
   if (!manifest.evidence.license) return { ...base, byLicense: null, license: null, refusal: null };
   if (license === null) {
-    const message = `The tier ${tierName(manifest.tier)} needs a license to form a cluster, and none is kept here.`;
+    const message = `The ${tierName(manifest.tier)} tier requires a license to form a cluster, but this installation has none.`;
     return {
       ...base,
       byLicense: null,
@@ -53,7 +56,7 @@ export async function readNodeLimits(options: {
     return { ...base, byLicense: null, license: null, refusal: error as HyperSyncError };
   }
   if (!tierCovers(verified.tier as TierId, manifest.tier)) {
-    const message = `The license ${verified.serial} covers ${verified.tier}, the installation is ${manifest.tier}.`;
+    const message = `License ${verified.serial} covers tier ${verified.tier}, but the installed tier is ${manifest.tier}.`;
     return {
       ...base,
       byLicense: null,
@@ -64,7 +67,12 @@ export async function readNodeLimits(options: {
   return { ...base, byLicense: verified.nodes, license: verified, refusal: null };
 }
 
-/** Throws HS-1302 to HS-1305 where the license's dates allow no more members. `now`: milliseconds since 1970. */
+/**
+ * Checks that the license's dates allow adding members.
+ *
+ * @param now The time in ms since the Unix epoch.
+ * @throws HS-1302 to HS-1305 if they do not.
+ */
 export function checkGrowth({ tier, license, latestSignedTime }: NodeLimits, now: number): void {
   if (license === null) return;
   const decision = decide({ license, tier, action: 'scale-out', now, latestSignedTime, tiers: TIERS });
@@ -72,9 +80,13 @@ export function checkGrowth({ tier, license, latestSignedTime }: NodeLimits, now
 }
 
 /**
- * Throws HS-2013 above the tier's or license's limit, HS-2014 outside the mechanism's resource profile, or what the license
- * is refused for. `present`: the epoch has begun, and may have lost members to evidence since it was planned. Diagnosis needs no
- * license: it is never hidden.
+ * Checks that a cluster of this size is allowed.
+ *
+ * @param purpose `present` is for an epoch that has already started. It skips the minimum size, because convicted
+ * members may have been removed since it was planned. `diagnosis` needs no license, so that diagnostics always work.
+ * @throws HS-2013 if the size exceeds the limit of the tier or license.
+ * @throws HS-2014 if it is outside the range that the mechanism supports.
+ * @throws `limits.refusal` if the license is missing or invalid.
  */
 export function checkNodes(
   nodes: number,
@@ -90,27 +102,31 @@ export function checkNodes(
     const next = nextTierFor(tier, nodes);
     throw new HyperSyncError(
       codes.nodeLimitExceeded,
-      `A cluster of ${nodes} nodes: the tier ${tierName(tier)} allows ${byTier}.`,
+      `A cluster of ${nodes} nodes exceeds the limit of ${byTier} for the ${tierName(tier)} tier.`,
       {
         hint:
           next === null
             ? 'Form a smaller cluster.'
-            : `${tierName(next)} is the first tier that allows so many: hyper-install --tier ${tierName(next)}.`,
+            : `${tierName(next)} is the lowest tier that allows this many nodes. To install it, run: hyper-install --tier ${tierName(next)}`,
         details: { nodes, limit: byTier, by: 'tier', tier, liftedBy: next },
       },
     );
   }
   if (byLicense !== null && byLicense > 0 && nodes > byLicense) {
-    throw new HyperSyncError(codes.nodeLimitExceeded, `A cluster of ${nodes} nodes: the license allows ${byLicense}.`, {
-      hint: `Ask the vendor for a license for more nodes; the tier ${tierName(tier)} itself allows ${byTier === 0 ? 'any number' : byTier}.`,
-      details: { nodes, limit: byLicense, by: 'license', tier },
-    });
+    throw new HyperSyncError(
+      codes.nodeLimitExceeded,
+      `A cluster of ${nodes} nodes exceeds the license's limit of ${byLicense}.`,
+      {
+        hint: `Ask the vendor for a license for more nodes. The ${tierName(tier)} tier itself allows ${byTier === 0 ? 'any number' : byTier}.`,
+        details: { nodes, limit: byLicense, by: 'license', tier },
+      },
+    );
   }
   if (!Number.isSafeInteger(nodes) || nodes < minNodes || (maxNodes > 0 && nodes > maxNodes)) {
     const range = maxNodes > 0 ? `${minNodes} to ${maxNodes}` : `at least ${minNodes}`;
     throw new HyperSyncError(
       codes.unsupportedClusterSize,
-      `${entry.mechanism.title} runs on ${range} nodes, not on ${nodes}.`,
+      `${entry.mechanism.title} requires ${range} nodes, but the cluster has ${nodes}.`,
       {
         details: { nodes, minNodes, maxNodes },
       },

@@ -3,17 +3,26 @@ import type { HyperSyncError } from '@hypersync/base';
 import { PluginWorker, type PluginLimits, type Realm, type RuntimeParts } from '../sandbox/plugin-worker.ts';
 import { checkModule, type AdmittedPlugin } from './admission.ts';
 
-/** Where confined realms come from. */
+/** Creates sandbox realms and owns the worker threads that they run in. */
 export interface RealmSource {
-  /** Evaluates the plugin in a fresh realm. Throws HS-2007 to HS-2011. */
+  /**
+   * Evaluates the plugin in a new realm.
+   *
+   * @throws HS-2007 to HS-2011 if the plugin fails to load.
+   */
   open(this: void, plugin: AdmittedPlugin): Promise<Realm>;
-  /** Ends whatever is still open. */
+  /** Terminates all realms that are still open. */
   end(reason: HyperSyncError): Promise<void>;
-  /** How many to open at once. */
+  /** The recommended number of realms to open concurrently. */
   readonly atOnce: number;
 }
 
-/** `per-node`: a worker for each realm, so that a fault ends one. `shared`: one for all, which starts sooner. */
+/**
+ * Creates a source of realms.
+ *
+ * @param workers `per-node` starts a worker for each realm, so that a fault affects only that realm. `shared` uses one
+ * worker for all, which starts faster.
+ */
 export function realmSource(parts: RuntimeParts, limits: PluginLimits, workers: 'per-node' | 'shared'): RealmSource {
   if (workers === 'shared') return sharedWorker(() => new PluginWorker(parts, limits));
   const open = new Set<PluginWorker>();
@@ -44,7 +53,7 @@ async function load(worker: PluginWorker, plugin: AdmittedPlugin): Promise<Realm
   return realm;
 }
 
-/** One worker for as long as any realm in it is in use; a new one when it has ended. */
+/** Keeps one worker while any of its realms is in use, and starts a new one after it has terminated. */
 function sharedWorker(start: () => PluginWorker): RealmSource {
   let worker: PluginWorker | null = null;
   let users = 0;

@@ -1,9 +1,13 @@
 /**
- * @file V8 collects by how its heap grows, and the bytes of ArrayBuffers are no part of that. A node moves megabytes a second through
- * them, so that left alone it would hold more dead ones than live ones.
+ * @file V8 schedules garbage collection by heap growth, which does not include the contents of ArrayBuffers. A node
+ * passes megabytes per second through them, so without explicit freeing, dead buffers would take more memory than live
+ * ones.
  */
 
-/** Frees the memory now, if these bytes are all of it. For its only owner: every view of it is empty afterwards. */
+/**
+ * Frees the underlying buffer now, if the view covers all of it. The caller must be its only owner: all views of it
+ * become empty.
+ */
 export function giveBack(bytes: Uint8Array): void {
   if (bytes.length === bytes.buffer.byteLength) (bytes.buffer as ArrayBuffer).transfer(0);
 }

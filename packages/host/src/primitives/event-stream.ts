@@ -1,10 +1,13 @@
-/** Sent to a reader that fell behind, in place of what it missed. */
+/** Replaces the events that a slow subscriber missed. `lost` is their number. */
 export interface Lagged {
   readonly type: 'lagged';
   readonly lost: number;
 }
 
-/** One writer, many readers, each with a bounded buffer: a slow reader loses the oldest and is told how many. */
+/**
+ * Broadcasts events to subscribers, each with a bounded buffer. A slow subscriber loses the oldest events and gets a
+ * {@link Lagged} instead.
+ */
 export class EventStream<T> {
   readonly #readers = new Set<Reader<T>>();
   readonly #capacity: number;
@@ -17,13 +20,13 @@ export class EventStream<T> {
     for (const reader of this.#readers) reader.push(event);
   }
 
-  /** Ends every reader after what it still has. */
+  /** Ends every subscription after its buffered events. */
   close(): void {
     for (const reader of this.#readers) reader.close();
     this.#readers.clear();
   }
 
-  /** Starts collecting now, not at the first `next`. Leaving a `for await` loop gives the buffer back. */
+  /** Subscribes. Buffering starts now, not at the first `next`. Leaving a `for await` loop unsubscribes. */
   subscribe(): AsyncIterableIterator<T | Lagged> {
     const reader = new Reader<T>(this.#capacity, () => this.#readers.delete(reader));
     this.#readers.add(reader);
@@ -53,7 +56,7 @@ class Reader<T> implements AsyncIterableIterator<T | Lagged> {
     if (waiting !== undefined) return waiting({ done: false, value: event });
     this.#events.push(event);
     if (this.#events.length > this.#capacity) {
-      // Half at once, so that a reader far behind does not cost a shift per event.
+      // Drop half the buffer at once, so that a slow subscriber does not cost an array shift per event.
       const lost = Math.ceil(this.#capacity / 2);
       this.#events.splice(0, lost);
       this.#lost += lost;

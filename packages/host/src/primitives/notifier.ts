@@ -1,8 +1,8 @@
-/** Wakes whoever waits for something to be different: the one place where this room waits for a condition. */
+/** A condition variable: it wakes callers that wait for some state to change. */
 export class News {
   readonly #waiting = new Set<() => void>();
 
-  /** Something may be different now. */
+  /** Wakes all waiters. */
   tell(): void {
     if (this.#waiting.size === 0) return;
     const waiting = [...this.#waiting];
@@ -10,7 +10,7 @@ export class News {
     for (const wake of waiting) wake();
   }
 
-  /** Until `tell`, or so many milliseconds. */
+  /** Resolves at the next `notify`, or after `withinMs`. */
   next(withinMs: number): Promise<void> {
     return new Promise((resolve) => {
       const done = (): void => {
@@ -23,7 +23,7 @@ export class News {
     });
   }
 
-  /** True as soon as `condition` holds, looked at after all news; false when the time is over. */
+  /** Waits for `condition`, checking it after every `notify`. Resolves to false on timeout. */
   async until(condition: () => boolean, timeoutMs: number): Promise<boolean> {
     const deadline = performance.now() + timeoutMs;
     while (!condition()) {

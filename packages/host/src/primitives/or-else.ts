@@ -1,6 +1,6 @@
 import { errorFrom, type HyperSyncError } from '@hypersync/base';
 
-/** What was promised; where that fails, `undo` comes first. */
+/** Awaits a promise. If it rejects, runs `cleanUp` and then rethrows. */
 export async function orElse<T>(promised: Promise<T>, undo: (error: HyperSyncError) => Promise<void>): Promise<T> {
   try {
     return await promised;

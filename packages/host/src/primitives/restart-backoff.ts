@@ -1,7 +1,9 @@
 const FIRST_MS = 100;
 const LAST_MS = 60_000;
 
-/** Starts a mechanism again that has failed: soon at first, and ever later while it goes on failing. */
+/**
+ * Schedules retries with exponential backoff, from 100 ms up to 60 s. The delay resets after 60 s without a failure.
+ */
 export class Healer {
   #waitMs = FIRST_MS;
   #failedAt = -Infinity;

@@ -1,20 +1,22 @@
 import type { Micros } from '@hypersync/interface';
 
-/** Time as a driver needs it; a parameter, so that tests can hold it. */
+/** The clocks and the timer that a node uses. Tests inject their own. */
 export interface Time {
-  /** Microseconds on a clock that never goes back. */
+  /** Returns monotonic time, in microseconds. */
   monotonic(): Micros;
-  /** Microseconds since 1970 and how far that may be off. */
+  /** Returns the time since the Unix epoch and its error bound, both in microseconds. */
   wall(): { readonly at: Micros; readonly uncertainty: Micros };
-  /** Calls back once, later than now and not before `at` (monotonic). Returns what cancels it. */
+  /**
+   * Calls back once, asynchronously and not before the monotonic time `at`. Returns a function that cancels the call.
+   */
   wake(at: Micros, callback: () => void): () => void;
 }
 
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /**
- * This machine's clocks. One process has one clock, so its nodes' uncertainty is only the resolution. The wall clock is asked each
- * time: computed from when the process began, it would keep for ever an error that the machine has corrected since.
+ * The system clocks. Nodes in one process share a clock, so the error bound is only its resolution. Wall time is read
+ * on every call, because deriving it from the process start time would miss later clock corrections.
  */
 export const systemTime: Time = {
   monotonic: () => Math.floor(performance.now() * 1000),
@@ -27,7 +29,7 @@ export const systemTime: Time = {
         const immediate = setImmediate(callback);
         cancel = () => clearImmediate(immediate);
       } else {
-        // Timers may be early by a fraction of a millisecond, a driver never: look again.
+        // Timers can fire a fraction of a millisecond early, but `wake` must not, so check the time again.
         const timer = setTimeout(arm, Math.min(Math.ceil(ms), LONGEST_TIMER_MS));
         cancel = () => clearTimeout(timer);
       }
@@ -37,12 +39,15 @@ export const systemTime: Time = {
   },
 };
 
-/** When what this turn of the event loop has brought is read. */
+/** Resolves after the I/O callbacks of the current event loop turn have run. */
 export function endOfTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-/** Rings at a time that is put off again and again, as a follower's election is by every message: that takes no new timer. */
+/**
+ * A timer that is cheap to postpone, as every heartbeat does with a follower's election timeout. Postponing it creates
+ * no new timer.
+ */
 export class Alarm {
   readonly #time: Pick<Time, 'wake'>;
   readonly #ring: () => void;
@@ -54,7 +59,7 @@ export class Alarm {
     this.#ring = ring;
   }
 
-  /** In place of the time before; null for never. */
+  /** Replaces the due time. Null cancels the alarm. */
   set(due: Micros | null): void {
     this.#due = due;
     if (due !== null && this.#timer !== null && this.#timer.at <= due) return;

@@ -10,7 +10,7 @@ import { KeyValue } from '../state/key-value.ts';
 import type { StateMachine } from '../state/state-machine.ts';
 import { refound, salvage } from './salvage.ts';
 
-/** The member that is left; `peers` are the other members from now on. */
+/** Describes the surviving member. `peers` are the other members of the recovered cluster. */
 export interface RecoverOptions extends Founders {
   readonly host: Host;
   readonly dataDir: string;
@@ -18,22 +18,28 @@ export interface RecoverOptions extends Founders {
 }
 
 /**
- * The one way out when a majority is gone for good: what this member has, as `machine` makes it, begins a later epoch. Nobody else gets
- * the data folder meanwhile; its audit log is told before and after. Returns the epoch, and where those before it are kept. Throws HS-2026 while another
- * has the folder, HS-2013, HS-2014, HS-2016 and HS-2056 for members that may not found a cluster, and as `salvage`; then the epochs are as they were.
+ * Forces a new cluster from one member's data after a majority is permanently lost. The member's state, as `machine`
+ * computes it, starts a later epoch. The data directory is locked meanwhile, and the start and end of the recovery are
+ * written to its audit log. If recovery is refused, the stored epochs are unchanged.
+ *
+ * @returns The new epoch, and the directory in which the earlier epochs are kept.
+ * @throws HS-2026 if the data directory is in use.
+ * @throws HS-2013, HS-2014, HS-2016 or HS-2056 if these members may not form a cluster.
+ * @throws HS-2050, HS-2051 or HS-2053 if the data cannot be salvaged.
  */
 export async function recoverNode(
   options: RecoverOptions,
   machine: StateMachine = new KeyValue(),
 ): Promise<{ readonly epoch: Epoch; readonly kept: string }> {
   const { host, dataDir, nodeId: self, peers, random } = options;
-  // The lock would make the folder, also one whose name is misspelt.
+  // Check before locking, because taking the lock would create a misspelled directory.
   if (!existsSync(join(dataDir, 'epochs')))
-    throw new HyperSyncError(codes.invalidEpoch, `${dataDir} holds no epoch to recover.`);
+    throw new HyperSyncError(codes.invalidEpoch, `The data directory ${dataDir} contains no epoch to recover.`);
   await using opened = new AsyncDisposableStack();
   opened.defer(await lockDataFolder(dataDir));
   const remains = await salvage(host, dataDir, self, machine);
-  // Old members that follow have the new ones in no configuration of theirs.
+  // Put the addresses into the epoch record: old members that follow into this epoch have none configured for the new
+  // ones.
   const addresses = new Map(peers.map(({ id, address }) => [id, address]));
   const members = membersOf(options).map((member) => ({ ...member, address: addresses.get(member.id) ?? '' }));
   const founding = { ...remains.epoch, members };

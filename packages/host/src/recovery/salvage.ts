@@ -19,14 +19,18 @@ import type { StateMachine } from '../state/state-machine.ts';
 import { MemoryDisk } from '../storage/memory-disk.ts';
 import { standIn } from './simulated-member.ts';
 
-/** More epochs than a survivor can have missed: members follow whoever is in a later one, and would give up all that they wrote since. */
+/**
+ * How far a recovery advances the epoch number: further than the survivor can have lagged. Members follow peers in a
+ * later epoch, so a returning old member could otherwise make the recovered cluster discard its new writes.
+ */
 const FENCE = 100_000;
 
 /**
- * Has the data folder that was salvaged, or an empty one, begin in one step with what `salvage` found,
- * in an epoch far beyond the one that it is from, so that members left over from
- * then follow or are turned away. Partly by chance: of two survivors that were both recovered, one has to follow the other.
- * Throws HS-2051 for a folder that is in another epoch.
+ * Atomically starts a new epoch from the result of `salvage`, in the salvaged data directory or an empty one. The epoch
+ * number is far ahead, so that leftover members follow it or are refused. It is also partly random, so that if two
+ * survivors are both recovered, one follows the other.
+ *
+ * @throws HS-2051 if the directory is in a different epoch.
  */
 export async function refound(
   { epoch, ...left }: Beginning,
@@ -36,18 +40,26 @@ export async function refound(
   const storage = await durableStorage(dataDir, self);
   const latest = await storage.latest();
   if (latest !== null && latest.beginning.epoch.number !== epoch.number)
-    throw new HyperSyncError(codes.dataDirectoryMismatch, `${dataDir} holds the data of a node already.`, {
-      hint: 'Begin in an empty folder, or move the old one away.',
-    });
+    throw new HyperSyncError(
+      codes.dataDirectoryMismatch,
+      `The data directory ${dataDir} already contains the data of a node.`,
+      {
+        hint: 'Use an empty data directory, or move the existing one away.',
+      },
+    );
   const next = { ...founding, number: epoch.number + FENCE + Buffer.from(random.bytes(2)).readUInt16BE() };
   await storage.begin({ beginning: { ...left, epoch: next }, offer: null });
   return next;
 }
 
 /**
- * What a node that lost its majority still has: its own copy of the log, taken as if a quorum had the same. Nothing of the data folder
- * changes. Decisions that only the lost members knew are gone; what they had not decided yet may be in. Throws HS-2050 for an
- * empty folder, HS-2051 for one of another machine, HS-2053 for a mechanism whose members must outvote liars, or that holds its own state.
+ * Computes the state of a node that has lost its majority, by treating its local log as if a quorum had it. The stored
+ * data is left as it is. Decisions known only to the lost members are lost, and entries that were not yet committed may
+ * be included.
+ *
+ * @throws HS-2050 if the data directory holds no epoch.
+ * @throws HS-2051 if it belongs to another kind of state machine.
+ * @throws HS-2053 if the mechanism is Byzantine fault tolerant or does not provide total order.
  */
 export async function salvage(
   host: Host,
@@ -57,15 +69,16 @@ export async function salvage(
 ): Promise<Beginning> {
   const storage = await durableStorage(dataDir, self);
   const entrance = await storage.latest();
-  if (entrance === null) throw new HyperSyncError(codes.invalidEpoch, `${dataDir} holds no epoch to recover.`);
+  if (entrance === null)
+    throw new HyperSyncError(codes.invalidEpoch, `The data directory ${dataDir} contains no epoch to recover.`);
   await claimForMachine(dataDir, machine, false);
   const last = entrance.beginning;
   const { descriptor } = host.plugin(last.epoch.mechanism);
   if (descriptor.guarantee !== 'total-order') throw holdsItself(descriptor.id);
   if (descriptor.faults.model !== 'crash') {
-    const what = `One member of ${descriptor.id} cannot speak for the others: it may be the one that lies.`;
+    const what = `A cluster running "${descriptor.id}" cannot be recovered from one member, because that member may be Byzantine.`;
     throw new HyperSyncError(codes.migrationNotPossible, what, {
-      hint: 'Restore a snapshot: hypersync snapshot restore.',
+      hint: 'Restore a snapshot instead, with "hypersync snapshot restore".',
     });
   }
   const disk = await storage.openDisk(last.epoch.number);
@@ -84,7 +97,11 @@ interface Survivor {
 
 const DECIDE_MS = 60_000;
 
-/** The state after all that the log holds. It cannot be told that it is alone: a mechanism may keep its members in the log itself, as Raft does. */
+/**
+ * Commits the survivor's whole log and returns the resulting snapshot. Simulated members supply the quorum. The
+ * survivor cannot simply run as a cluster of one, because a mechanism may store its membership in the log, as Raft
+ * does.
+ */
 async function decideAll(host: Host, survivor: Survivor): Promise<Uint8Array> {
   const { epoch } = survivor.entrance.beginning;
   const plugin = host.plugin(epoch.mechanism);
@@ -101,12 +118,12 @@ async function decideAll(host: Host, survivor: Survivor): Promise<Uint8Array> {
     for (const driver of standIns) await driver.start();
     let isOver = false;
     const last = node.propose(new Uint8Array(), { timeoutMs: DECIDE_MS }).finally(() => (isOver = true));
-    // Nothing is decided after a stop sign: then the majority was lost in a migration.
+    // If the log ends with a stop sign, the majority was lost during a migration, and the proposal will never commit.
     await Promise.race([failure, last.catch(() => {}), node.until(() => isOver || node.member.sealed, DECIDE_MS)]);
     if (!node.member.sealed) await last;
     return node.member.state.snapshot();
   } finally {
-    const reason = new HyperSyncError(codes.clusterStopped, 'The salvage is over.');
+    const reason = new HyperSyncError(codes.clusterStopped, 'Salvaging the local state has finished.');
     for (const driver of standIns) driver.stop(reason);
     await node.stop({ drainMs: 0 });
     await realms.end(reason);
@@ -134,7 +151,9 @@ function nodeInMemory(host: Host, survivor: Survivor, network: MemoryNetwork, re
         ...memoryStorage(),
         latest: async () => entrance,
         begin: () =>
-          Promise.reject(new HyperSyncError(codes.clusterStopped, 'What is salvaged enters no further epoch.')),
+          Promise.reject(
+            new HyperSyncError(codes.clusterStopped, 'A node that is being salvaged cannot enter another epoch.'),
+          ),
         openDisk: async () => new MemoryDisk(image),
       },
       addressOf: () => null,
@@ -151,7 +170,11 @@ function nodeInMemory(host: Host, survivor: Survivor, network: MemoryNetwork, re
 }
 
 function holdsItself(mechanism: string): HyperSyncError {
-  return new HyperSyncError(codes.migrationNotPossible, `${mechanism} holds the state itself, on every member.`, {
-    hint: 'Copy the data folder of a stopped node, or migrate to a total-order mechanism first.',
-  });
+  return new HyperSyncError(
+    codes.migrationNotPossible,
+    `Mechanism "${mechanism}" stores the state on every member itself, and does not support recovery.`,
+    {
+      hint: 'Copy the data directory of a stopped node, or migrate to a total-order mechanism first.',
+    },
+  );
 }

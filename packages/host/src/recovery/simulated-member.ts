@@ -14,7 +14,7 @@ export interface StandInOptions {
   readonly epoch: Epoch;
   readonly plugin: AdmittedPlugin;
   readonly realm: Realm;
-  /** The survivor's. */
+  /** The contents of the survivor's disk. */
   readonly image: DurableImage;
   readonly network: MemoryNetwork;
   readonly failed: (error: Error) => void;
@@ -23,8 +23,8 @@ export interface StandInOptions {
 const ignore = (): void => {};
 
 /**
- * A lost member as if it had known exactly what a survivor knows: its mechanism alone, in memory, not started yet. It has no application, and so
- * never makes a snapshot that could replace the survivor's state.
+ * Simulates a lost member in memory, with a copy of the survivor's disk. Returns its driver, not yet started. It has no
+ * state machine, so it never takes a snapshot that could replace the survivor's state.
  */
 export function standIn({ self, epoch, plugin, realm, image, network, failed }: StandInOptions): NodeDriver {
   const { number, members, config } = epoch;

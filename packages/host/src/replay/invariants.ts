@@ -1,12 +1,14 @@
 import { sha256Hex } from '@hypersync/base';
 import type { Decision, Effects, Input, MechanismInit, StepReply, Ticket, Token } from '@hypersync/interface';
 
-/** What members decided, place by place: told by the record of one, held against that of the next. */
+/**
+ * The decision at each log position, collected from members' recordings so that they can be compared with each other.
+ */
 export type Decided = Map<string, { readonly node: string; readonly digest: string }>;
 
 /**
- * Holds the answers of one incarnation to what the interface promises of every mechanism, as far as one node can see it; and, with the `decided` of
- * other members, to agreement. Each broken promise is a line for people.
+ * Checks one incarnation's outputs against the interface's invariants, as far as one node can observe them. Given other
+ * members' decisions, it also checks agreement. Each violation is returned as one readable line.
  */
 export class Promises {
   readonly #self: string;
@@ -28,11 +30,11 @@ export class Promises {
     for (const input of inputs) if ('ticket' in input) this.#open.add(input.ticket);
     const broken = [...this.#tokens(effects), ...this.#decisions(effects), ...this.#answers(effects)];
     if (effects.sealed !== null) {
-      if (this.#sealed) broken.push('ends its epoch twice');
+      if (this.#sealed) broken.push('ends the epoch twice');
       this.#sealed = true;
     }
     if (status !== null) {
-      if (status.term < this.#term) broken.push(`goes back from term ${this.#term} to ${status.term}`);
+      if (status.term < this.#term) broken.push(`decreases its term from ${this.#term} to ${status.term}`);
       this.#term = status.term;
     }
     return broken;
@@ -41,13 +43,13 @@ export class Promises {
   #tokens({ persist, crypto, send }: Effects): string[] {
     const broken: string[] = [];
     for (const token of [...persist, ...crypto].map((effect) => effect.token).sort((a, b) => a - b)) {
-      if (token <= this.#token) broken.push(`uses token ${token} after ${this.#token}`);
+      if (token <= this.#token) broken.push(`uses operation ID ${token} after ${this.#token}`);
       this.#token = token;
     }
     this.#persisted = persist.at(-1)?.token ?? this.#persisted;
     for (const { to, after = 0 } of send)
       if (after > this.#persisted)
-        broken.push(`tells ${to} something after token ${after}, under which it keeps nothing`);
+        broken.push(`sends a message to "${to}" that depends on write ${after}, which it never started`);
     return broken;
   }
 
@@ -56,9 +58,10 @@ export class Promises {
     if (install !== null) this.#applied = install.index;
     for (const decision of deliver) {
       const { position } = decision;
-      if (this.#sealed) broken.push('decides something after the end of its epoch');
+      if (this.#sealed) broken.push('delivers a decision after the end of the epoch');
       if (position.class !== 'total-order') continue;
-      if (position.index !== this.#applied + 1) broken.push(`decides ${position.index} after ${this.#applied}`);
+      if (position.index !== this.#applied + 1)
+        broken.push(`delivers decision ${position.index} after decision ${this.#applied}`);
       this.#applied = position.index;
       broken.push(...this.#agreement(`${position.epoch}/${position.index}`, decision));
     }
@@ -70,16 +73,18 @@ export class Promises {
     const digest = sha256Hex(Buffer.concat([Buffer.from(JSON.stringify([session, sequence, key])), value]));
     const other = this.#decided.get(place);
     if (other === undefined) this.#decided.set(place, { node: this.#self, digest });
-    return other === undefined || other.digest === digest ? [] : [`decides ${place} otherwise than ${other.node}`];
+    return other === undefined || other.digest === digest
+      ? []
+      : [`disagrees with node "${other.node}" on decision ${place}`];
   }
 
   #answers({ resolve }: Effects): string[] {
     const broken: string[] = [];
     for (const { ticket, outcome } of resolve) {
-      if (!this.#open.delete(ticket)) broken.push(`answers ticket ${ticket} twice, or was never given it`);
+      if (!this.#open.delete(ticket)) broken.push(`answers request ${ticket} twice, or without having received it`);
       const committed =
         outcome.kind === 'committed' && outcome.position.class === 'total-order' ? outcome.position.index : 0;
-      if (committed > this.#applied) broken.push(`says that ${committed} is decided, and has not decided it`);
+      if (committed > this.#applied) broken.push(`reports decision ${committed} as committed before delivering it`);
     }
     return broken;
   }

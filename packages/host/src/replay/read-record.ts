@@ -2,15 +2,19 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { partsIn, type RecordPart, type RecordReader } from './record-files.ts';
 import { decodeChunks, decodeRecordHead, readEntries, type RecordEntry, type RecordHead } from './record-format.ts';
 
-/** A call as it was recorded. Numbers that are missing in a row of them are calls that the ring has forgotten. */
+/** A recorded call. A gap in the call numbers means that calls were evicted or were not recorded. */
 export interface RecordedCall {
   readonly call: number;
   readonly request: Uint8Array;
-  /** Null where the process ended first. */
+  /** The call's result; null if the process or the node stopped first. */
   readonly end: Exclude<RecordEntry, { readonly t: 'asked' }> | null;
 }
 
-/** Which plugin was recorded in an incarnation (the newest where null), and its calls. Throws HS-2028. */
+/**
+ * Reads the header and the calls of one incarnation, or of the newest if `incarnation` is null.
+ *
+ * @throws HS-2028 if there is no such recording.
+ */
 export async function readRecord(
   files: RecordReader,
   directory: string,
@@ -22,8 +26,8 @@ export async function readRecord(
   const [first] = parts;
   if (first === undefined) {
     const there = new Set(all.map((part) => part.incarnation));
-    const what = there.size === 0 ? 'anything' : `incarnation ${incarnation}, only ${[...there].join(', ')}`;
-    throw new HyperSyncError(codes.nothingToReplay, `${directory} does not hold a record of ${what}.`, {
+    const what = there.size === 0 ? '' : ` of incarnation ${incarnation} (available: ${[...there].join(', ')})`;
+    throw new HyperSyncError(codes.nothingToReplay, `${directory} contains no recording${what}.`, {
       details: { directory },
     });
   }
@@ -56,7 +60,7 @@ async function readPart(
   const chunks = decodeChunks(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
   const head = decodeRecordHead(chunks.next().value);
   if (head !== null) return { head, entries: chunks.flatMap(readEntries) };
-  throw new HyperSyncError(codes.nothingToReplay, `${path} does not begin as a record of this version.`, {
+  throw new HyperSyncError(codes.nothingToReplay, `${path} is not a recording in a supported format.`, {
     details: { path },
   });
 }

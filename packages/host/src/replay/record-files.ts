@@ -2,10 +2,16 @@ import { appendFile, mkdir, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { nodeLogFiles } from '../storage/node-log-files.ts';
 
-/** A record may come from elsewhere: no part of ours is that long. */
+/**
+ * Limit on the size of a file to read, because a recording may come from an untrusted source. Nodes write much smaller
+ * files.
+ */
 const MOST_PART_BYTES = 1024 * 1024 * 1024;
 
-/** What a record needs of a file system. Nothing is synced: what a machine forgets when its power goes is not missed. */
+/**
+ * The file operations that recording needs. Nothing is fsynced, because losing a recording in a power failure is
+ * acceptable.
+ */
 export interface RecordFiles {
   makeFolder(path: string): Promise<void>;
   list(folder: string): Promise<readonly string[]>;
@@ -15,10 +21,10 @@ export interface RecordFiles {
   remove(path: string): Promise<void>;
 }
 
-/** What a replay needs of it. */
+/** The file operations that a replay needs. */
 export type RecordReader = Pick<RecordFiles, 'list' | 'read'>;
 
-/** What one node was asked in one epoch. */
+/** The recorded inputs of one node in one epoch. */
 export interface EpochRecord {
   readonly files: RecordReader;
   readonly directory: string;
@@ -33,7 +39,7 @@ export const nodeRecordFiles: RecordFiles = {
   remove: (path) => rm(path),
 };
 
-/** One file: a part of what one incarnation of the mechanism was asked. */
+/** One file of an incarnation's recording, named `<incarnation>-<part>.record`. */
 export interface RecordPart {
   readonly incarnation: number;
   readonly part: number;
@@ -45,7 +51,7 @@ export function partOf(folder: string, incarnation: number, part: number): Recor
   return { incarnation, part, path: join(folder, name) };
 }
 
-/** In the order in which they were written. */
+/** Lists a recording's files in the order in which they were written. */
 export async function partsIn(files: RecordReader, folder: string): Promise<RecordPart[]> {
   const parts = (await files.list(folder)).flatMap((name) => {
     const [, incarnation, part] = /^(\d{6,15})-(\d{6,15})\.record$/.exec(name) ?? [];

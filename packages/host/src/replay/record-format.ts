@@ -2,20 +2,32 @@ import { crc32 } from 'node:zlib';
 import { BorderReader, BorderWriter } from '@hypersync/interface';
 
 /**
- * The record of a mechanism's inputs, in files of chunks: length and checksum (4 bytes each), then whole entries. The first
- * chunk is the head. A chunk that is not whole ends the file: the process ended while it was written.
+ * The header of a recording file, which identifies the plugin.
+ *
+ * A file is a sequence of chunks. The first holds the header, and each later one holds whole entries. An incomplete or
+ * corrupt chunk ends the file, because the process may have stopped while writing it.
+ *
+ * ```text
+ * chunk   content length (uint32 LE), CRC-32 of the content (uint32 LE), content
+ * header  "hypersync record", format version, plugin ID, plugin version, module digest
+ * entry   0, call number, request bytes
+ *         1, call number, reply length, CRC-32 of the reply
+ *         2, call number, error code
+ * ```
+ *
+ * Headers and entries use the interface's binary codec.
  */
 export interface RecordHead {
   readonly plugin: string;
   readonly version: string;
-  /** SHA-512 of the module, hex. */
+  /** SHA-512 of the plugin module, in hex. */
   readonly module: string;
 }
 
-/** A call that changes the mechanism, or how it ended. `call` counts from 0, which is `create`. */
+/** A `create` or `step` call, or its result. Calls are numbered from 0, which is `create`. */
 export type RecordEntry =
   | { readonly t: 'asked'; readonly call: number; readonly request: Uint8Array }
-  /** Replies are not kept: the plugin makes them again. */
+  /** Only a reply's length and checksum are stored, because a replay reproduces the reply. */
   | { readonly t: 'answered'; readonly call: number; readonly length: number; readonly checksum: number }
   | { readonly t: 'failed'; readonly call: number; readonly code: string };
 
@@ -30,7 +42,7 @@ export function encodeRecordHead(head: RecordHead): Buffer {
   return encodeChunk(writer.written());
 }
 
-/** Null for anything but the head of this format. */
+/** Decodes the header. Returns null if it is missing or has another format. */
 export function decodeRecordHead(content: Uint8Array | undefined): RecordHead | null {
   if (content === undefined) return null;
   const reader = new BorderReader(content, false);

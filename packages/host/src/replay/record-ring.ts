@@ -1,13 +1,13 @@
 import { partOf, partsIn, type RecordFiles, type RecordPart } from './record-files.ts';
 
-/** About so many files make up a whole record: it forgets one at a time. */
+/** A full recording consists of about this many files, which are evicted one at a time. */
 const PARTS = 8;
 
 export interface RingOptions {
   readonly files: RecordFiles;
   readonly directory: string;
   readonly maxBytes: number;
-  /** With which each file begins. */
+  /** The header that starts each file. */
   readonly head: Uint8Array;
 }
 
@@ -15,7 +15,10 @@ interface SizedPart extends RecordPart {
   bytes: number;
 }
 
-/** The files of a record: the oldest go for the newest, but for the one with which this incarnation began. */
+/**
+ * A size-bounded ring of recording files. It evicts the oldest first, but keeps the first file of the current
+ * incarnation.
+ */
 export class RecordRing {
   readonly #options: RingOptions;
   readonly #older: SizedPart[];
@@ -27,7 +30,7 @@ export class RecordRing {
     this.#newest = newest;
   }
 
-  /** Begins a new incarnation beside what earlier ones left. */
+  /** Starts a new incarnation next to the files of earlier ones. */
   static async open(options: RingOptions): Promise<RecordRing> {
     const { files, directory } = options;
     await files.makeFolder(directory);

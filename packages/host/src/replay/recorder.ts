@@ -8,26 +8,26 @@ import { encodeChunk, encodeRecordHead, writeEntry, type RecordEntry } from './r
 import { RecordRing } from './record-ring.ts';
 
 export interface RecordOptions {
-  /** Of one epoch on one node; made where it is missing. */
+  /** The directory for one epoch on one node. It is created if necessary. */
   readonly directory: string;
-  /** What the record may take on disk; default 64 MiB. */
+  /** Limit on the recording's size on disk, in bytes. The default is 64 MiB. */
   readonly maxBytes?: number;
-  /** Told once, when the record cannot go on. The node does. */
+  /** Called once if recording fails. The node keeps running. */
   readonly onFailure?: (error: HyperSyncError) => void;
   readonly files?: RecordFiles;
 }
 
 const MAX_BYTES = 64 * 1024 * 1024;
-/** Entries wait for company, so long or so many bytes: a write for each would cost more than all the rest. */
+/** Entries are batched up to this time or size, because one write per entry would dominate the cost of recording. */
 const GATHER_MS = 50;
 const GATHER_BYTES = 256 * 1024;
-/** What may wait for a slow disk. */
+/** Limit on the bytes queued for a slow disk. */
 const WAITING_BYTES = 16 * 1024 * 1024;
 
 /**
- * A realm whose mechanism can be replayed: what `create` and `step` are asked is written down as it is, and of the answers a
- * checksum. Kept are the newest calls, and those with which this incarnation began: without them nothing can be replayed.
- * When that is too much, the middle is missing.
+ * Wraps a realm to record its `create` and `step` requests, with a checksum of each reply. The recording keeps the
+ * newest calls and the incarnation's first calls, without which nothing can be replayed. Once it reaches its size
+ * limit, the calls in between are evicted.
  */
 export async function recordRealm(realm: Realm, plugin: AdmittedPlugin, options: RecordOptions): Promise<Realm> {
   const { directory, maxBytes = MAX_BYTES, files = nodeRecordFiles, onFailure = () => {} } = options;
@@ -49,7 +49,7 @@ export async function recordRealm(realm: Realm, plugin: AdmittedPlugin, options:
         recorder.add({ t: 'answered', call, length: reply.length, checksum: crc32(reply) });
         return reply;
       } catch (thrown) {
-        // What was open when the node stopped has no answer: that is not the plugin's doing.
+        // A call that was pending when the node stopped is not a plugin failure.
         if (!released) recorder.add({ t: 'failed', call, code: errorFrom(thrown).code });
         throw thrown;
       }
@@ -62,7 +62,10 @@ export async function recordRealm(realm: Realm, plugin: AdmittedPlugin, options:
   };
 }
 
-/** Writes entries down in the background. What comes faster than the disk takes it is left out, and missed by its number. */
+/**
+ * Writes entries in the background. Entries that the disk cannot keep up with are dropped, which leaves a gap in the
+ * call numbers.
+ */
 class Recorder {
   readonly #ring: RecordRing;
   readonly #onFailure: (error: HyperSyncError) => void;

@@ -9,21 +9,29 @@ import type { RecordHead } from './record-format.ts';
 import { recordRealm } from './recorder.ts';
 import { replayRecord, type ReplayedCall, type ReplayOptions } from './replay.ts';
 
-/** Beside the epoch's other files, and kept one epoch longer than they are. */
+/** Returns the directory of an epoch's recording, which outlives the epoch's other files by one epoch. */
 const recordOf = (dataDir: string, epoch: number): string => join(dataDir, 'epochs', String(epoch), 'record');
 
-/** What a node with this data folder keeps of the questions to its mechanism. */
+/** Returns a recorder that writes into this data directory. */
 export function recorderIn(dataDir: string): RealmRecorder {
   return (realm, plugin, epoch) => recordRealm(realm, plugin, { directory: recordOf(dataDir, epoch) });
 }
 
-/** In a data folder; `epoch`: default the newest that has one. Throws HS-2028 where there is none. */
+/**
+ * Finds an epoch's recording in a data directory, by default the newest.
+ *
+ * @throws HS-2028 if there is none.
+ */
 export async function recordInFolder(dataDir: string, epoch?: number): Promise<EpochRecord> {
   const epochs = epoch === undefined ? await epochsIn(dataDir) : [epoch];
   return { files: nodeRecordFiles, directory: await firstRecord(dataDir, epochs) };
 }
 
-/** Which starts of the mechanism a record has, and the plugin of the last one. Throws HS-2028. */
+/**
+ * Lists a recording's incarnations (starts of the mechanism) and identifies the plugin of the last one.
+ *
+ * @throws HS-2028 if the recording is missing or malformed.
+ */
 export async function summarizeRecord({
   files,
   directory,
@@ -36,8 +44,10 @@ export async function summarizeRecord({
 }
 
 /**
- * What a node recorded, asked again of the installed plugin, which must be the very one. Throws HS-2028, HS-2012 for a plugin that is
- * not installed.
+ * Replays a node's recording against the installed plugin, which must be byte-identical to the recorded one.
+ *
+ * @throws HS-2028 if the recording is missing, malformed or of a different plugin.
+ * @throws HS-2012 if the plugin is not installed.
  */
 export async function* replayNode(
   host: Host,
@@ -53,14 +63,17 @@ export async function* replayNode(
   }
 }
 
-/** A record may come from anybody, with checksums that fit. The border's decoders refuse with RangeError. */
+/**
+ * Converts a decoder's RangeError into HS-2028. A recording from an untrusted source can be malformed although its
+ * checksums are valid.
+ */
 function asMalformed(thrown: unknown, source: string): unknown {
   if (!(thrown instanceof RangeError)) return thrown;
-  const options = { cause: thrown, hint: 'No node has written this: ask for the file again.' };
+  const options = { cause: thrown, hint: 'A node did not write this recording. Ask for a new copy.' };
   return new HyperSyncError(codes.nothingToReplay, `${source} is malformed: ${thrown.message}.`, options);
 }
 
-/** The newest first. */
+/** Lists the epochs in a data directory, newest first. */
 async function epochsIn(dataDir: string): Promise<readonly number[]> {
   return (await namesIn(join(dataDir, 'epochs'))).map(Number).sort((a, b) => b - a);
 }
@@ -69,7 +82,7 @@ async function firstRecord(dataDir: string, epochs: readonly number[]): Promise<
   for (const epoch of epochs) if ((await namesIn(recordOf(dataDir, epoch))).length > 0) return recordOf(dataDir, epoch);
   throw new HyperSyncError(
     codes.nothingToReplay,
-    `${dataDir} holds no record of ${epochs.length === 1 ? `epoch ${epochs[0]}` : 'any epoch'}.`,
+    `The data directory ${dataDir} contains no recording of ${epochs.length === 1 ? `epoch ${epochs[0]}` : 'any epoch'}.`,
   );
 }
 

@@ -23,50 +23,53 @@ import { readRecord, type RecordedCall } from './read-record.ts';
 import { nodeRecordFiles, type RecordReader } from './record-files.ts';
 
 export interface ReplayOptions {
-  /** As `recordRealm` was given it. */
+  /** The directory that contains the recording. */
   readonly directory: string;
-  /** The very bytes of the plugin that was recorded. */
+  /** The plugin module, which must be byte-identical to the recorded one. */
   readonly module: Uint8Array;
+  /** The code of the sandbox; see {@link Host.parts}. */
   readonly parts: RuntimeParts;
-  /** Counted from 1; default the newest. */
+  /** The incarnation to replay, counted from 1. The default is the newest. */
   readonly incarnation?: number;
   readonly limits?: PluginLimits;
-  /** What other members decided, by their records; this one's is added. */
+  /** Decisions from other members' recordings, to check agreement. This member's decisions are added to it. */
   readonly decided?: Decided;
   readonly files?: RecordReader;
 }
 
+/** The result of replaying one recorded call. */
 export interface ReplayedCall {
-  /** Counted from 0, which is the mechanism's creation. */
+  /** The call number. Call 0 creates the mechanism. */
   readonly call: number;
-  /** The node's monotonic clock. */
+  /** The node's monotonic time at the call, in microseconds. */
   readonly now: Micros;
   /**
-   * Whether the plugin answered as it did then. `unchecked`: an earlier call is missing from the record, or answered
-   * differently; then only what came in can be told.
+   * Whether the plugin's reply matches the recorded one. It is `unchecked` if no reply was recorded, or if an earlier
+   * call is missing or diverged. In the latter case only the inputs are shown.
    */
   readonly verdict: 'same' | 'different' | 'unchecked';
-  /** What came in, and what came of it. */
+  /** The execution trace: one line for each input and each effect. */
   readonly story: readonly string[];
-  /** Promises of the interface that the answer breaks, or agreement with `ReplayOptions.decided`. */
+  /** The invariants that the reply violates, including agreement with {@link ReplayOptions.decided}. */
   readonly broken: readonly string[];
 }
 
 /**
- * Asks the same plugin the same again, through the same border, and compares. Throws HS-2028 where nothing is recorded, or
- * another plugin.
+ * Feeds the recorded inputs to the same plugin in a sandbox and compares its replies with the recorded checksums.
+ *
+ * @throws HS-2028 if there is no recording, or it is of a different plugin.
  */
 export async function* replayRecord(options: ReplayOptions): AsyncGenerator<ReplayedCall> {
   const { directory, module, parts, limits = DEFAULT_LIMITS, files = nodeRecordFiles } = options;
   const { head, calls } = await readRecord(files, directory, options.incarnation ?? null);
   if (head.module !== sha512Hex(module)) {
-    const message = `${directory} is the record of ${head.plugin} ${head.version} (SHA-512 ${head.module.slice(0, 16)}...), and the plugin here has other bytes.`;
+    const message = `${directory} was recorded with plugin ${head.plugin} ${head.version} (SHA-512 ${head.module.slice(0, 16)}...), but the plugin used for the replay is a different build.`;
     throw new HyperSyncError(codes.nothingToReplay, message, { details: { ...head } });
   }
   const worker = new PluginWorker(parts, limits);
   try {
     const realm = await worker.open(head.plugin, module);
-    // In a realm of its own, so that telling changes nothing.
+    // Describe messages in a separate realm, so that doing so cannot affect the replay.
     const describe = describer(await worker.open(head.plugin, module));
     let expected: number | null = 0;
     let promises: Promises | null = null;
@@ -85,13 +88,13 @@ export async function* replayRecord(options: ReplayOptions): AsyncGenerator<Repl
       yield { ...given, verdict, story: [...given.story, ...answer], broken };
     }
   } finally {
-    await worker.terminate(new HyperSyncError(codes.clusterStopped, 'The replay is over.'));
+    await worker.terminate(new HyperSyncError(codes.clusterStopped, 'The replay has finished.'));
   }
 }
 
 interface Request extends Pick<ReplayedCall, 'call' | 'now' | 'story'> {
   readonly inputs: readonly Input[];
-  /** Only of the first call. */
+  /** The mechanism's initial parameters; null except in the first call. */
   readonly begins: MechanismInit | null;
 }
 
@@ -99,7 +102,9 @@ async function readRequest({ call, request }: RecordedCall, describe: DescribeMe
   if (call === 0) {
     const { init, image } = decodeInit(request);
     const members = init.members.map(({ id }) => id).join(', ');
-    const story = [`${init.self} begins in epoch ${init.epoch} with ${members}; ${image.size} keys are durable`];
+    const story = [
+      `node "${init.self}" starts in epoch ${init.epoch} with members ${members} and ${image.size} durable keys`,
+    ];
     return { call, now: init.now, story, inputs: [], begins: init };
   }
   const { now, inputs } = decodeInputs(request);
@@ -110,7 +115,7 @@ async function readRequest({ call, request }: RecordedCall, describe: DescribeMe
 
 interface Again {
   readonly verdict: ReplayedCall['verdict'];
-  /** Null for a fault, which is told instead. */
+  /** Null if the plugin failed, in which case `fault` describes the failure. */
   readonly reply: StepReply | null;
   readonly fault: readonly string[];
 }
@@ -128,7 +133,10 @@ async function askAgain(realm: Realm, { call, request, end }: RecordedCall): Pro
   return { verdict: judge(same), reply: decodeEffects(reply), fault: [] };
 }
 
-/** After a fault that ended the worker there is nobody left to describe anything. */
+/**
+ * Describes messages with the plugin. Falls back to their size if that fails, as it does once a fault has terminated
+ * the worker.
+ */
 function describer(realm: Realm): DescribeMessage {
   return async (bytes) => {
     try {

@@ -5,13 +5,16 @@ import { partOf, partsIn, type EpochRecord } from './record-files.ts';
 import { decodeChunks, encodeChunk } from './record-format.ts';
 
 /**
- * The record of one epoch on one node as one file, in chunks as a record's own: a head that lists the parts, then each part as
- * it was. It names its plugin by digest and never holds it: code comes only through an installation that verified it.
+ * The magic string of a saved recording, which packs one node's recording of one epoch into a single file.
+ *
+ * The file uses the chunk framing of record-format.ts. The first chunk holds this string, the format version, and the
+ * incarnation and part number of each file. Each later chunk holds one file unchanged. The plugin is identified by its
+ * digest and never included, because code may only come from a verified installation.
  */
 const TITLE = 'hypersync saved record';
 const FORMAT = 1;
 
-/** Of a node that runs, too: what its ring forgets meanwhile is missing, as it would be a moment later. */
+/** Packs a recording into one file. The node may be running; files that it evicts meanwhile are left out. */
 export async function packRecord({ files, directory }: EpochRecord): Promise<Uint8Array> {
   const taken = [];
   for (const part of await partsIn(files, directory)) {
@@ -33,22 +36,27 @@ function unlessGone(thrown: unknown): null {
   throw thrown;
 }
 
-/** The record in such a file; `file` is its name in messages. Throws HS-2028 for another kind of file, and one that is not whole. */
+/**
+ * Opens a recording packed by `packRecord`.
+ *
+ * @param file The file's name, for error messages.
+ * @throws HS-2028 if the file has another format or is incomplete.
+ */
 export function unpackRecord(file: string, bytes: Uint8Array): EpochRecord {
   const rest = decodeChunks(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
   const paths = listedIn(rest.next().value ?? new Uint8Array(), file);
   if (paths === null)
-    throw new HyperSyncError(codes.nothingToReplay, `${file} is no saved record of this version.`, {
-      hint: 'hypersync replay --save FILE makes one, on the host of the node.',
+    throw new HyperSyncError(codes.nothingToReplay, `${file} is not a saved recording in a supported format.`, {
+      hint: 'Run "hypersync replay --save FILE" on the machine of the node to create one.',
     });
-  // Eight zeros are a chunk: only as many are looked at as the head lists.
+  // Eight zero bytes are a valid empty chunk, so read only as many chunks as the header lists.
   const chunks = [...rest.take(paths.length)];
   if (chunks.length < paths.length)
     throw new HyperSyncError(
       codes.nothingToReplay,
-      `${file} is cut or damaged: ${chunks.length} of ${paths.length} parts are whole.`,
+      `${file} is truncated or corrupt: only ${chunks.length} of ${paths.length} parts are intact.`,
       {
-        hint: 'Copy it again.',
+        hint: 'Copy the file again.',
       },
     );
   const parts = new Map(paths.map((path, i) => [path, chunks[i]!]));

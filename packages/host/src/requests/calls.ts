@@ -1,4 +1,4 @@
-/** @file A proposal and a read at one node, from the call to what its caller is told. */
+/** @file Proposals and reads on one node, from the call to its result. */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import {
   afterIn,
@@ -17,66 +17,76 @@ import type { NodeRecord } from '../telemetry/node-stats.ts';
 import type { Answer, Question, Respondent } from './retry.ts';
 
 export interface CallOptions {
-  /** For all attempts together, milliseconds; default 10,000, or what the node was created with. */
+  /**
+   * Timeout for the call, including retries, in ms. The default follows from the node's retry policy, and is 10,000
+   * without one.
+   */
   readonly timeoutMs?: number;
-  /** What the client has seen and written, at whatever node: where effects never show before their causes, this node has that first. */
+  /**
+   * The client's session token, which says what it has read and written on any node. Under causal consistency, this
+   * node catches up to it first.
+   */
   readonly after?: SessionToken;
-  /** W3C Trace Context of the client, where it has one. */
+  /** The client's W3C Trace Context header, if any. */
   readonly traceparent?: string;
 }
 
 export interface ProposeOptions extends CallOptions {
   /**
-   * A client's own name for the operation: repeated with the same two numbers, it takes effect once. A session has at most 16 on their way
-   * at once, and its sequences grow.
+   * Identifies the operation for deduplication: retries with the same ID and sequence number take effect once. Sequence
+   * numbers must increase, and a session may have at most 16 operations in flight.
    */
   readonly session?: { readonly id: number; readonly sequence: number };
   /**
-   * It was first sent so many milliseconds ago, maybe to another node, and may have taken effect: where nobody could tell, it is refused
-   * (HS-2058).
+   * Marks a retry, and gives the time since the first attempt in ms. That attempt may have taken effect, possibly
+   * through another node. If a duplicate could not be detected, the call fails with HS-2058.
    */
   readonly repeats?: number;
 }
 
 export interface ReadOptions extends CallOptions {
-  /** Default: the mechanism's strongest. */
+  /** The consistency level. The default is the mechanism's strongest. */
   readonly level?: ReadLevel;
 }
 
-/** A proposal that the class's promise now covers. */
+/** The result of a proposal that is committed under the mechanism's guarantee. */
 export interface Committed {
   readonly position: Position;
-  /** Which node answered. */
+  /** The node that answered. */
   readonly node: NodeId;
-  /** How often it was proposed; the retries carried the same session and sequence, so it was decided once. */
+  /** The number of attempts. Retries use the same session and sequence number, so the operation took effect once. */
   readonly attempts: number;
-  /** What the state machine answered; null where there is none, or it had nothing to say. */
+  /** The state machine's result; null if there is no state machine or it returned nothing. */
   readonly answer: Uint8Array | null;
-  /** The transferable proof; empty where the mechanism has none, or another node has it. */
+  /**
+   * Proof of the decision that third parties can verify. Empty if the mechanism produces none or this node does not
+   * have it.
+   */
   readonly certificate: Uint8Array;
 }
 
+/** The result of a read. */
 export interface ReadAnswer {
-  /** Several where the class has siblings, none where the key is unknown. */
+  /** The key's values: none if it does not exist, and several if the mechanism keeps concurrent writes as siblings. */
   readonly values: readonly Uint8Array[];
   readonly position: Position;
   readonly node: NodeId;
 }
 
-/** Is told one of the two, once, as a promise would be. Neither may throw or call the node. */
+/** Receives a call's result. Exactly one method is called, once. It must not throw or call the node. */
 export interface Caller<T> {
   resolve(value: T): void;
   reject(error: unknown): void;
 }
 
-/** What all calls at a node share. */
+/** The state shared by all calls on a node. */
 export interface Callee extends Respondent {
-  /** For calls that name none, milliseconds. */
+  /** Default timeout for a call, in ms. */
   readonly timeoutMs: number;
   readonly record: NodeRecord;
 }
 
-/** The client knows of a later epoch, which this node will hear of. */
+/** The outcome when the client has seen a later epoch. It is retryable because this node will catch up. */
 const BEHIND: Outcome = { kind: 'rejected', reason: 'superseded', retryable: true, hint: null };
 
 const NO_CERTIFICATE = new Uint8Array();
@@ -116,7 +126,7 @@ export class Proposing implements Question {
     const after = neededBy(member, this.#after);
     if (after === null) return holder.resolve(BEHIND);
     const op = toOp(member.descriptor, this.#proposal);
-    // Later on it may have taken effect.
+    // Check the quota only on the first attempt. After that, the write may already have taken effect.
     if (!this.#wasPut) demandRoom(member, op);
     this.#wasPut = true;
     member.driver.propose(holder, op, this.session.id, this.session.sequence, after);
@@ -178,30 +188,42 @@ export class Reading implements Question {
   }
 }
 
-/** What a member must have first, where effects never show before their causes; null where that is of a later epoch. */
+/**
+ * Returns the writes that the member must have seen first. That is undefined without causal consistency or a token, and
+ * null if the token is from a later epoch.
+ */
 function neededBy(member: EpochMember, after: SessionToken | undefined): VersionVector | undefined | null {
   const isNeeded = after !== undefined && member.descriptor.guarantee === 'causal';
   return isNeeded ? afterIn(after, member.beginning.epoch.number) : undefined;
 }
 
 function odd({ self: node }: EpochMember, { what }: Question, { kind }: Answer): HyperSyncError {
-  return new HyperSyncError(codes.pluginViolatedInterface, `${node} answered a ${what} with "${kind}".`, {
-    details: { node },
-  });
+  return new HyperSyncError(
+    codes.pluginViolatedInterface,
+    `The mechanism on node "${node}" answered a ${what} request with the unexpected outcome "${kind}".`,
+    {
+      details: { node },
+    },
+  );
 }
 
-/** The rest is for writes that are on their way, and for what clients were answered. */
+/**
+ * The share of the snapshot size limit that the state may use. The rest is for writes in flight and the deduplication
+ * table.
+ */
 const SHARE = 3 / 4;
 
 /**
- * Of a state that no snapshot can carry the log is kept whole, until memory ends on all members alike. So, as with etcd's quota, a write that
- * adds to a full state is not proposed. Throws HS-2060.
+ * Rejects a write that would grow the state beyond its quota, as etcd does. A state too large for a snapshot would stop
+ * log compaction, and all members would eventually run out of memory.
+ *
+ * @throws HS-2060 if the quota would be exceeded.
  */
 export function demandRoom({ state, beginning }: EpochMember, op: Op): void {
   if (op.kind !== 'append') return;
   const quota = Math.floor(SHARE * Number(beginning.epoch.config['maxSnapshotBytes'] ?? LIMITS.beginningBytes));
   if (state.machine.outgrows?.(op.value, quota) === true)
-    throw new HyperSyncError(codes.stateFull, `The state may have ${quota} bytes, and would have more.`, {
+    throw new HyperSyncError(codes.stateFull, `The write would grow the state beyond its quota of ${quota} bytes.`, {
       details: { quota },
     });
 }

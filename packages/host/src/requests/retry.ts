@@ -7,62 +7,78 @@ import type { News } from '../primitives/notifier.ts';
 
 export const DEFAULT_TIMEOUT_MS = 10_000;
 
-/** For callers that name no time: what has no answer after `attemptMs` is asked again, at most `retries` times. */
+/**
+ * The retry policy for calls without their own timeout. An attempt is repeated after `attemptMs` without an answer, at
+ * most `retries` times.
+ */
 export interface Patience {
   readonly attemptMs: number;
   readonly retries: number;
 }
 
 export const DEFAULT_PATIENCE: Patience = { attemptMs: DEFAULT_TIMEOUT_MS, retries: 0 };
-/** Without news, a retryable rejection is tried again after so long. */
+/** Longest wait before retrying after a retryable rejection. A state change on the node triggers the retry sooner. */
 const RETRY_MS = 25;
-/** What a repetition may take from its client to here: it counts as that much older. */
+/** Allowance for a retry's transit time from the client, which is added to its reported age. */
 const ON_ITS_WAY_MS = 1000;
 
-/** An outcome that is an answer; a retryable rejection is none. */
+/** A successful outcome. */
 export type Answer = Extract<Outcome, { kind: 'committed' | 'values' }>;
 
-/** Ends with one call of `answered` that returns, or of `failed`. */
+/**
+ * A proposal or read to be retried. It ends with one call of `answered` that does not throw, or with one call of
+ * `failed`.
+ */
 export interface Question {
   readonly what: 'propose' | 'read';
-  /** It was first asked so many milliseconds ago, elsewhere, and may have taken effect. */
+  /** Time in ms since an earlier attempt, made elsewhere, that may have taken effect. */
   readonly repeats?: number | undefined;
-  /** Of a proposal. */
+  /** The session and sequence number of a proposal. */
   readonly session?: { readonly id: number; readonly sequence: number } | undefined;
-  /** When the time for all attempts is over, on the clock of `performance`. */
+  /** The deadline for all attempts, in `performance.now()` time. */
   readonly until: number;
-  /** How long that was at first, milliseconds. */
+  /** The original timeout, in ms. */
   readonly timeoutMs: number;
-  /** Makes an attempt. */
+  /** Submits one attempt. */
   put(member: EpochMember, holder: TicketHolder): void;
-  /** With one order of all operations, once the member has applied what the answer stands for. */
+  /** Called on success. Under total order, the member has applied the answer's log position by then. */
   answered(member: EpochMember, answer: Answer, attempts: number): void;
   failed(error: unknown): void;
 }
 
-/** A node, as far as questions need it. */
+/** The parts of a node that the retry loop uses. */
 export interface Respondent {
   readonly attemptMs: number;
-  /** Whom to ask now; another one after a change of epoch. Throws when there is nobody any more. */
+  /**
+   * Returns the member for the next attempt, which changes with the epoch. Throws if the node cannot serve requests.
+   */
   readonly member: () => EpochMember;
   readonly news: News;
 }
 
 /**
- * Asks until there is an answer. Fails with HS-2018 for a final rejection, HS-2017 when the time is over, HS-2058 where repeating it could write
- * twice, what the question throws, what `member` throws (HS-2059 in its place after an attempt that may have taken effect).
+ * Submits a request and retries until it succeeds or fails for good. `request.failed` receives:
+ *
+ * - HS-2018 after a final rejection;
+ * - HS-2017 on timeout;
+ * - HS-2058 if a retry could write twice;
+ * - any error that the request throws;
+ * - any error that `target.member` throws, or HS-2059 instead if an earlier attempt may have taken effect.
  */
 export function ask(question: Question, respondent: Respondent): void {
   new Inquiry(question, respondent).attempt();
 }
 
-/** No async function: its frame, promises and closures, for thousands of questions at once, were a quarter of the work of a busy leader. */
+/**
+ * The retry loop of one request. It is a class instead of an async function because, with thousands of requests in
+ * flight, the frames, promises and closures took a quarter of a busy leader's CPU time.
+ */
 class Inquiry {
   readonly #question: Question;
   readonly #respondent: Respondent;
   #attempts = 0;
   #last: Outcome | null = null;
-  /** When it was first asked in a way that may have had an effect; null for never. */
+  /** When the first attempt that may have taken effect was made; null if there is none. */
   #since: number | null;
 
   constructor(question: Question, respondent: Respondent) {
@@ -92,7 +108,7 @@ class Inquiry {
     }
   }
 
-  /** Null: the time of the attempt is over. */
+  /** Handles an attempt's outcome, which is null if the attempt timed out. */
   heard({ asked, began }: Attempt, outcome: Outcome | null): void {
     try {
       this.#last = outcome;
@@ -104,14 +120,17 @@ class Inquiry {
         this.#since ??= began;
       }
       if (outcome === null) return this.attempt();
-      // The step that brought this is no news.
+      // Start waiting after the current step, so that the step's own notification does not trigger the retry.
       queueMicrotask(() => this.#attemptAfterNews(Math.min(RETRY_MS, this.#question.until - performance.now())));
     } catch (thrown) {
       this.#question.failed(thrown);
     }
   }
 
-  /** An answer may come before the decision itself does: the leader knew first. */
+  /**
+   * Completes the request once this member has applied the decision. The leader's answer can arrive before the decision
+   * does.
+   */
   #answer(asked: EpochMember, answer: Answer): void {
     const { position } = answer;
     if (position.class === 'total-order' && asked.state.applied < position.index)
@@ -122,7 +141,7 @@ class Inquiry {
   async #answerAfter(index: number, asked: EpochMember, answer: Answer): Promise<void> {
     const left = this.#question.until - performance.now();
     if (!(await this.#respondent.news.until(() => asked.state.applied >= index, left)))
-      throw new HyperSyncError(codes.requestTimeout, `${asked.self} did not apply decision ${index} in time.`);
+      throw new HyperSyncError(codes.requestTimeout, `Node "${asked.self}" did not apply decision ${index} in time.`);
     this.#question.answered(asked, answer, this.#attempts);
   }
 
@@ -130,7 +149,7 @@ class Inquiry {
     void this.#respondent.news.next(atMostMs).then(() => this.attempt());
   }
 
-  /** Only an order of all operations knows a repetition from a second write. */
+  /** Reads can always be retried. Writes can be retried only under total order, which deduplicates them. */
   #isRepeatable({ descriptor }: EpochMember): boolean {
     return this.#question.what === 'read' || descriptor.guarantee === 'total-order';
   }
@@ -143,21 +162,24 @@ class Inquiry {
   #rejected({ self }: EpochMember, reason: string): HyperSyncError {
     const { what } = this.#question;
     if (this.#since !== null && what === 'propose') return refusedRepetition(reason);
-    return new HyperSyncError(codes.operationRejected, `${self} rejected the ${what}: ${reason}.`, {
+    return new HyperSyncError(codes.operationRejected, `Node "${self}" rejected the ${what} request: ${reason}.`, {
       details: { node: self, reason },
     });
   }
 
   #unanswered(): HyperSyncError {
     const [{ what, timeoutMs }, last] = [this.#question, this.#last];
-    const why = last?.kind === 'rejected' ? `; the last answer was ${last.reason}` : '';
-    return new HyperSyncError(codes.requestTimeout, `No answer to the ${what} within ${timeoutMs} ms${why}.`, {
+    const why = last?.kind === 'rejected' ? `; the last attempt was rejected with "${last.reason}"` : '';
+    return new HyperSyncError(codes.requestTimeout, `The ${what} request timed out after ${timeoutMs} ms${why}.`, {
       details: { mechanism: this.#member(true).descriptor.id, last },
     });
   }
 }
 
-/** Tells its inquiry what comes first: the outcome, or the end of its time. After that the ticket stays open, and is answered into the void. */
+/**
+ * One attempt. It reports the outcome or the timeout to its retry loop, whichever comes first. After a timeout the
+ * request stays pending in the driver, and its outcome is ignored.
+ */
 class Attempt implements TicketHolder, Waiter {
   readonly asked: EpochMember;
   readonly began: number;
@@ -181,7 +203,7 @@ class Attempt implements TicketHolder, Waiter {
     this.end()?.heard(this, null);
   }
 
-  /** Whom it would have told; null where it has ended before. */
+  /** Ends the attempt and returns its retry loop, or null if it had already ended. */
   end(): Inquiry | null {
     const inquiry = this.#inquiry;
     if (inquiry !== null) this.#deadline.leave(this.#place);
@@ -194,7 +216,10 @@ function recognises({ remembersSince, state }: EpochMember, since: number, { ses
   return since >= remembersSince && state.recognises(since, session);
 }
 
-/** For a write that may have taken effect: that this node is out by now must not read as if it had not. */
+/**
+ * Gets the member for retrying a write that may have taken effect. An exclusion from the cluster becomes HS-2059, so
+ * that the client does not conclude that the write failed.
+ */
 function stillMember(member: () => EpochMember): EpochMember {
   try {
     return member();
@@ -207,11 +232,11 @@ function stillMember(member: () => EpochMember): EpochMember {
 }
 
 function refusedRepetition(reason: string): HyperSyncError {
-  const message = `The write may have taken effect, though its repetition was rejected: ${reason}.`;
+  const message = `The write may have taken effect, although its retry was rejected: ${reason}.`;
   return new HyperSyncError(codes.writeOutcomeUnknown, message, { details: { retryable: false } });
 }
 
 function uncertain({ self, descriptor }: EpochMember): HyperSyncError {
-  const message = `The write may have taken effect, and ${descriptor.id} cannot tell this repetition from a second one.`;
+  const message = `The write may have taken effect, and it cannot be retried because mechanism "${descriptor.id}" could apply it twice.`;
   return new HyperSyncError(codes.writeOutcomeUnknown, message, { details: { node: self, retryable: false } });
 }

@@ -1,59 +1,77 @@
 /**
- * What host and prelude call each other by. The two are bundled apart and ship in one runtime, so nothing here needs a
- * version; the bytes are those of the border codec of `@hypersync/interface`.
+ * @file The ABI between the host and the prelude at the sandbox boundary. The two are bundled separately but ship in
+ * the same runtime, so the ABI needs no version. Requests and replies use the binary codec of `@hypersync/interface`
+ * (`BorderWriter` and `BorderReader`).
  */
 
-/** What the host may ask of the prelude. Every call is (operation, length of the request) -> length of the reply. */
+/**
+ * The operations that the host can call. Each call passes an operation and the request's length, and returns the
+ * reply's length.
+ */
 export const OPERATIONS = {
-  /** Empty request; the reply is the plugin's descriptor as a plain value. */
+  /** Takes an empty request and returns the plugin's descriptor as a plain value. */
   descriptor: 1,
   validateConfig: 2,
   create: 3,
   step: 4,
   status: 5,
   fingerprint: 6,
-  /** Bytes of a message in, its one-line description out. */
+  /** Takes a message and returns its one-line description. */
   describeMessage: 7,
-  /** `Heritage.image`: the durable image with which a member begins an epoch. */
+  /** Imports state (`Heritage.image`): returns the disk contents with which a member starts an epoch. */
   inherit: 8,
-  /** `Heritage.entries`: a sealed state in, values by key out. */
+  /** Exports state (`Heritage.entries`): takes a sealed state and returns key-value entries. */
   entries: 9,
-  /** What `create` is asked; members of it decide something among themselves, so that nothing runs for the first time later. Empty reply. */
+  /**
+   * Warms up the plugin's code (see prelude/warm-up.ts). Takes the same request as `create` and returns an empty reply.
+   */
   rehearse: 10,
 } as const;
 
 export type Operation = keyof typeof OPERATIONS;
 
-/** First byte of every reply. After anything but `ok` stands a text for people, at most 500 characters of plugin's making. */
+/**
+ * The first byte of every reply. Any status but `ok` is followed by an error message of at most 500 characters, which
+ * the plugin controls.
+ */
 export const REPLY = {
   ok: 0,
-  /** The plugin threw. */
+  /** The plugin threw an exception. */
   threw: 1,
-  /** The plugin answered something that the contract does not allow, or too much of it. */
+  /** The plugin returned a value that the interface does not allow, or that is too large. */
   broke: 2,
 } as const;
 
-/** A reply that is larger is refused: the plugin broke the contract. It may hold the whole state, as an epoch ends. */
+/**
+ * Limit on the size of a reply; exceeding it violates the interface. The reply that ends an epoch may contain the whole
+ * state.
+ */
 export const MAX_REPLY_BYTES = 512 * 1024 * 1024;
 
-/** What a plugin may allocate in ArrayBuffers during one call; `resourceLimits` of a worker do not count them. */
+/** Bytes that a plugin may allocate in ArrayBuffers during one call. A worker's `resourceLimits` do not cover them. */
 export const MAX_BUFFERS_PER_CALL = 512 * 1024 * 1024;
 /**
- * And for each byte that it has been given: states are copied several times on their way. They come in small pieces, which are put together in
- * one call long after; so what a call leaves is there for later ones.
+ * Additional allocation credit per request byte, because a state is copied several times in transit. Unused credit
+ * carries over to later calls, because a state arrives in small chunks that one later call assembles.
  */
 export const BUFFERS_PER_BYTE = 8;
 export const MAX_SAVED_BUFFERS = 2048 * 1024 * 1024;
 
-/** The prelude's module namespace as the host sees it: functions from numbers to numbers, and two buffers. */
+/**
+ * The prelude's exports. The host passes only numbers and the plugin's own values, and reads only numbers and the two
+ * buffers.
+ */
 export interface PreludeExports {
-  /** Makes room for a request of so many bytes; `inbox` may be another buffer afterwards. */
+  /** Grows the inbox for a request of this size. `inbox` may be a different buffer afterwards. */
   reserve(bytes: number): number;
-  /** Takes the namespace of the evaluated plugin. 0, or -1 when it has no usable default export. */
+  /** Takes the module namespace of the evaluated plugin. Returns 0, or -1 if it has no usable default export. */
   adopt(namespace: object): number;
-  /** Writes what a thrown value says, as after a failed call. */
+  /** Writes an error reply for a thrown value and returns its length. */
   explain(thrown: unknown): number;
-  /** -1 when not even a refusal could be written. */
+  /**
+   * Runs the request in `inbox`. Returns the length of the reply in `outbox`, or -1 if not even an error reply could be
+   * written.
+   */
   call(operation: number, length: number): number;
   readonly inbox: ArrayBuffer;
   readonly outbox: ArrayBuffer;

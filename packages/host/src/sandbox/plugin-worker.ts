@@ -6,23 +6,33 @@ import { Hatch } from './shared-memory-channel.ts';
 import type { LoadProblem } from './vm-context.ts';
 import { WORKER_EXIT, type WorkerReply, type WorkerRequest, type WorkerSetup } from './worker-protocol.ts';
 
-/** What the trusted side of a runtime consists of. Verified with the plugins where it comes from a generation. */
+/** The trusted code of the sandbox. When it comes from an installation, it is verified along with the plugins. */
 export interface RuntimeParts {
-  /** Entry of the worker: a file, or the source text of one self-contained module. */
+  /** The worker's entry point: a file URL, or the source text of a self-contained module. */
   readonly worker: URL | string;
-  /** Source text of the prelude: one self-contained module. */
+  /** The prelude, as the source text of a self-contained module. */
   readonly prelude: string;
 }
 
-/** What a plugin may use. */
+/** Time and memory limits for a plugin. */
 export interface PluginLimits {
-  /** One call into the plugin, milliseconds; one more for every 8 KiB that it is given. */
+  /** Timeout for one call into the plugin, in ms. It grows by 1 ms per 8 KiB of input. @default 5000 */
   readonly stepTimeoutMs: number;
-  /** Starting the worker, evaluating a plugin, and creating its mechanism out of what the disk holds, milliseconds. */
+  /**
+   * Timeout for starting the worker and evaluating the plugin, and for creating its mechanism from the disk's contents,
+   * in ms.
+   *
+   * @default 20000
+   */
   readonly loadTimeoutMs: number;
-  /** Heap of one worker, MiB. */
+  /** Heap limit of one worker, in MiB. @default 256 */
   readonly memoryMb: number;
-  /** What it may hold in ArrayBuffers after a call, MiB: several times the application's state, which goes through it as snapshots. */
+  /**
+   * Limit on ArrayBuffer memory held after a call, in MiB. Allow several times the size of the application state, which
+   * passes through the plugin as snapshots.
+   *
+   * @default 2048
+   */
   readonly buffersMb: number;
 }
 
@@ -33,7 +43,7 @@ export const DEFAULT_LIMITS: PluginLimits = {
   buffersMb: 2048,
 };
 
-/** Whoever is given much has more time for it, also on a slow machine: snapshots are copied several times on their way. */
+/** Input bytes per additional millisecond of timeout. It allows for a slow machine copying a snapshot several times. */
 const BYTES_PER_MS = 8 * 1024;
 
 interface Waiting {
@@ -44,16 +54,19 @@ interface Waiting {
 }
 
 const PROBLEMS: Readonly<Record<LoadProblem, string>> = {
-  'prelude-failed': 'the prelude of this runtime failed',
+  'prelude-failed': 'the sandbox prelude of this runtime failed',
   'not-a-module': 'it is not an ECMAScript module',
   'imports-something': 'it imports another module',
   'dynamic-import': 'it uses import()',
-  'top-level-await': 'it awaits at top level',
-  'threw-while-loading': 'it threw while it was evaluated',
+  'top-level-await': 'it uses top-level await',
+  'threw-while-loading': 'it threw an exception during evaluation',
   'no-default-export': 'it has no default export',
 };
 
-/** One worker thread, seen from the main thread. Holds any number of realms; a fault of one ends all of them. */
+/**
+ * The main thread's handle on one worker thread. The worker can hold many realms; a timeout or memory fault in one
+ * terminates them all.
+ */
 export class PluginWorker {
   readonly #worker: Worker;
   readonly #limits: PluginLimits;
@@ -82,19 +95,27 @@ export class PluginWorker {
     this.#worker.on('exit', (code) => this.#end(exitFault(code)));
   }
 
-  /** Evaluates a plugin in a new realm. Throws HS-2008, or what ended the worker. */
+  /**
+   * Evaluates a plugin in a new realm.
+   *
+   * @throws HS-2008 if the plugin cannot be loaded, or the error that terminated the worker.
+   */
   async open(name: string, plugin: Uint8Array): Promise<Realm> {
     const slot = this.#nextSlot++;
-    // A copy: the verified bytes stay with their owner, and the transfer empties what it is given.
+    // Copy the verified bytes, because transferring them to the worker would detach the caller's buffer.
     const bytes = new Uint8Array(plugin);
     const id = this.#newId();
     this.#post({ t: 'open', id, slot, plugin: bytes }, bytes);
-    const reply = await this.#replyTo(id, `load ${name}`, this.#limits.loadTimeoutMs);
+    const reply = await this.#replyTo(id, `Loading plugin "${name}"`, this.#limits.loadTimeoutMs);
     if (reply.t === 'refused') {
       const said = reply.said === '' ? '' : `: ${JSON.stringify(reply.said)}`;
-      throw new HyperSyncError(codes.pluginLoadFailed, `Plugin ${name}: ${PROBLEMS[reply.problem]}${said}.`, {
-        details: { plugin: name, problem: reply.problem },
-      });
+      throw new HyperSyncError(
+        codes.pluginLoadFailed,
+        `Plugin "${name}" cannot be loaded: ${PROBLEMS[reply.problem]}${said}.`,
+        {
+          details: { plugin: name, problem: reply.problem },
+        },
+      );
     }
     return {
       call: (operation, request, moves = false) => this.#call(name, slot, operation, request, moves),
@@ -102,7 +123,7 @@ export class PluginWorker {
     };
   }
 
-  /** Null while the worker lives. */
+  /** Why the worker terminated; null while it runs. */
   get ended(): HyperSyncError | null {
     return this.#ended;
   }
@@ -129,15 +150,15 @@ export class PluginWorker {
       const own = moves ? bytes : new Uint8Array(bytes);
       this.#post({ t: 'call', ...call, bytes: own }, own);
     }
-    const reply = await this.#replyTo(call.id, `${operation} of ${name}`, limitMs);
-    if (reply.t !== 'bytes') throw broken(name, operation, 'it could not answer at all');
+    const reply = await this.#replyTo(call.id, `The ${operation} call to plugin "${name}"`, limitMs);
+    if (reply.t !== 'bytes') throw broken(name, operation, 'it produced no reply');
     return contentOf(reply.bytes, name, operation);
   }
 
   #close(slot: number): void {
     const id = this.#newId();
     this.#post({ t: 'close', id, slot });
-    this.#replyTo(id, 'close', this.#limits.stepTimeoutMs).catch(() => {});
+    this.#replyTo(id, 'Closing a sandbox', this.#limits.stepTimeoutMs).catch(() => {});
   }
 
   #newId(): number {
@@ -167,7 +188,10 @@ export class PluginWorker {
     this.#watch();
   }
 
-  /** The worker answers in order, so only the oldest request can be the one that does not return. */
+  /**
+   * Arms the watchdog for the oldest request. The worker answers in order, so only that request can be the one that
+   * hangs.
+   */
   #watch(): void {
     if (this.#watchdog !== null) clearTimeout(this.#watchdog);
     this.#watchdog = null;
@@ -175,9 +199,9 @@ export class PluginWorker {
     if (oldest === undefined) return;
     const armed = performance.now();
     this.#watchdog = setTimeout(() => {
-      // Late: this process stood still itself, and has not read what came meanwhile.
+      // If the timer is late, this process was itself paused and may have an unread reply. Start the timeout again.
       if (performance.now() - armed > 1.2 * oldest.limitMs + 20) return this.#watch();
-      const message = `${oldest.what} did not return within ${oldest.limitMs} ms.`;
+      const message = `${oldest.what} timed out after ${oldest.limitMs} ms.`;
       void this.terminate(new HyperSyncError(codes.pluginTimeout, message, { details: { limitMs: oldest.limitMs } }));
     }, oldest.limitMs);
   }
@@ -191,23 +215,32 @@ export class PluginWorker {
   }
 }
 
-/** One plugin in one realm. Faults are HS-2009 (this realm) or HS-2010, HS-2011 (its whole worker). */
+/**
+ * A plugin loaded in its own sandbox realm. A fault is HS-2009 if it affects only this realm, and HS-2010 or HS-2011 if
+ * it terminates the worker.
+ */
 export interface Realm {
   /**
-   * The bytes of the reply; the caller owns them. The request is read before this returns. `moves`: its memory is the caller's alone, and may
-   * go along uncopied.
+   * Calls the plugin and resolves to the reply's bytes, which the caller owns. The request is consumed before the
+   * function returns.
+   *
+   * @param transfer The caller gives up the request's buffer, so it may be transferred instead of copied.
    */
   readonly call: (operation: Operation, request: Uint8Array, moves?: boolean) => Promise<Uint8Array>;
-  /** Gives it back; `reason` is what calls still open are rejected with where its worker ends, too. */
+  /** Closes the realm. If that also terminates its worker, pending calls are rejected with `reason`. */
   readonly release: (reason: HyperSyncError) => Promise<void>;
 }
 
-/** Throws HS-2009 for a reply that is a refusal. */
+/**
+ * Returns a reply's payload.
+ *
+ * @throws HS-2009 if it is an error reply.
+ */
 function contentOf(reply: Uint8Array, name: string, operation: Operation): Uint8Array {
   const kind = reply[0];
   if (kind === REPLY.ok) return reply.subarray(1);
   const said = new BorderReader(reply.subarray(1), false).text();
-  const how = kind === REPLY.threw ? 'it threw' : 'its answer breaks the interface';
+  const how = kind === REPLY.threw ? 'it threw an exception' : 'its reply violates the interface';
   throw broken(name, operation, `${how}: ${JSON.stringify(said)}`);
 }
 
@@ -218,16 +251,20 @@ function entryOf(worker: URL | string): URL {
 }
 
 function broken(name: string, operation: Operation, why: string): HyperSyncError {
-  return new HyperSyncError(codes.pluginViolatedInterface, `Plugin ${name}, ${operation}: ${why}.`, {
-    details: { plugin: name, operation },
-  });
+  return new HyperSyncError(
+    codes.pluginViolatedInterface,
+    `Plugin "${name}" failed in its ${operation} call: ${why}.`,
+    {
+      details: { plugin: name, operation },
+    },
+  );
 }
 
 function faultOf(error: { code?: unknown; message?: unknown } | null): HyperSyncError {
   const memory = error?.code === 'ERR_WORKER_OUT_OF_MEMORY';
   const message = memory
-    ? 'The worker reached its limit of heap memory.'
-    : `The worker failed: ${String(error?.message)}`;
+    ? 'The plugin worker exceeded its heap limit.'
+    : `The plugin worker failed: ${String(error?.message)}`;
   return new HyperSyncError(codes.pluginTerminated, message, {
     details: { reason: memory ? 'memory' : 'error' },
     cause: error,
@@ -236,14 +273,14 @@ function faultOf(error: { code?: unknown; message?: unknown } | null): HyperSync
 
 function exitFault(code: number): HyperSyncError {
   if (code === WORKER_EXIT.memory) {
-    const message = 'The worker ended itself: the plugin holds more memory in ArrayBuffers than it may.';
+    const message = 'The plugin worker exited because the plugin exceeded its limit on ArrayBuffer memory.';
     return new HyperSyncError(codes.pluginTerminated, message, { details: { reason: 'memory' } });
   }
   if (code === WORKER_EXIT.surfaced) {
-    const message = 'The worker ended itself: an exception or rejection left the confined realm.';
+    const message = 'The plugin worker exited because of an uncaught exception or unhandled rejection in the sandbox.';
     return new HyperSyncError(codes.pluginTerminated, message, { details: { reason: 'surfaced' } });
   }
-  return new HyperSyncError(codes.pluginTerminated, `The worker ended with code ${code}.`, {
+  return new HyperSyncError(codes.pluginTerminated, `The plugin worker exited with code ${code}.`, {
     details: { reason: 'exit', code },
   });
 }

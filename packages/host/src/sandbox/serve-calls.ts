@@ -4,15 +4,24 @@ import { Hatch, type HatchCall } from './shared-memory-channel.ts';
 import type { WorkerReply, WorkerRequest } from './worker-protocol.ts';
 
 export interface WorkerDuties {
-  /** Keeps nothing of the request. A view that holds until the next call; null when there is not even a refusal. */
+  /**
+   * Runs a call without retaining the request. Returns a view that is valid until the next call, or null if not even an
+   * error reply was written.
+   */
   readonly call: (call: HatchCall) => Uint8Array<ArrayBuffer> | null;
   readonly manage: (request: Exclude<WorkerRequest, { t: 'call' }>) => WorkerReply;
 }
 
-/** A whole state: its memory moves to the main thread, and whoever wrote it takes new memory for the next reply. */
+/**
+ * A reply of this size, typically a whole state, is transferred instead of copied. The prelude then allocates a new
+ * buffer.
+ */
 const LARGE_REPLY = 4 * 1024 * 1024;
 
-/** The worker's side of a `PluginWorker`: answers in order, whichever way a request has come. */
+/**
+ * The worker side of a `PluginWorker`. It answers requests in order, whether they arrive as messages or through shared
+ * memory.
+ */
 export function serveCalls(port: MessagePort, memory: SharedArrayBuffer, { call, manage }: WorkerDuties): void {
   const hatch = new Hatch(memory);
   let isOpening = false;

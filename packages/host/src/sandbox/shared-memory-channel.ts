@@ -1,33 +1,34 @@
 /**
- * @file A short way for small calls between the main thread and a worker: shared memory, at which the worker waits for a while after each
- * message. A message each way costs more than most steps do. Whatever does not fit, or takes long, goes by message all the same.
+ * @file A fast path for small calls from the main thread to a worker. A `postMessage` round trip costs more than most
+ * steps, so after each message the worker waits briefly for calls in shared memory. Large requests, and large or slow
+ * replies, fall back to messages.
  *
- * Only the trusted sides see this memory; a realm gets copies.
+ * Only trusted code sees the shared memory. A realm gets copies.
  */
 
-/** Words of the head. `POSTED` counts the messages that were sent to the worker. */
+/** Indexes of the header's 32-bit words. `POSTED` counts the messages sent to the worker. */
 const [STATE, POSTED, ID, SLOT, OPERATION, LENGTH] = [0, 1, 2, 3, 4, 5];
 const HEAD_WORDS = 6;
 
-/** The worker hears messages only. */
+/** State: the worker accepts only messages. */
 const CLOSED = 0;
-/** The worker waits here, and has left its reply to the last call, if there was one. */
+/** State: the worker is waiting for a call. The body holds its reply to the last call, if any. */
 const OPEN = 1;
-/** The main thread waits here. */
+/** State: the main thread has written a call and is waiting for the reply. */
 const ASKED = 2;
-/** The main thread has gone on, and takes the reply as a message. */
+/** State: the main thread has stopped waiting and expects the reply as a message. */
 const LEFT = 3;
 
-/** Larger steps are worth running beside the main thread. */
+/** Larger steps are better run in parallel with the main thread. */
 const REQUEST_BYTES = 32 * 1024;
 const REPLY_BYTES = 128 * 1024;
-/** So long a plugin can hold up the main thread, for each call. */
+/** The longest that one call can block the main thread. */
 const CALLER_WAITS_MS = 2;
-/** So long the worker stays away from its event loop, which is where it hears of rejections that nobody handled. */
+/** The longest that the worker stays out of its event loop, which must run to detect unhandled rejections. */
 const WORKER_WAITS_MS = 50;
 
 export interface HatchCall {
-  /** Of 31 bits. */
+  /** The call ID, a 31-bit integer. */
   readonly id: number;
   readonly slot: number;
   readonly operation: number;
@@ -47,8 +48,10 @@ export class Hatch {
   }
 
   /**
-   * Main thread, while no other call is open. The reply's bytes, in Node's pool; `closed`: the call has to be sent as a message;
-   * `later`: it was taken, and the reply comes as one.
+   * Makes a call from the main thread. No other call may be pending.
+   *
+   * @returns The reply's bytes, allocated from Node's buffer pool; `closed` if the call must be sent as a message; or
+   * `later` if it was accepted and the reply will arrive as a message.
    */
   ask({ id, slot, operation, bytes }: HatchCall, waitMs = CALLER_WAITS_MS): Uint8Array | 'closed' | 'later' {
     const head = this.#head;
@@ -59,27 +62,32 @@ export class Hatch {
     head[ID] = id;
     this.#body.set(bytes);
     if (!this.#change(OPEN, ASKED)) return 'closed';
-    // Woken too early, by a notice meant for the call before, it only takes the longer way.
+    // A late notification for the previous call can wake us early. That only makes this call use the slow path.
     Atomics.wait(head, STATE, ASKED, waitMs);
     if (this.#change(ASKED, LEFT) || head[LENGTH] < 0) return 'later';
     const { buffer, byteOffset, length } = Buffer.from(this.#body.subarray(0, head[LENGTH]));
     return new Uint8Array(buffer, byteOffset, length);
   }
 
-  /** Main thread, before each message to the worker, which hears none while it waits here. Afterwards it would close what that message opens. */
+  /**
+   * Call on the main thread before posting a message, because the worker reads no messages while it waits here. Calling
+   * it afterwards could close the channel that the message has just reopened.
+   */
   posted(): void {
     Atomics.add(this.#head, POSTED, 1);
     this.#change(OPEN, CLOSED);
   }
 
-  /** Worker, with each message that it has read. */
+  /** Call in the worker for each message received. */
   heard(): void {
     this.#heard = (this.#heard + 1) | 0;
   }
 
   /**
-   * Worker: takes calls until a message is on its way or the time is over. `answer` gets a view of the shared memory; a reply that is null,
-   * large or late goes to `post`.
+   * Serves calls in the worker until a message is posted or the time is up.
+   *
+   * @param answer Runs a call, whose bytes are a view of the shared memory.
+   * @param post Sends a reply that is null, too large or late.
    */
   serve<Reply extends Uint8Array | null>(
     answer: (call: HatchCall) => Reply,
@@ -96,7 +104,8 @@ export class Hatch {
       const fits = reply !== null && reply.length <= REPLY_BYTES;
       if (fits) this.#body.set(reply);
       head[LENGTH] = fits ? reply.length : -1;
-      // Closed in the same move: a caller that is always quicker than `#isAsked` must not keep the worker here.
+      // Close in the same atomic step. Otherwise a caller that always beats `#waitForCall` could keep the worker here
+      // forever.
       const next = performance.now() < until ? OPEN : CLOSED;
       const isAwaited = this.#change(ASKED, next);
       if (!isAwaited) Atomics.store(head, STATE, next);
@@ -104,10 +113,11 @@ export class Hatch {
     }
   }
 
-  /** Waits for a call; false when the hatch has closed instead. */
+  /** Waits for a call. Returns false if the channel closed instead. */
   #isAsked(until: number): boolean {
     const head = this.#head;
-    // It is open before this is looked at, and `posted` counts before it closes: one of the two sees the other.
+    // The worker opens before it reads `POSTED`, and the main thread increments `POSTED` before it closes, so at least
+    // one of them sees the other.
     while (Atomics.load(head, STATE) === OPEN && Atomics.load(head, POSTED) === this.#heard) {
       if (Atomics.wait(head, STATE, OPEN, until - performance.now()) === 'timed-out') break;
     }

@@ -1,7 +1,9 @@
 /**
- * One plugin in one realm of its own. Runs in a worker started with `--experimental-vm-modules`. The rule that everything
- * here keeps: no object of this realm goes in, and nothing that the plugin made is touched; only numbers and bytes cross.
- * Hence the bare `catch`es, the views made here on the realm's buffers, and the `typeof` before every number is used.
+ * @file Loads a plugin into its own `node:vm` context. This runs in a worker started with `--experimental-vm-modules`.
+ *
+ * Invariant: no object of the worker's realm enters the sandbox, and no object created by the plugin is inspected
+ * outside it. Only numbers and bytes cross. That is why `catch` clauses ignore the error, views of the sandbox's
+ * buffers are created on this side, and returned numbers are checked before use.
  */
 import vm from 'node:vm';
 import { REPLY, type PreludeExports } from './abi.ts';
@@ -20,8 +22,8 @@ export type Opened =
   | { readonly problem: LoadProblem; readonly said: string };
 
 /**
- * The keyword `import` before `(` or `.`, with any white space or comment between. Keywords cannot be escaped and code from
- * strings is off, so what this does not find does not exist; what it finds in a string or comment is refused as well.
+ * Matches the keyword `import` followed by `(` or `.`, with any whitespace or comments in between. Keywords cannot be
+ * escaped and code generation is disabled, so it finds every use. A match inside a string or comment is rejected too.
  */
 const DYNAMIC_IMPORT = /\bimport(?:\s|\/\*[\s\S]*?\*\/|\/\/[^\n\r\u2028\u2029]*)*[(.]/;
 
@@ -36,7 +38,7 @@ export class Confinement {
     this.#outbox = new Uint8Array(prelude.outbox);
   }
 
-  /** `prelude` and `plugin` are source text; what is evaluated is exactly this text. */
+  /** Creates a context and evaluates the source text of the prelude, then that of the plugin. */
   static open(prelude: string, plugin: string): Opened {
     const context = vm.createContext(vm.constants.DONT_CONTEXTIFY, {
       codeGeneration: { strings: false, wasm: false },
@@ -54,7 +56,10 @@ export class Confinement {
     return { problem: null, confinement };
   }
 
-  /** The reply's bytes: a view of the realm's memory, until the next call. Null when the realm did not even manage to refuse. */
+  /**
+   * Calls the prelude. Returns the reply as a view of the sandbox's memory that is valid until the next call, or null
+   * if not even an error reply was written.
+   */
   call(operation: number, request: Uint8Array): Uint8Array<ArrayBuffer> | null {
     try {
       this.#prelude.reserve(request.length);
@@ -79,7 +84,7 @@ export class Confinement {
     try {
       const reply = this.#reply(this.#prelude.explain(thrown));
       if (reply === null || reply[0] !== REPLY.threw) return '';
-      // The text stands after its length, which takes one byte below 128 and else two.
+      // Skip the status byte and the text's length, which takes one byte below 128 and two otherwise.
       return new TextDecoder().decode(reply.subarray((reply[1] ?? 0) < 128 ? 2 : 3));
     } catch {
       return '';
@@ -91,7 +96,10 @@ type Evaluated =
   | { readonly problem: null; readonly namespace: object }
   | { readonly problem: LoadProblem; readonly thrown: { readonly value: unknown } | null };
 
-/** Synchronous from the text to the namespace. A thrown value is passed on untouched. Exported for the test of its callback. */
+/**
+ * Evaluates a module synchronously. A thrown value is returned without being inspected. It is exported so that its
+ * import callback can be tested.
+ */
 export function evaluate(source: string, context: vm.Context): Evaluated {
   let module: vm.SourceTextModule;
   try {

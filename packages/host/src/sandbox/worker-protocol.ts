@@ -1,17 +1,17 @@
 import type { HatchCall } from './shared-memory-channel.ts';
 import type { LoadProblem } from './vm-context.ts';
 
-/** Given to a worker when it starts. */
+/** The `workerData` of a plugin worker. */
 export interface WorkerSetup {
-  /** Source text of the prelude. */
+  /** The source text of the prelude. */
   readonly prelude: string;
-  /** Memory outside the heap (ArrayBuffers) that the worker may still hold after a call, bytes. */
+  /** Limit on off-heap (ArrayBuffer) memory that the worker may hold after a call, in bytes. */
   readonly externalBytes: number;
-  /** The memory of its `Hatch`. */
+  /** The memory of the worker's `SharedMemoryChannel`. */
   readonly hatch: SharedArrayBuffer;
 }
 
-/** Main thread to worker. `slot` names one realm; byte arrays are transferred. */
+/** A message from the main thread to the worker. `slot` identifies a realm. Byte arrays are transferred. */
 export type WorkerRequest =
   | { readonly t: 'open'; readonly id: number; readonly slot: number; readonly plugin: Uint8Array }
   | ({ readonly t: 'call' } & HatchCall)
@@ -20,13 +20,13 @@ export type WorkerRequest =
 export type WorkerReply =
   | { readonly t: 'done'; readonly id: number }
   | { readonly t: 'bytes'; readonly id: number; readonly bytes: Uint8Array }
-  /** The realm could not even say why. */
+  /** The realm failed without producing an error reply. */
   | { readonly t: 'mute'; readonly id: number }
   | { readonly t: 'refused'; readonly id: number; readonly problem: LoadProblem; readonly said: string };
 
-/** Exit codes of the worker: why it ended itself. */
+/** The exit codes with which a worker terminates itself. */
 export const WORKER_EXIT = {
-  /** Something surfaced that no trusted code threw: an unhandled rejection or exception out of a realm. */
+  /** An uncaught exception or unhandled rejection came out of a realm. */
   surfaced: 70,
   memory: 71,
 } as const;

@@ -1,11 +1,15 @@
-/** @file Entry of a worker thread: realms in, calls through, replies out. Trusted; imports nothing but Node and its own room. */
+/**
+ * @file The entry point of a plugin worker thread. It opens realms and forwards calls to them. It is trusted code and
+ * imports only Node built-ins and this package.
+ */
 import { getHeapStatistics, queryObjects } from 'node:v8';
 import { parentPort, workerData } from 'node:worker_threads';
 import { serveCalls, type WorkerDuties } from './serve-calls.ts';
 import { Confinement } from './vm-context.ts';
 import { WORKER_EXIT, type WorkerReply, type WorkerSetup } from './worker-protocol.ts';
 
-// The reason may be the plugin's, and looking at it (an inspect hook, a getter) would run its code in this realm.
+// Ignore the error value. It may come from the plugin, and inspecting it could run the plugin's getters or inspect
+// hooks.
 process.on('unhandledRejection', () => process.exit(WORKER_EXIT.surfaced));
 process.on('uncaughtException', () => process.exit(WORKER_EXIT.surfaced));
 
@@ -23,11 +27,14 @@ function withinMemory<T>(reply: T): T {
   return reply;
 }
 
-/** What nobody has collected yet is not held: large snapshots leave several copies behind. */
+/**
+ * Whether off-heap memory exceeds its limit even after garbage collection. Large snapshots leave several dead copies
+ * behind.
+ */
 function holdsTooMuch(): boolean {
   const isOver = (): boolean => getHeapStatistics().external_memory > setup.externalBytes;
   if (!isOver()) return false;
-  // Counting objects begins with collecting all that are not used.
+  // `queryObjects` forces a full garbage collection.
   queryObjects(Confinement, { format: 'count' });
   return isOver();
 }

@@ -12,7 +12,7 @@ import type { JournalReader, Watched } from '../telemetry/watch-buffer.ts';
 import { migrateFor } from './migrate-for.ts';
 import { Solitude } from './quorum-watchdog.ts';
 
-/** What clients of a node may ask of it, for `openClientService`. `audit` holds what administrators do. */
+/** Adapts a node to the handler interface of `openClientService`. Administrative actions are recorded in `audit`. */
 export function clientHandler(node: Node, audit: AuditLog | null = null): ClientHandler {
   const solitude = new Solitude(node);
   return {
@@ -23,7 +23,7 @@ export function clientHandler(node: Node, audit: AuditLog | null = null): Client
     },
     read(request) {
       const call = solitude.call(asItIs);
-      // Whether there is such a level, the mechanism of the moment says.
+      // The current mechanism validates the read level.
       node.readFor(call, request.key, request as ReadOptions);
       return call.answer;
     },
@@ -33,7 +33,10 @@ export function clientHandler(node: Node, audit: AuditLog | null = null): Client
   };
 }
 
-/** Whom a client had better ask. Where members may lie, leaders take turns, and the client has chosen whom it believes. */
+/**
+ * Returns the leader to which a client should switch, or null. Under the Byzantine fault model there is none: leaders
+ * rotate, and the client has chosen which nodes to trust.
+ */
 function forwardsTo({ id, leader, descriptor }: Node): NodeId | null {
   return descriptor.faults.model === 'crash' && leader !== id ? leader : null;
 }
@@ -55,7 +58,10 @@ function proposalOf({ key, value, kind, expected, seen }: ProposeRequest): Propo
   return seen === undefined ? { key, value } : { key, value, seen };
 }
 
-/** By hand: a generator that waits cannot be ended from outside. */
+/**
+ * Maps watch events to the client protocol. It is not an async generator, because a generator cannot be ended while it
+ * awaits.
+ */
 function newsOf(node: Node, from: Place | null): AsyncIterableIterator<ClientNews> {
   const watched = watchNode(node, from);
   const told = ({ done, value }: IteratorResult<Watched>): IteratorResult<ClientNews> =>
@@ -93,9 +99,9 @@ async function administer(
   if ((command !== 'migrate' && command !== 'plan') || typeof mechanism !== 'string') {
     throw new HyperSyncError(
       codes.invalidConfiguration,
-      `There is no order ${JSON.stringify(command.slice(0, 40))} of this form.`,
+      `The admin command ${JSON.stringify(command.slice(0, 40))} is unknown or has an invalid body.`,
       {
-        hint: 'Orders are plan and migrate, each with { "mechanism": "<id>" }.',
+        hint: 'The commands are "plan" and "migrate". Both take { "mechanism": "<id>" }.',
       },
     );
   }
@@ -104,14 +110,17 @@ async function administer(
   return plain(await migrateFor(administrator, node, target, { allowWeaker }));
 }
 
-/** As JSON has it: absent where a value is undefined, null where a number is infinite. */
+/** Converts a value to plain JSON, which omits undefined properties and turns infinite numbers into null. */
 function plain(value: unknown): JsonValue {
   return JSON.parse(JSON.stringify(value)) as JsonValue;
 }
 
 /**
- * Decisions from one on, as far as this node keeps them (total order), or from now on, and what else happens from now on. First comes a
- * bearing, and another one wherever decisions are missing. Ends with the node. Throws HS-2020 before it is a member.
+ * Watches a node's decisions and events until it stops. Under total order, decisions start at `from` if the node still
+ * buffers them. Otherwise, and for other events, the watch starts now. The first item is a `bearing` (a watch cursor),
+ * and another one marks each gap in the decisions.
+ *
+ * @throws HS-2020 if the node is not a member yet.
  */
 export function watchNode({ descriptor, epoch, member, record }: Node, from: Place | null): JournalReader {
   const ordered = descriptor.guarantee === 'total-order';

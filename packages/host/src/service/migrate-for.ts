@@ -4,8 +4,11 @@ import type { MigrationPlan, MigrationTarget } from '../migration/coordinator.ts
 import type { Node } from '../node/node.ts';
 
 /**
- * `Migration.start` for an administrator: who asked for what is durable before it begins, and how it ended is written after it. Throws
- * as that does, and HS-2027 where nothing can be written: then nothing is done.
+ * Calls {@link Migration.start} on behalf of an administrator. The request is durable in the audit log before the
+ * migration starts, and the result is logged afterwards.
+ *
+ * @throws HS-2027 if the audit log cannot be written. If the request could not be logged, the migration does not start.
+ * @throws The errors of `Migration.start`.
  */
 export async function migrateFor(
   { by, audit }: { readonly by: string; readonly audit: AuditLog | null },
@@ -22,7 +25,7 @@ export async function migrateFor(
     plan = await node.migration.start(target, options);
   } catch (error) {
     const { code } = errorFrom(error);
-    // What stood in its way is what the caller has to hear, whatever the disk says.
+    // Ignore an audit failure here, because the caller needs the migration's own error.
     await audit?.record({ by, event: 'migration.failed', facts: { ...facts, code } }).catch(() => undefined);
     throw error;
   }

@@ -4,20 +4,20 @@ import { systemTime, type Time } from '../primitives/time.ts';
 import type { Caller } from '../requests/calls.ts';
 
 const LOOK_MS = 250;
-/** Longer than an election takes. */
+/** Number of consecutive failed checks before calls are rejected. Together they take longer than an election. */
 const PATIENCE_LOOKS = 6;
 
 /**
- * Sends clients on from a node that sees no quorum for a second and a half: it may be cut off, while the others go on. An operation that was given
- * to it may still take effect later.
+ * Rejects pending client calls when the node has had no quorum for 1.5 s, so that clients fail over. The node may be
+ * partitioned from a cluster that is still working. A rejected operation may still take effect later.
  */
 export class Solitude {
   readonly #node: Pick<Node, 'id' | 'isReady'>;
   readonly #time: Time;
-  /** Stands between the newest open call and the oldest. */
+  /** The sentinel of the circular list of pending calls, between the newest and the oldest. */
   readonly #seam = new Link();
   #isLooking = false;
-  /** Looks in a row that found it alone. */
+  /** Number of consecutive checks that found no quorum. */
   #alone = 0;
 
   constructor(node: Pick<Node, 'id' | 'isReady'>, time: Time = systemTime) {
@@ -25,7 +25,10 @@ export class Solitude {
     this.#time = time;
   }
 
-  /** A caller for the node. Its `answer` is what `form` makes of what it is told, or HS-2059. */
+  /**
+   * Returns a tracked caller to pass to the node. Its `answer` resolves to the mapped result, or rejects with HS-2059
+   * on quorum loss.
+   */
   call<Told, Answer>(form: (told: Told) => Answer): Call<Told, Answer> {
     const call = new Call(form);
     call.enterBefore(this.#seam);
@@ -33,7 +36,7 @@ export class Solitude {
     return call;
   }
 
-  /** For as long as somebody waits: an idle node needs no timer. */
+  /** Schedules the next check while calls are pending. An idle node needs no timer. */
   #lookAgain(): void {
     this.#isLooking = this.#seam.newer !== this.#seam;
     if (this.#isLooking) this.#time.wake(this.#time.monotonic() + LOOK_MS * 1000, () => this.#look());
@@ -43,14 +46,14 @@ export class Solitude {
   #look(): void {
     this.#alone = this.#node.isReady ? 0 : this.#alone + 1;
     if (this.#alone >= PATIENCE_LOOKS) {
-      const error = new HyperSyncError(codes.noQuorum, `${this.#node.id} hears too few of the other members.`);
+      const error = new HyperSyncError(codes.noQuorum, `Node "${this.#node.id}" cannot reach a quorum.`);
       while (this.#seam.newer instanceof Call) this.#seam.newer.reject(error);
     }
     this.#lookAgain();
   }
 }
 
-/** A place in a ring, which takes no memory beside its members. */
+/** A node of an intrusive circular list, which needs no allocations of its own. */
 class Link {
   older: Link = this;
   newer: Link = this;
@@ -61,7 +64,10 @@ class Link {
     this.older.newer = next.older = this;
   }
 
-  /** And holds none of the others: one that is long over would keep all later ones from the collector. */
+  /**
+   * Unlinks this node and clears its pointers. Otherwise a finished call would keep all later calls from being garbage
+   * collected.
+   */
   leave(): void {
     this.older.newer = this.newer;
     this.newer.older = this.older;

@@ -1,12 +1,15 @@
 import { concatBytes, toUtf8 } from '@hypersync/base';
 import { BorderReader, BorderWriter, encodeEntries, readEntries, type KeyedValues } from '@hypersync/interface';
 
-/** Marks a part of a state that a member offers: no text, and nothing that anybody would propose by chance. */
+/** The prefix of each chunk of a state offer. It is invalid UTF-8 and unlikely to be proposed by accident. */
 const OFFER = Uint8Array.of(0xfc, ...toUtf8('hypersync offer'), 0);
-/** Offers that are gathered at a time: one per member that may lie would still leave room for an honest one. */
+/** Limit on offers collected at once. One offer per Byzantine member still leaves space for an honest one. */
 const MAX_OFFERS = 256;
 
-/** What a member proposes, one after the other under one session, so that its state becomes everybody's. */
+/**
+ * Splits a member's state into chunks, which it proposes in order under one session. Each chunk is `OFFER`, the number
+ * of chunks, the chunk's index, and a slice of the encoded entries.
+ */
 export function offerOf(entries: readonly KeyedValues[], partBytes: number): readonly Uint8Array[] {
   const writer = new BorderWriter(Number.MAX_SAFE_INTEGER, partBytes);
   encodeEntries(writer, entries);
@@ -25,13 +28,14 @@ export function isOffer(value: Uint8Array): boolean {
 }
 
 /**
- * Where members ended an epoch with different states (registers, approximate agreement), the next one's own order decides: the
- * first state that is complete in it is where everybody begins.
+ * Assembles state offers from an epoch's first decisions. Members of register and approximate agreement mechanisms can
+ * end an epoch with different states. The first offer that is complete in the next epoch's total order becomes the
+ * initial state on all members.
  */
 export class AwaitedState {
   readonly #offers = new Map<number, Uint8Array[]>();
 
-  /** The state, once this decision completes one. Anything but a part of an offer has no effect. */
+  /** Processes a decision, and returns the state if it completes an offer. Other values are ignored. */
   take(session: number, value: Uint8Array): readonly KeyedValues[] | null {
     if (!isOffer(value)) return null;
     try {

@@ -1,18 +1,21 @@
 import type { BorderReader, BorderWriter } from '@hypersync/interface';
 
-/** Operations that are remembered, of all sessions together. */
+/** Limit on the operations remembered for all sessions together. */
 const MOST = 65_536;
-/** Of one session: as many as a client may have on their way at once. */
+/** Operations remembered per session, which is the most that a client may have in flight. */
 const SESSION_DEPTH = 16;
 
 export type Answer = Uint8Array | null;
 
-/** Its latest operations, by sequence, and its place in a ring of all sessions. No object for each operation: they would all grow old. */
+/**
+ * A session's latest operations, sorted by sequence number, and its links in the LRU list. Parallel arrays avoid one
+ * long-lived object per operation.
+ */
 class Session {
   readonly id: number;
   readonly sequences: number[] = [];
   readonly answers: Answer[] = [];
-  /** On the clock of `performance`; no part of what members have in common. */
+  /** The time of last use (`performance.now()`). It is local and not part of the replicated state. */
   usedAt = Number.NEGATIVE_INFINITY;
   older: Session = this;
   newer: Session = this;
@@ -35,19 +38,25 @@ class Session {
 }
 
 /**
- * What client operations were answered, by session and sequence, through all epochs: a repetition has no second effect, however much others
- * have written in between. Bounded by sessions and not by time, since nobody knows how late a repetition comes: when there are too many, the one
- * unused for longest is forgotten. It follows from the decisions alone, so all members remember the same.
+ * The results of client operations by session and sequence number, kept across epochs so that a retry has no second
+ * effect. A retry can arrive arbitrarily late, so the table is bounded by size instead of time, and evicts the least
+ * recently used session. Its contents depend only on the decisions, so they are the same on all members.
  */
 export class Answers {
   readonly #sessions = new Map<number, Session>();
-  /** Stands between the session that was used last and the one unused for longest. */
+  /** The sentinel of the circular LRU list, between the most and the least recently used session. */
   readonly #seam = new Session(0);
   #count = 0;
-  /** When a session was last used that is forgotten by now. Of what came in a snapshot nobody knows. */
+  /**
+   * The latest time of use of any evicted session. Sessions restored from a snapshot have no known time and do not
+   * advance it.
+   */
   forgottenUntil = Number.NEGATIVE_INFINITY;
 
-  /** Undefined when the operation is new. Null also for one before the session's latest 16: its client has long gone on. */
+  /**
+   * Returns an operation's result, or undefined if it is new. An operation older than the session's latest 16 counts as
+   * a duplicate with a null result, because its client has moved on.
+   */
   find(session: number, sequence: number): Answer | undefined {
     const known = this.#sessions.get(session);
     if (known === undefined) return undefined;
@@ -57,7 +66,7 @@ export class Answers {
     return sequences.length === SESSION_DEPTH && sequence < sequences[0]! ? null : undefined;
   }
 
-  /** Session 0 is none. */
+  /** Stores an operation's result. Session 0 means no session and is ignored. */
   record(session: number, sequence: number, answer: Answer, now = Number.NEGATIVE_INFINITY): void {
     if (session === 0) return;
     let known = this.#sessions.get(session);
@@ -79,7 +88,7 @@ export class Answers {
     if (this.#count > MOST) this.#forgetOldest();
   }
 
-  /** Unused for longest first. */
+  /** Encodes the table for a snapshot, least recently used session first. */
   write(writer: BorderWriter): void {
     writer.uint(this.#sessions.size);
     for (let known = this.#seam.newer; known !== this.#seam; known = known.newer) {

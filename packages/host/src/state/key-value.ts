@@ -2,30 +2,33 @@ import { BorderReader, BorderWriter, type KeyedValues } from '@hypersync/interfa
 import { decodeWrite, type KeyWrite } from '@hypersync/network';
 import type { StateMachine } from './state-machine.ts';
 
-/** Kept in order for readers; the state of the map is complete however long ago its keys were set. */
+/** Number of recent values to keep in order. This limit does not apply to the map, which keeps all keys. */
 const RECENT = 256;
-/** Of these together: they go with every snapshot. */
+/** Limit on the total size of the recent values, which are part of every snapshot. */
 const RECENT_BYTES = 1024 * 1024;
 
-/** What the lengths of a key and a value take in a snapshot, at most. */
+/** Upper bound on the bytes that the lengths of a key and a value take in a snapshot. */
 const LENGTHS = 16;
 
-/** Answers of a write with `expected`. */
+/** The results of a conditional write (one with `expected`). */
 export const CHANGED = Uint8Array.of(1);
 export const UNCHANGED = Uint8Array.of(0);
 
-/** Bytes as a string, a character each: as a view they would keep all that lies around them, and memory of their own costs 200 bytes more. */
+/**
+ * Bytes stored as a Latin-1 string. A view would keep its whole buffer alive, and a separate buffer costs 200 bytes
+ * more.
+ */
 type Packed = string;
 
 const pack = ({ buffer, byteOffset, length }: Uint8Array): Packed =>
   Buffer.from(buffer, byteOffset, length).toString('latin1');
 const unpack = (packed: Packed): Uint8Array => new Uint8Array(Buffer.from(packed, 'latin1'));
 
-/** At most, in a snapshot; 0 for a key without a value. */
+/** Upper bound on an entry's size in a snapshot; 0 if there is no value. */
 const sizeOf = (key: string, value: { readonly length: number } | null | undefined): number =>
   value == null ? 0 : 3 * key.length + value.length + LENGTHS;
 
-/** The built-in application: a map from keys to values, and the latest decided values in order. */
+/** The built-in state machine: a key-value map, and a list of the most recently decided values. */
 export class KeyValue implements StateMachine {
   readonly borrows = true;
   #recent: Packed[] = [];
@@ -33,7 +36,7 @@ export class KeyValue implements StateMachine {
   #map = new Map<string, Packed>();
   #mapBytes = 0;
 
-  /** Oldest first: the last 256 at least, or as many of them as have a megabyte together. */
+  /** The recent values, oldest first: at least the last 256, or as many as fit into 1 MiB. */
   get recent(): readonly Uint8Array[] {
     return this.#recent.map(unpack);
   }
@@ -83,7 +86,7 @@ export class KeyValue implements StateMachine {
     return this.#sorted().map(([key, value]) => ({ key, values: [unpack(value)] }));
   }
 
-  /** Of several values the last one stays: one key holds one value here. */
+  /** Replaces the state. If a key has several values, the last one is kept. */
   load(entries: readonly KeyedValues[]): void {
     this.#keep([]);
     this.#hold(
@@ -109,12 +112,13 @@ export class KeyValue implements StateMachine {
     if (expected !== undefined && (this.#map.get(key) ?? null) !== (expected && pack(expected))) return UNCHANGED;
     this.#mapBytes += this.#growth({ key, value });
     if (value === null) this.#map.delete(key);
-    // The value ends the command, and a slice keeps all of that: not what was expected, which may be far more.
+    // The value is the end of the command. A string slice keeps the whole command alive, so copy it if that includes a
+    // possibly large expected value.
     else this.#map.set(key, expected === undefined ? command.slice(command.length - value.length) : pack(value));
     return expected === undefined ? null : CHANGED;
   }
 
-  /** In key order, so that equal states have equal snapshots. */
+  /** Returns the entries in key order, so that equal states have equal snapshots. */
   #sorted(): [string, Packed][] {
     return [...this.#map].sort(([a], [b]) => (a < b ? -1 : 1));
   }

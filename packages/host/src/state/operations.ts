@@ -11,53 +11,67 @@ import {
 import { decodeWrite, demandKey, encodeWrite, type KeyWrite } from '@hypersync/network';
 
 /**
- * What an application proposes: a value, a value under a key, numbers, or an operation exactly as the interface has it. Text
- * is UTF-8. How the first three become an operation depends on what the mechanism can do; see `toOp`.
+ * Something to propose: a value, a value under a key, a point, or an operation of the mechanism interface. Strings are
+ * encoded as UTF-8. The first three are converted to an operation that the mechanism supports; see `toOp`.
  */
 export type Proposal = string | Uint8Array | readonly number[] | KeyedValue | Op;
 
+/** A write to one key. */
 export interface KeyedValue {
   readonly key: string;
-  /** Null takes the key away, where the mechanism can. */
+  /** The new value. Null deletes the key, if the mechanism supports that. */
   readonly value: string | Uint8Array | null;
-  /** Total order: only if the key holds this (null: nothing); the answer says whether it did. */
+  /**
+   * Makes the write conditional on the key having this value, or being absent if null. Requires total order. The result
+   * says whether the condition held.
+   */
   readonly expected?: string | Uint8Array | null;
-  /** Of a read: where the mechanism keeps siblings, exactly those that it showed are replaced. Default: those that the node shows now. */
+  /**
+   * The position of an earlier read. If the mechanism keeps siblings, the write replaces exactly those that the read
+   * returned. The default is those that the node has now.
+   */
   readonly seen?: Position;
 }
 
-/** Where a value without a key goes in mechanisms that have only keys. */
+/** The key under which a plain value is stored by mechanisms that have only keyed operations. */
 export const DEFAULT_KEY = 'value';
 
 /**
- * Value: appended (total order) or published (gossip), else written under `DEFAULT_KEY`. Keyed: set in the built-in state
- * (total order), written, put, or set as a register (mutate). Approximate agreement takes a point: numbers, or text such as
- * `[0.5, 2]`. Throws HS-2019 for what the mechanism cannot do, HS-1008
- * for more than `LIMITS.proposalBytes`, or `LIMITS.keyBytes` of a key.
+ * Converts a proposal to an operation that the mechanism supports.
+ *
+ * - A plain value is appended (total order), published (gossip), or else written under `DEFAULT_KEY`.
+ * - A keyed value becomes a write to the built-in state (total order), or a `write`, `put` or `mutate` operation.
+ * - Approximate agreement takes a point, as numbers or as text such as `[0.5, 2]`.
+ *
+ * @throws HS-2019 if the mechanism does not support the operation.
+ * @throws HS-1008 if the value exceeds `LIMITS.proposalBytes` or the key exceeds `LIMITS.keyBytes`.
  */
 export function toOp(descriptor: Descriptor, proposal: Proposal): Op {
   const isKeyed = typeof proposal === 'object' && 'key' in proposal;
-  if (isKeyed) demandKeyOf(proposal); // before it is encoded: not every text can be
+  if (isKeyed) demandKeyOf(proposal); // The key is checked first, because not every string can be encoded.
   const op = operationOf(descriptor, proposal);
   const write = isKeyed ? null : writtenBy(op);
   if (write !== null) demandKeyOf(write);
   const kinds: readonly string[] = descriptor.operations;
-  if (!kinds.includes(op.kind)) throw unsupported(descriptor, `operation ${op.kind}`, kinds);
+  if (!kinds.includes(op.kind)) throw unsupported(descriptor, `the operation "${op.kind}"`, kinds);
   const size = 'value' in op && op.value instanceof Uint8Array ? op.value.length : 0;
   if (size > LIMITS.proposalBytes) {
-    throw new HyperSyncError(codes.limitExceeded, `The proposal has ${size} bytes, more than ${LIMITS.proposalBytes}.`);
+    throw new HyperSyncError(
+      codes.limitExceeded,
+      `The proposal has ${size} bytes, which exceeds the limit of ${LIMITS.proposalBytes}.`,
+    );
   }
   return op;
 }
 
-/** Whatever is there can be taken away. */
+/** Validates a key. Deletes have no length limit, so that any existing key can be removed. */
 function demandKeyOf(write: { readonly key: string; readonly value?: unknown }): void {
   demandKey(write.key, write.value === null ? Number.MAX_SAFE_INTEGER : undefined);
 }
 
 /**
- * What was proposed, out of a decision: the inverse of `toOp` for values and keyed values. The key is empty without one, the value null where
- * the key went. The decision may be older than the mechanism that `descriptor` is of.
+ * Extracts the proposed key and value from a decision, reversing `toOp`. The key is empty for a plain value, and the
+ * value is null for a delete. The decision may come from an epoch before that of `descriptor`.
  */
 export function proposed(
   descriptor: Descriptor,
@@ -71,23 +85,27 @@ export function proposed(
   return { key, value: readable(descriptor, [value])[0]! };
 }
 
-/** Values as they were proposed, out of the answer to a read. */
+/** Converts values returned by a mechanism back to the form in which they were proposed. */
 export function readable(descriptor: Descriptor, values: readonly Uint8Array[]): readonly Uint8Array[] {
   if (descriptor.guarantee === 'approximate') return values.map(pointAsText);
   const kinds: readonly string[] = descriptor.operations;
   return kinds.includes('mutate') ? values.map((value) => readRegisterSet(value) ?? value) : values;
 }
 
-/** The level asked for, or the strongest that the mechanism has. Throws HS-2019. */
+/**
+ * Returns the requested read level, or the mechanism's strongest.
+ *
+ * @throws HS-2019 if the mechanism does not support it.
+ */
 export function toLevel(descriptor: Descriptor, wanted: ReadLevel | undefined): ReadLevel {
   const level = wanted ?? descriptor.reads[0];
   if (level === undefined || !descriptor.reads.includes(level)) {
-    throw unsupported(descriptor, `read level ${level ?? '(none)'}`, descriptor.reads);
+    throw unsupported(descriptor, `the read level "${level ?? '(none)'}"`, descriptor.reads);
   }
   return level;
 }
 
-/** A client may have encoded the write itself. */
+/** Decodes a key write from an appended value, which a client may have encoded itself. */
 function writtenBy(op: Op): KeyWrite | null {
   return op.kind === 'append' ? decodeWrite(op.value) : null;
 }
@@ -108,7 +126,7 @@ function operationOf(descriptor: Descriptor, proposal: Proposal): Op {
 function keyed(descriptor: Descriptor, proposal: KeyedValue): Op {
   const { key, value, expected, seen } = proposal;
   if (descriptor.guarantee === 'total-order') return { kind: 'append', value: encodeWrite(writeOf(proposal)) };
-  if (expected !== undefined) throw unsupported(descriptor, 'comparison before a write', descriptor.operations);
+  if (expected !== undefined) throw unsupported(descriptor, 'conditional writes', descriptor.operations);
   if (value === null) return { kind: 'delete', key };
   const bytes = bytesOf(value);
   switch (descriptor.guarantee) {
@@ -123,7 +141,7 @@ function keyed(descriptor: Descriptor, proposal: KeyedValue): Op {
         : { kind: 'mutate', key, value: registerSet(bytes) };
     }
     case 'approximate':
-      throw unsupported(descriptor, 'operation on a key', descriptor.operations);
+      throw unsupported(descriptor, 'operations on keys', descriptor.operations);
   }
 }
 
@@ -132,16 +150,16 @@ function writeOf({ key, value, expected }: KeyedValue): KeyWrite {
   return { key, value: value === null ? null : bytesOf(value), ...held };
 }
 
-/** A point as people write it. */
+/** Parses a point from comma-separated coordinates, with or without brackets. */
 function pointOf(descriptor: Descriptor, text: string): readonly number[] {
   const coordinates = text.replace(/^\s*\[(.*)\]\s*$/s, '$1').split(',');
   const point = coordinates.map((word) => (word.trim() === '' ? Number.NaN : Number(word)));
   if (point.every((coordinate) => Number.isFinite(coordinate))) return point;
   throw new HyperSyncError(
     codes.unsupportedOperation,
-    `${descriptor.id} agrees on points, and ${JSON.stringify(text)} is none.`,
+    `Mechanism "${descriptor.id}" agrees on points, but ${JSON.stringify(text)} is not a point.`,
     {
-      hint: 'Write its coordinates, such as "[0.5, 2]", as many as the configuration\'s dimension.',
+      hint: 'Give its coordinates, such as "[0.5, 2]". Their number must match the "dimension" setting.',
     },
   );
 }
@@ -151,14 +169,14 @@ function pointAsText(value: Uint8Array): Uint8Array {
   return point === null ? value : toUtf8(`[${point.join(', ')}]`);
 }
 
-/** The output of an approximate agreement; null for bytes that are none. */
+/** Decodes an output of approximate agreement (big-endian doubles). Returns null if it is malformed. */
 export function readCoordinates(value: Uint8Array): readonly number[] | null {
   if (value.length === 0 || value.length % 8 !== 0) return null;
   const view = new DataView(value.buffer, value.byteOffset, value.byteLength);
   return Array.from({ length: value.length / 8 }, (_, i) => view.getFloat64(8 * i));
 }
 
-/** The mutation that every replicated data type knows (`ConvergentOp`). */
+/** Encodes the "set register" mutation (`ConvergentOp`), which every mechanism with replicated data types supports. */
 function registerSet(value: Uint8Array): Uint8Array {
   const writer = new BorderWriter(value.length + 16);
   writer.byte(2);
@@ -184,8 +202,8 @@ function bytesOf(value: string | Uint8Array): Uint8Array {
 }
 
 function unsupported(descriptor: Descriptor, what: string, has: readonly string[]): HyperSyncError {
-  return new HyperSyncError(codes.unsupportedOperation, `${descriptor.id} has no ${what}.`, {
-    hint: `It has: ${has.join(', ')}.`,
+  return new HyperSyncError(codes.unsupportedOperation, `Mechanism "${descriptor.id}" does not support ${what}.`, {
+    hint: `It supports: ${has.join(', ')}.`,
     details: { mechanism: descriptor.id, has },
   });
 }

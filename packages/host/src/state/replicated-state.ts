@@ -5,8 +5,8 @@ import { UNCHANGED } from './key-value.ts';
 import type { StateMachine } from './state-machine.ts';
 
 /**
- * A state machine with what makes it fault-tolerant: how far it is, and what client operations were answered. Mechanisms recognise a
- * repetition for a while and within their epoch; here an operation takes effect once in all.
+ * Wraps a state machine with its applied index and deduplication table. Mechanisms detect retries only for a limited
+ * time and within one epoch; this layer makes an operation take effect once across epochs.
  */
 export class ReplicatedState {
   readonly machine: StateMachine;
@@ -14,40 +14,50 @@ export class ReplicatedState {
   #applied = 0;
   #answers = new Answers();
   #awaited: AwaitedState | null = null;
-  /** In such an epoch offers go on coming in after the first one that was complete. */
+  /**
+   * Whether this epoch started with state offers. Chunks of other offers keep arriving after one has won, and must be
+   * skipped.
+   */
   #knowsOffers = false;
 
   constructor(machine: StateMachine) {
     this.machine = machine;
   }
 
-  /** Index of the epoch's last decision that is in the state; 0 at first. */
+  /** The index of the last applied decision of this epoch; initially 0. */
   get applied(): number {
     return this.#applied;
   }
 
-  /** The next epoch counts its decisions from 1 again; the state goes on. */
+  /** Starts a new epoch, whose decisions are indexed from 1 again. The state is kept. */
   enter(epoch: number): void {
     this.#epoch = epoch;
     this.#applied = 0;
   }
 
-  /** The epoch's first decisions bring the state; until then nothing else has an effect. */
+  /**
+   * Takes the initial state from the offers in the epoch's first decisions. Until one is complete, other decisions have
+   * no effect.
+   */
   await(): void {
     this.#awaited = new AwaitedState();
     this.#knowsOffers = true;
   }
 
-  /** False until an awaited state has come. */
+  /** False while waiting for a complete state offer. */
   get complete(): boolean {
     return this.#awaited === null;
   }
 
-  /** False where nothing changed: a repetition, a comparison that did not hold. Throws RangeError for any decision but the next. */
+  /**
+   * Applies the next decision. Returns false if it changed nothing, as with a duplicate or a failed comparison.
+   *
+   * @throws RangeError if `index` is not the next index.
+   */
   apply(index: number, { session, sequence, value }: Pick<Decision, 'session' | 'sequence' | 'value'>): boolean {
-    if (index !== this.#applied + 1) throw new RangeError(`decision ${index} after ${this.#applied}`);
+    if (index !== this.#applied + 1) throw new RangeError(`expected decision ${this.#applied + 1} but got ${index}`);
     const applied = this.#perform(index, session, sequence, value);
-    // Only now: what threw is not in the state, and comes again when the node does.
+    // Advance only now. If the state machine threw, the decision is delivered again after the restart.
     this.#applied = index;
     return applied;
   }
@@ -60,19 +70,20 @@ export class ReplicatedState {
   }
 
   #change(index: number, session: number, sequence: number, value: Uint8Array): boolean {
-    // The value lies in the buffer of a whole reply, which would be kept with it; so would a piece of Node's pool.
+    // Copy into a buffer of its own. A view would keep the plugin's whole reply alive, and a pooled Buffer would keep
+    // its pool alive.
     const command = this.machine.borrows === true ? value : Buffer.from(new Uint8Array(value).buffer);
     const answer = this.machine.apply(command, { epoch: this.#epoch, index });
     this.#answers.record(session, sequence, answer, performance.now());
     return answer !== UNCHANGED;
   }
 
-  /** What an operation was answered that is applied; null also when that is too long ago. */
+  /** Returns the result of an applied operation; null if it had none or has been evicted. */
   answer(session: number, sequence: number): Answer {
     return this.#answers.find(session, sequence) ?? null;
   }
 
-  /** Whether it would know a repetition of an operation that was first asked at `since`, on the clock of `performance`. */
+  /** Whether a duplicate would be detected for an operation first sent at `since` (`performance.now()`). */
   recognises(since: number, session?: { readonly id: number; readonly sequence: number }): boolean {
     if (since >= this.#answers.forgottenUntil) return true;
     return session !== undefined && this.#answers.find(session.id, session.sequence) !== undefined;
@@ -80,18 +91,25 @@ export class ReplicatedState {
 
   snapshot(): Uint8Array {
     const state = this.machine.snapshot();
-    if (!(state instanceof Uint8Array)) throw new TypeError('the snapshot of the state machine is no Uint8Array');
+    if (!(state instanceof Uint8Array))
+      throw new TypeError("the state machine's snapshot() did not return a Uint8Array");
     const head = new BorderWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
     this.#answers.write(head);
     head.uint(state.length);
-    // One copy of the state, in memory of its own.
+    // The format is the deduplication table, the state's length and the state. Copy the state once, into a dedicated
+    // buffer.
     const snapshot = new Uint8Array(head.length + state.length);
     snapshot.set(head.written());
     snapshot.set(state, head.length);
     return snapshot;
   }
 
-  /** `index` is the decision that the snapshot includes last; 0 at an epoch's beginning. Throws RangeError on foreign bytes. */
+  /**
+   * Replaces the state with a snapshot.
+   *
+   * @param index The last decision that the snapshot includes; 0 at the start of an epoch.
+   * @throws RangeError if the snapshot is malformed.
+   */
   restore(index: number, snapshot: Uint8Array): void {
     const reader = new BorderReader(snapshot, true);
     const answers = Answers.read(reader);

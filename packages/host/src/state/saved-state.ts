@@ -2,24 +2,24 @@ import { createHash, type Hash } from 'node:crypto';
 import { codes, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
 import type { KeyedValues, Position } from '@hypersync/interface';
 
-/** Everything that a cluster held as of one decision. */
+/** A cluster's key-value state as of one position. */
 export interface SavedState {
   readonly mechanism: string;
   readonly position: Position;
   readonly entries: readonly KeyedValues[];
 }
 
-/** What a snapshot says of itself. */
+/** The header of a snapshot file. */
 export interface SnapshotHead {
   readonly mechanism: string;
   readonly position: Position;
-  /** ISO 8601, UTC. */
+  /** When the snapshot was taken, in ISO 8601, UTC. */
   readonly at: string;
 }
 
 /**
- * A snapshot as text, a line for each key. The last line counts and digests all before it, so that one that broke off is told
- * from a whole one.
+ * Encodes a snapshot as newline-delimited JSON: a header, one line per key with its values in base64, and a trailer.
+ * The trailer holds the number of entries and the SHA-256 of all earlier lines, so that truncation is detected.
  */
 export function* snapshotLines({ mechanism, position, entries }: SavedState, at: string): Generator<string> {
   const digest = createHash('sha256');
@@ -34,7 +34,10 @@ export function* snapshotLines({ mechanism, position, entries }: SavedState, at:
   yield `${JSON.stringify({ entries: entries.length, sha256: digest.digest('hex') })}\n`;
 }
 
-/** Reads one back, line by line. Throws HS-2029 for anything that `snapshotLines` did not write, the end included. */
+/**
+ * Parses the output of {@link snapshotLines} line by line. Its methods throw HS-2029 if the snapshot is malformed,
+ * modified or truncated.
+ */
 export class SnapshotReader {
   readonly #source: string;
   readonly #digest: Hash = createHash('sha256');
@@ -50,38 +53,46 @@ export class SnapshotReader {
     return this.#entries;
   }
 
-  /** Throws HS-2029 unless the whole snapshot was read. */
+  /**
+   * Returns the header once all lines have been read.
+   *
+   * @throws HS-2029 if the snapshot is truncated.
+   */
   end(): SnapshotHead {
     if (this.#head !== null && this.#whole) return this.#head;
-    throw this.#damaged('ends too early');
+    throw this.#damaged('is truncated');
   }
 
-  /** Without its line break. Null for the lines that are no entry. */
+  /** Parses one line, given without its line break. Returns null for the header and the trailer. */
   read(line: string): KeyedValues | null {
     const limits = { maxBytes: LIMITS.answerBytes, maxDepth: 8, source: this.#source };
     const value = Object(parseJson(toUtf8(line), limits)) as Readonly<Record<string, JsonValue>>;
-    if (this.#whole) throw this.#damaged('goes on after its end');
+    if (this.#whole) throw this.#damaged('has data after its trailer');
     if (typeof value['sha256'] === 'string') return this.#close(value);
     this.#digest.update(`${line}\n`);
     if (this.#head === null) {
-      if (value['kind'] !== 'snapshot' || value['schemaVersion'] !== 1) throw this.#damaged('does not begin as one');
+      if (value['kind'] !== 'snapshot' || value['schemaVersion'] !== 1)
+        throw this.#damaged('does not start with a valid header');
       this.#head = value as unknown as SnapshotHead;
       return null;
     }
     const { key, values } = value;
     if (typeof key !== 'string' || !Array.isArray(values))
-      throw this.#damaged(`has no key in line ${this.#entries + 2}`);
+      throw this.#damaged(`has an invalid entry in line ${this.#entries + 2}`);
     this.#entries++;
     return { key, values: values.map((text) => new Uint8Array(Buffer.from(String(text), 'base64'))) };
   }
 
   #close({ entries, sha256 }: Readonly<Record<string, JsonValue>>): null {
-    if (entries !== this.#entries || sha256 !== this.#digest.digest('hex')) throw this.#damaged('was changed');
+    if (entries !== this.#entries || sha256 !== this.#digest.digest('hex'))
+      throw this.#damaged('does not match its checksum');
     this.#whole = true;
     return null;
   }
 
   #damaged(what: string): HyperSyncError {
-    return new HyperSyncError(codes.snapshotCorrupt, `${this.#source} ${what}.`, { details: { source: this.#source } });
+    return new HyperSyncError(codes.snapshotCorrupt, `The snapshot ${this.#source} ${what}.`, {
+      details: { source: this.#source },
+    });
   }
 }

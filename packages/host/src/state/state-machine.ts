@@ -2,24 +2,36 @@ import type { KeyedValues } from '@hypersync/interface';
 import type { Place } from '@hypersync/network';
 
 /**
- * What a total-order mechanism drives: the same commands in the same order must give the same state and the same answers on
- * every node. So no clock, no chance, no input but the command. A throw stops the node before it can differ from the others.
+ * An application's replicated state machine, driven by a total-order mechanism. It must be deterministic: the same
+ * commands in the same order must give the same state and results on every node. It must therefore use no clock,
+ * randomness or other input. If it throws, the node stops before it can diverge.
  */
 export interface StateMachine {
-  /** The answer is what the proposer is told; null for none. `command` is the machine's to keep. */
+  /** Applies a command and returns the result for the proposer, or null. The state machine may retain `command`. */
   apply(command: Uint8Array, place: Place): Uint8Array | null;
-  /** It keeps nothing of a command, not in an answer either, and changes none: so it needs no copy. */
+  /** Declares that `apply` never modifies or retains `command`, even in its result. The host then skips copying it. */
   readonly borrows?: true;
-  /** Whether the command would make a snapshot grow, to more than about `bytes`: then it is not proposed (HS-2060). Absent: never. */
+  /**
+   * Whether the command would grow the snapshot beyond about `bytes`. If so, it is rejected with HS-2060 instead of
+   * being proposed. Without this method there is no quota.
+   */
   outgrows?(command: Uint8Array, bytes: number): boolean;
-  /** What `query` (a key, for the built-in state) asks for; empty where there is nothing. */
+  /** Answers a query, which is a key for the built-in state. Returns an empty list if there is no result. */
   read(query: string): readonly Uint8Array[];
-  /** Equal states, equal bytes. */
+  /** Serializes the state. Equal states must give equal bytes. */
   snapshot(): Uint8Array;
-  /** Replaces the state. Throws RangeError on foreign bytes, and then keeps what it had. */
+  /**
+   * Replaces the state with a snapshot. On malformed input it must throw a RangeError and leave the state unchanged.
+   */
   restore(snapshot: Uint8Array): void;
-  /** State as values by key, for a move to a mechanism that holds its own. Absent: such a move is refused. */
+  /**
+   * Exports the state as key-value entries. Without this method, a migration to a mechanism without total order is
+   * refused.
+   */
   entries?(): readonly KeyedValues[];
-  /** The other way: replaces the state by what such a mechanism held. */
+  /**
+   * Replaces the state with key-value entries. Without this method, a migration from a mechanism without total order is
+   * refused.
+   */
   load?(entries: readonly KeyedValues[]): void;
 }

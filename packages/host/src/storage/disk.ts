@@ -1,22 +1,27 @@
 import type { DurableImage, Persist, Token } from '@hypersync/interface';
 
 /**
- * A node's storage as its driver sees it: an ordered map from keys to bytes that grows by atomic batches. Batches become
- * durable in the order they were written; a crash keeps some prefix of them, at least all that a flush has promised.
+ * A mechanism's storage: an ordered map from keys to bytes, changed by atomic batches. Batches become durable in the
+ * order in which they were written. A crash keeps a prefix of them that includes every batch that a flush has
+ * acknowledged.
  */
 export interface Disk {
-  /** The token of the newest batch written; 0 at first. */
+  /** The token (ID) of the last batch written; initially 0. */
   readonly newest: Token;
-  /** Every batch with a token up to this one is durable. */
+  /** The token up to which all batches are durable. */
   readonly durable: Token;
-  /** Throws RangeError when tokens do not grow: the mechanism broke its contract. Copies what it keeps. */
+  /**
+   * Buffers a batch. Data is copied before it is stored.
+   *
+   * @throws RangeError if tokens do not increase, which violates the mechanism interface.
+   */
   write(batch: Persist): void;
   /**
-   * Makes everything up to the last batch that asked for it (`sync`) durable, together (group commit). Resolves to the
-   * tokens that asked. Rejects when the medium fails: nothing after that may be promised, so the node must stop.
+   * Makes all batches up to the last one with `sync` durable together (group commit), and resolves to the tokens of
+   * those with `sync`. It rejects on an I/O error. Nothing can be acknowledged after that, so the node must stop.
    */
   flush(): Promise<readonly Token[]>;
-  /** What the next incarnation finds; keys in UTF-16 order. */
+  /** Returns the durable contents, which the next incarnation would find, with keys in UTF-16 order. */
   image(): DurableImage;
   close(): Promise<void>;
 }

@@ -4,7 +4,10 @@ import { nodeLogFiles } from './node-log-files.ts';
 import { frame, readRecord, SECTOR } from './record.ts';
 import { damaged, storageError } from './storage-error.ts';
 
-/** Gives a file its name when all of it is durable, so that no crash leaves a part. Replaces what had the name. */
+/**
+ * Creates or replaces a file atomically. It is written as `<path>.new` and renamed once durable, so a crash never
+ * leaves a partial file under its name.
+ */
 export async function createWhole(
   files: LogFiles,
   path: string,
@@ -22,32 +25,42 @@ export async function createWhole(
 
 const PLACE = { sequence: 0, salt: 0 };
 
-/** As `replaceDurably`, and makes its folder where that is missing. */
+/**
+ * Atomically and durably replaces a small file, creating its directory if necessary. Calls for one path must not
+ * overlap.
+ *
+ * @throws HS-2027 on an I/O error.
+ */
 export async function writeDurably(path: string, content: Uint8Array, files: LogFiles = nodeLogFiles): Promise<void> {
   try {
-    // Also where somebody just made it: then its own name may not be durable yet.
+    // Do this even if the directory exists: it may just have been created, and its own entry may not be durable yet.
     await files.makeFolder(dirname(path));
   } catch (thrown) {
-    throw storageError(thrown, `Writing ${path}`);
+    throw storageError(thrown, `Cannot write ${path}`);
   }
   await replaceDurably(path, content, files);
 }
 
 /**
- * Replaces a small file as a whole, in a folder that is durable: after a crash at any moment it has the old content or the new, and the
- * new once this has resolved. One call at a time for a path. Throws HS-2027.
+ * Atomically replaces a small file in a directory that is already durable. After a crash the file has the old or the
+ * new content, and the new once this has resolved. The content is stored as one record (see record.ts) with sequence
+ * number and salt 0. Calls for one path must not overlap.
+ *
+ * @throws HS-2027 on an I/O error.
  */
 export async function replaceDurably(path: string, content: Uint8Array, files: LogFiles = nodeLogFiles): Promise<void> {
   try {
     await createWhole(files, path, (file) => file.write(frame(content, PLACE, Buffer.alloc(0)), 0));
   } catch (thrown) {
-    throw storageError(thrown, `Writing ${path}`);
+    throw storageError(thrown, `Cannot write ${path}`);
   }
 }
 
 /**
- * What `writeDurably` last wrote there, or null where it never did. Throws HS-2024 for anything else, or more than
- * `maxBytes`; HS-2027 where it cannot be read.
+ * Reads a file written by `writeDurably`. Returns null if it does not exist.
+ *
+ * @throws HS-2024 if it is corrupt or its content exceeds `maxBytes`.
+ * @throws HS-2027 if it cannot be read.
  */
 export async function readDurable(
   path: string,
@@ -59,11 +72,11 @@ export async function readDurable(
     bytes = await files.read(path, maxBytes + Math.ceil(maxBytes / SECTOR) + SECTOR);
   } catch (thrown) {
     if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') return null;
-    throw storageError(thrown, `Reading ${path}`);
+    throw storageError(thrown, `Cannot read ${path}`);
   }
   const whole = bytes.length > 0 && bytes.length % SECTOR === 0;
   const found = whole ? readRecord(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), 0, PLACE.salt) : null;
   if (found?.what !== 'record' || found.end !== bytes.length || found.content.length > maxBytes)
-    throw damaged(path, 0, 'it is not what was written');
+    throw damaged(path, 0, 'its length or checksum is wrong');
   return found.content;
 }

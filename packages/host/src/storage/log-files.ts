@@ -1,17 +1,17 @@
 /**
- * What the log needs of a file system. Paths are absolute; errors are Node's (with `code`). Names that were made, moved or
- * removed may be in either state after a power cut until `syncFolder` has resolved.
+ * The file operations that storage needs. Paths are absolute, and errors are Node system errors with a `code`.
+ * Creating, renaming or removing a file may be undone by a power loss until `syncFolder` has resolved.
  */
 export interface LogFiles {
-  /** With all folders above it, durably; one that is there is left alone. */
+  /** Durably creates a directory and its parents, if they do not exist. */
   makeFolder(path: string): Promise<void>;
-  /** Names, in any order. */
+  /** Lists the names in a directory, in any order. */
   list(folder: string): Promise<readonly string[]>;
-  /** Throws an error with code EFBIG for a longer file. */
+  /** Reads a whole file. Throws an error with code EFBIG if it is larger than `maxBytes`. */
   read(path: string, maxBytes: number): Promise<Uint8Array>;
-  /** `new`: an empty file, whatever was there before. */
+  /** Opens a file for writing. `new` creates or truncates it. */
   open(path: string, which: 'new' | 'existing'): Promise<LogFile>;
-  /** Replaces a file at `to` in one step. */
+  /** Renames a file, atomically replacing any file at `to`. */
   rename(from: string, to: string): Promise<void>;
   remove(path: string): Promise<void>;
   syncFolder(path: string): Promise<void>;
@@ -19,8 +19,8 @@ export interface LogFiles {
 
 export interface LogFile {
   /**
-   * Resolves when the bytes are durable, and with them a length that has grown. Until then any part of them may be there
-   * after a power cut, also a later one without an earlier one.
+   * Writes at an offset, and resolves when the bytes and the file's new length are durable. A power loss before that
+   * may keep any parts of the write, in any order.
    */
   write(bytes: Uint8Array, at: number): Promise<void>;
   close(): Promise<void>;

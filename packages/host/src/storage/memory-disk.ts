@@ -1,14 +1,16 @@
 import type { DurableImage, Persist, StoreOp, Token } from '@hypersync/interface';
 import type { Disk } from './disk.ts';
 
-/** A node's storage in memory, with the promises of `Disk` and no more: what was not flushed is lost with the node. */
+/**
+ * An in-memory {@link Disk} that gives only the guarantees of that interface: unflushed batches are lost on `close`.
+ */
 export class MemoryDisk implements Disk {
   readonly #image = new Map<string, Uint8Array>();
   #pending: Persist[] = [];
   #newest: Token = 0;
   #durable: Token = 0;
 
-  /** `image`: what was durable before. */
+  /** Creates a disk with the given durable contents. */
   constructor(image: DurableImage = new Map()) {
     for (const [key, value] of image) this.#image.set(key, Buffer.from(value));
   }
@@ -22,12 +24,13 @@ export class MemoryDisk implements Disk {
   }
 
   write(batch: Persist): void {
-    if (batch.token <= this.#newest) throw new RangeError(`persist token ${batch.token} after ${this.#newest}`);
+    if (batch.token <= this.#newest)
+      throw new RangeError(`Persist token ${batch.token} is not greater than the previous token ${this.#newest}.`);
     this.#newest = batch.token;
     this.#pending.push(batch);
   }
 
-  /** A turn later, as a disk would: whatever was written meanwhile goes with it. */
+  /** Completes one event loop turn later, like a real disk, and includes the batches written meanwhile. */
   async flush(): Promise<readonly Token[]> {
     await new Promise((resolve) => setImmediate(resolve));
     const last = this.#pending.findLastIndex((batch) => batch.sync);
@@ -40,7 +43,7 @@ export class MemoryDisk implements Disk {
     return tokens;
   }
 
-  /** Ends an incarnation as a crash would: what was not flushed never was, and tokens start anew. */
+  /** Ends an incarnation as a crash would. Unflushed batches are discarded, and tokens start again. */
   async close(): Promise<void> {
     this.#pending = [];
     this.#newest = 0;
@@ -53,7 +56,7 @@ export class MemoryDisk implements Disk {
   }
 
   #apply(write: StoreOp): void {
-    // A copy: what a mechanism sent lies in the buffer of its whole reply, which would be kept with it.
+    // Copy the value, because a view would keep the plugin's whole reply alive.
     if (write.op === 'put') this.#image.set(write.key, Buffer.from(write.value));
     else if (write.op === 'delete') this.#image.delete(write.key);
     else for (const key of this.#image.keys()) if (key >= write.from && key < write.to) this.#image.delete(key);

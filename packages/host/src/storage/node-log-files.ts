@@ -6,8 +6,8 @@ import type { LogFile, LogFiles } from './log-files.ts';
 const { O_CREAT, O_DSYNC, O_NOFOLLOW, O_RDWR, O_TRUNC } = fs.constants;
 
 /**
- * On Linux a file opened with O_DSYNC makes each write durable by itself: one turn in the thread pool where writing and
- * syncing are two. Elsewhere the flag is missing, or stops at the cache of the drive, which fdatasync of libuv does not.
+ * On Linux, O_DSYNC makes each write durable in one thread pool task, where a write and an fdatasync take two. On other
+ * platforms the flag is missing or does not flush the drive's cache, which libuv's fdatasync does.
  */
 const WRITES_ARE_DURABLE = process.platform === 'linux';
 
@@ -20,11 +20,11 @@ const write = promisify(fs.write) as (
 ) => Promise<{ bytesWritten: number }>;
 const [fdatasync, fsync] = [promisify(fs.fdatasync), promisify(fs.fsync)];
 
-/** The real disk. */
+/** The real file system. */
 export const nodeLogFiles: LogFiles = {
   async makeFolder(path) {
     const made = await fs.promises.mkdir(path, { recursive: true, mode: 0o700 });
-    // The nearest one always: a process that ended between the two steps leaves a folder that only memory knows of.
+    // Always fsync the parent: an earlier process may have created the directory and exited before doing so.
     const highest = dirname(made ?? path);
     for (let folder = dirname(path); ; folder = dirname(folder)) {
       await syncFolder(folder);
@@ -39,7 +39,10 @@ export const nodeLogFiles: LogFiles = {
     try {
       const { size } = await file.stat();
       if (size > maxBytes)
-        throw Object.assign(new RangeError(`EFBIG: ${size} bytes, more than ${maxBytes}: ${path}`), { code: 'EFBIG' });
+        throw Object.assign(
+          new RangeError(`EFBIG: ${path} has ${size} bytes, which exceeds the limit of ${maxBytes}`),
+          { code: 'EFBIG' },
+        );
       return await file.readFile();
     } finally {
       await file.close();
@@ -58,11 +61,11 @@ export const nodeLogFiles: LogFiles = {
 };
 
 /**
- * Opening a folder that is in use, and closing what is durable, wait for no disk. By way of the thread pool each would wait for a turn
- * of a busy process, and clients wait for all of them while an epoch begins.
+ * Fsyncs a directory. It is opened and closed synchronously, because neither waits for the disk. Through the thread
+ * pool each would cost a turn of a busy event loop, which clients wait for during an epoch change.
  */
 async function syncFolder(path: string): Promise<void> {
-  // Windows cannot open folders; its file system keeps the order of names itself.
+  // Windows cannot open directories. Its file system orders changes to names by itself.
   if (process.platform === 'win32') return;
   const folder = fs.openSync(path, fs.constants.O_RDONLY);
   try {

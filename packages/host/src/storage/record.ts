@@ -1,20 +1,33 @@
 import { crc32 } from 'node:zlib';
 
 /**
- * What the log writes at once. A record fills whole sectors, because a disk writes those whole or not at all, and each of
- * them ends with a mark that is never zero. Space is zero before it is written to, so a missing mark proves that the power
- * went during the write, and a wrong checksum with all marks in place that something was changed later. That is how a torn
- * tail, which was promised to nobody, is told from damage to what was.
+ * The sector size, which is the unit that a disk writes atomically.
  *
- * Header: checksum of the header, checksum of the rest of the record, length of the content (4 bytes each), sequence (8).
+ * A record is one write to the log. It fills whole sectors, and the last byte of each sector is the marker 0xA5. The
+ * other bytes hold the header, the content and zero padding. All numbers are little-endian.
+ *
+ * ```text
+ * offset  size  field
+ *      0     4  CRC-32 of bytes 4 to 19, seeded with the file's salt
+ *      4     4  CRC-32 of everything after the header, including markers and padding
+ *      8     4  content length
+ *     12     8  sequence number (float64)
+ *     20        content
+ * ```
+ *
+ * Log space is zeroed before use. A missing marker therefore shows a torn write, which was never acknowledged and can
+ * be truncated. A wrong checksum with all markers present shows that a complete write was corrupted later.
  */
 export const SECTOR = 512;
 const MARK = 0xa5;
 const HEADER = 20;
-/** Of a sector, without its mark. */
+/** Usable bytes per sector, without the marker. */
 const ROOM = SECTOR - 1;
 
-/** `salt` is secret and new for each file, so that no content can look like a record of it. */
+/**
+ * A record's sequence number and its file's salt. The salt is random and secret, so stored content cannot imitate a
+ * record header.
+ */
 export interface RecordPlace {
   readonly sequence: number;
   readonly salt: number;
@@ -22,14 +35,14 @@ export interface RecordPlace {
 
 export type Found =
   | { readonly what: 'record'; readonly sequence: number; readonly content: Uint8Array; readonly end: number }
-  /** Nothing was written here. */
+  /** Nothing has been written here. */
   | { readonly what: 'nothing' }
-  /** Part of a write. */
+  /** An incomplete write. */
   | { readonly what: 'torn' }
-  /** All of a write, and then something changed it. */
+  /** A complete write that was corrupted later. */
   | { readonly what: 'damaged' };
 
-/** Writes a record to the start of `into`, or to new memory where that is too small; returns the part that it fills. */
+/** Encodes a record at the start of `into`, or in a new buffer if that is too small. Returns the record's bytes. */
 export function frame(content: Uint8Array, { sequence, salt }: RecordPlace, into: Buffer): Buffer {
   const length = sectorsFor(content.length) * SECTOR;
   const record = into.length >= length ? into.subarray(0, length) : Buffer.allocUnsafeSlow(length);
@@ -50,7 +63,7 @@ export function frame(content: Uint8Array, { sequence, salt }: RecordPlace, into
   return record;
 }
 
-/** What lies at a sector. `bytes` are whole sectors; what was never written to is zero. */
+/** Reads the record at a sector boundary. `bytes` must consist of whole sectors, with unwritten space zeroed. */
 export function readRecord(bytes: Buffer, at: number, salt: number): Found {
   if (!hasHeader(bytes, at, salt)) {
     if (isZero(bytes, at, at + ROOM)) return { what: 'nothing' };
@@ -63,7 +76,7 @@ export function readRecord(bytes: Buffer, at: number, salt: number): Found {
   return { what: 'record', sequence: bytes.readDoubleLE(at + 12), content: contentOf(bytes, at, length), end };
 }
 
-/** Whether a record begins at a sector, intact or not. */
+/** Whether a valid record header starts at this sector, even if the rest of the record is not intact. */
 export function hasHeader(bytes: Buffer, at: number, salt: number): boolean {
   return (
     bytes.readUInt32LE(at + 8) + bytes.readUInt32LE(at) > 0 &&

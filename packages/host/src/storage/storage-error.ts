@@ -1,11 +1,17 @@
 import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 
-/** What was promised is not there, or is something else. */
+/** Returns the error for durable data that is missing or corrupt. */
 export function damaged(file: string, offset: number, what: string): HyperSyncError {
-  return new HyperSyncError(codes.storageCorrupt, `${file}, byte ${offset}: ${what}.`, { details: { file, offset } });
+  return new HyperSyncError(codes.storageCorrupt, `${file} is corrupt at byte ${offset}: ${what}.`, {
+    details: { file, offset },
+  });
 }
 
-/** Whatever reading or writing threw, as one of ours. */
+/**
+ * Converts an I/O error into HS-2027.
+ *
+ * @param context What failed, such as "Cannot read <path>".
+ */
 export function storageError(thrown: unknown, doing: string): HyperSyncError {
   if (isHyperSyncError(thrown)) return thrown;
   const { code, message } = thrown as NodeJS.ErrnoException;

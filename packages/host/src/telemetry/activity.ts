@@ -1,13 +1,13 @@
 import { Latencies } from './latencies.ts';
 
-/** One second of a node's life. */
+/** A node's activity during one second. */
 export interface Second {
-  /** Milliseconds since 1970, at its beginning. */
+  /** The start of the second, in ms since the Unix epoch. */
   readonly at: number;
   readonly decisions: number;
-  /** Calls that were answered. */
+  /** The number of proposals committed. */
   readonly proposals: number;
-  /** Seconds; null without proposals. */
+  /** The median commit latency (`p99`: the 99th percentile), in seconds; null if there were no proposals. */
   readonly median: number | null;
   readonly p99: number | null;
 }
@@ -18,12 +18,12 @@ interface Slot {
   readonly latencies: Latencies;
 }
 
-/** The last minutes, second by second, for curves. No timer: a slot is cleared when its second comes round again. */
+/** A ring buffer of per-second activity, for charts. It needs no timer, because a slot is cleared when it is reused. */
 export class Activity {
   readonly #slots: readonly Slot[];
   readonly #since: number;
 
-  /** `since`: when it began, milliseconds since 1970. */
+  /** Keeps `seconds` slots, starting at `since` (in ms since the Unix epoch). */
   constructor(seconds: number, since: number) {
     this.#since = since;
     this.#slots = Array.from({ length: seconds }, () => ({ second: -1, decisions: 0, latencies: new Latencies() }));
@@ -37,7 +37,9 @@ export class Activity {
     this.#at(Math.floor(now / 1000)).latencies.add(seconds);
   }
 
-  /** Whole seconds before `now` and since the beginning, oldest first; quiet ones included. */
+  /**
+   * Returns the complete seconds before `now`, oldest first and including idle ones, but none from before the start.
+   */
   before(now: number): readonly Second[] {
     const last = Math.floor(now / 1000);
     const known = Math.max(0, Math.min(this.#slots.length - 1, last - Math.floor(this.#since / 1000)));

@@ -1,8 +1,11 @@
 import { Latencies } from './latencies.ts';
 
-/** Provable contradictions of members (two statements for one place), each open until the cluster decides again. */
+/**
+ * Counts proven equivocations (two conflicting statements by a member for one position). Each stays open until the
+ * cluster's next decision.
+ */
 export class Contradictions {
-  /** From the first one that is open to the next decision. */
+  /** The time from the first open equivocation until the next decision. */
   readonly settling = new Latencies();
   #found = 0;
   #open = 0;
@@ -16,7 +19,7 @@ export class Contradictions {
     return this.#open;
   }
 
-  /** Times in seconds on any monotonic clock. */
+  /** Counts an equivocation. Times are in seconds on a monotonic clock. */
   saw(now: number): void {
     this.#found++;
     if (this.#open++ === 0) this.#openSince = now;

@@ -2,9 +2,11 @@ import type { JsonValue } from '@hypersync/base';
 import { tellConviction } from '../epoch/convictions.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 
-/** An event as people and programs read it: in the log, the audit log, the API and the dashboard it has the same id. */
+/**
+ * An event in readable and structured form. It has the same ID in the log, the audit log, the API and the dashboard.
+ */
 export interface ToldEvent {
-  /** Stable: programs compare it. */
+  /** A stable identifier that programs can match on. */
   readonly id: string;
   readonly level: 'info' | 'warn' | 'error';
   readonly text: string;
@@ -13,12 +15,17 @@ export interface ToldEvent {
 
 type Telling = Exclude<NodeEvent, { type: 'decision' }>;
 
-/** In one sentence, without what only machines can read. */
+/** Describes any event but a decision, with an ID, a level, a one-line text and structured facts. */
 export function tellEvent(event: Telling): ToldEvent {
   switch (event.type) {
     case 'leader': {
       const { leader, term } = event;
-      return { id: 'leader.changed', level: 'info', text: `${leader} leads term ${term}`, facts: { leader, term } };
+      return {
+        id: 'leader.changed',
+        level: 'info',
+        text: `Node "${leader}" is the leader in term ${term}`,
+        facts: { leader, term },
+      };
     }
     case 'epoch':
       return tellEpoch(event);
@@ -29,28 +36,33 @@ export function tellEvent(event: Telling): ToldEvent {
     case 'certificate': {
       const { epoch, confidence, signatures } = event.certificate;
       const who = signatures.map(({ member }) => member).join(', ');
-      const text = `Epoch ${epoch} is certified by ${who}; confidence ${confidence}`;
-      // Whole: in the audit log it is proof.
+      const text = `Epoch ${epoch} is certified with confidence "${confidence}"; signers: ${who}`;
+      // Include the whole certificate, so that the audit log entry serves as proof.
       return { id: 'epoch.certified', level: 'info', text, facts: event.certificate as unknown as ToldEvent['facts'] };
     }
     case 'peer':
       return tellPeer(event.peer);
     case 'stranger': {
-      const text = `${event.peer} is in this epoch with another configuration; it is not listened to`;
+      const text = `Node "${event.peer}" has a different configuration for this epoch; its messages are ignored`;
       return { id: 'peer.stranger', level: 'error', text, facts: { peer: event.peer } };
     }
     case 'forgetful': {
-      const text = `${event.peer} came back without the data that it had in this epoch; it is not listened to, replace it`;
+      const text = `Node "${event.peer}" rejoined without its data for this epoch; its messages are ignored, and it must be replaced`;
       return { id: 'peer.forgetful', level: 'error', text, facts: { peer: event.peer } };
     }
     case 'evidence': {
       const { culprit, kind, provable } = event.report;
-      const text = `${culprit} ${provable ? 'provably broke' : 'seems to break'} the protocol: ${kind}`;
+      const text = `Node "${culprit}" ${provable ? 'provably violated' : 'is suspected of violating'} the protocol: ${kind}`;
       return { id: 'member.misbehaved', level: 'warn', text, facts: { member: culprit, kind, provable } };
     }
     case 'membership': {
       const members = event.membership.voters.map(({ id }) => id);
-      return { id: 'members.changed', level: 'info', text: `Members are ${members.join(', ')}`, facts: { members } };
+      return {
+        id: 'members.changed',
+        level: 'info',
+        text: `The members are now: ${members.join(', ')}`,
+        facts: { members },
+      };
     }
     case 'lookup-failed': {
       const { code, message } = event.error;
@@ -63,7 +75,7 @@ export function tellEvent(event: Telling): ToldEvent {
     case 'log-cut':
       return tellCut(event);
     case 'node-restarted':
-      return { id: 'node.restarted', level: 'info', text: 'The mechanism was started again', facts: {} };
+      return { id: 'node.restarted', level: 'info', text: 'The mechanism was restarted', facts: {} };
   }
 }
 
@@ -71,21 +83,21 @@ function tellEpoch({ epoch, mechanism, convictions = [] }: Extract<NodeEvent, { 
   const told = {
     id: 'epoch.began',
     level: 'info',
-    text: `Epoch ${epoch}: ${mechanism}`,
+    text: `Epoch ${epoch} started with mechanism "${mechanism}"`,
     facts: { epoch, mechanism },
   } as const;
   if (convictions.length === 0) return told;
-  const text = `${told.text}; on record: ${convictions.map(tellConviction).join('; ')}`;
+  const text = `${told.text}; earlier convictions: ${convictions.map(tellConviction).join('; ')}`;
   return { ...told, text, facts: { ...told.facts, convictions: convictions.map((one) => ({ ...one })) } };
 }
 
 function tellCut({ file, offset }: Extract<NodeEvent, { type: 'log-cut' }>): ToldEvent {
-  const text = `A torn write was cut off at byte ${offset} of ${file}; without a crash before, suspect the disk`;
+  const text = `A torn write was truncated at byte ${offset} of ${file}; check the disk unless the node had crashed`;
   return { id: 'log.cut', level: 'warn', text, facts: { file, offset } };
 }
 
 function tellPeer({ id, connected, problem }: Extract<NodeEvent, { type: 'peer' }>['peer']): ToldEvent {
-  if (connected) return { id: 'peer.connected', level: 'info', text: `${id} is connected`, facts: { peer: id } };
-  const text = `${id} is away${problem === null ? '' : `: ${problem}`}`;
+  if (connected) return { id: 'peer.connected', level: 'info', text: `Node "${id}" is connected`, facts: { peer: id } };
+  const text = `Node "${id}" is unreachable${problem === null ? '' : `: ${problem}`}`;
   return { id: 'peer.lost', level: 'warn', text, facts: { peer: id, problem } };
 }

@@ -1,17 +1,17 @@
 import type { Distribution } from '@hypersync/governance';
 
-/** Upper bounds, seconds: three a decade from a tenth of a millisecond to ten seconds. */
+/** The buckets' upper bounds, in seconds: three per decade from 0.1 ms to 10 s. */
 export const BOUNDS = [
   0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
 ] as const;
 
-/** How long things took, in buckets: adding one costs a few comparisons, whatever came before. */
+/** A latency histogram with fixed buckets. Adding a sample takes only a few comparisons. */
 export class Latencies {
-  /** By bound, and last what took longer than all; not cumulative. */
+  /** The count in each bucket, not cumulative. The last element counts samples above all bounds. */
   readonly counts = new Float64Array(BOUNDS.length + 1);
   #sum = 0;
 
-  /** Seconds. */
+  /** The sum of all samples, in seconds. */
   get sum(): number {
     return this.#sum;
   }
@@ -22,7 +22,7 @@ export class Latencies {
     return count;
   }
 
-  /** As Prometheus and the metrics of governance want it: each bucket includes those before it. */
+  /** Returns the histogram with cumulative buckets, as Prometheus and the governance metrics expect. */
   distribution(): Distribution {
     let count = 0;
     const buckets = BOUNDS.map((atMost, bucket) => ({ atMost, count: (count += this.counts[bucket]!) }));
@@ -41,7 +41,10 @@ export class Latencies {
     this.#sum = 0;
   }
 
-  /** Seconds within which the share `part` of all ended, at a bucket's precision; null for none, the last bound for more. */
+  /**
+   * Returns the quantile `part` (0 to 1) in seconds, rounded up to a bucket bound and capped at the last one. Returns
+   * null if there are no samples.
+   */
   within(part: number): number | null {
     const wanted = part * this.count;
     if (wanted === 0) return null;

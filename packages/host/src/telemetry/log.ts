@@ -2,7 +2,7 @@ import type { NodeId } from '@hypersync/interface';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import { tellEvent } from './event-texts.ts';
 
-/** Where a program tells what it does; pino's shape. */
+/** A structured logger, compatible with pino. */
 export interface Log {
   debug(facts: object, message: string): void;
   info(facts: object, message: string): void;
@@ -13,7 +13,10 @@ export interface Log {
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error'] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];
 
-/** One JSON object a line: `time`, `level`, `node`, `event` (stable: programs compare it), facts, `msg`. */
+/**
+ * Creates a logger that writes one JSON object per line, with `time`, `level`, `node`, `event` (a stable ID), the
+ * event's facts and `msg`.
+ */
 export async function openLog(options: {
   readonly node: NodeId;
   readonly level?: LogLevel;
@@ -33,7 +36,7 @@ export async function openLog(options: {
   return log;
 }
 
-/** For `createNode`: every event but decisions, which the audit log keeps. */
+/** Returns a `witness` for `createNode` that logs every event except decisions, which the audit log covers. */
 export function logEvents(log: Log): (event: NodeEvent) => void {
   return (event) => {
     if (event.type === 'decision') return;

@@ -9,30 +9,30 @@ import { Latencies } from './latencies.ts';
 import { Signatures } from './signatures.ts';
 import { Journal } from './watch-buffer.ts';
 
-/** An event that is no decision, with the number and time that it has wherever it is shown. */
+/** An event other than a decision, with the sequence number and time under which it is shown everywhere. */
 export interface Noted {
-  /** From 1 on, since the node was started. */
+  /** The sequence number, starting at 1 each time the node starts. */
   readonly number: number;
-  /** Milliseconds since 1970. */
+  /** The time in ms since the Unix epoch. */
   readonly at: number;
   readonly event: Exclude<NodeEvent, { type: 'decision' }>;
 }
 
-/** With one peer, since the start. */
+/** Bytes exchanged with one peer since the node started. */
 export interface Traffic {
   sentBytes: number;
   receivedBytes: number;
 }
 
-/** How a proposal ended. `unanswered` may have taken effect. */
+/** How a proposal ended. An `unanswered` proposal timed out and may have taken effect. */
 export type ProposalEnd = 'committed' | 'rejected' | 'unanswered' | 'failed';
 
 const REMEMBERED = 1000;
 const SECONDS = 301;
 
 /**
- * What a node counts while it works, from its first moment on. Cheap enough for every decision and every message; metrics,
- * the API and the dashboard read it when they are asked.
+ * A node's statistics and recent events since it started. Updates are cheap enough for every decision and message. The
+ * metrics, the API and the dashboard read them on demand.
  */
 export class NodeRecord {
   readonly #time: Time;
@@ -44,13 +44,14 @@ export class NodeRecord {
   #decidedBytes = 0;
   #lastDecision: number | null = null;
   readonly proposals: Record<ProposalEnd, number> = { committed: 0, rejected: 0, unanswered: 0, failed: 0 };
-  /** From `propose` to the answer, of those that were committed. */
+  /** Latencies of committed proposals, from `propose` to the result. */
   readonly commitLatencies = new Latencies();
   readonly readLatencies = new Latencies();
-  /** Of the log, to the medium. */
+  /** Latencies of flushing the write-ahead log. */
   readonly syncLatencies = new Latencies();
   readonly signatures = new Signatures();
   readonly contradictions = new Contradictions();
+  /** The history buffer that watches read from. */
   readonly journal = new Journal();
   readonly traffic = new Map<NodeId, Traffic>();
 
@@ -67,21 +68,22 @@ export class NodeRecord {
     return this.#decidedBytes;
   }
 
-  /** Milliseconds since 1970; null before the first. */
+  /** The time of the last decision, in ms since the Unix epoch; null before the first. */
   get lastDecision(): number | null {
     return this.#lastDecision;
   }
 
-  /** The latest, oldest first. */
+  /** The most recent events, oldest first. */
   get noted(): readonly Noted[] {
     return this.#noted;
   }
 
-  /** How often something happened that is no decision. */
+  /** Returns the number of events of a type other than `decision`. */
   count(type: Noted['event']['type']): number {
     return this.#counts.get(type) ?? 0;
   }
 
+  /** Updates the statistics with an event. */
   saw(event: NodeEvent): void {
     const at = this.#now();
     this.journal.push(event);
@@ -101,7 +103,7 @@ export class NodeRecord {
     this.#stream.push(noted);
   }
 
-  /** A proposal that began then, by `clock`, was committed. */
+  /** Counts a committed proposal that started at `began`, a value of `clock()`. */
   committed(began: number): void {
     const seconds = this.clock() - began;
     this.proposals.committed++;
@@ -113,7 +115,7 @@ export class NodeRecord {
     this.proposals[endOf(error)]++;
   }
 
-  /** The same of a read; only those that were answered count. */
+  /** Counts a successful read that started at `began`, a value of `clock()`. */
   wasRead(began: number): void {
     this.readLatencies.add(this.clock() - began);
   }
@@ -124,12 +126,12 @@ export class NodeRecord {
     return traffic;
   }
 
-  /** The last five minutes, second by second. */
+  /** Returns the activity of the last five minutes, one sample per second. */
   seconds(): readonly Second[] {
     return this.#activity.before(this.#now());
   }
 
-  /** What is noted from now on; ends when the node stops. */
+  /** Subscribes to future events other than decisions, until the node stops. */
   follow(): AsyncIterableIterator<Noted | Lagged> {
     return this.#stream.subscribe();
   }
@@ -139,12 +141,12 @@ export class NodeRecord {
     this.#stream.close();
   }
 
-  /** Seconds, monotonic. */
+  /** Returns monotonic time, in seconds. */
   clock(): number {
     return this.#time.monotonic() / 1_000_000;
   }
 
-  /** Milliseconds since 1970. */
+  /** Returns the time in ms since the Unix epoch. */
   #now(): number {
     return this.#time.wall().at / 1000;
   }

@@ -5,12 +5,14 @@ import type { ToldEvent } from './event-texts.ts';
 
 const PERIOD_MICROS = 60_000_000;
 
-/** A listener's own count of those whom it did not let in, or sent away. */
+/** Returns a listener's cumulative counts of refused or evicted connections, by error code. */
 export type RefusalCounts = () => ReadonlyMap<ErrorCode, Refusal>;
 
 /**
- * Tells who was refused: once a minute at most for each listener, with all numbers since the last time, so that nobody fills a log
- * by knocking. Returns what ends it, after a last look.
+ * Reports refused connections at most once a minute per listener, with the counts since the last report. Aggregating
+ * them keeps an attacker from filling the log by connecting repeatedly.
+ *
+ * @returns A function that makes a final report and stops.
  */
 export function reportRefusals(
   listeners: Readonly<Record<string, RefusalCounts>>,
@@ -42,5 +44,10 @@ export function reportRefusals(
 
 function eventOf(listener: string, facts: ToldEvent['facts']): ToldEvent {
   const codes = Object.keys(facts).join(', ');
-  return { id: `${listener}.refused`, level: 'warn', text: `Refused at the door for ${listener}: ${codes}`, facts };
+  return {
+    id: `${listener}.refused`,
+    level: 'warn',
+    text: `The ${listener} listener refused connections or requests: ${codes}`,
+    facts,
+  };
 }

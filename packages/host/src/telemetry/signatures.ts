@@ -1,9 +1,9 @@
 import { Latencies } from './latencies.ts';
 
-/** Signatures of members as a mechanism has them checked, and the certificates that they add up to. */
+/** Statistics on the signatures that a mechanism verifies and the quorum certificates that it delivers. */
 export class Signatures {
   readonly checking = new Latencies();
-  /** From the first good signature after a certificate to the next certificate. */
+  /** The time from the first valid signature after a certificate until the next certificate. */
   readonly gathering = new Latencies();
   #good = 0;
   #bad = 0;
@@ -22,7 +22,7 @@ export class Signatures {
     return this.#certificates;
   }
 
-  /** Times in seconds on any monotonic clock. */
+  /** Counts one verification. Times are in seconds on a monotonic clock. */
   checked(valid: boolean, began: number, now: number): void {
     this.checking.add(now - began);
     if (!valid) return void this.#bad++;

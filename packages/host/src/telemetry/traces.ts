@@ -2,24 +2,27 @@ import { codes, HyperSyncError, isHyperSyncError, systemRandom, type Random } fr
 import type { Micros, NodeId, Position } from '@hypersync/interface';
 import { systemTime, type Time } from '../primitives/time.ts';
 
-/** W3C Trace Context, version 00: trace, span, flags. */
+/** A W3C `traceparent` header of version 00: trace ID, parent span ID and flags. */
 const PARENT = /^00-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})$/;
 const SAMPLED = 1;
-/** Requests that begin a trace of their own are told of so often; those of a trace that is sampled always, while there is room. */
+/**
+ * Rate limit for spans of requests without a trace context. Requests in a sampled trace are always recorded while the
+ * buffer has space.
+ */
 const OWN_PER_SECOND = 10;
 const MOST_WAITING = 2048;
 const PERIOD_MICROS = 1_000_000;
 const PATIENCE_MS = 5000;
 
-/** What OTLP calls them; see opentelemetry-proto, trace.proto and common.proto. */
+/** Enum values of OTLP; see trace.proto in opentelemetry-proto. */
 const SERVER_KIND = 2;
 const ERROR_STATUS = 2;
 
 export interface TracesOptions {
-  /** `http://127.0.0.1:4318/v1/traces`: a collector that takes OTLP over HTTP as JSON. */
+  /** The URL of a collector that accepts OTLP over HTTP with JSON, such as `http://127.0.0.1:4318/v1/traces`. */
   readonly endpoint: string;
   readonly node: NodeId;
-  /** Told of the first batch that does not arrive, and again after one that did. */
+  /** Called when an export fails, but only once until an export has succeeded again. */
   readonly failed: (error: HyperSyncError) => void;
   readonly random?: Random;
   readonly time?: Time;
@@ -38,8 +41,8 @@ interface Span {
 }
 
 /**
- * Tells a collector how long requests took, as spans of the traces that their clients are in. Never in their way: what the collector does
- * not take in time is dropped.
+ * Exports request spans to an OpenTelemetry collector, as part of the clients' traces. It never delays a request: spans
+ * that the collector does not accept in time are dropped.
  */
 export class Traces {
   readonly #options: TracesOptions;
@@ -57,7 +60,11 @@ export class Traces {
     this.#wait();
   }
 
-  /** Runs a request. `traceparent`: as its client sent it; what is no such thing begins a new trace. */
+  /**
+   * Runs a request and records a span for it, if it is sampled.
+   *
+   * @param traceparent The client's header. If it is missing or invalid, a new trace starts.
+   */
   async span<T extends { readonly position: Position }>(
     name: string,
     traceparent: string | undefined,
@@ -88,7 +95,7 @@ export class Traces {
     }
   }
 
-  /** Sends what waits. */
+  /** Exports the buffered spans. */
   async flush(): Promise<void> {
     this.#ownInSecond = 0;
     if (this.#waiting.length === 0) return;
@@ -101,13 +108,13 @@ export class Traces {
       this.#hasFailed = false;
     } catch (cause) {
       const { endpoint, failed } = this.#options;
-      const message = `${new URL(endpoint).host} takes no traces: ${(cause as Error).message}. Those of ${spans.length} requests are lost.`;
+      const message = `Cannot export traces to ${new URL(endpoint).host}: ${(cause as Error).message}. The spans of ${spans.length} requests were dropped.`;
       if (!this.#hasFailed) failed(new HyperSyncError(codes.traceExportFailed, message, { cause }));
       this.#hasFailed = true;
     }
   }
 
-  /** Sends what is left. */
+  /** Stops the periodic export and exports the remaining spans. */
   async close(): Promise<void> {
     this.#cancel();
     await this.flush();
@@ -125,7 +132,8 @@ export class Traces {
     const signal = AbortSignal.timeout(PATIENCE_MS);
     const answer = await fetch(this.#options.endpoint, { method: 'POST', headers, body, signal, redirect: 'error' });
     await answer.body?.cancel();
-    if (!answer.ok) throw new HyperSyncError(codes.traceExportFailed, `it answers with status ${answer.status}`);
+    if (!answer.ok)
+      throw new HyperSyncError(codes.traceExportFailed, `the collector responded with status ${answer.status}`);
   }
 
   #mayBegin(): boolean {

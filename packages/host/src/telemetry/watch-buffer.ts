@@ -10,49 +10,55 @@ import {
 import type { Place } from '@hypersync/network';
 import type { NodeEvent } from '../epoch/node-event.ts';
 
-/** Where the decisions that follow begin: told first of all, and again wherever some are missing. */
+/**
+ * A watch cursor, which gives the position of the next decision. It is the first item of a watch, and also marks each
+ * gap.
+ */
 export interface Bearing {
   readonly type: 'bearing';
-  /** Of the next decision; in an epoch without one order of all decisions only the epoch counts. */
+  /** The position of the next decision. In an epoch without total order, only the epoch number is meaningful. */
   readonly next: Place;
-  /** Decisions before `next` were not told, since the place that was asked for or told last. The state holds them. */
+  /**
+   * Whether decisions were skipped between the requested or last delivered position and `next`. The state includes
+   * their effects.
+   */
   readonly missed: boolean;
 }
 
 type Other = Exclude<NodeEvent, { type: 'decision' }> | Bearing;
 
-/** What readers of a journal are told. */
+/** An item of a watch: a decision, another node event, or a cursor. */
 export type Watched = Other | { readonly type: 'decision'; readonly decision: Decision; readonly applied: boolean };
 
-/** Entries have numbers, from 0 on since the node was started. */
+/** One half of the buffer. Entries are numbered from 0 since the node started. */
 interface Volume {
   readonly first: number;
-  /** Of the next decision when it was begun. */
+  /** The position of the next decision when this segment was started. */
   readonly opens: Place;
   /**
-   * Of a decision: where it is written, less than 0 for one that changed nothing. Thousands of objects that live for seconds would be the
-   * collector's worst case.
+   * A decision is stored as its offset into `decisions`, or as -1 - offset if it changed nothing. Thousands of objects
+   * that each live for seconds would be the garbage collector's worst case.
    */
   readonly entries: (number | Other)[];
   readonly decisions: BorderWriter;
   bytes: number;
 }
 
-/** What an entry costs beside the bytes of a decision. */
+/** Bytes charged per entry in addition to a decision's value and certificate. */
 const ENTRY_BYTES = 64;
 
 const newWriter = (): BorderWriter => new BorderWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
 
 /**
- * The latest of what happened on a node. Each reader has a place of its own in it, and whoever comes back goes on where it was, as long
- * as that is kept; where something is missing, a bearing says so.
+ * A bounded history of a node's decisions and events, for watches. Each reader has its own position, and a client that
+ * reconnects can resume as long as its position is still buffered. A cursor marks each gap.
  */
 export class Journal {
   #older: Volume | null = null;
   #newer: Volume = { first: 0, opens: { epoch: 1, index: 1 }, entries: [], decisions: newWriter(), bytes: 0 };
-  /** Of the next decision, if this node misses none. */
+  /** The position of the next decision, unless this node skips some. */
   #next: Place = this.#newer.opens;
-  /** From this entry on everything is here, beginning with the decision `next`. */
+  /** The history has no gaps from entry `number` on, where the first decision is `next`. */
   #whole = { number: 0, next: this.#next };
   readonly #waiting = new Set<() => void>();
   #closed = false;
@@ -68,11 +74,13 @@ export class Journal {
   }
 
   /**
-   * Decisions from one on, or from now on, and other events from now on. `present`: of the node's next decision; `ordered`: whether its
-   * mechanism has one order of all decisions, without which none can be found again.
+   * Returns a reader of decisions from `from` on (or from now, if null), and of other events from now on.
+   *
+   * @param present The position of the node's next decision.
+   * @param ordered Whether the mechanism provides total order. Without it, a watch cannot be resumed.
    */
   read(from: Place | null, present: Place, ordered: boolean): JournalReader {
-    // A snapshot took the place of decisions, and none came since.
+    // A snapshot replaced some decisions, and none has been delivered since.
     if (ordered && isBefore(this.#next, present)) {
       this.#expect(present);
       this.#wake();
@@ -85,17 +93,17 @@ export class Journal {
     return new JournalReader(this, { number: this.#find(from, number), past, next: from, missed: false });
   }
 
-  /** The oldest entry that is kept, and the decision that came next then. */
+  /** The number of the oldest buffered entry, and the position of the next decision at that point. */
   get oldest(): Pick<Volume, 'first' | 'opens'> {
     return this.#older ?? this.#newer;
   }
 
-  /** Number of the next entry. */
+  /** The number of the next entry. */
   get end(): number {
     return this.#newer.first + this.#newer.entries.length;
   }
 
-  /** Undefined before the oldest and after the newest. */
+  /** Returns an entry by number, or undefined if it is not in the buffer. */
   at(number: number): Watched | undefined {
     const volume = number < this.#newer.first ? this.#older : this.#newer;
     const entry = volume?.entries[number - volume.first];
@@ -114,7 +122,7 @@ export class Journal {
     this.#wake();
   }
 
-  /** Calls once, with the next entry or at the end. */
+  /** Calls `wake` once, when the next entry is added or the buffer is closed. */
   wait(wake: () => void): void {
     this.#waiting.add(wake);
   }
@@ -123,7 +131,10 @@ export class Journal {
     this.#waiting.delete(wake);
   }
 
-  /** The first entry after all decisions before `from`; from `low` on they are in order. */
+  /**
+   * Finds by binary search the first entry after all decisions before `from`. Decisions are in order from entry `low`
+   * on.
+   */
   #find(from: Place, low: number): number {
     const isEarly = (number: number): boolean => {
       for (let at = number; at < this.end; at++) {
@@ -160,7 +171,7 @@ export class Journal {
     if (isBefore(this.#next, begins)) this.#next = begins;
   }
 
-  /** The next decision is this one: where it should have been an earlier one, some were missed. */
+  /** Sets the position of the next decision, and adds a gap marker if that skips any. */
   #expect({ epoch, index }: Place): void {
     if (!isBefore(this.#next, { epoch, index })) return;
     this.#next = { epoch, index };
@@ -168,7 +179,7 @@ export class Journal {
     this.#whole = { number: this.end, next: this.#next };
   }
 
-  /** Where the next entry goes. Half of everything is let go at once. */
+  /** Returns the segment for the next entry. When the newer segment is full, the older one is evicted as a whole. */
   #makeRoom(bytes: number): Volume {
     if (this.#newer.bytes + bytes > LIMITS.journalBytes / 2) {
       const decisions = this.#older?.decisions ?? newWriter();
@@ -182,7 +193,7 @@ export class Journal {
     return this.#newer;
   }
 
-  /** They go on after what runs now. */
+  /** Wakes the waiting readers, which resume asynchronously. */
   #wake(): void {
     if (this.#waiting.size === 0) return;
     const waiting = [...this.#waiting];
@@ -191,14 +202,14 @@ export class Journal {
   }
 }
 
-/** One reader. Ends with the node, or by `return`, also while it waits. */
+/** The iterator of one watch. It ends when the node stops or `return` is called, even during a pending `next`. */
 export class JournalReader implements AsyncIterableIterator<Watched> {
   readonly #journal: Journal;
-  /** Of the entry to be read next. */
+  /** The number of the next entry to read. */
   #number: number;
-  /** Before this entry only decisions count. */
+  /** Entries before this number predate the watch, so only the decisions among them are returned. */
   readonly #past: number;
-  /** Decisions before it were told by another node, or are known to be missed. */
+  /** Decisions before this position are skipped. The client already has them, or has been told of the gap. */
   readonly #from: Place;
   #first: Bearing | null;
   #wake = (): void => {};
@@ -236,7 +247,7 @@ export class JournalReader implements AsyncIterableIterator<Watched> {
     return { done: true, value: undefined };
   }
 
-  /** Null at the end. */
+  /** Returns the next item, or null if the reader has caught up. */
   #read(): Watched | null {
     const first = this.#first;
     this.#first = null;

@@ -19,7 +19,7 @@ import {
 import { OPERATIONS } from '../abi.ts';
 import { rehearse } from './warm-up.ts';
 
-/** Where a plugin is called: requests as bytes in, what it says as bytes out. */
+/** Dispatches calls to a plugin: it decodes each request, calls the plugin and encodes the reply. */
 export class Desk {
   readonly #plugin: MechanismPlugin;
   #mechanism: ConsensusMechanism | null = null;
@@ -29,7 +29,9 @@ export class Desk {
     this.#plugin = plugin;
   }
 
-  /** Calls the plugin; the returned function writes what it said. Both may throw: the plugin's fault, either way. */
+  /**
+   * Calls the plugin and returns a function that encodes its result. An exception from either stage is a plugin fault.
+   */
   ask(operation: number, bytes: Uint8Array): (writer: BorderWriter) => void {
     const plugin = this.#plugin;
     switch (operation) {
@@ -72,7 +74,7 @@ export class Desk {
 
   #askMechanism(operation: number, bytes: Uint8Array): (writer: BorderWriter) => void {
     const live = this.#mechanism;
-    if (live === null) throw new TypeError('not created');
+    if (live === null) throw new TypeError('the mechanism has not been created');
     switch (operation) {
       case OPERATIONS.step: {
         const { now, inputs } = decodeInputs(bytes);

@@ -1,7 +1,7 @@
 /* oxlint-disable typescript/unbound-method -- intrinsics are walked, not called */
 /**
- * Turns a fresh realm into one that has computation and nothing else, and that cannot be changed. The list says what
- * stays: what a later engine adds (another clock, another scheduler) is gone unless somebody puts it here.
+ * The globals that remain in the sandbox, all of which are pure computation. This is an allowlist, so a clock or
+ * scheduler added by a later engine is removed by default.
  */
 import { meterBuffers } from './metered-memory.ts';
 import { installTextCoding } from './text-coding.ts';
@@ -18,7 +18,7 @@ const KEPT_GLOBALS = new Set<PropertyKey>(
   ].flatMap((line) => line.split(' ')),
 );
 
-/** Reachable without any global name. */
+/** Intrinsics that code can reach through syntax alone, without a global name. */
 const SYNTAX_INTRINSICS: readonly unknown[] = [
   function* () {}.prototype,
   async function* () {}.prototype,
@@ -34,9 +34,10 @@ const SYNTAX_INTRINSICS: readonly unknown[] = [
   Promise.prototype,
 ].flatMap((value) => [value, Object.getPrototypeOf(value)]);
 
+/** Removes everything but pure computation from the current realm, and freezes what remains. */
 export function harden(): void {
   const realm = globalThis as unknown as Record<string, unknown>;
-  // Before the globals go: their prototypes are still named.
+  // These steps need the original globals, so they run before any are removed.
   cutFunctionConstructors(realm);
   removeAmbient();
   meterBuffers(realm);
@@ -51,17 +52,21 @@ export function harden(): void {
 }
 
 /**
- * What has lost a property is a hash table to V8, and its methods are not inlined: `Math.min` and `charCodeAt` take four times as long. It
- * gets its fast form back when somebody enumerates an object that inherits from it.
+ * Restores an object's fast properties. Deleting a property puts it into V8's dictionary mode, where its methods are
+ * not inlined and `Math.min` or `charCodeAt` take four times as long. Enumerating an object that inherits from it
+ * undoes that.
  */
 function quicken(changed: object): void {
   for (const _ in Object.create(changed)) break;
 }
 
-/** Code from strings is off in this realm; this takes away the way to the constructors as well. */
+/**
+ * Makes the function constructors unreachable, in addition to code generation from strings being disabled in this
+ * realm.
+ */
 function cutFunctionConstructors(realm: Record<string, unknown>): void {
   const refuse = function Function(): never {
-    throw new TypeError('no code from strings here');
+    throw new TypeError('code generation from strings is disabled in the sandbox');
   };
   Object.defineProperty(refuse, 'prototype', { value: Function.prototype, writable: false });
   realm['Function'] = refuse;
@@ -71,7 +76,10 @@ function cutFunctionConstructors(realm: Record<string, unknown>): void {
   }
 }
 
-/** Clocks, randomness, locale, stacks: what kept objects would still let in. Absent, not throwing. */
+/**
+ * Removes access to clocks, randomness, the locale and stack traces from the remaining objects. The properties are
+ * deleted instead of made to throw.
+ */
 function removeAmbient(): void {
   remove(Math, 'random');
   for (const prototype of [
@@ -89,25 +97,26 @@ function removeAmbient(): void {
   for (const name of ['__proto__', '__defineGetter__', '__defineSetter__', '__lookupGetter__', '__lookupSetter__']) {
     remove(Object.prototype, name);
   }
-  // Stacks show the host's file names, and formatting one calls into the host: there are none without a numeric limit.
+  // Stack traces reveal the host's file names, and formatting one calls into the host. V8 captures none unless the
+  // limit is a number.
   remove(Error, 'captureStackTrace');
   for (const name of ['stackTraceLimit', 'prepareStackTrace']) {
     Object.defineProperty(Error, name, { value: undefined, writable: false, configurable: false });
   }
-  // Legacy statics remember the last match of anybody in the realm.
+  // The legacy static properties of RegExp expose the last match made anywhere in the realm.
   for (const name of Reflect.ownKeys(RegExp)) {
     if (!['length', 'name', 'prototype', 'escape', Symbol.species].includes(name)) remove(RegExp, name);
   }
 }
 
 /**
- * On a frozen prototype, `error.name = 'X'` fails for every error ("override mistake" of the language). These few, which
- * ordinary code does assign, become accessors whose setter defines an own property.
+ * Works around the "override mistake": once a prototype is frozen, `error.name = 'X'` fails on every error. The
+ * properties that ordinary code assigns become accessors whose setter defines an own property.
  */
 function allowOverriding(): void {
   const errors = [Error, AggregateError, EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError];
   for (const { prototype } of errors) for (const name of ['name', 'message', 'toString']) enable(prototype, name);
-  // All of it: a node or a key may be called `constructor`.
+  // Cover all of Object.prototype, because a node or a key may be named `constructor`.
   for (const name of Object.getOwnPropertyNames(Object.prototype)) enable(Object.prototype, name);
 }
 
@@ -130,7 +139,7 @@ function remove(target: object, name: PropertyKey): void {
   if (!Reflect.deleteProperty(target, name)) throw new TypeError(`cannot remove ${String(name)}`);
 }
 
-/** Everything reachable by prototype, property, getter or setter. */
+/** Freezes everything reachable from the roots through prototypes, properties, getters and setters. */
 function freezeAll(roots: readonly unknown[]): void {
   const seen = new Set<object>();
   const pending: unknown[] = [...roots];

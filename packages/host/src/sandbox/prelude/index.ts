@@ -1,7 +1,8 @@
 /**
- * @file Runs inside the confined realm, before the plugin. Hardens the realm, then is the only thing that calls the plugin:
- * bytes are put into `inbox` by the host, decoded here, and what the plugin answers is encoded here into `outbox`. The host
- * calls functions from numbers to numbers and never touches an object that the plugin made.
+ * @file The prelude: trusted code that runs inside the sandbox realm before the plugin. It hardens the realm and is
+ * then the plugin's only caller. It decodes requests that the host puts into `inbox` and encodes the plugin's replies
+ * into `outbox`. The host exchanges only numbers and bytes with it, and never inspects an object that the plugin
+ * created.
  */
 import { BorderWriter, type MechanismPlugin } from '@hypersync/interface';
 import { BUFFERS_PER_BYTE, MAX_BUFFERS_PER_CALL, MAX_REPLY_BYTES, MAX_SAVED_BUFFERS, REPLY } from '../abi.ts';
@@ -12,11 +13,11 @@ import { refill, unused } from './metered-memory.ts';
 const NativeBytes = Uint8Array;
 const writer = new BorderWriter(MAX_REPLY_BYTES, 64 * 1024);
 const USUAL_REQUEST = 64 * 1024;
-/** A larger inbox than this is made for one request only. */
+/** An inbox larger than this is released after one request. */
 const KEPT_REQUEST = 4 * 1024 * 1024;
 let request = new NativeBytes(USUAL_REQUEST);
 let desk: Desk | null = null;
-/** What the plugin may allocate beyond the share of a call. */
+/** Allocation credit carried over from earlier calls, in bytes. */
 let saved = 0;
 
 export let inbox: ArrayBuffer = request.buffer;
@@ -42,7 +43,10 @@ export function adopt(namespace: object): number {
   }
 }
 
-/** What a value that the plugin threw says: for errors of its evaluation, which only the host sees happen. */
+/**
+ * Writes an error reply for a thrown value. It is used for errors during the plugin's evaluation, which only the host
+ * can catch.
+ */
 export function explain(thrown: unknown): number {
   return refuse(REPLY.threw, thrown);
 }
@@ -53,7 +57,7 @@ export function call(operation: number, length: number): number {
     writer.byte(REPLY.ok);
     saved = Math.min(MAX_SAVED_BUFFERS, saved + BUFFERS_PER_BYTE * length);
     refill(MAX_BUFFERS_PER_CALL + saved);
-    if (desk === null) throw new TypeError('no plugin');
+    if (desk === null) throw new TypeError('no plugin is loaded');
     const answer = desk.ask(operation, new NativeBytes(request.buffer, 0, length));
     try {
       answer(writer);
@@ -87,12 +91,15 @@ function refuse(how: number, thrown: unknown): number {
   }
 }
 
-/** What the plugin threw may be anything, a Proxy too: this runs in its realm, and only text leaves. */
+/**
+ * Extracts a message from a thrown value, which may be anything, even a Proxy. This runs inside the sandbox, and only a
+ * string leaves it.
+ */
 function messageOf(thrown: unknown): string {
   const message: unknown = thrown instanceof Error ? thrown.message : thrown;
-  return typeof message === 'string' ? message.slice(0, 500).toWellFormed() : 'something that is not an Error';
+  return typeof message === 'string' ? message.slice(0, 500).toWellFormed() : 'a value that is not an Error';
 }
 
 harden();
-// For the evaluation of the plugin, which is no call.
+// Evaluating the plugin is not a call, so it needs its own allocation budget.
 refill(MAX_BUFFERS_PER_CALL);

@@ -1,8 +1,8 @@
 /* oxlint-disable typescript/unbound-method -- natives are captured and called with an explicit receiver */
 /**
- * ArrayBuffers live outside the heap, and a worker's `resourceLimits` do not count them (2.1 GB were held under a limit of
- * 64 MB). So every way to allocate one is replaced by a way that asks for a share of what the current call may allocate.
- * The host looks after each call at what is still held.
+ * @file Meters ArrayBuffer allocation. ArrayBuffers live outside the heap, and a worker's `resourceLimits` do not count
+ * them, so a plugin with a 64 MB heap could hold gigabytes. Every way to allocate one is therefore replaced by a
+ * version that charges the current call's budget. After each call, the worker also checks how much is still held.
  */
 type Construct = (target: unknown, args: unknown[], newTarget: unknown) => object;
 type TypedArray = Uint8Array<ArrayBuffer>;
@@ -35,27 +35,27 @@ const KINDS = [
   'BigUint64Array',
 ];
 
-/** Copied faster one by one. */
+/** Up to this many elements, copying one by one is faster. */
 const SMALL = 64;
 
 let left = Number.POSITIVE_INFINITY;
 
-/** Starts a new call: so many bytes may be allocated until the next one. */
+/** Sets the allocation budget for a new call, in bytes. */
 export function refill(bytes: number): void {
   left = bytes;
 }
 
-/** What is left of it. */
+/** Returns the remaining budget. */
 export function unused(): number {
   return left;
 }
 
 function charge(bytes: number): void {
-  if (!(bytes <= left)) throw new RangeError('this call allocates too much in ArrayBuffers');
+  if (!(bytes <= left)) throw new RangeError('the ArrayBuffer allocation limit for one call was exceeded');
   left -= bytes;
 }
 
-/** Replaces the constructors on `realm` and every method that allocates. Nothing reachable leads to the native ones. */
+/** Replaces the constructors on `realm` and every method that allocates, so that the native ones become unreachable. */
 export function meterBuffers(realm: Record<string, unknown>): void {
   const metered = new Map<string, TypedArrayConstructor>();
   const natives = new Map<string, TypedArrayConstructor>();
@@ -83,7 +83,7 @@ export function meterBuffers(realm: Record<string, unknown>): void {
 }
 
 const BYTE_METHODS = {
-  /** Allocates nothing. The native one would ask the metered constructor, at three times the cost. */
+  /** Allocates nothing. The native method would go through the metered constructor, at three times the cost. */
   subarray(this: TypedArray, begin: unknown, end: unknown): TypedArray {
     const length = lengthOf.call(this);
     const from = clamp(begin, length, 0);
@@ -95,8 +95,8 @@ const BYTE_METHODS = {
 function meteredTypedArray(name: string, native: TypedArrayConstructor): TypedArrayConstructor {
   const size = native.BYTES_PER_ELEMENT;
   function Metered(first: unknown, offset: unknown, length: unknown): object {
-    if (new.target === undefined) throw new TypeError(`${name} needs new`);
-    // The usual ways first, without `Reflect.construct`: a mechanism makes some arrays for each message.
+    if (new.target === undefined) throw new TypeError(`Constructor ${name} requires 'new'`);
+    // Common cases come first and avoid `Reflect.construct`, because a mechanism creates several arrays per message.
     const isPlain = new.target === (Metered as unknown);
     if (typeof first === 'number') {
       if (first > 0) charge(first * size);
@@ -116,7 +116,7 @@ function meteredTypedArray(name: string, native: TypedArrayConstructor): TypedAr
         ? new native(first as ArrayBuffer, offset as number, length as number)
         : construct(native, [first, offset, length], new.target);
     }
-    // Anything else may lie about its length; a real array made from it cannot.
+    // Any other object may misreport its length, so copy it to a real array and charge for that.
     if (Number((first as { length?: unknown }).length) * size > left) charge(Number.POSITIVE_INFINITY);
     const items = arrayFrom(first as ArrayLike<unknown>);
     charge(items.length * size);
@@ -131,8 +131,9 @@ function meteredTypedArray(name: string, native: TypedArrayConstructor): TypedAr
 
 function meteredBuffer(): ArrayBufferConstructor {
   function Metered(size: unknown, options?: { maxByteLength?: unknown }): object {
-    if (new.target === undefined) throw new TypeError('ArrayBuffer needs new');
-    if (options?.maxByteLength !== undefined) throw new RangeError('no resizable buffers here');
+    if (new.target === undefined) throw new TypeError("Constructor ArrayBuffer requires 'new'");
+    if (options?.maxByteLength !== undefined)
+      throw new RangeError('resizable ArrayBuffers are not available in the sandbox');
     const bytes = Number(size ?? 0);
     if (bytes > 0) charge(bytes);
     return construct(NativeBuffer, [bytes], new.target);
@@ -153,8 +154,9 @@ function meteredBuffer(): ArrayBufferConstructor {
 }
 
 /**
- * The natives ask the array for its constructor, and an array without one would get the native constructor unmetered; so
- * these choose by the array's kind.
+ * Returns metered versions of the typed array methods that allocate. The native methods look up the array's
+ * `constructor` and fall back to the unmetered one if it is missing, so these select the constructor by the array's
+ * internal type.
  */
 function allocatingMethods(
   metered: ReadonlyMap<string, TypedArrayConstructor>,
@@ -172,7 +174,7 @@ function allocatingMethods(
       set.call(copy, array);
       return copy;
     }
-    // Small arrays live in the heap until somebody asks for their buffer.
+    // Small arrays stay on the heap until their buffer is accessed, so avoid accessing it.
     if (count <= SMALL) {
       for (let i = 0; i < count; i++) copy[i] = array[from + i]!;
       return copy;
@@ -207,7 +209,7 @@ function allocatingMethods(
       const length = lengthOf.call(this);
       const at = Math.trunc(Number(index)) || 0;
       const place = at < 0 ? at + length : at;
-      if (place < 0 || place >= length) throw new RangeError('no such index');
+      if (place < 0 || place >= length) throw new RangeError('index out of range');
       const copy = copyOf(this, 0, length);
       copy[place] = value;
       return copy;
@@ -216,7 +218,9 @@ function allocatingMethods(
   return methods;
 }
 
-/** ECMAScript's relative index: from the end where negative, within [0, length]. */
+/**
+ * Resolves an ECMAScript relative index: negative values count from the end, and the result is clamped to [0, length].
+ */
 function clamp(index: unknown, length: number, otherwise: number): number {
   if (index === undefined) return otherwise;
   const whole = Math.trunc(Number(index)) || 0;
@@ -239,6 +243,6 @@ function replace(target: object, name: string, value: unknown): void {
 // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller knows what the getter returns
 function getterOf<T>(target: object, name: PropertyKey): (this: unknown) => T {
   const getter = getOwnPropertyDescriptor(target, name)?.get;
-  if (getter === undefined) throw new TypeError(`no getter ${String(name)}`);
+  if (getter === undefined) throw new TypeError(`missing getter ${String(name)}`);
   return getter as (this: unknown) => T;
 }

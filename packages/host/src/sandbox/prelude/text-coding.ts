@@ -1,6 +1,7 @@
 /**
- * TextEncoder and TextDecoder are no part of ECMAScript, so a fresh realm has none; code shared with hosts uses them. These
- * are computation only. UTF-8, strict: a decoder that replaces what is wrong would let two byte strings read as one text.
+ * @file TextEncoder and TextDecoder for the sandbox. They are not part of ECMAScript, so a new realm lacks them, but
+ * code shared with the host uses them. Only strict UTF-8 is supported, because replacing invalid bytes would let two
+ * different byte strings decode to the same text.
  */
 import { decodeUtf8, encodeUtf8 } from '@hypersync/interface';
 
@@ -18,8 +19,8 @@ class Decoder {
   readonly ignoreBOM: boolean;
 
   constructor(label = 'utf-8', options: { fatal?: boolean; ignoreBOM?: boolean } = {}) {
-    if (!/^utf-?8$/i.test(label)) throw new RangeError(`no encoding ${label} here`);
-    if (options.fatal !== true) throw new TypeError('only { fatal: true } here');
+    if (!/^utf-?8$/i.test(label)) throw new RangeError(`the encoding ${label} is not available in the sandbox`);
+    if (options.fatal !== true) throw new TypeError('TextDecoder requires { fatal: true } in the sandbox');
     this.ignoreBOM = options.ignoreBOM === true;
   }
 
@@ -28,7 +29,7 @@ class Decoder {
     try {
       text = decodeUtf8(bytes);
     } catch {
-      throw new TypeError('not UTF-8');
+      throw new TypeError('invalid UTF-8');
     }
     return !this.ignoreBOM && text.startsWith('\uFEFF') ? text.slice(1) : text;
   }

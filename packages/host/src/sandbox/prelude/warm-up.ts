@@ -18,24 +18,32 @@ interface CallTarget {
   ask(operation: number, bytes: Uint8Array): (writer: BorderWriter) => void;
 }
 
-/** As many members as any mechanism needs. */
+/** Enough members for the minimum cluster size of every mechanism. */
 const MEMBERS = 4;
 const PROPOSALS = 32;
-/** In flight. The next follows each answer, at the next member, so that every role runs often enough to be compiled. */
+/**
+ * Proposals in flight. Each answer triggers a new proposal at the next member, so that the code of every role gets
+ * compiled.
+ */
 const AT_ONCE = 8;
-/** Of all members together, however far they are: a rehearsal must be short where nothing is decided soon. */
+/** Limit on the steps of all members together. It keeps the warm-up short for a mechanism that decides slowly. */
 const MOST_STEPS = 1_000;
-/** Microseconds since 1970: any that lies after the beginning of a chain. */
+/** The simulated wall time, in microseconds since the Unix epoch. Any time after a chain's genesis works. */
 const TODAY = 1.75e15;
 const VALUE = new Uint8Array(256);
-/** As wide as those of clients: code that was compiled for small numbers is thrown away at the first large one. */
+/**
+ * Session IDs must be as large as real ones, because V8 deoptimizes code compiled for small integers at the first large
+ * one.
+ */
 const SESSION = 2 ** 47;
 const SIGNATURE = new Uint8Array(64).fill(1);
 
 /**
- * A few members decide something among themselves, on the way that real requests take. Nothing stays of it, but what runs for the first time
- * is slow, and clients would wait for it: it was most of the pause of a migration. Signatures are taken for good. Returns how many proposals were
- * answered; none without an order of all operations.
+ * Warms up a plugin by having a simulated cluster decide a few proposals through the same code path as real requests.
+ * The cluster is then discarded. Without this, running cold code would be most of the pause that clients see in a
+ * migration. All signatures are treated as valid.
+ *
+ * @returns The number of proposals answered; 0 unless the mechanism provides total order.
  */
 export function rehearse(descriptor: Descriptor, init: MechanismInit, open: () => CallTarget): number {
   if (descriptor.guarantee !== 'total-order') return 0;
@@ -75,7 +83,10 @@ class Troupe {
     this.#waiting.push([member, { t: 'propose', ticket, op, session: SESSION + ticket, sequence: 1 }]);
   }
 
-  /** All that waits for the next member, or the next deadline; false when nobody waits for anything. */
+  /**
+   * Steps the next member with all its queued inputs, or else fires the next deadline. Returns false if there is
+   * nothing to do.
+   */
   step(): boolean {
     const next = this.#waiting.shift() ?? this.#nextDeadline();
     if (next === null) return false;
@@ -112,7 +123,7 @@ class Troupe {
   }
 }
 
-/** What a driver, a disk and a network without faults make of effects. */
+/** Returns the inputs that a fault-free driver, disk and network would produce from these effects. */
 function consequences(id: NodeId, ids: readonly NodeId[], effects: Effects): (readonly [NodeId, Input])[] {
   const own = (input: Input): readonly [NodeId, Input] => [id, input];
   const others = ids.filter((other) => other !== id);

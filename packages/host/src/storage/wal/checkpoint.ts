@@ -7,30 +7,34 @@ import { parseFileName } from './log-format.ts';
 import type { LiveImage } from './memtable.ts';
 import { WriteGatherer } from './write-group.ts';
 
-/** Refused while the log is still there, which says the same. */
+/** Limit on a checkpoint's size. It is enforced while the log with the same data still exists. */
 const MOST_BYTES = 1024 * 1024 * 1024;
 
-/** A record of an image ends with the value that fills so much. Each is in memory several times on its way. */
+/**
+ * A checkpoint record ends with the value that reaches this size. Records are small because each is copied several
+ * times.
+ */
 const PART_BYTES = 192 * 1024;
 
 export interface ImageTask extends LogOptions {
   readonly image: LiveImage;
-  /** The file of the log that begins where the image ends. */
+  /** The number of the first log segment after the checkpoint. */
   readonly number: number;
-  /** Of the last record before that file. */
+  /** The sequence number of the last record before that segment. */
   readonly after: number;
-  /** Of the last record that went into `image` so far. */
+  /** Returns the sequence number of the last record applied to the memtable so far. */
   readonly applied: () => number;
 }
 
 /**
- * Writes down what the log before file `number` has come to, and removes that log. Batches go on meanwhile, and some of what
- * they write gets into the file: harmless, because opening the disk applies all of them again, in order, to the end.
+ * Writes a checkpoint of the log before segment `number`, then removes the older files. Writes continue meanwhile, and
+ * some of them get into the checkpoint. That is safe, because recovery replays all records from that segment on, in
+ * order.
  */
 export async function writeImage(task: ImageTask): Promise<void> {
   const { bytes } = task.image;
   if (bytes > MOST_BYTES) {
-    const message = `${task.directory} holds ${bytes} bytes, more than the ${MOST_BYTES} that a mechanism can start from.`;
+    const message = `The storage in ${task.directory} holds ${bytes} bytes, which exceeds the ${MOST_BYTES} that a mechanism can load.`;
     throw new HyperSyncError(codes.storageFailed, message, { details: { bytes } });
   }
   await createFile(task, { kind: 'image', number: task.number, prepared: 0 }, async (file, salt) => {
@@ -43,7 +47,7 @@ export async function writeImage(task: ImageTask): Promise<void> {
       at += record.length;
     };
     const gatherer = new WriteGatherer();
-    // The image moves to the new memory, so that a few values do not hold the old.
+    // Point the memtable at the newly encoded copy, so that a few live values do not keep old buffers alive.
     const writeGathered = (): Promise<void> => {
       const group = gatherer.take();
       task.image.apply(group);
@@ -51,7 +55,7 @@ export async function writeImage(task: ImageTask): Promise<void> {
     };
     let left = task.image.size;
     for (const [key, value] of task.image.entries()) {
-      // What was there at the start comes first; all that came later is in the log.
+      // Keys that existed at the start come first. Keys added since then are in the log.
       if (left-- === 0) break;
       gatherer.add({ op: 'put', key, value });
       if (gatherer.length >= PART_BYTES) await writeGathered();

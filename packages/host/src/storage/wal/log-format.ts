@@ -2,8 +2,18 @@ import { BorderReader, BorderWriter } from '@hypersync/interface';
 import { frame, readRecord, SECTOR } from '../record.ts';
 
 /**
- * Files of a log, by number: `7.log` holds the batches of a stretch of time, `7.image` what all before it had come to. Both
- * are one sector that says what the file is, and then records of writes. A name that ends in `.new` was never finished.
+ * The kinds of file in a write-ahead log directory. Files are named by a number of at least ten digits.
+ *
+ * - `<n>.log` is a log segment. It is preallocated with zeros, and each record holds one write group (see
+ *   write-group.ts). Sequence numbers continue from segment to segment.
+ * - `<n>.image` is a checkpoint, which replaces all files numbered below n. Its records are numbered from 1 and hold
+ *   groups of puts. The last record holds two sequence numbers: of the last log record before segment n, and of the
+ *   last log record whose effects the checkpoint may include.
+ * - `*.new` is an unfinished file, which is removed when the log is opened.
+ *
+ * Every file starts with a one-sector header record (see ../record.ts) with sequence number and salt 0. It holds the
+ * text "hypersync log" or "hypersync image", the format version, the file's number, the salt of its other records, and
+ * its preallocated size.
  */
 export type FileKind = 'log' | 'image';
 
@@ -11,11 +21,14 @@ export interface FileHead {
   readonly kind: FileKind;
   readonly number: number;
   readonly salt: number;
-  /** Bytes that a file of the log has at least. 0 in an image, and in logs of versions that did not say. */
+  /**
+   * The preallocated size of a segment, in bytes. It is 0 in a checkpoint, and in segments written before the field
+   * existed.
+   */
   readonly prepared: number;
 }
 
-/** Of the newest form that this program knows, and the only one so far. */
+/** The format version. There has been only one. */
 const FORMAT = 1;
 
 export const fileName = ({ kind, number }: Pick<FileHead, 'kind' | 'number'>): string =>
@@ -26,7 +39,7 @@ export function parseFileName(name: string): Pick<FileHead, 'kind' | 'number'> |
   return digits === undefined ? null : { kind: kind as FileKind, number: Number(digits) };
 }
 
-/** The first sector of a file. */
+/** Encodes a file's header sector. */
 export function encodeHead({ kind, number, salt, prepared }: FileHead): Buffer {
   const writer = new BorderWriter(SECTOR);
   writer.text(`hypersync ${kind}`);
@@ -34,11 +47,14 @@ export function encodeHead({ kind, number, salt, prepared }: FileHead): Buffer {
   return frame(writer.written(), { sequence: 0, salt: 0 }, Buffer.alloc(0));
 }
 
-/** `format` is null where the sector is none of ours, or damaged. */
+/**
+ * Decodes a file's header sector. `format` is null if the sector is not an intact record; `head` is also null if the
+ * format is unsupported.
+ */
 export function readHead(bytes: Buffer): { readonly format: number | null; readonly head: FileHead | null } {
   const found = bytes.length < SECTOR ? null : readRecord(bytes, 0, 0);
   if (found?.what !== 'record') return { format: null, head: null };
-  // The zero is read where `prepared` is missing.
+  // The appended zero is read as `prepared` in headers that lack the field.
   const reader = new BorderReader(Uint8Array.of(...found.content.subarray(0, SECTOR), 0), false);
   const kind = /^hypersync (log|image)$/.exec(reader.text())?.[1] as FileKind | undefined;
   const format = reader.uint();

@@ -6,28 +6,31 @@ import { frame, SECTOR } from '../record.ts';
 import { encodeHead, fileName, type FileHead } from './log-format.ts';
 import type { Recovered, Segment } from './recover.ts';
 
-/** One write of zeros; and the largest record whose memory is kept for the next. */
+/** The size of each write when preallocating, and of the largest record buffer that is reused. */
 const CHUNK_BYTES = 1024 * 1024;
 
 export interface LogOptions {
   readonly directory: string;
   readonly files: LogFiles;
   readonly random: Random;
-  /** Of a large file of the log, bytes. */
+  /** The size of a full-sized log segment, in bytes. */
   readonly segmentBytes: number;
 }
 
-/** Of the first file. Each next one is twice as large, up to `segmentBytes`: a node with little to keep takes little. */
+/**
+ * The size of the first segment. Each later one doubles, up to `segmentBytes`, so a node with little data uses little
+ * space.
+ */
 const FIRST_BYTES = 1024 * 1024;
 
-/** A segment that is written to. */
+/** A segment that is open for writing. */
 interface Open extends Segment {
   readonly file: LogFile;
 }
 
 /**
- * Appends records, one at a time, into space that was prepared before: then the disk has to write only them, and not also
- * where they are. The next file is prepared while the second half of one is filled.
+ * Appends records, one at a time, to preallocated segments, so that a sync writes only data and no file system
+ * metadata. The next segment is preallocated while the second half of the current one fills.
  */
 export class Log {
   readonly #options: LogOptions;
@@ -51,34 +54,34 @@ export class Log {
     this.#spare = spare;
   }
 
-  /** Goes on where a recovery ended, whose repairs are done. */
+  /** Opens the log at the position where recovery ended. The repairs must already have been written. */
   static async open(options: LogOptions, { tail, spare, sequence }: Recovered): Promise<Log> {
     if (tail === null) return new Log(options, await prepareSegment(options, 1), SECTOR, 0, null);
     const next = spare === null ? null : await reopen(options, spare);
     return new Log(options, await reopen(options, tail.segment), tail.offset, sequence, next && Promise.resolve(next));
   }
 
-  /** Of the last record. */
+  /** The sequence number of the last record. */
   get sequence(): number {
     return this.#sequence;
   }
 
-  /** The file that is written to. */
+  /** The current segment. */
   get segment(): Segment {
     return this.#active;
   }
 
-  /** Whether the next record belongs into the next file. */
+  /** Whether the next record must go into the next segment. */
   get full(): boolean {
     return this.#offset >= this.#active.capacity;
   }
 
-  /** Bytes of the file's last record beyond what was prepared. */
+  /** The number of bytes by which the last record extends past the preallocated space. */
   get overhang(): number {
     return Math.max(0, this.#offset - this.#active.capacity);
   }
 
-  /** Resolves when the content is durable. To be called again only then; after a rejection never again. */
+  /** Appends a record and resolves when it is durable. Calls must not overlap, and none may follow a failure. */
   async append(content: Uint8Array): Promise<void> {
     const { file, salt, capacity, number } = this.#active;
     const record = frame(content, { sequence: this.#sequence + 1, salt }, this.#buffer);
@@ -86,17 +89,18 @@ export class Log {
     const end = this.#offset + record.length;
     if (this.#spare === null && end > capacity / 2) {
       this.#spare = prepareSegment(this.#options, number + 1);
-      // Whoever needs it hears of it.
+      // A failure is handled when the segment is needed.
       this.#spare.catch(() => {});
     }
-    // So a full file that none follows shows that one is lost.
+    // Fill a segment only once the next one exists. Recovery can then treat a full last segment as proof that a file is
+    // missing.
     if (end >= capacity) await this.#following();
     await file.write(record, this.#offset);
     this.#sequence++;
     this.#offset = end;
   }
 
-  /** Goes over to the next file. */
+  /** Switches to the next segment. */
   async next(): Promise<void> {
     const full = this.#active;
     this.#active = await this.#following();
@@ -106,7 +110,7 @@ export class Log {
   }
 
   async #following(): Promise<Open> {
-    // Where it could not be prepared in time, there may be room by now.
+    // If preallocation failed earlier, try again: disk space may have been freed.
     const spare = await this.#spare?.catch(() => null);
     return spare ?? (this.#spare = prepareSegment(this.#options, this.#active.number + 1));
   }
@@ -118,7 +122,10 @@ export class Log {
   }
 }
 
-/** A file of the log with its first sector; `fill` writes the rest. Returns its salt. */
+/**
+ * Creates a segment or checkpoint atomically. It writes the header, and `fill` writes the rest. Returns the file's
+ * salt.
+ */
 export async function createFile(
   { directory, files, random }: Omit<LogOptions, 'segmentBytes'>,
   head: Omit<FileHead, 'salt'>,

@@ -2,14 +2,14 @@ import type { DurableImage } from '@hypersync/interface';
 import { giveBack } from '../../primitives/buffer-memory.ts';
 import { readGroup, type WriteGroup } from './write-group.ts';
 
-/** Where a value lies. Many share one piece of memory: one each would cost more than all the rest of a write. */
+/** A value's range within a shared buffer. One buffer per value would cost more than the rest of a write. */
 interface Place {
   readonly content: Uint8Array;
   readonly from: number;
   readonly to: number;
 }
 
-/** A group of nothing but new keys, in ascending order. */
+/** A write group that only puts new keys, in ascending order. */
 interface Run {
   readonly content: Uint8Array;
   readonly first: string;
@@ -17,17 +17,17 @@ interface Run {
   readonly bytes: number;
 }
 
-/** What a node's batches have come to: the keys that live, with their bytes. */
+/** The in-memory table of the live keys and values, which results from applying all durable write groups. */
 export class LiveImage {
   readonly #places = new Map<string, Place>();
   /**
-   * What a log appends, ascending, and without places: most of it is dropped as a range before anybody asks for a key. No key is both here
-   * and among the places.
+   * Runs in ascending key order, whose keys are not indexed yet. Most are entries of a mechanism's log that a range
+   * delete removes before any key is looked up. No key is both in a run and in the index.
    */
   #runs: Run[] = [];
   #bytes = 0;
 
-  /** Of all keys (a byte a unit) and values. */
+  /** The total size of all keys (one byte per UTF-16 code unit) and values. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -37,7 +37,7 @@ export class LiveImage {
     return this.#places.size;
   }
 
-  /** Takes the group's memory over, and holds it for as long as one of its values lives. */
+  /** Applies a write group. Takes ownership of its buffer, which stays alive as long as one of its values does. */
   apply(group: WriteGroup): void {
     const run = this.#runOf(group);
     if (run === null) return this.#applyEach(group);
@@ -45,18 +45,21 @@ export class LiveImage {
     this.#bytes += run.bytes;
   }
 
-  /** Changes in between are allowed: what is new comes last, or not at all. */
+  /** Iterates over the entries. The table may change meanwhile: new keys come last or not at all. */
   *entries(): Generator<readonly [string, Uint8Array]> {
     this.#placeRuns();
     for (const [key, place] of this.#places) yield [key, valueAt(place)];
   }
 
-  /** Keys in UTF-16 order. */
+  /** Returns the entries with keys in UTF-16 order. */
   sorted(): DurableImage {
     return new Map([...this.entries()].sort(([a], [b]) => (a < b ? -1 : 1)));
   }
 
-  /** Null unless the group can follow the runs; those that are in its way get their places. */
+  /**
+   * Returns the group as a run if it can be appended to the runs, otherwise null. If it is a run that is out of order,
+   * the existing runs are indexed.
+   */
   #runOf({ content, writes }: WriteGroup): Run | null {
     let first: string | null = null;
     let [last, bytes] = ['', 0];
@@ -96,7 +99,7 @@ export class LiveImage {
     for (const key of this.#places.keys()) if (key >= from && key < to) this.#delete(key);
   }
 
-  /** Nobody has seen its memory. */
+  /** Drops a run and frees its buffer, which is safe because no view of it has been handed out. */
   #drop({ content, bytes }: Run): void {
     this.#bytes -= bytes;
     giveBack(content);

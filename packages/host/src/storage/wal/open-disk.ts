@@ -13,26 +13,31 @@ import { recover, type Recovery } from './recover.ts';
 import { WriteGatherer } from './write-group.ts';
 
 export interface DiskOptions {
-  /** Its own; made where it is missing. */
+  /** A directory used only by this disk. It is created if necessary. */
   readonly directory: string;
   readonly files?: LogFiles;
   readonly locks?: LockFiles;
   readonly random?: Random;
-  /** Of a large file of the log, bytes. */
+  /** The size of a full-sized log segment, in bytes. The default is 16 MiB. */
   readonly segmentBytes?: number;
-  /** What has to be durable before anything more is written. Where it throws, so does the flush. */
+  /** Awaited before each write to the log, for data that must be durable first. If it rejects, the flush fails. */
   readonly beforeWrite?: () => Promise<void>;
-  /** Hears once what was found, before anything is promised. */
+  /** Called once with the result of recovery, before any write is acknowledged. */
   readonly onRecovery?: (report: Recovery) => void;
 }
 
 const SEGMENT_BYTES = 16 * 1024 * 1024;
-/** An image is written when the log has so many times the bytes of it, and of a large file. */
+/** A checkpoint is written when the log is this many times larger than both the live data and a full-sized segment. */
 const LOG_PER_IMAGE = 4;
 
 /**
- * A node's storage in a folder: a log of what was written, and now and then an image of what it has come to. Throws HS-2024
- * (damaged), HS-2025 (a newer form), HS-2026 (in use), HS-2027 (the medium fails).
+ * Opens durable storage in a directory, consisting of a write-ahead log and periodic checkpoints. The format is
+ * described in log-format.ts.
+ *
+ * @throws HS-2024 if the data is corrupt.
+ * @throws HS-2025 if it has a newer format.
+ * @throws HS-2026 if the directory is in use.
+ * @throws HS-2027 on an I/O error.
  */
 export async function openDisk(options: DiskOptions): Promise<Disk> {
   const { directory, files = nodeLogFiles, locks = nodeLockFiles, random = systemRandom } = options;
@@ -41,11 +46,15 @@ export async function openDisk(options: DiskOptions): Promise<Disk> {
   try {
     await files.makeFolder(directory);
     release = locks.acquire(join(directory, 'lock'), 'exclusive');
-    if (release === null) throw new HyperSyncError(codes.storageLocked, `Another process uses ${directory}.`);
+    if (release === null)
+      throw new HyperSyncError(
+        codes.storageLocked,
+        `The write-ahead log in ${directory} is in use by another process.`,
+      );
     return await openLog(log, release, options);
   } catch (thrown) {
     release?.();
-    throw storageError(thrown, `Opening ${directory}`);
+    throw storageError(thrown, `Cannot open ${directory}`);
   }
 }
 
@@ -55,7 +64,7 @@ async function openLog(
   { onRecovery, beforeWrite }: DiskOptions,
 ): Promise<Disk> {
   const { files, directory } = options;
-  // A name may so far be known to this machine's memory only.
+  // An earlier process may have left directory entries that are only in the page cache.
   await files.syncFolder(directory);
   const image = new LiveImage();
   const recovered = await recover(files, directory, image);
@@ -86,11 +95,11 @@ class LogDisk implements Disk {
   #asked: Token[] = [];
   #newest: Token = 0;
   #durable: Token = 0;
-  /** The flush that runs, or the last one. */
+  /** The flush in progress, or the last one. */
   #flushing: Promise<unknown> = Promise.resolve();
-  /** The image that is being written, or the last one. */
+  /** The checkpoint being written, if any. */
   #compacting: Promise<void> | null = null;
-  /** Of all files of the log that no image covers. */
+  /** The total size of the segments that no checkpoint covers. */
   #logBytes: number;
   #failure: HyperSyncError | null = null;
   #closing: Promise<void> | null = null;
@@ -112,12 +121,13 @@ class LogDisk implements Disk {
   }
 
   write({ token, writes, sync }: Persist): void {
-    if (token <= this.#newest) throw new RangeError(`persist token ${token} after ${this.#newest}`);
+    if (token <= this.#newest)
+      throw new RangeError(`Persist token ${token} is not greater than the previous token ${this.#newest}.`);
     this.#newest = token;
     try {
       for (const write of writes) this.#gatherer.add(write);
     } catch (thrown) {
-      // Half a batch was gathered, and must not get to the disk.
+      // Part of the batch is already buffered and must never reach the disk.
       this.#fail(thrown);
       throw thrown;
     }
@@ -142,7 +152,10 @@ class LogDisk implements Disk {
   async #close(): Promise<void> {
     await this.#flushing;
     await this.#compacting;
-    this.#failure ??= new HyperSyncError(codes.storageFailed, `${this.#options.directory} was closed.`);
+    this.#failure ??= new HyperSyncError(
+      codes.storageFailed,
+      `The write-ahead log in ${this.#options.directory} is closed.`,
+    );
     await this.#log.close();
     this.#release();
   }
@@ -166,7 +179,7 @@ class LogDisk implements Disk {
     }
   }
 
-  /** Where a file of the log ends, all files so far may be worth an image. It is written while the next batches go on. */
+  /** Switches to the next segment, and starts a checkpoint in the background if the log has grown large enough. */
   async #nextFile(): Promise<void> {
     const after = this.#log.sequence;
     this.#logBytes += this.#log.overhang;
@@ -185,9 +198,12 @@ class LogDisk implements Disk {
     );
   }
 
-  /** Nothing is promised any more: what a failed sync leaves on the disk is not known, and asking again would not tell. */
+  /**
+   * Fails the disk permanently. After a failed fsync the state on disk is unknown, and a retry that succeeds would
+   * prove nothing.
+   */
   #fail(thrown: unknown): HyperSyncError {
-    this.#failure ??= storageError(thrown, `Writing to ${this.#options.directory}`);
+    this.#failure ??= storageError(thrown, `Cannot write to ${this.#options.directory}`);
     return this.#failure;
   }
 }

@@ -8,27 +8,27 @@ import { fileName, parseFileName, readHead, type FileKind } from './log-format.t
 import type { LiveImage } from './memtable.ts';
 import { readGroup } from './write-group.ts';
 
-/** What Node reads at once; no file of ours gets near it. */
+/** The most that Node can read in one call. Valid files are smaller. */
 const MOST_FILE_BYTES = 2 ** 31 - 1;
 
-/** What opening a disk found. */
+/** The result of recovering a write-ahead log. */
 export interface Recovery {
   readonly directory: string;
-  /** Groups of batches that were read again. */
+  /** The number of log records replayed. */
   readonly records: number;
-  /** Where a write began that the end of the node interrupted: it was promised to nobody, and is gone. */
+  /** Where a write torn by a crash was truncated, if any. That write was never acknowledged. */
   readonly cut: { readonly file: string; readonly offset: number } | null;
 }
 
-/** A file of the log that can be written to. */
+/** A file of the write-ahead log. */
 export interface Segment {
   readonly number: number;
   readonly salt: number;
-  /** Bytes that were prepared. */
+  /** The preallocated size, in bytes. */
   readonly capacity: number;
 }
 
-/** Bytes that have to be written, again or over others, before anything is promised. */
+/** Bytes that must be written or rewritten before any new write is acknowledged. */
 export interface Repair {
   readonly file: string;
   readonly offset: number;
@@ -36,16 +36,16 @@ export interface Repair {
 }
 
 export interface Recovered {
-  /** Of all files of the log that no image covers. */
+  /** The total size of the segments that no checkpoint covers. */
   readonly logBytes: number;
-  /** Where the log goes on; null where there is none. */
+  /** Where the next record goes; null if there is no log yet. */
   readonly tail: { readonly segment: Segment; readonly offset: number } | null;
-  /** The next segment, where it was prepared already. */
+  /** The next segment, if it is already preallocated. */
   readonly spare: Segment | null;
-  /** Of the last record. */
+  /** The sequence number of the last record. */
   readonly sequence: number;
   readonly repairs: readonly Repair[];
-  /** Names of what a crash left unfinished or not yet removed. */
+  /** The names of files that a crash left unfinished or not yet removed. */
   readonly leftovers: readonly string[];
   readonly report: Recovery;
 }
@@ -56,13 +56,18 @@ interface OpenFile extends Segment {
   readonly bytes: Buffer;
 }
 
-/** A place in the log where no whole record begins. */
+/** A position in the log at which no complete record starts. */
 interface End {
   readonly file: OpenFile;
   readonly offset: number;
 }
 
-/** Reads everything that was promised into `image`. Throws HS-2024 (damaged) and HS-2025 (a newer form). */
+/**
+ * Loads the newest checkpoint into the memtable and replays the log after it.
+ *
+ * @throws HS-2024 if acknowledged data is missing or corrupt.
+ * @throws HS-2025 if a file has a newer format.
+ */
 export async function recover(files: LogFiles, directory: string, image: LiveImage): Promise<Recovered> {
   const names = (await files.list(directory)).toSorted();
   const numbers = (kind: FileKind): number[] =>
@@ -85,8 +90,8 @@ export async function recover(files: LogFiles, directory: string, image: LiveIma
 }
 
 /**
- * Follows the records through the files. Each was written after the one before it was durable: so the first place without a
- * whole record is the end, and if anything comes after it, it is damage.
+ * Replays the records of consecutive segments. Each record was written only after the previous one was durable. The
+ * first position without a complete record is therefore the end of the log, and any record after it means corruption.
  */
 class Replay {
   readonly #image: LiveImage;
@@ -115,15 +120,15 @@ class Replay {
     }
   }
 
-  /** Returns the first place without a whole record. */
+  /** Applies a segment's records and returns the first offset without a complete record. */
   #follow({ path, bytes, salt }: OpenFile): number {
     let offset = SECTOR;
     while (offset < bytes.length) {
       const found = readRecord(bytes, offset, salt);
-      if (found.what === 'damaged') throw damaged(path, offset, 'its checksum is wrong');
+      if (found.what === 'damaged') throw damaged(path, offset, 'the record has a wrong checksum');
       if (found.what !== 'record') break;
       if (found.sequence !== this.#sequence + 1)
-        throw damaged(path, offset, `record ${found.sequence} follows ${this.#sequence}`);
+        throw damaged(path, offset, `record ${found.sequence} follows record ${this.#sequence}`);
       this.#image.apply(readGroup(found.content));
       this.#sequence = found.sequence;
       this.#last = { file: path, offset, bytes: bytes.subarray(offset, found.end) };
@@ -135,7 +140,7 @@ class Replay {
   #refuseLater({ bytes, salt }: OpenFile, from: number, end: End): void {
     for (let at = from; at < bytes.length; at += SECTOR) {
       if (!hasHeader(bytes, at, salt)) continue;
-      throw damaged(end.file.path, end.offset, `record ${this.#sequence + 1} is lost, though a later one is there`);
+      throw damaged(end.file.path, end.offset, `record ${this.#sequence + 1} is missing, but a later record exists`);
     }
   }
 
@@ -148,9 +153,10 @@ class Replay {
     }
     const { file, offset } = end;
     if (this.#sequence < covers)
-      throw damaged(file.path, offset, `record ${covers} is lost, though the image already holds it`);
-    if (file.prepared > 0 && offset >= file.capacity) throw damaged(file.path, offset, 'the file after it is missing');
-    // The kernel may hold as clean what a failed sync never brought to the disk; only written again it is sure to be there.
+      throw damaged(file.path, offset, `record ${covers} is missing, but the checkpoint already includes it`);
+    if (file.prepared > 0 && offset >= file.capacity)
+      throw damaged(file.path, offset, 'the next log segment is missing');
+    // Rewrite the last record. After a failed fsync, the kernel may serve pages as clean that never reached the disk.
     const repairs = this.#last === null ? [] : [this.#last];
     let used = file.bytes.length;
     while (used > offset && file.bytes[used - 1] === 0) used--;
@@ -167,13 +173,13 @@ class Replay {
   }
 }
 
-/** Nothing of an image may be missing: it got its name when it was complete. */
+/** Loads a checkpoint. It was renamed into place only when complete, so any missing part is corruption. */
 function readImage({ path, bytes, salt }: OpenFile, image: LiveImage): { after: number; covers: number } {
   let offset = SECTOR;
   for (let sequence = 1; ; sequence++) {
     const found = offset < bytes.length ? readRecord(bytes, offset, salt) : null;
     if (found?.what !== 'record' || found.sequence !== sequence)
-      throw damaged(path, offset, `part ${sequence} of the image is not what was written`);
+      throw damaged(path, offset, `record ${sequence} of the checkpoint is missing or damaged`);
     offset = found.end;
     if (offset === bytes.length) {
       const reader = new BorderReader(found.content, false);
@@ -189,21 +195,21 @@ async function openFile(files: LogFiles, directory: string, kind: FileKind, numb
     if ((thrown as { code?: unknown }).code === 'ENOENT') throw damaged(path, 0, 'the file is missing');
     throw thrown;
   });
-  // A write past the end may have left part of a sector.
+  // A write past the preallocated end may have left a partial sector, so pad to whole sectors.
   const bytes = Buffer.alloc(Math.ceil(read.length / SECTOR) * SECTOR);
   bytes.set(read);
   const { format, head } = readHead(bytes);
   if (format !== null && head === null) {
     throw new HyperSyncError(
       codes.storageFormatTooNew,
-      `${path} has format ${format}, which this version does not read.`,
+      `${path} has format version ${format}, which this version of HyperSync cannot read.`,
       {
         details: { file: path, format },
       },
     );
   }
   if (head === null || head.kind !== kind || head.number !== number)
-    throw damaged(path, 0, 'it does not begin as it must');
-  if (read.length < head.prepared) throw damaged(path, read.length, 'the rest of the file is missing');
+    throw damaged(path, 0, 'the file header is invalid');
+  if (read.length < head.prepared) throw damaged(path, read.length, 'the file is truncated');
   return { path, number, salt: head.salt, prepared: head.prepared, capacity: bytes.length, bytes };
 }

@@ -1,10 +1,16 @@
 import { BorderReader, BorderWriter, type StoreOp } from '@hypersync/interface';
 import { MAX_REPLY_BYTES } from '../../sandbox/abi.ts';
 
-/** What may wait for the disk at once: all that one step can ask for, and more means that the disk is far too slow. */
+/** Limit on buffered writes. It equals the most that one step can produce; more means that the disk is far too slow. */
 const MAX_CONTENT = MAX_REPLY_BYTES;
 
-/** Writes that go to the disk together, and their form there; a value is the part of it between two offsets. */
+/**
+ * The writes that go into one log record. `content` is their encoding, and a put refers to its value by offsets into
+ * it.
+ *
+ * Each write is a type byte followed by length-prefixed fields: 0, key, value (put); 1, key (delete); or 2, from, to
+ * (range delete, excluding `to`).
+ */
 export interface WriteGroup {
   readonly content: Uint8Array;
   readonly writes: readonly GroupedWrite[];
@@ -14,17 +20,21 @@ type GroupedWrite =
   | Exclude<StoreOp, { readonly op: 'put' }>
   | { readonly op: 'put'; readonly key: string; readonly from: number; readonly to: number };
 
-/** Gathers writes until they go. */
+/** Buffers and encodes writes until they are taken as a group. */
 export class WriteGatherer {
   readonly #writer = new BorderWriter(MAX_CONTENT, 64 * 1024);
   #writes: GroupedWrite[] = [];
 
-  /** Of the content so far. */
+  /** The encoded size so far, in bytes. */
   get length(): number {
     return this.#writer.length;
   }
 
-  /** Copies the value. Throws RangeError when far too much has come together. */
+  /**
+   * Adds a write, copying its value.
+   *
+   * @throws RangeError if the buffer limit is exceeded.
+   */
   add(write: StoreOp): void {
     const writer = this.#writer;
     if (write.op === 'put') {
@@ -53,7 +63,11 @@ export class WriteGatherer {
   }
 }
 
-/** Throws RangeError or TypeError on anything that no gatherer wrote. */
+/**
+ * Decodes a write group.
+ *
+ * @throws RangeError or TypeError if it is malformed.
+ */
 export function readGroup(content: Uint8Array): WriteGroup {
   const reader = new BorderReader(content, false);
   const writes: GroupedWrite[] = [];
@@ -65,7 +79,7 @@ function readWrite(reader: BorderReader, start: number): GroupedWrite {
   const op = reader.byte();
   if (op === 1) return { op: 'delete', key: reader.text() };
   if (op === 2) return { op: 'delete-range', from: reader.text(), to: reader.text() };
-  if (op !== 0) throw new RangeError(`unknown write ${op}`);
+  if (op !== 0) throw new RangeError(`unknown write type ${op}`);
   const key = reader.text();
   const value = reader.bytes();
   const from = value.byteOffset - start;
