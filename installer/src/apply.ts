@@ -19,25 +19,25 @@ export interface Applied {
   readonly changed: boolean;
   readonly generation: number;
   readonly previous: number | null;
-  /** Null when there was nothing to test: the generation was in place and healthy. */
+  /** Null if no self-test was needed because the generation was already active and healthy. */
   readonly selfTest: SelfTestReport | null;
 }
 
 export interface ApplyOptions {
-  /** The command's name, for the journal. */
+  /** The command name to record in the journal. */
   readonly action: string;
   readonly yes: boolean;
-  /** Set for a saved plan: throws where this plan is not exactly that. */
+  /** Set when applying a saved plan. It must throw unless the fresh plan equals the saved one. */
   readonly require?: (plan: Plan) => void;
 }
 
 /**
- * Plan, fetch, commit, switch, test; all under the installation's lock, so that what was planned is what is changed. A
- * generation that fails its self-test gives way to the one before it.
+ * Plans, downloads, commits, activates and self-tests a release. It holds the installation lock throughout, so that the
+ * plan cannot become stale. If the self-test fails, the previous generation is restored.
  */
 export async function apply(context: Context, origin: Origin, options: ApplyOptions): Promise<Applied> {
   const { store, settings } = context;
-  // A first look without the lock: most runs find nothing to do, and a refused plan must not even leave folders.
+  // Plan once without the lock: most runs have nothing to do, and a rejected plan must not create any directories.
   const first = options.require === undefined ? makePlan(context, origin) : null;
   const done = first === null ? null : alreadyDone(context, origin, first);
   if (done !== null) return done;
@@ -58,7 +58,7 @@ export async function apply(context: Context, origin: Origin, options: ApplyOpti
       await keepFacts(context, session, origin);
       checkInterrupted(context);
       const previous = session.state.current;
-      context.report.progress({ event: 'phase', phase: 'write', message: 'Writing and switching' });
+      context.report.progress({ event: 'phase', phase: 'write', message: 'Writing and activating the new generation' });
       const generation = await session.commit(contentOf(origin, plan, artifacts), (event) => tell(context, event));
       const entry = runtimeEntry(origin);
       const selfTest = await testOrGoBack(context, session, { generation, previous, license, entry });
@@ -68,12 +68,12 @@ export async function apply(context: Context, origin: Origin, options: ApplyOpti
   );
 }
 
-/** What was planned for an empty root holds as long as it is empty; what is there is looked at again under the lock. */
+/** A plan for an empty root remains valid while the root is empty. Any other plan is recomputed under the lock. */
 function stillHolds(first: Planned | null, session: WriteSession): first is Planned {
   return first !== null && first.lock === null && session.state.generations.length === 0;
 }
 
-/** Null where there is anything to do, to heal, to keep or to test. */
+/** Returns the no-op result, or null if anything needs installing, recovering, saving or testing. */
 function alreadyDone(context: Context, origin: Origin, { plan, lock }: Planned): Applied | null {
   const { store, settings } = context;
   const { generations, pending } = store.state();
@@ -86,7 +86,10 @@ function alreadyDone(context: Context, origin: Origin, { plan, lock }: Planned):
   return { plan, changed: false, generation: lock.generation, previous: lock.generation, selfTest: null };
 }
 
-/** Still useful: a kept license is renewed, and a generation whose command died before its self-test is tested now. */
+/**
+ * Handles a plan without changes. It still saves a renewed license, and tests a generation whose installation was
+ * interrupted before its self-test.
+ */
 async function nothingToDo(
   context: Context,
   session: WriteSession,
@@ -117,20 +120,20 @@ async function fetchAll(
   plan: Plan,
   session: WriteSession,
 ): Promise<readonly Obtained[]> {
-  context.report.progress({ event: 'phase', phase: 'download', message: 'Fetching and verifying' });
+  context.report.progress({ event: 'phase', phase: 'download', message: 'Downloading and verifying' });
   try {
     const { obtainArtifacts } = await import('./fetch-artifacts.ts');
     const base = plan.base?.generation ?? null;
     const stage: WriteSession['stage'] = (artifact, files) => session.stage(artifact, files);
     return await obtainArtifacts(context, origin, plan.changes, { base, stage });
   } catch (thrown) {
-    // A download that broke because the user gave up is an interruption, not trouble of the network.
+    // Report a download that the user aborted as an interruption instead of a network error.
     checkInterrupted(context);
     throw thrown;
   }
 }
 
-/** What lies beside the generations: trust metadata that was held back, a license that was given, the launcher. */
+/** Saves the files that live outside generations: buffered trust metadata, a new license and the launcher. */
 async function keepFacts(
   { environment, settings, store }: Context,
   session: WriteSession,
@@ -141,7 +144,7 @@ async function keepFacts(
   const { nodePath: node, bringsNode: keepNode = false } = environment;
   const launcher = { node, keepNode, entry: runtimeEntry(origin) };
   const kept = [origin.keepMetadata(), session.keepLauncher(launcher), ...(isNew ? [session.keepLicense(token)] : [])];
-  // Together, because all wait for the disk; to the end, because nothing may be under way once the lock is released.
+  // The writes run concurrently to share fsync latency. All of them must settle before the lock is released.
   for (const outcome of await Promise.allSettled(kept)) if (outcome.status === 'rejected') throw outcome.reason;
 }
 
@@ -172,28 +175,28 @@ function contentOf(origin: Origin, plan: Plan, artifacts: readonly Obtained[]): 
   };
 }
 
-/** Whoever loses plugins or goes back in versions is asked; where nobody can be asked, `--yes` has to say so. */
+/** Asks for confirmation before removing or downgrading packages. Without a terminal, `--yes` is required. */
 async function confirmLoss({ environment, report }: Context, plan: Plan, yes: boolean): Promise<void> {
   const lossy = plan.changes.filter((change) => change.action === 'remove' || change.action === 'downgrade');
   if (lossy.length === 0 || yes) return;
   const names = lossy.map((change) => change.name).join(', ');
   const ask = report.form === 'text' ? environment.confirm : null;
-  if (ask !== null && (await ask(`This removes or downgrades ${names}. Go on?`))) return;
+  if (ask !== null && (await ask(`This will remove or downgrade ${names}. Continue?`))) return;
   throw new HyperSyncError(codes.confirmationRequired, `The plan removes or downgrades ${names}; nothing was changed.`);
 }
 
 interface Candidate {
   readonly generation: number;
-  /** What was in place before the command; null for none. */
+  /** The generation that was active before the command, if any. */
   readonly previous: number | null;
-  /** What takes its place where it fails. Default: the previous one. */
+  /** The generation to activate if the self-test fails. Defaults to `previous`. */
   readonly instead?: number;
-  /** What was kept before the command, and comes back with the previous generation: a new one may not cover it. */
+  /** The license saved before the command. It is restored on failure, because the new one may not cover `previous`. */
   readonly license?: string | null;
   readonly entry: string;
 }
 
-/** The generation is in place; now it has to prove itself, or another one comes back (attack C06). */
+/** Self-tests the generation that was just activated, and rolls back if it fails (attack C06). */
 export async function testOrGoBack(
   context: Context,
   session: WriteSession,
@@ -203,7 +206,7 @@ export async function testOrGoBack(
   try {
     result = await runSelfTest(context, entry);
   } catch (thrown) {
-    // An interrupted test says nothing about the generation; a failed one does.
+    // Only a failed test marks the generation unhealthy; an interrupted one proves nothing.
     const failed = isHyperSyncError(thrown) && thrown.code !== codes.interrupted;
     if (license !== null) await session.keepLicense(license);
     const outcome = await goBack(context, session, generation, failed ? (instead ?? previous) : previous);
@@ -214,25 +217,25 @@ export async function testOrGoBack(
   return result;
 }
 
-/** A note that cannot be written is no reason to take a good generation away: the next command tests it again. */
+/** Records a passed self-test. If that write fails, the generation stays active and the next command tests it again. */
 async function noteHealthy({ report }: Context, session: WriteSession, generation: number): Promise<void> {
   try {
     await session.markHealthy(generation);
   } catch (thrown) {
     report.progress({
       event: 'warning',
-      message: `the self-test passed, but not so its note: ${(thrown as Error).message}`,
+      message: `the self-test passed, but its result could not be saved: ${(thrown as Error).message}`,
     });
   }
 }
 
 async function goBack({ report }: Context, session: WriteSession, from: number, to: number | null): Promise<string> {
-  if (from === to) return `Generation ${from} stays in place.`;
-  report.progress({ event: 'phase', phase: 'rollback', message: 'Going back' });
+  if (from === to) return `Generation ${from} remains active.`;
+  report.progress({ event: 'phase', phase: 'rollback', message: 'Rolling back' });
   const exists = to !== null && session.state.generations.some((one) => one.id === to);
   if (exists) await session.switchTo(to);
   else await session.switchOff();
-  return exists ? `Generation ${to} is in place again.` : 'No generation is in place, as before.';
+  return exists ? `Generation ${to} is active again.` : 'No generation is active, as before.';
 }
 
 function withOutcome(thrown: unknown, outcome: string): unknown {

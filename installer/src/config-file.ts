@@ -6,11 +6,14 @@ import { CONFIG_LIMITS, settingText } from './settings.ts';
 interface FileSetting {
   readonly value: string;
   readonly source: string;
-  /** Relative paths in a file count from the file's own folder. */
+  /** The directory of the configuration file, against which relative paths are resolved. */
   readonly base: string;
 }
 
-/** The settings of a YAML file. HS-1007 for an unknown key: a misspelt one must not silently do nothing. */
+/**
+ * Reads the settings from a YAML file.
+ * @throws HS-1007 for an unknown key, so that a misspelled setting is not silently ignored.
+ */
 export function readConfig(path: string, allowed: readonly string[]): ReadonlyMap<string, FileSetting> {
   let bytes: Uint8Array;
   try {
@@ -18,7 +21,7 @@ export function readConfig(path: string, allowed: readonly string[]): ReadonlyMa
   } catch (cause) {
     throw new HyperSyncError(
       codes.fileUnreadable,
-      `The configuration ${path} cannot be read: ${(cause as Error).message}.`,
+      `Cannot read the configuration file ${path}: ${(cause as Error).message}.`,
       {
         cause,
         details: { path },
@@ -28,7 +31,7 @@ export function readConfig(path: string, allowed: readonly string[]): ReadonlyMa
   const document = parseYaml(bytes, { ...CONFIG_LIMITS, source: path });
   if (document === null) return new Map();
   if (typeof document !== 'object' || Array.isArray(document)) {
-    throw new HyperSyncError(codes.invalidConfiguration, `${path} is not a list of "key: value" lines.`);
+    throw new HyperSyncError(codes.invalidConfiguration, `${path} must be a YAML mapping of "key: value" lines.`);
   }
   const base = path.slice(0, path.lastIndexOf('/'));
   const settings = new Map<string, FileSetting>();
@@ -45,7 +48,7 @@ export function readConfig(path: string, allowed: readonly string[]): ReadonlyMa
     }
     const value = settingText(entry);
     if (value === null)
-      throw new HyperSyncError(codes.invalidConfiguration, `${path}: "${key}" is neither a text nor a number.`);
+      throw new HyperSyncError(codes.invalidConfiguration, `${path}: "${key}" must be a string or a number.`);
     settings.set(key, { value, source: `${path}: ${key}`, base });
   }
   return settings;

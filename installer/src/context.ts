@@ -5,7 +5,7 @@ import type { InstallerEnvironment } from './environment.ts';
 import type { Reporter } from './report.ts';
 import type { Settings } from './settings.ts';
 
-/** What every command has at hand. */
+/** The dependencies shared by all commands. */
 export interface Context {
   readonly environment: InstallerEnvironment;
   readonly settings: Settings;
@@ -13,22 +13,28 @@ export interface Context {
   readonly store: Store;
 }
 
-/** The compiled-in anchor, or HS-1201: no flag, file or variable can take its place. */
+/**
+ * Returns the compiled-in trust anchor, which no flag, file or environment variable can replace.
+ * @throws HS-1201 when running from source.
+ */
 export function anchorOf({ environment }: Pick<Context, 'environment'>): TrustAnchor {
   return requireAnchor(environment.anchor);
 }
 
-/** Between steps: an interrupted command stops before its next effect. */
+/** Throws HS-1006 if the command was interrupted. Call it between steps, before the next side effect. */
 export function checkInterrupted({ environment }: Pick<Context, 'environment'>): void {
   if (environment.interrupted.aborted) {
-    throw new HyperSyncError(codes.interrupted, 'Interrupted; the generation that was in place is still in place.');
+    throw new HyperSyncError(codes.interrupted, 'The command was interrupted. The active generation has not changed.');
   }
 }
 
-/** Readers heal nothing: they say what they found and go on. */
+/** Reports an interrupted transaction or a damaged `current` link. Read-only commands use it instead of recovering. */
 export function notePending({ store, report }: Pick<Context, 'store' | 'report'>): void {
   const { pending, problem } = store.state();
   if (pending !== null)
-    report.progress({ event: 'note', message: `note: ${pending}; the next command that writes cleans up` });
+    report.progress({
+      event: 'note',
+      message: `note: ${pending}; the next command that modifies the installation completes recovery`,
+    });
   if (problem !== null) report.progress({ event: 'warning', message: problem });
 }

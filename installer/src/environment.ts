@@ -3,24 +3,24 @@ import type { Registry, RegistryOptions } from '@hypersync/registry-client';
 import type { FileSystem, LockFiles } from '@hypersync/store';
 import type { TrustAnchor } from '@hypersync/trust';
 
-/** A stream of text; `isTTY` decides about colour and a live progress line. */
+/** A text output stream. `isTTY` enables colour and the live progress line. */
 export interface Output {
   write(text: string): unknown;
   readonly isTTY?: boolean;
 }
 
-/** What the machine is, for the preflight. Bytes; cores that may be used. */
+/** The properties of the machine that preflight checks and default paths depend on. */
 export interface Machine {
   readonly node: string;
   readonly cores: number;
   readonly memoryBytes: number;
   readonly home: string;
-  /** Whether this user owns the machine: decides the default root. */
+  /** Whether the user is root. It determines the default installation directory. */
   readonly isAdministrator: boolean;
 }
 
 export interface SelfTestRequest {
-  /** Absolute path of the runtime's entry file. */
+  /** The absolute path of the runtime's entry file. */
   readonly runtime: string;
   readonly root: string;
   readonly timeoutMs: number;
@@ -28,19 +28,19 @@ export interface SelfTestRequest {
 }
 
 export interface SelfTestOutcome {
-  /** Null when it was killed. */
+  /** Null if the process was killed or could not be started. */
   readonly exitCode: number | null;
   readonly timedOut: boolean;
-  /** Both bounded. */
+  /** The captured output. It and `stderr` are truncated to a fixed size. */
   readonly stdout: string;
   readonly stderr: string;
 }
 
 export type Unpack = (tarball: Uint8Array) => Promise<ReadonlyMap<string, Uint8Array>>;
 
-/** Everything that the installer takes from outside. `main.ts` is the only place that gives it the real things. */
+/** All external dependencies of the installer. `system.ts` supplies the real ones, and tests supply fakes. */
 export interface InstallerEnvironment {
-  /** Without the interpreter and the script. */
+  /** The command-line arguments, without the interpreter and script. */
   readonly argv: readonly string[];
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly cwd: string;
@@ -50,16 +50,19 @@ export interface InstallerEnvironment {
   readonly clock: Clock;
   readonly anchor: TrustAnchor | null;
   readonly machine: Machine;
-  /** Absolute path of this Node, which also runs what is installed. */
+  /** The absolute path of the running Node.js binary, which also runs the installed runtime. */
   readonly nodePath: string;
-  /** Whether this Node came with the installer and may go with it. Default: it is the machine's. */
+  /**
+   * Whether this Node.js binary was shipped with the installer and must be copied into the installation.
+   * @default false
+   */
   readonly bringsNode?: boolean;
-  /** Aborted by SIGINT, SIGTERM and SIGHUP. */
+  /** Aborted on SIGINT, SIGTERM or SIGHUP. */
   readonly interrupted: AbortSignal;
   readonly openRegistry: (options: RegistryOptions, unpack: Unpack) => Promise<Registry>;
   readonly spawnSelfTest: (request: SelfTestRequest) => Promise<SelfTestOutcome>;
-  /** Null where nobody can be asked. */
+  /** Prompts the user. Null if there is no terminal. */
   readonly confirm: ((question: string) => Promise<boolean>) | null;
-  /** Default: the kernel's. */
+  /** File locks. Defaults to the operating system's. */
   readonly locks?: LockFiles;
 }

@@ -13,7 +13,7 @@ import type { Origin } from './origin.ts';
 import { entriesOf, type Change } from './plan.ts';
 import { unpackArtifact } from './unpack.ts';
 
-/** One artifact of the new generation, with its bundle for the generation's metadata. */
+/** One artifact of the new generation, with the signature bundle to store in the generation's metadata. */
 export interface Obtained {
   readonly id: string;
   readonly content: GenerationArtifact;
@@ -22,8 +22,8 @@ export interface Obtained {
 }
 
 /**
- * Fetches in parallel, and verifies and stages each artifact as soon as it has arrived, while others are still on the way.
- * What is kept is verified again from the bundle that is on disk.
+ * Downloads artifacts in parallel, verifying and staging each one as it arrives. Artifacts that are already installed
+ * are verified again against their stored signature bundles.
  */
 export async function obtainArtifacts(
   context: Context,
@@ -46,14 +46,14 @@ export async function obtainArtifacts(
       return { id, content: { artifact: { entry, evidence }, files: null }, bundle, locked: lockedAs(entry, evidence) };
     }
     const { artifact, files } = await fetchArtifact(context, origin, entry, rules);
-    // What cannot be installed any more is only checked: nothing may write once the lock is released.
+    // After a failure, only verify. Staging could otherwise still be writing when the lock is released.
     if (!isLost()) await stage(artifact, files);
     const { bundle, evidence } = artifact;
     return { id, content: { artifact, files }, bundle, locked: lockedAs(entry, evidence) };
   });
 }
 
-/** Every artifact of a release as it was served, verified as if it were installed. */
+/** Downloads every artifact of a release and verifies it as an installation would. Returns the original bytes. */
 export async function fetchRelease(
   context: Context,
   origin: Origin,
@@ -69,8 +69,8 @@ export async function fetchRelease(
 }
 
 /**
- * All at once, within limits. Where one is refused or cannot be had, the others are still checked, so that one error names
- * everything that is wrong (attack N04).
+ * Runs `obtain` for all artifacts with bounded concurrency. It continues after an artifact fails, so that one error can
+ * list every problem (attack N04).
  */
 async function checkAll<T extends { readonly entry: ArtifactEntry }, R>(
   context: Context,
@@ -99,26 +99,26 @@ interface Failure {
   readonly error: HyperSyncError;
 }
 
-/** Says nothing of one artifact: the next would only meet the same. */
+/** Errors that are not specific to one artifact. They abort the run, because every other artifact would fail too. */
 const ABOUT_ALL: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
-  codes.noSpace, // no space
-  codes.interrupted, // interrupted
-  codes.fileUnwritable, // nothing can be written
-  codes.registryUnreachable, // no way to the registry
-  codes.registryTimeout, // too slow
-  codes.registryTlsFailed, // TLS
-  codes.proxyRejected, // proxy
-  codes.registryUnauthorized, // no license that counts
-  codes.diskError, // the disk fails
+  codes.noSpace,
+  codes.interrupted,
+  codes.fileUnwritable,
+  codes.registryUnreachable,
+  codes.registryTimeout,
+  codes.registryTlsFailed,
+  codes.proxyRejected,
+  codes.registryUnauthorized,
+  codes.diskError,
 ]);
 
-/** One failure is itself. Of several, the first one that is a matter of trust gives its code, or else the first. */
+/** Combines failures into one error. Its code is that of the first trust failure, or else of the first failure. */
 function inOne(failures: readonly Failure[], wanted: number): HyperSyncError {
   const byName = failures.toSorted((a, b) => (a.entry.name < b.entry.name ? -1 : 1));
   const [{ error }] = [byName.find((one) => one.error.exitCode === 80) ?? byName[0]] as [Failure];
   if (failures.length === 1) return error;
   const told = byName.map((one) => `${one.error.code} ${one.error.message}`);
-  return new HyperSyncError(error.code, [`${told.length} of ${wanted} artifacts:`, ...told].join('\n  '), {
+  return new HyperSyncError(error.code, [`${told.length} of ${wanted} artifacts failed:`, ...told].join('\n  '), {
     hint: error.hint,
     cause: error,
     details: {
@@ -161,7 +161,7 @@ function fetchBundle(origin: Origin, { name, version, bundle }: ArtifactEntry): 
   return origin.artifacts.bundle({ name, version, size: bundle.size });
 }
 
-/** Null where it is missing or longer than listed; its digest is checked with everything else. */
+/** Reads a stored signature bundle. Returns null if it is missing or too long; the caller verifies its digest. */
 function keptBundle({ environment, store }: Context, base: number | null, entry: ArtifactEntry): Uint8Array | null {
   if (base === null) return null;
   try {
@@ -172,7 +172,10 @@ function keptBundle({ environment, store }: Context, base: number | null, entry:
   }
 }
 
-/** The first failure ends it; what is under way is left to the caller's `close`. */
+/**
+ * Runs `work` on up to `width` items at a time. It rejects on the first failure and starts no more items; the caller's
+ * `close` cancels those in flight.
+ */
 async function inParallel<T>(
   width: number,
   items: readonly T[],

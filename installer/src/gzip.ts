@@ -5,17 +5,17 @@ const HEADER = 10;
 const TRAILER = 8;
 
 /**
- * Exactly one gzip member and nothing else. zlib's own gunzip reads on into a second member and ignores what follows, so
- * that two readers see two files (attack X18); and it has to be told where to stop (attack X14).
+ * Decompresses exactly one gzip member. zlib's gunzip also reads further members and ignores trailing data, so two
+ * readers could see different contents (attack X18). The output size is capped to stop decompression bombs (X14).
  */
 export function gunzipOne(bytes: Uint8Array, what: string): Uint8Array {
   const refuse = (reason: string): never => {
     throw new HyperSyncError(codes.archiveRejected, `${what}: ${reason}.`);
   };
   if (bytes.length < HEADER + TRAILER || bytes[0] !== 0x1f || bytes[1] !== 0x8b || bytes[2] !== 8) {
-    return refuse('not a gzip file');
+    return refuse('it is not a gzip file');
   }
-  // FHCRC, FEXTRA, FNAME, FCOMMENT (RFC 1952): nothing of ours has them, and each is a place to hide bytes.
+  // Reject FHCRC, FEXTRA, FNAME and FCOMMENT (RFC 1952). The publisher never writes them, and they could hide data.
   if (bytes[3] !== 0) refuse('its gzip header has optional fields');
   const maxOutputLength = Math.min(LIMITS.unpackedBytes, Math.max(bytes.length * LIMITS.unpackRatio, 64 * 1024));
   const { output, consumed } = inflate(bytes.subarray(HEADER), maxOutputLength, refuse);
@@ -32,8 +32,8 @@ function inflate(
   refuse: (reason: string) => never,
 ): { output: Uint8Array; consumed: number } {
   try {
-    // With `info`, zlib's engine tells how much of the input it took.
-    // In few large pieces: the default of 16 KiB costs as much as the work itself.
+    // `info` makes zlib report how much input it consumed. Large chunks are used because the overhead of the default 16
+    // KiB chunks is as high as the cost of decompression itself.
     const chunkSize = Math.min(maxOutputLength, 4 * 1024 * 1024, Math.max(8 * data.length, 64 * 1024));
     const result = inflateRawSync(data, { maxOutputLength, chunkSize, info: true }) as unknown as {
       buffer: Buffer;

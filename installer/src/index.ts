@@ -1,4 +1,6 @@
-/** @file Puts a tier onto a host: plans, fetches, verifies, switches in one step, tests, goes back. Holds no key, knows no mechanism. */
+/**
+ * @file The installer: plans, downloads, verifies, atomically activates, self-tests and rolls back a tier on a host.
+ */
 export { runInstaller } from './run.ts';
 export { spawnSelfTest } from './spawn-self-test.ts';
 export { unpackArtifact, unpackTarball } from './unpack.ts';

@@ -7,7 +7,7 @@ import { Header } from 'tar';
 import type { Context } from './context.ts';
 import { unpackTarball } from './unpack.ts';
 
-/** What a bundle says of itself, for people and for the error that names the wrong file; nothing is trusted for it. */
+/** A bundle's description of itself. It is unsigned and is used only in messages. */
 interface Label {
   readonly tier: TierId;
   readonly release: number;
@@ -17,8 +17,8 @@ const LABEL = 'offline.json';
 const BLOCK = 512;
 
 /**
- * One release of a tier as one file: what a registry would have answered (formats.md 7). It is a tarball of the strict kind
- * that plugins are, and holds neither a license nor anything that is not checked again by whoever reads it.
+ * Builds an offline bundle: the metadata and artifacts that a registry would serve for one release of a tier, in the
+ * same restricted tar format as plugins. It contains no license, and the installing host verifies everything again.
  */
 export class OfflineContents {
   readonly #files = new Map<string, Uint8Array>();
@@ -32,17 +32,20 @@ export class OfflineContents {
     this.#files.set(bundleName(entry), bundle);
   }
 
-  /** The same contents give the same bytes. HS-1615 where no installer would read that much. */
+  /**
+   * Returns the bundle as a reproducible gzipped tarball.
+   * @throws HS-1615 if it is larger than installers accept.
+   */
   pack(label: Label): Uint8Array {
     this.#files.set(LABEL, toUtf8(`${JSON.stringify({ schemaVersion: 1, kind: 'offline-bundle', ...label })}\n`));
     const names = [...this.#files.keys()].sort();
     const blocks = names.flatMap((name) => archived(`package/${name}`, this.#files.get(name) ?? new Uint8Array()));
     const packed = gzipSync(Buffer.concat([...blocks, new Uint8Array(2 * BLOCK)]), { level: 1 });
-    packed[9] = 255; // RFC 1952: no operating system, so that all of them write the same
+    packed[9] = 255; // OS "unknown" (RFC 1952), so that the bytes are the same on every platform
     if (packed.length <= LIMITS.tarballBytes) return packed;
     throw new HyperSyncError(
       codes.invalidOfflineBundle,
-      `The bundle has ${packed.length} bytes; at most ${LIMITS.tarballBytes} are read.`,
+      `The bundle is ${packed.length} bytes long, but installers accept at most ${LIMITS.tarballBytes}.`,
     );
   }
 }
@@ -51,13 +54,14 @@ function archived(path: string, bytes: Uint8Array): readonly Uint8Array[] {
   const header = new Header({ path, mode: 0o644, uid: 0, gid: 0, size: bytes.length, type: 'File' });
   const block = Buffer.alloc(BLOCK);
   if (header.encode(block, 0))
-    throw new HyperSyncError(codes.unexpected, `${path} does not fit a plain archive header.`);
+    throw new HyperSyncError(codes.unexpected, `The path ${path} does not fit in a ustar header.`);
   return [block, bytes, new Uint8Array((BLOCK - (bytes.length % BLOCK)) % BLOCK)];
 }
 
 /**
- * The file at `path` in place of a registry: the same questions, the same checks after them, and no connection. `address`
- * is the registry that it stands for. HS-1004, HS-1604, HS-1615.
+ * Opens an offline bundle as a `Registry`, so that its contents go through the same verification as downloads.
+ * @param address The URL of the registry that the bundle replaces.
+ * @throws HS-1004, HS-1604 or HS-1615.
  */
 export function openOfflineBundle({ environment }: Context, path: string, address: string): Registry {
   const files = unpackTarball(readBundle(environment.fs, path), path);
@@ -65,7 +69,7 @@ export function openOfflineBundle({ environment }: Context, path: string, addres
   const have = (name: string): Uint8Array => {
     const bytes = files.get(name);
     if (bytes !== undefined) return bytes;
-    throw new HyperSyncError(codes.invalidOfflineBundle, `${path} has no ${name}.`, {
+    throw new HyperSyncError(codes.invalidOfflineBundle, `${path} does not contain ${name}.`, {
       details: { path, missing: name },
     });
   };
@@ -77,11 +81,11 @@ export function openOfflineBundle({ environment }: Context, path: string, addres
       if (bytes !== null && bytes.length > maxBytes) {
         throw new HyperSyncError(codes.limitExceeded, `${wanted} in ${path} is larger than ${maxBytes} bytes.`);
       }
-      // What every registry has not, a next root, is no news; what a bundle of the right tier has, is.
+      // A missing next root is normal. A missing tier role or target means that the bundle is for another tier.
       if (bytes === null && /tier-|targets\//.test(wanted)) {
         throw new HyperSyncError(
           codes.invalidOfflineBundle,
-          `${path} has no ${wanted}; it says that it is for the tier ${label}.`,
+          `${path} does not contain ${wanted}; it was created for the tier ${label}.`,
         );
       }
       return bytes;
@@ -92,7 +96,7 @@ export function openOfflineBundle({ environment }: Context, path: string, addres
       if (bytes.length !== size || sha512Hex(bytes) !== sha512) {
         throw new HyperSyncError(
           codes.downloadDigestMismatch,
-          `${tarballName(wanted)} in ${path} is not what the signed manifest names.`,
+          `${tarballName(wanted)} in ${path} does not match the signed manifest.`,
         );
       }
       onProgress?.({ name, received: size, total: size });
@@ -111,17 +115,19 @@ function readBundle(fs: Context['environment']['fs'], path: string): Uint8Array 
   }
 }
 
-/** The tier that the bundle says it is for. */
+/** Returns the tier in the bundle's label, quoted for use in a message. */
 function labelOf(bytes: Uint8Array | undefined, path: string): string {
   const limits = { maxBytes: LIMITS.configBytes, maxDepth: 4, source: `${LABEL} in ${path}` };
   const label = (bytes === undefined ? null : parseJson(bytes, limits)) as Readonly<Record<string, unknown>> | null;
   if (label?.['kind'] === 'offline-bundle' && label['schemaVersion'] === 1) {
     return JSON.stringify(label['tier'] ?? null).slice(0, 40);
   }
-  throw new HyperSyncError(codes.invalidOfflineBundle, `${path} is not an offline bundle of version 1.`);
+  throw new HyperSyncError(codes.invalidOfflineBundle, `${path} is not a version 1 offline bundle.`);
 }
 
-/** A name of 128 hex digits does not fit a plain archive header; whoever asks knows the digest and checks it. */
+/**
+ * Drops the digest prefix of a TUF target's name, which is too long for a ustar header. The reader checks the digest.
+ */
 const plainName = (path: string): string => `tuf/${path.replace(/\/[0-9a-f]{128}\.([^/]+)$/, '/$1')}`;
 
 const fileBase = ({ name, version }: { name: string; version: string }): string =>

@@ -23,31 +23,31 @@ import { anchorOf, checkInterrupted, type Context } from './context.ts';
 import { closeRegistries, openRegistries, registryFor, type Registries, type RegistryKind } from './registries.ts';
 import { noteRefresh } from './revocations.ts';
 
-/** The vendor as this host sees it now: a verified catalog, what the license allows, and where artifacts come from. */
+/** A session with the vendor's registry: the verified catalog, the license decision and the source of artifacts. */
 export interface Origin {
   readonly registry: string;
   readonly catalog: TrustedCatalog;
   readonly manifest: VerifiedTierManifest;
   readonly license: License | null;
   readonly decision: Decision;
-  /** The token that was used; null for none. */
+  /** The license token in use, if any. */
   readonly token: string | null;
   readonly artifacts: Registry;
-  /** Throws HS-1310 where the installation has used a later license. Asked again under its lock. */
+  /** Throws HS-1310 if the installation has used a newer license. Call it again after taking the installation lock. */
   refuseOldLicense(): void;
-  /** Writes metadata that was held back while nothing was installed yet. */
+  /** Writes the trust metadata that was buffered in memory because nothing was installed yet. */
   keepMetadata(): Promise<void>;
   close(): Promise<void>;
 }
 
-/** Is told every file of trust metadata that was needed, by its name in the repository. */
+/** Receives each trust metadata file that is fetched, with its path in the TUF repository. */
 export type Recorder = (path: string, bytes: Uint8Array) => void;
 
 /**
- * In this order: is a license there at all, TUF refresh, is the license genuine, the latest and does it cover the tier, tier
- * manifest.
- * A refusal on a host without an installation leaves nothing on its disk. With `record`, nothing that this host has seen
- * before is used, and nothing is kept.
+ * Connects to the registry and verifies, in order: that a license is present if required; the TUF metadata; that the
+ * license is authentic, is not superseded and covers the tier; and the tier manifest. On a host without an
+ * installation, a failure leaves nothing on disk.
+ * @param record If set, this host's stored trust metadata is neither read nor updated.
  */
 export async function openOrigin(
   context: Context,
@@ -57,12 +57,15 @@ export async function openOrigin(
 ): Promise<Origin> {
   const { environment, settings, report } = context;
   const anchor = anchorOf(context);
-  // The first tier is open to all. A license that lapsed must not stand in its way, so it is not even shown.
+  // The lowest tier needs no license. Do not send one, so that an expired license cannot block it.
   const token = tier === TIERS[0] ? null : await readToken(context);
   decideOrRefuse({ license: null, tier, action, now: 0, latestSignedTime: 0, hasToken: token !== null });
   const address = settings.registry ?? anchor.registry;
-  const asked = settings.offline === null ? `Asking ${address} for` : `Reading ${settings.offline}:`;
-  report.progress({ event: 'phase', phase: 'catalog', message: `${asked} the signed catalog` });
+  const asked =
+    settings.offline === null
+      ? `Fetching the signed catalog from ${address}`
+      : `Reading the signed catalog from ${settings.offline}`;
+  report.progress({ event: 'phase', phase: 'catalog', message: asked });
   const { metadata, flush } = record === null ? metadataStore(context) : nothingKept();
   const { registries, catalog } = await openCatalog(context, { anchor, address, token, metadata, record });
   try {
@@ -99,8 +102,8 @@ export async function openOrigin(
 }
 
 /**
- * The address that is compiled in is taken for the vendor's own registry without asking, which saves a round trip; where it
- * turns out to have no metadata, it is asked what it is (the vendor may serve from a stock npm registry).
+ * Opens the registry and refreshes the TUF metadata. To save a round trip, the compiled-in URL is assumed to be a
+ * HyperSync registry. If it has no metadata, its kind is detected, because the vendor may use a standard npm registry.
  */
 async function openCatalog(
   context: Context,
@@ -140,7 +143,10 @@ async function openCatalog(
   }
 }
 
-/** A first, cheap look with `hasToken`: without any license the answer needs no network. */
+/**
+ * Returns the license decision, or throws if it is a denial. `hasToken` suppresses the throw for the first check, which
+ * runs before any network access and only detects a missing license.
+ */
 function decideOrRefuse(question: {
   license: License | null;
   tier: TierId;
@@ -152,23 +158,26 @@ function decideOrRefuse(question: {
   const decision = decide({ ...question, tiers: TIERS });
   if (decision.allowed || question.hasToken || decision.code === null) return decision;
   const covers = decision.covers.map((slug) => tierName(slug as TierId));
-  throw new HyperSyncError(decision.code, `${decision.reason} Covered: ${covers.join(', ')}.`, {
+  throw new HyperSyncError(decision.code, `${decision.reason} Available tiers: ${covers.join(', ')}.`, {
     details: { tier: question.tier, covers, state: decision.state },
   });
 }
 
-/** `--license` first, then the one that an earlier installation kept. */
+/** Reads the license from `--license`, falling back to the one saved in the installation. */
 async function readToken({ settings, store }: Context): Promise<string | null> {
   if (settings.license === null) return store.readLicense();
   return (await readSecretFile(settings.license)).reveal();
 }
 
-/** What is made for other hosts starts from the anchor like them, and leaves no trace here. */
+/** An in-memory store for building offline bundles, which must start from the anchor and not affect this host. */
 function nothingKept(): { metadata: MetadataStore; readonly flush: () => Promise<void> } {
   return { metadata: memoryMetadataStore(), flush: async () => {} };
 }
 
-/** Straight to disk where something is installed; held back in memory on a host where a refusal must leave nothing. */
+/**
+ * Returns the trust metadata store. Until something is installed, writes are buffered so that a failure leaves no
+ * files.
+ */
 function metadataStore({ environment, store }: Context): {
   metadata: MetadataStore;
   readonly flush: () => Promise<void>;

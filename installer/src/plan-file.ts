@@ -3,7 +3,7 @@ import type { Context } from './context.ts';
 import { writeOutput } from './output-file.ts';
 import type { Plan } from './plan.ts';
 
-/** A saved plan as it was read: of this kind, its contents not yet believed. */
+/** A plan file as read from disk. Only its kind, version and tier field have been checked. */
 type Saved = Readonly<Record<string, JsonValue>> & { readonly tier: string };
 
 export function savePlan(context: Context, path: string, plan: Plan): void {
@@ -11,7 +11,7 @@ export function savePlan(context: Context, path: string, plan: Plan): void {
   writeOutput(context, path, toUtf8(`${JSON.stringify(saved, null, 2)}\n`));
 }
 
-/** The tier and registry of a saved plan, and the comparison that decides whether it still is what would be done. */
+/** Loads a saved plan. Returns its tier, and a function that throws HS-1606 if a fresh plan differs from it. */
 export function loadPlan(
   { environment, settings }: Context,
   path: string,
@@ -20,7 +20,7 @@ export function loadPlan(
   if (saved['root'] !== settings.root) {
     throw new HyperSyncError(
       codes.stalePlan,
-      `${path} was made for ${JSON.stringify(saved['root'])}, not for ${settings.root}.`,
+      `The plan ${path} was created for the root ${JSON.stringify(saved['root'])}, not for ${settings.root}.`,
     );
   }
   return {
@@ -30,7 +30,7 @@ export function loadPlan(
       if (differs.length === 0) return;
       throw new HyperSyncError(
         codes.stalePlan,
-        `${path} cannot be applied exactly: ${differs.join(', ')} changed since.`,
+        `The plan ${path} cannot be applied exactly, because these fields have changed: ${differs.join(', ')}.`,
         {
           details: { changed: differs },
         },
@@ -44,7 +44,7 @@ function readSaved(fs: Context['environment']['fs'], path: string): Saved {
   try {
     bytes = fs.readFile(path, LIMITS.manifestBytes);
   } catch (cause) {
-    throw new HyperSyncError(codes.fileUnreadable, `The plan ${path} cannot be read: ${(cause as Error).message}.`, {
+    throw new HyperSyncError(codes.fileUnreadable, `Cannot read the plan ${path}: ${(cause as Error).message}.`, {
       cause,
     });
   }
@@ -58,7 +58,7 @@ function readSaved(fs: Context['environment']['fs'], path: string): Saved {
   throw new HyperSyncError(codes.invalidPlanFile, `${path} is not a saved plan.`);
 }
 
-/** Warnings are about the machine and the day, not about what is done. */
+/** Lists the fields that differ. Warnings are ignored, because they depend on the machine and the date. */
 function differences(saved: Saved, now: Readonly<Record<string, unknown>>): readonly string[] {
   const keys = new Set([...Object.keys(saved), ...Object.keys(now)]);
   keys.delete('warnings');

@@ -15,35 +15,37 @@ import type { Origin } from './origin.ts';
 import { preflight, requireFit } from './preflight.ts';
 import { refuseQuarantined } from './quarantine.ts';
 
-/** `repair`: the version stays, but its files on this disk are damaged and are fetched again. */
+/**
+ * The planned action for one artifact. `repair` downloads the installed version again because its files are damaged.
+ */
 export type Change = Omit<PlanChange, 'action'> & { readonly action: PlanChange['action'] | 'repair' };
 
-/** What would happen, as a value: printed, saved, compared, done. */
+/** The changes that an installation would make, as plain data that can be printed, saved, compared and applied. */
 export interface Plan {
   readonly schemaVersion: 1;
   readonly kind: 'plan';
   readonly tier: TierId;
   readonly registry: string;
-  /** What the plan starts from; null on a new host. */
+  /** The installed generation that the plan starts from, or null on a new host. */
   readonly base: { readonly generation: number; readonly release: number } | null;
   readonly release: number;
   readonly manifestSha512: string;
   readonly changes: readonly Change[];
-  /** Signed records (revocations, license keys, policy, the manifest itself) that differ from the kept ones. */
+  /** Signed metadata files (revocations, license keys, signer policy, manifest) that differ from the installed ones. */
   readonly records: readonly string[];
   readonly downloadBytes: number;
   readonly warnings: readonly string[];
-  /** False when there is nothing to do. */
+  /** False if there is nothing to do. */
   readonly pending: boolean;
 }
 
-/** What the plan is about to put in place, beside the plan that people see. */
+/** A plan together with the lock file of the current generation, if any. */
 export interface Planned {
   readonly plan: Plan;
   readonly lock: LockFile | null;
 }
 
-/** Compares what is installed with what is signed; refuses what may not be installed on this machine. */
+/** Compares the installation with the signed release. Throws if the release cannot be installed on this machine. */
 export function makePlan(context: Context, origin: Origin): Planned {
   const { manifest } = origin.manifest;
   const state = context.store.state();
@@ -97,14 +99,14 @@ function repairIfDamaged({ store }: Context, manifest: TierManifest, change: Pla
   return { ...change, action: 'repair', bytes: entry.tarball.size };
 }
 
-/** A version never changes its bytes, whoever signs that it does: what was installed once is what we compare with (attack N19). */
+/** Rejects a release that changes the content of an installed version, even if it is validly signed (attack N19). */
 function refuseOtherBytes(lock: LockFile | null, changes: readonly Change[]): void {
   for (const { action, id, name, to } of changes) {
     const held = id === 'runtime' ? lock?.runtime : lock?.plugins[id];
     if (action !== 'replace' || held?.name !== name) continue;
     throw new HyperSyncError(
       codes.installedVersionChanged,
-      `${name} ${to} is installed, and the release names other bytes for the same version.`,
+      `${name} ${to} is installed, but the release lists a different digest for the same version.`,
       {
         details: { package: name, version: to, installed: held.sha512 },
       },
@@ -112,7 +114,10 @@ function refuseOtherBytes(lock: LockFile | null, changes: readonly Change[]): vo
   }
 }
 
-/** Installed means written anew; what is kept may stay at every level but quarantine (DESIGN 6). */
+/**
+ * Checks the plan against yanked versions and returns warnings. A blocked version cannot be newly installed. An
+ * installed version can be kept or repaired unless it is quarantined.
+ */
 function judgeYanks(
   changes: readonly Change[],
   manifest: TierManifest,
@@ -127,7 +132,7 @@ function judgeYanks(
     if (entry === undefined || yank === null) continue;
     refuseQuarantined(entry, list);
     const instead = yank.replacement === null ? '' : ` Use ${yank.replacement} instead.`;
-    const said = `${entry.name} ${entry.version} was withdrawn (${yank.level}): ${yank.reason}${instead}`;
+    const said = `${entry.name} ${entry.version} was yanked (${yank.level}): ${yank.reason}${instead}`;
     const isNew = action !== 'keep' && action !== 'repair';
     if (isNew && yank.level === 'block') {
       throw new HyperSyncError(codes.versionBlocked, said, {
@@ -139,7 +144,7 @@ function judgeYanks(
   return warnings;
 }
 
-/** Tarball (which may lie beside its tree as a partial download) and files of everything that is fetched. */
+/** Sums the unpacked files and the tarball of each download. A partial download keeps the tarball on disk too. */
 function neededBytes(changes: readonly Change[], manifest: TierManifest): number {
   const entries = entriesOf(manifest);
   let sum = 0;
@@ -150,10 +155,13 @@ function neededBytes(changes: readonly Change[], manifest: TierManifest): number
   return sum;
 }
 
-/** Names that change with every refresh and say nothing new. */
+/** Metadata files that change with every renewal and do not warrant a new generation. */
 const FRESHNESS = new Set(['timestamp.json', 'snapshot.json']);
 
-/** A withdrawn version or a revoked license reaches the disk by a new generation, also where no plugin changed. */
+/**
+ * Lists the signed metadata files that differ from the generation's. Any difference causes a new generation even if no
+ * package changed, which is how yanks and license revocations reach the disk.
+ */
 function changedRecords({ environment, store }: Context, generation: number, origin: Origin): readonly string[] {
   const folder = `${store.root}/generations/${generation}/metadata`;
   const changed: string[] = [];
@@ -163,14 +171,14 @@ function changedRecords({ environment, store }: Context, generation: number, ori
     try {
       kept = environment.fs.readFile(`${folder}/${name}`, bytes.length);
     } catch {
-      // Missing, longer or unreadable: different in every case.
+      // A missing, longer or unreadable file counts as changed.
     }
     if (kept === null || Buffer.compare(kept, bytes) !== 0) changed.push(name);
   }
   return changed.sort();
 }
 
-/** One screen: counts, then only the lines that change. */
+/** Formats a plan as a count per action, followed by one line per change. */
 export function planText(plan: Plan, verbs: 'would' | 'will'): string {
   const counted = new Map<string, number>();
   for (const { action } of plan.changes) counted.set(action, (counted.get(action) ?? 0) + 1);
@@ -185,9 +193,10 @@ export function planText(plan: Plan, verbs: 'would' | 'will'): string {
     const versions = from === null ? to : to === null || from === to ? from : `${from} -> ${to}`;
     lines.push(`  ${MARKS[action]} ${name} ${versions ?? ''}`.trimEnd());
   }
-  if (plan.records.length > 0) lines.push(`  ~ signed records: ${plan.records.join(', ')}`);
-  if (!plan.pending) lines.push('Nothing to do: what is installed is this release.');
-  else if (verbs === 'would') lines.push('Nothing was changed. hyper-install --tier or apply does it.');
+  if (plan.records.length > 0) lines.push(`  ~ signed metadata: ${plan.records.join(', ')}`);
+  if (!plan.pending) lines.push('Nothing to do: this release is already installed.');
+  else if (verbs === 'would')
+    lines.push('Nothing was changed. To make these changes, run hyper-install apply with the same --tier.');
   return lines.join('\n');
 }
 

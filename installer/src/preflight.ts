@@ -8,16 +8,16 @@ export interface Check {
   readonly id: 'node' | 'disk' | 'memory' | 'cores' | 'clock' | 'interface';
   readonly status: 'pass' | 'warn' | 'fail';
   readonly message: string;
-  /** Set for `fail`. */
+  /** Set if `status` is `fail`. */
   readonly code: ErrorCode | null;
 }
 
-/** Signed times come from another machine's clock; the same tolerance as for licenses. */
+/** Allowed skew between this clock and the vendor's. License checks use the same value. */
 const CLOCK_TOLERANCE_MS = 5 * 60_000;
-/** Lock files, metadata, folders. */
+/** Disk space reserved for lock files, metadata and directories. */
 const OVERHEAD_BYTES = 8 * 1024 * 1024;
 
-/** What this machine must have for a release. `neededBytes` is what the plan will write. */
+/** Checks that this machine can run a release. `facts.neededBytes` is the amount that the plan will write. */
 export function preflight(
   { environment, settings }: Pick<Context, 'environment' | 'settings'>,
   manifest: TierManifest,
@@ -38,13 +38,13 @@ export function preflight(
   ];
 }
 
-/** Of the Node that came with the installer and is to stay with the installation. */
+/** Returns the space needed to copy the installer's own Node.js binary into the installation, or 0. */
 function nodeBytes({ fs, bringsNode = false, nodePath }: Context['environment'], root: string): number {
   const [brought, kept] = [fs.stat(nodePath), fs.stat(ownNodePath(root))];
   return bringsNode && brought?.size !== kept?.size ? (brought?.size ?? 0) : 0;
 }
 
-/** Throws the first failure as what it is. */
+/** Throws the first failed check as an error. */
 export function requireFit(checks: readonly Check[]): void {
   for (const { code, message } of checks) if (code !== null) throw new HyperSyncError(code, message);
 }
@@ -52,27 +52,27 @@ export function requireFit(checks: readonly Check[]): void {
 function nodeCheck(version: string, range: string): Check {
   const fits = interfaceAccepts(range, version.replace(/^v/, ''));
   return fits
-    ? { id: 'node', status: 'pass', message: `Node ${version} is in ${range}`, code: null }
+    ? { id: 'node', status: 'pass', message: `Node.js ${version} satisfies ${range}`, code: null }
     : {
         id: 'node',
         status: 'fail',
-        message: `This is Node ${version}; the runtime needs ${range}.`,
+        message: `The runtime requires Node.js ${range}, but this is ${version}.`,
         code: codes.unsupportedNodeVersion,
       };
 }
 
-/** A runtime that could not load a plugin would be found by the self-test; this says so before anything is fetched. */
+/** Detects an incompatible plugin before anything is downloaded, instead of leaving it to the self-test. */
 function interfaceChecks({ runtime, plugins }: TierManifest): readonly Check[] {
   const odd = plugins.find((plugin) => !interfaceAccepts(runtime.interfaceRange, plugin.interfaceVersion));
   if (odd === undefined) return [];
-  const message = `${odd.name} ${odd.version} is built for interface ${odd.interfaceVersion}; runtime ${runtime.version} drives ${runtime.interfaceRange}.`;
+  const message = `${odd.name} ${odd.version} is built for interface ${odd.interfaceVersion}, but runtime ${runtime.version} supports ${runtime.interfaceRange}.`;
   return [{ id: 'interface', status: 'fail', message, code: codes.incompatiblePlugin }];
 }
 
 function clockCheck(now: number, signed: number): Check {
-  const stands = `The clock stands at ${new Date(now).toISOString()}`;
+  const stands = `The system time is ${new Date(now).toISOString()}`;
   if (now + CLOCK_TOLERANCE_MS >= signed) return { id: 'clock', status: 'pass', message: stands, code: null };
-  const message = `${stands}, but the vendor has signed ${new Date(signed).toISOString()}.`;
+  const message = `${stands}, but the vendor has already signed metadata at ${new Date(signed).toISOString()}.`;
   return { id: 'clock', status: 'fail', message, code: codes.clockBehindSignedTime };
 }
 
@@ -80,13 +80,16 @@ function diskCheck(fs: Context['environment']['fs'], root: string, needed: numbe
   let folder = root;
   while (folder !== '' && fs.stat(folder) === null) folder = folder.slice(0, folder.lastIndexOf('/'));
   const free = fs.freeBytes(folder === '' ? '/' : folder);
-  const message = `${size(needed)} are needed below ${root}, ${size(free)} are free`;
+  const message = `${root} needs ${size(needed)} of disk space, and ${size(free)} are free`;
   return free >= needed
     ? { id: 'disk', status: 'pass', message, code: null }
     : { id: 'disk', status: 'fail', message: `${message}.`, code: codes.insufficientDiskSpace };
 }
 
-/** One mechanism runs at a time, so too small a machine still serves the lighter ones: a warning that names the others. */
+/**
+ * Warns about mechanisms that need more memory or cores than the machine has. It is not an error, because only one
+ * mechanism runs at a time and the lighter ones still work.
+ */
 function profileCheck(
   id: 'memory' | 'cores',
   has: number,
@@ -98,6 +101,6 @@ function profileCheck(
   if (short.length === 0) return { id, status: 'pass', message: `${id}: ${show(has)}`, code: null };
   const most = Math.max(...short.map(needs));
   const names = short.map((plugin) => plugin.mechanism.title).join(', ');
-  const message = `${id}: ${show(has)}, but ${names} ${short.length === 1 ? 'wants' : 'want'} up to ${show(most)}`;
+  const message = `${id}: ${show(has)}, but ${names} ${short.length === 1 ? 'needs' : 'need'} up to ${show(most)}`;
   return { id, status: 'warn', message, code: null };
 }

@@ -3,7 +3,7 @@ import about from '../package.json' with { type: 'json' };
 import type { Output } from './environment.ts';
 import type { RawSettings } from './settings.ts';
 
-/** What the command line asks for, before anything else is loaded: help must be there in the time of an empty Node. */
+/** A parsed command. This module is loaded before all others, so it keeps its imports minimal to make --help fast. */
 export type Request =
   | { readonly command: 'install'; readonly yes: boolean }
   | { readonly command: 'plan'; readonly out: string | null; readonly detailedExitcode: boolean }
@@ -23,10 +23,7 @@ export interface CommandLine {
   readonly verbose: boolean;
 }
 
-/**
- * What was asked for; or the exit code, where help, the version or commander's words about wrong usage were all there is
- * to say.
- */
+/** Parses the command line. Returns an exit code instead if it printed help, the version or a usage error. */
 export function readCommandLine(argv: readonly string[], out: Output, err: Output): CommandLine | number {
   let found: CommandLine | null = null;
   const program = build((request, options) => {
@@ -48,7 +45,7 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
   return found ?? 0;
 }
 
-/** As in base's table, which this module must not load. */
+/** Duplicated from `@hypersync/base`, which this module must not load. */
 const EXIT_USAGE = 64;
 
 type Options = Readonly<Record<string, string | boolean | undefined>>;
@@ -56,18 +53,19 @@ type Choose = (request: Request, options: Options) => void;
 
 function build(choose: Choose): Command {
   const program = new Command('hyper-install')
-    .description('Installs the consensus plugins of a tier, verified and in one step.')
+    .description('Verifies and atomically installs the runtime and consensus plugins of a HyperSync tier.')
     .version(about.version, '-V, --version')
     .enablePositionalOptions()
     .showSuggestionAfterError()
-    .showHelpAfterError('(hyper-install --help shows all commands)')
+    .showHelpAfterError('(run hyper-install --help to see all commands)')
     .addHelpText('after', EXAMPLES);
   common(vendor(yes(program), true))
     .usage('[options] [command]')
     .argument('[command]')
     .action((command: string | undefined, options: Options) => {
       if (command === undefined) return choose({ command: 'install', yes: options['yes'] === true }, options);
-      // A program that does something by itself gets unknown commands as arguments; commander's own words suggest the right one.
+      // The root command has an action, so unknown commands arrive as arguments. Let commander report them and suggest
+      // one.
       (program as unknown as { unknownCommand(): never }).unknownCommand();
     });
   addChanging(program, choose);
@@ -76,77 +74,85 @@ function build(choose: Choose): Command {
 }
 
 function addChanging(program: Command, choose: Choose): void {
-  common(vendor(program.command('plan').description('show what would change, and change nothing')))
-    .option('--out <file>', 'save the plan for "apply FILE"')
-    .option('--detailed-exitcode', 'end with 2 where changes are pending')
+  common(vendor(program.command('plan').description('show what would change, without changing anything')))
+    .option('--out <file>', 'save the plan to a file for "apply <file>"')
+    .option('--detailed-exitcode', 'exit with code 2 if there are changes to apply')
     .action(({ out, detailedExitcode, ...options }: Options) =>
       choose({ command: 'plan', out: text(out), detailedExitcode: detailedExitcode === true }, options),
     );
-  common(vendor(yes(program.command('apply').description('do what a saved plan says, exactly, or install --tier'))))
+  common(
+    vendor(
+      yes(program.command('apply').description('apply a saved plan exactly, or install the tier given by --tier')),
+    ),
+  )
     .argument('[file]', 'a plan saved with "plan --out"')
     .action((file: string | undefined, options: Options) =>
       choose({ command: 'apply', file: file ?? null, yes: options['yes'] === true }, options),
     );
   common(
-    vendor(yes(program.command('upgrade').description('to the newest release of the installed tier')), false),
+    vendor(yes(program.command('upgrade').description('install the latest release of the installed tier')), false),
   ).action((options: Options) => choose({ command: 'upgrade', yes: options['yes'] === true }, options));
-  common(waiting(program.command('rollback').description('to the generation before, or to any other')))
-    .option('--to <generation>', 'a number that "generations" lists')
+  common(waiting(program.command('rollback').description('activate the previous generation, or the one given by --to')))
+    .option('--to <generation>', 'generation to activate, as listed by "generations"')
     .action(({ to, ...options }: Options) => choose({ command: 'rollback', to: text(to) }, options));
-  common(waiting(program.command('gc').description('remove generations and files that nothing uses')))
-    .option('--keep <count>', 'newest generations to keep beside the current one', '2')
+  common(waiting(program.command('gc').description('remove old generations and unused packages')))
+    .option('--keep <count>', 'number of generations to keep in addition to the active one', '2')
     .action(({ keep, ...options }: Options) => choose({ command: 'gc', keep: text(keep) ?? '2' }, options));
 }
 
 function addReading(program: Command, choose: Choose): void {
-  common(program.command('verify').description('check every byte and signature; show what admitted each plugin'))
-    .option('--generation <generation>', 'another generation than the current one')
+  common(program.command('verify').description('verify every file and signature, and show the signer of each package'))
+    .option('--generation <generation>', 'generation to verify (default: the active one)')
     .action(({ generation, ...options }: Options) =>
       choose({ command: 'verify', generation: text(generation) }, options),
     );
-  common(program.command('validate').description('verify, then let the runtime decide values with every plugin'))
+  common(program.command('validate').description('verify the installation, then run the self-test of every plugin'))
     .addOption(selfTestTimeout())
     .action((options: Options) => choose({ command: 'validate' }, options));
-  common(program.command('generations').description('list what is here, and which one is in place')).action(
+  common(program.command('generations').description('list the installed generations and mark the active one')).action(
     (options: Options) => choose({ command: 'generations' }, options),
   );
-  common(vendor(program.command('bundle').description('one release as one file, for hosts without a network')))
-    .option('--out <file>', 'default: hypersync-<tier>-<release>.tgz here')
+  common(vendor(program.command('bundle').description('download a release into one file for offline installation')))
+    .option('--out <file>', 'output file (default: ./hypersync-<tier>-<release>.tgz)')
     .action(({ out, ...options }: Options) => choose({ command: 'bundle', out: text(out) }, options));
-  common(vendor(program.command('doctor').description('check machine, registry, license and installation'))).action(
+  common(vendor(program.command('doctor').description('check the machine, registry, license and installation'))).action(
     (options: Options) => choose({ command: 'doctor' }, options),
   );
 }
 
 function common(command: Command): Command {
   return command
-    .option('--root <dir>', 'folder of the installation')
-    .option('--config <file>', 'settings as YAML')
-    .option('--output <form>', 'text, json or ndjson')
-    .option('--verbose', 'more about errors');
+    .option(
+      '--root <dir>',
+      'installation directory (default: /var/lib/hypersync for root, else ~/.local/share/hypersync)',
+    )
+    .option('--config <file>', 'YAML file with settings')
+    .option('--output <form>', 'output format: text, json or ndjson')
+    .option('--verbose', 'print stack traces with errors');
 }
 
 function vendor(command: Command, withTier = true): Command {
   if (withTier) command.option('--tier <tier>', 'CORE, Basic, PRO, Advanced, QM Venture, QM Campaign or QM Imperium');
   return waiting(command)
-    .option('--license <file>', 'license from your vendor; kept for later commands')
-    .option('--offline <bundle>', 'a file made by "bundle" in place of the registry: no connection is made')
-    .option('--registry <url>', 'another address of the vendor’s registry')
-    .option('--registry-kind <kind>', 'auto, hypersync or npm')
-    .option('--token-file <file>', 'credential of a stock npm registry')
-    .option('--ca <file>', 'PEM file with more certificate authorities');
+    .option('--license <file>', 'license file from your vendor; it is saved for later commands')
+    .option('--offline <bundle>', 'use a file created by "bundle" instead of the registry')
+    .option('--registry <url>', 'registry or mirror URL (default: the vendor’s registry)')
+    .option('--registry-kind <kind>', 'registry type: auto, hypersync or npm (default: auto)')
+    .option('--token-file <file>', 'file with the access token for a standard npm registry')
+    .option('--ca <file>', 'PEM file with additional trusted CA certificates');
 }
 
 function waiting(command: Command): Command {
   return command
-    .option('--wait <seconds>', 'wait for another command that changes this installation')
+    .option('--wait <seconds>', 'time to wait if another command has locked the installation (default: 0)')
     .addOption(selfTestTimeout());
 }
 
-const selfTestTimeout = (): Option => new Option('--self-test-timeout <seconds>', 'limit for the self-test');
+const selfTestTimeout = (): Option =>
+  new Option('--self-test-timeout <seconds>', 'timeout for the self-test (default: 120)');
 
 function yes(command: Command): Command {
-  return command.option('--yes', 'do not ask before plugins are removed or downgraded');
+  return command.option('--yes', 'remove or downgrade plugins without asking for confirmation');
 }
 
 function text(value: string | boolean | undefined): string | null {
@@ -156,14 +162,15 @@ function text(value: string | boolean | undefined): string | null {
 const EXAMPLES = `
 Examples:
   hyper-install --tier CORE                              install without a license
-  hyper-install plan --tier PRO --license license.jwt    see first what would change
-  hyper-install --tier PRO --license license.jwt         do it: one step, self-tested
-  hyper-install verify --output json                     which key admitted each plugin
-  hyper-install rollback                                 back to the generation before
-  hyper-install bundle --tier CORE --out core.tgz        for a host without a network, then there:
-  hyper-install --tier CORE --offline core.tgz           the same checks, no connection
+  hyper-install plan --tier PRO --license license.jwt    preview the changes
+  hyper-install --tier PRO --license license.jwt         install atomically and self-test
+  hyper-install verify --output json                     show the signer of each package
+  hyper-install rollback                                 activate the previous generation
+  hyper-install bundle --tier CORE --out core.tgz        create an offline bundle
+  hyper-install --tier CORE --offline core.tgz           install from it without a network
 
-Every option also has a variable (--root: HYPERSYNC_ROOT) and a key in the YAML file (root:).
-Exit codes: 0 ok, 2 changes pending, 64 usage, 65 bad data, 69 registry unavailable, 73 no space, 75 locked,
-77 not entitled, 78 configuration, 80 trust failure, 81 withdrawn, 83 self-test failed, 130 interrupted.
+Settings can also come from the environment (--root is HYPERSYNC_ROOT) or the YAML file (root:).
+Exit codes: 0 success, 2 changes pending, 64 invalid usage, 65 invalid data, 69 registry unreachable,
+73 cannot write, 75 locked, 77 no valid license, 78 invalid configuration, 80 verification failed,
+81 version yanked, 83 self-test failed, 130 interrupted.
 `;

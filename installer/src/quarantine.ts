@@ -2,8 +2,8 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { yankOf, type ArtifactEntry, type RevocationList } from '@hypersync/manifest';
 
 /**
- * Throws HS-1212 for a version that the vendor withdrew for safety. Said here as well as in the room `trust`, because that
- * one brings all of signature checking along, which a plan with nothing to do does not need.
+ * Throws HS-1212 if a version is quarantined. It duplicates the check in `@hypersync/trust` so that a no-op run does
+ * not have to load the signature verification code.
  */
 export function refuseQuarantined(entry: ArtifactEntry, list: RevocationList): void {
   const yank = yankOf(list, entry.name, entry.version);

@@ -3,9 +3,9 @@ import { TIERS } from '@hypersync/manifest';
 import { readSecretFile, secretOf, type Registry, type Secret } from '@hypersync/registry-client';
 import type { Context } from './context.ts';
 
-/** One vendor's registry, asked in two ways. */
+/** Two clients for the same registry: one without the license and one with it. */
 export interface Registries {
-  /** Without the license: metadata is open to all, and a credential goes nowhere that does not need it. */
+  /** The client for public metadata. The license is sent only where it is required. */
   readonly open: Registry;
   readonly entitled: Registry;
 }
@@ -18,7 +18,7 @@ export async function openRegistries(
     readonly address: string;
     readonly token: string | null;
     readonly kind: RegistryKind;
-    /** Whether broken-off downloads are kept below the root, to go on with them later. */
+    /** Whether to keep partial downloads in the installation so that they can be resumed. */
     readonly resume: boolean;
   },
 ): Promise<Registries> {
@@ -37,7 +37,7 @@ export async function openRegistries(
     (await import('./unpack.ts')).unpackTarball(tarball, `the metadata package of ${address}`);
   const open = await environment.openRegistry({ ...common, kind: at.kind, token: own, partials: null }, unpack);
   if (open.kind === 'npm') report.progress({ event: 'note', message: `${address} is an npm registry` });
-  // A stock npm registry knows its own accounts, not licenses.
+  // A standard npm registry authenticates its own accounts and does not understand licenses.
   const token_ = open.kind === 'npm' ? own : secret;
   const entitled = await environment.openRegistry(
     { ...common, kind: open.kind, token: token_, partials: at.resume ? `${store.root}/partial` : null },
@@ -59,6 +59,6 @@ async function readText({ environment }: Context, path: string): Promise<string>
   try {
     return Buffer.from(environment.fs.readFile(path, 1 << 20)).toString('utf8');
   } catch (cause) {
-    throw new HyperSyncError(codes.fileUnreadable, `${path} cannot be read: ${(cause as Error).message}.`, { cause });
+    throw new HyperSyncError(codes.fileUnreadable, `Cannot read ${path}: ${(cause as Error).message}.`, { cause });
   }
 }

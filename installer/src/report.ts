@@ -2,7 +2,7 @@ import type { HyperSyncError } from '@hypersync/base';
 import type { InstallerEnvironment, Output } from './environment.ts';
 import type { OutputForm } from './settings.ts';
 
-/** What a command tells while it works; one stream, printed as a live line, as plain lines or as NDJSON. */
+/** A progress event. The reporter prints it as a live status line, a plain line or an NDJSON record. */
 export type ProgressEvent =
   | { readonly event: 'phase'; readonly phase: Phase; readonly message: string }
   | { readonly event: 'download'; readonly name: string; readonly received: number; readonly total: number }
@@ -12,16 +12,16 @@ export type ProgressEvent =
 
 export type Phase = 'catalog' | 'plan' | 'download' | 'write' | 'switch' | 'self-test' | 'rollback' | 'heal' | 'verify';
 
-/** A result for machines: `kind` names its schema, `output-<kind>`. */
+/** A machine-readable result. Its schema is `output-<kind>`. */
 export type Result = Readonly<Record<string, unknown>> & { readonly schemaVersion: 1; readonly kind: string };
 
 export interface Reporter {
   readonly form: OutputForm;
   progress(event: ProgressEvent): void;
-  /** The outcome: JSON, or the text for people. */
+  /** Prints the command's result, as JSON or as `text` depending on the output format. */
   result(value: Result, text: string): void;
   error(error: HyperSyncError): void;
-  /** Bold, red and so on, where colour is wanted. */
+  /** Text styles. They have no effect if colour is disabled. */
   readonly style: Style;
 }
 
@@ -44,7 +44,7 @@ export function createReporter(
     progress: (event) => {
       if (form === 'ndjson')
         return line({ schemaVersion: 1, kind: 'progress', time: new Date(clock.now()).toISOString(), ...event });
-      // Under `json` a program reads stdout; people who watch stderr still see what is going on.
+      // Progress goes to stderr, so it stays visible when stdout carries JSON.
       printProgress(event, stderr, live, style);
     },
     result: (value, text) => {
@@ -95,7 +95,7 @@ function printProgress(event: ProgressEvent, stderr: Output, live: LiveLine | nu
   }
 }
 
-/** One line that is written again and again; gone before anything else is printed. */
+/** A status line that is redrawn in place and cleared before any other output. */
 class LiveLine {
   #shown = false;
   readonly #stream: Output;
@@ -115,7 +115,7 @@ class LiveLine {
   }
 }
 
-/** no-color.org, and FORCE_COLOR for pipes. */
+/** Decides whether to use colour, honouring NO_COLOR and FORCE_COLOR. */
 function wantsColour(stream: Output, env: InstallerEnvironment['env']): boolean {
   if (env['NO_COLOR'] !== undefined && env['NO_COLOR'] !== '') return false;
   if (env['FORCE_COLOR'] !== undefined && env['FORCE_COLOR'] !== '0') return true;
@@ -130,7 +130,7 @@ function styleFor(colour: boolean): Style {
   return { bold: wrap(1, 22), dim: wrap(2, 22), red: wrap(31, 39), green: wrap(32, 39), yellow: wrap(33, 39) };
 }
 
-/** `1.4 MB`: decimal units, as disks and networks are sold. */
+/** Formats a byte count in decimal units, such as `1.4 MB`. */
 export function size(bytes: number): string {
   if (bytes < 1000) return `${bytes} B`;
   const units = ['kB', 'MB', 'GB', 'TB'];

@@ -4,17 +4,17 @@ import { fileMetadataStore, keepRefresh, newestCatalog } from '@hypersync/store'
 import type { TrustedCatalog } from '@hypersync/trust';
 import { anchorOf, type Context } from './context.ts';
 
-/** What this refresh has learned, for `newestRevocations`. */
+/** Saves the refreshed catalog for {@link newestRevocations}. */
 export async function noteRefresh({ environment, store }: Context, catalog: TrustedCatalog): Promise<void> {
   if (store.state().current === null) return;
   try {
     await keepRefresh(environment.fs, store.root, catalog);
   } catch {
-    // Who may only read the installation asks as well.
+    // Best effort: the user may have read-only access to the installation.
   }
 }
 
-/** As any refresh on this host learned last; null where nothing can be verified. */
+/** Returns the newest revocation list that this host has seen, or null if no stored catalog verifies. */
 export async function newestRevocations(context: Context): Promise<RevocationList | null> {
   const { environment, store } = context;
   const catalog = await newestCatalog({ root: store.root, anchor: anchorOf(context), fs: environment.fs });
@@ -22,8 +22,8 @@ export async function newestRevocations(context: Context): Promise<RevocationLis
 }
 
 /**
- * To be asked under the installation's lock. Throws HS-1502 where another command has seen a newer state of the vendor since this one looked:
- * it would take back what that one learned was revoked.
+ * Throws HS-1502 if another command stored a newer catalog after this one was fetched, because applying the older one
+ * could undo a revocation. Call it while holding the installation lock.
  */
 export async function refuseOldCatalog(
   { environment, store }: Pick<Context, 'environment' | 'store'>,
@@ -38,12 +38,12 @@ export async function refuseOldCatalog(
     if (kept === null) return;
     known = versionOf(kept);
   } catch {
-    return; // damaged, and counts for nothing
+    return; // ignore a damaged timestamp
   }
   if (versionOf(catalog.files().get(name)!) >= known) return;
   throw new HyperSyncError(
     codes.installationLocked,
-    'Another command has seen a newer state of the catalog meanwhile.',
+    'Another command fetched a newer catalog while this one was running.',
     {
       hint: 'Run the command again.',
     },

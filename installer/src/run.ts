@@ -6,13 +6,13 @@ import { readCommandLine, type CommandLine, type Request } from './program.ts';
 import { createReporter } from './report.ts';
 import { resolveSettings, type OutputForm } from './settings.ts';
 
-/** One run of the program; resolves to its exit code and never throws. */
+/** Runs the installer and resolves to its exit code. It never rejects. */
 export async function runInstaller(environment: InstallerEnvironment): Promise<number> {
   const line = readCommandLine(environment.argv, environment.stdout, environment.stderr);
   return typeof line === 'number' ? line : runCommand(environment, line);
 }
 
-/** The same from a command line that was read already. */
+/** Like {@link runInstaller}, for a command line that is already parsed. */
 export async function runCommand(environment: InstallerEnvironment, line: CommandLine): Promise<number> {
   try {
     return await dispatch(line.request, await contextOf(environment, line));
@@ -22,25 +22,25 @@ export async function runCommand(environment: InstallerEnvironment, line: Comman
 }
 
 function fail(environment: InstallerEnvironment, thrown: unknown, line: CommandLine): number {
-  const error = environment.interrupted.aborted ? interruption(thrown) : readError(thrown, 'Looking at the disk');
+  const error = environment.interrupted.aborted ? interruption(thrown) : readError(thrown, 'Reading from disk');
   createReporter(environment, formOf(environment, line), line.verbose).error(error);
   return error.exitCode;
 }
 
-/** Whatever an interrupted command failed with, it failed because it was interrupted. */
+/** Reports any failure of an interrupted command as the interruption. */
 function interruption(thrown: unknown): HyperSyncError {
   const error = errorFrom(thrown);
   if (error.code === codes.interrupted) return error;
   return new HyperSyncError(
     codes.interrupted,
-    `Interrupted; the generation that was in place is in place. (${error.message})`,
+    `The command was interrupted. The active generation has not changed. (${error.message})`,
     {
       cause: thrown,
     },
   );
 }
 
-/** The form that was asked for, also where the settings themselves are what is wrong. */
+/** Determines the output format without resolving the settings, which may be what failed. */
 function formOf({ env }: InstallerEnvironment, { flags }: CommandLine): OutputForm {
   const word = flags['output'] ?? env['HYPERSYNC_OUTPUT'];
   return word === 'json' || word === 'ndjson' ? word : 'text';
@@ -56,7 +56,7 @@ async function contextOf(environment: InstallerEnvironment, { flags, verbose }: 
     clock,
     ...(locks === undefined ? {} : { locks }),
     onEvent: (event) => {
-      if (event.event === 'healed') report.progress({ event: 'note', message: `healed: ${event.what}` });
+      if (event.event === 'healed') report.progress({ event: 'note', message: `recovered: ${event.what}` });
     },
   });
   return { environment, settings, report, store };

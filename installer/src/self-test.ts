@@ -2,26 +2,26 @@ import { codes, HyperSyncError, parseJson, toUtf8, type JsonValue } from '@hyper
 import { checkInterrupted, type Context } from './context.ts';
 import type { SelfTestOutcome } from './environment.ts';
 
-/** What the runtime said, for `validate` and the details of a failure. */
+/** The result of a passed self-test. */
 export interface SelfTestReport {
   readonly ok: true;
   readonly milliseconds: number;
-  /** The runtime's own JSON. */
+  /** The runtime's JSON output. */
   readonly runtime: JsonValue;
 }
 
 const OUTPUT_BYTES = 1024 * 1024;
 
 /**
- * Starts the current generation's own runtime as a process, which loads every plugin and decides values with it. Throws
- * HS-1608 or HS-1609; HS-1006 when the user interrupted.
+ * Runs the current generation's runtime in a child process, which loads every plugin and reaches agreement with it.
+ * @throws HS-1608 on failure, HS-1609 on timeout, or HS-1006 if interrupted.
  */
 export async function runSelfTest(context: Context, entry: string): Promise<SelfTestReport> {
   const { environment, settings, report, store } = context;
   report.progress({
     event: 'phase',
     phase: 'self-test',
-    message: 'Self-test: the runtime loads every plugin and decides with it',
+    message: 'Self-test: running a small cluster with each plugin',
   });
   const begin = performance.now();
   const outcome = await environment.spawnSelfTest({
@@ -35,13 +35,13 @@ export async function runSelfTest(context: Context, entry: string): Promise<Self
   if (outcome.timedOut) {
     throw new HyperSyncError(
       codes.installSelfTestTimeout,
-      `The self-test did not end within ${settings.selfTestTimeoutMs / 1000} seconds.`,
+      `The self-test did not finish within ${settings.selfTestTimeoutMs / 1000} seconds.`,
     );
   }
   if (outcome.exitCode === 0 && isOk(runtime)) {
     return { ok: true, milliseconds: Math.round(performance.now() - begin), runtime };
   }
-  const ended = outcome.exitCode === null ? 'was killed' : `ended with exit code ${outcome.exitCode}`;
+  const ended = outcome.exitCode === null ? 'was killed' : `exited with code ${outcome.exitCode}`;
   throw new HyperSyncError(codes.installSelfTestFailed, `The self-test ${ended}.${reason(runtime, outcome)}`, {
     details: { exitCode: outcome.exitCode, runtime, stderr: outcome.stderr.slice(-2000) },
   });
@@ -55,7 +55,7 @@ function said({ stdout }: SelfTestOutcome): JsonValue {
   }
 }
 
-/** A runtime that ends well without saying so has not tested anything. */
+/** Requires an explicit `ok: true`, because exit code 0 alone does not prove that the test ran. */
 function isOk(value: JsonValue): boolean {
   return (value as { readonly ok?: unknown } | null)?.ok === true;
 }
@@ -68,7 +68,7 @@ interface Said {
   }[];
 }
 
-/** The first mechanism that failed, the runtime's own error, or the last thing that it wrote. */
+/** Describes a failure by the first failed mechanism, the runtime's own error, or the last line of stderr. */
 function reason(runtime: JsonValue, { stderr }: SelfTestOutcome): string {
   const told = runtime as Said | null;
   const failed = Array.isArray(told?.mechanisms)
@@ -77,5 +77,5 @@ function reason(runtime: JsonValue, { stderr }: SelfTestOutcome): string {
   const message = failed?.error?.message ?? told?.error?.message;
   const last = stderr.trim().split('\n').at(-1) ?? '';
   const words = typeof message === 'string' ? `${failed == null ? '' : `${failed.mechanism}: `}${message}` : last;
-  return words === '' ? '' : ` It said: ${words.slice(0, 300)}`;
+  return words === '' ? '' : ` The runtime reported: ${words.slice(0, 300)}`;
 }

@@ -3,14 +3,14 @@ import type { InstallerEnvironment } from './environment.ts';
 
 export type OutputForm = 'text' | 'json' | 'ndjson';
 
-/** What a command runs with: flag over environment over file over default. Paths are absolute. */
+/** The resolved settings. Flags override environment variables, which override the file. Paths are absolute. */
 export interface Settings {
   readonly root: string;
   readonly tier: string | null;
-  /** Null: the anchor's. A registry may be chosen, an anchor never (attack L01). */
+  /** The registry URL, or null for the one in the trust anchor. The anchor itself is not configurable (attack L01). */
   readonly registry: string | null;
   readonly registryKind: 'auto' | 'hypersync' | 'npm';
-  /** A file that stands in for the registry: then nothing is asked over a network. */
+  /** An offline bundle to use instead of the registry, with no network access. */
   readonly offline: string | null;
   readonly license: string | null;
   readonly tokenFile: string | null;
@@ -20,7 +20,7 @@ export interface Settings {
   readonly selfTestTimeoutMs: number;
 }
 
-/** As commander and the environment give them. */
+/** Unparsed flag values, keyed by commander's option names. */
 export type RawSettings = Readonly<Record<string, string | undefined>>;
 
 interface Key {
@@ -29,7 +29,7 @@ interface Key {
   readonly file: string;
 }
 
-/** One row per setting: its name as an option, in the environment and in the file. */
+/** Each setting's name as an option, an environment variable and a file key. */
 const KEYS = {
   root: { flag: 'root', variable: 'HYPERSYNC_ROOT', file: 'root' },
   tier: { flag: 'tier', variable: 'HYPERSYNC_TIER', file: 'tier' },
@@ -84,14 +84,14 @@ export async function resolveSettings(environment: InstallerEnvironment, flags: 
   };
 }
 
-/** System-wide for the administrator, below the user's data folder (XDG) for everybody else. */
+/** Returns the default installation directory: system-wide for root, and under the XDG data home for other users. */
 function defaultRoot({ env, machine }: InstallerEnvironment): string {
   if (machine.isAdministrator) return '/var/lib/hypersync';
   const data = env['XDG_DATA_HOME'];
   return data !== undefined && data.startsWith('/') ? `${data}/hypersync` : `${machine.home}/.local/share/hypersync`;
 }
 
-/** A file that was named must be there; the usual places may be empty. */
+/** Reads the configuration file. An explicitly named file must exist; the default locations are optional. */
 async function readConfigFile(
   environment: InstallerEnvironment,
   flag: string | undefined,
@@ -141,7 +141,10 @@ function withoutTrailingSlash(path: string): string {
 
 const kebab = (name: string): string => name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 
-/** A value of the file as text, so that all sources are judged by one rule; null for what cannot be a setting. */
+/**
+ * Converts a YAML value to a string so that all sources are validated alike. Returns null unless it is a string or
+ * number.
+ */
 export function settingText(value: JsonValue | undefined): string | null {
   return typeof value === 'string' || typeof value === 'number' ? String(value) : null;
 }

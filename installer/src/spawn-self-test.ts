@@ -2,10 +2,12 @@ import { spawn } from 'node:child_process';
 import type { SelfTestOutcome, SelfTestRequest } from './environment.ts';
 
 const MAX_OUTPUT = 1024 * 1024;
-/** What a process needs to start at all; nothing of the user's environment, where tokens and options live. */
+/** The only environment variables passed to the child. Others could contain tokens or Node.js options. */
 const PASSED_ON = ['PATH', 'HOME', 'TMPDIR', 'LANG', 'LC_ALL', 'SystemRoot', 'TEMP'];
 
-/** The real process: same Node, time limit, bounded output, killed for good when it is too late or the user gives up. */
+/**
+ * Runs the self-test with this Node.js binary and captures bounded output. The child gets SIGKILL on timeout or abort.
+ */
 export function spawnSelfTest(request: SelfTestRequest): Promise<SelfTestOutcome> {
   const { runtime, root, timeoutMs, signal } = request;
   const env: Record<string, string> = {};
@@ -14,7 +16,7 @@ export function spawnSelfTest(request: SelfTestRequest): Promise<SelfTestOutcome
     if (value !== undefined) env[name] = value;
   }
   return new Promise((resolve) => {
-    // The runtime gives up by itself first, and then says which mechanism was too slow.
+    // Give the runtime a shorter timeout than ours, so that it can report which mechanism was too slow.
     const ownLimit = String(Math.max(1, Math.floor(timeoutMs / 1000) - 1));
     const argv = [runtime, 'self-test', '--root', root, '--output', 'json', '--timeout', ownLimit];
     const child = spawn(process.execPath, argv, {

@@ -7,11 +7,11 @@ import { anchor } from './anchor.ts';
 import type { CommandLine } from './program.ts';
 import { runCommand } from './run.ts';
 
-/** The composition root: the real disk, clock, terminal, registry and processes. */
+/** Runs a command with the real file system, clock, terminal, registry and child processes. */
 export function runOnThisMachine(line: CommandLine): Promise<number> {
   const interrupted = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => interrupted.abort());
-  // Asked of the handles: the streams would cost a start 2 ms, and stdin is not read otherwise.
+  // Check the file descriptors directly, because initializing the stdin stream would slow down startup.
   const canAsk = tty.isatty(0) && tty.isatty(2);
   return runCommand(
     {
@@ -31,7 +31,7 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
         isAdministrator: process.getuid?.() === 0,
       },
       nodePath: process.execPath,
-      // The one-file form unpacks Node beside the bundle.
+      // The single-file installer unpacks its Node.js binary next to the bundle.
       bringsNode: process.execPath === join(import.meta.dirname, '..', 'node'),
       interrupted: interrupted.signal,
       openRegistry: async (options, unpack) =>

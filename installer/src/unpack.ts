@@ -6,13 +6,16 @@ import { gunzipOne } from './gzip.ts';
 
 const BLOCK = 512;
 const PREFIX = 'package/';
-/** What npm runs by itself at installation. We never run anything; a package that expects it is not one of ours. */
+/**
+ * Scripts that npm runs on install. The installer never runs package code, so it rejects packages that declare them.
+ */
 const LIFECYCLE = ['preinstall', 'install', 'postinstall', 'preprepare', 'prepare', 'postprepare', 'prepublish'];
 const FORBIDDEN_FIELDS = ['bin', 'gypfile', 'dependencies', 'optionalDependencies', 'bundleDependencies', 'workspaces'];
 
 /**
- * The files of a verified tarball: exactly the signed list, and a package.json that says what the manifest says. Throws
- * HS-1604 for the archive, HS-1613 for the package (attacks X01 to X19, N16, N27 to N30).
+ * Unpacks a verified tarball. Its files must equal the signed list, and its package.json must match the manifest
+ * (attacks X01 to X19, N16, N27 to N30).
+ * @throws HS-1604 for an invalid archive, or HS-1613 for an invalid package.json.
  */
 export function unpackArtifact(tarball: Uint8Array, entry: ArtifactEntry): ReadonlyMap<string, Uint8Array> {
   const what = `${entry.name} ${entry.version}`;
@@ -21,7 +24,7 @@ export function unpackArtifact(tarball: Uint8Array, entry: ArtifactEntry): Reado
     const bytes = files.get(listed.path);
     if (bytes === undefined) throw refusal(what, `${listed.path} is signed but missing`);
     if (bytes.length !== listed.size || sha512Hex(bytes) !== listed.sha512) {
-      throw refusal(what, `${listed.path} has other bytes than the signed list says`);
+      throw refusal(what, `${listed.path} does not match its signed digest`);
     }
   }
   if (files.size !== entry.files.length) {
@@ -32,13 +35,16 @@ export function unpackArtifact(tarball: Uint8Array, entry: ArtifactEntry): Reado
   return files;
 }
 
-/** Paths without the leading `package/`. Regular files and folders only, and not a byte that is not part of one. */
+/**
+ * Unpacks a gzipped tarball in memory, keyed by path without the leading `package/`. It accepts only regular files and
+ * directories, and no bytes outside them.
+ */
 export function unpackTarball(tarball: Uint8Array, what: string): ReadonlyMap<string, Uint8Array> {
-  if (tarball.length > LIMITS.tarballBytes) throw refusal(what, `more than ${LIMITS.tarballBytes} bytes`);
+  if (tarball.length > LIMITS.tarballBytes) throw refusal(what, `it is larger than ${LIMITS.tarballBytes} bytes`);
   const unzipped = gunzipOne(tarball, what);
   const archive = Buffer.from(unzipped.buffer, unzipped.byteOffset, unzipped.byteLength);
   if (archive.toString('latin1', 0, PREFIX.length) !== PREFIX) {
-    throw refusal(what, `its first entry is not below ${PREFIX}`);
+    throw refusal(what, `its first entry is not under ${PREFIX}`);
   }
   const files = new Map<string, Uint8Array>();
   const names = new FoldedNames(what);
@@ -49,13 +55,13 @@ export function unpackTarball(tarball: Uint8Array, what: string): ReadonlyMap<st
     end = member.end;
     total += bytes.length;
     if (files.size + names.folders >= LIMITS.archiveEntries) {
-      throw refusal(what, `more than ${LIMITS.archiveEntries} entries`);
+      throw refusal(what, `it has more than ${LIMITS.archiveEntries} entries`);
     }
-    if (total > LIMITS.unpackedBytes) throw refusal(what, `more than ${LIMITS.unpackedBytes} bytes unpacked`);
+    if (total > LIMITS.unpackedBytes) throw refusal(what, `it unpacks to more than ${LIMITS.unpackedBytes} bytes`);
     names.add(member.path, isFolder);
     if (!isFolder) files.set(member.path, bytes);
   }
-  // After the last member come zeros, two blocks of them at least, and nothing else: no tail is left unread.
+  // The archive must end with at least two zero blocks and nothing else, so that no data can hide after it.
   if (archive.length - end < 2 * BLOCK || !areZero(archive.subarray(end))) {
     throw refusal(what, 'there are bytes after its end');
   }
@@ -63,18 +69,18 @@ export function unpackTarball(tarball: Uint8Array, what: string): ReadonlyMap<st
 }
 
 interface Member {
-  /** Below `package/`. */
+  /** Relative to `package/`. */
   readonly path: string;
   readonly isFolder: boolean;
   readonly bytes: Uint8Array;
-  /** Where the next header begins. */
+  /** The offset of the next header. */
   readonly end: number;
 }
 
 /**
- * The members of an archive as POSIX ustar lays them out: a header of one block, then the content in whole blocks. A
- * library reads the headers; the way from one to the next is ours, and there is only this one. Extensions, which let a
- * header say something else than it says, are refused.
+ * Iterates over the members of a POSIX ustar archive, each a header block followed by block-padded content. The `tar`
+ * package decodes the headers, but the offsets are computed here so that the archive has only one interpretation.
+ * Extended headers are rejected.
  */
 function* membersOf(archive: Buffer, what: string): Generator<Member> {
   for (let at = 0; at + BLOCK <= archive.length;) {
@@ -85,14 +91,14 @@ function* membersOf(archive: Buffer, what: string): Generator<Member> {
     const end = start + BLOCK * Math.ceil(size / BLOCK);
     if (end > archive.length) throw refusal(what, `${JSON.stringify(path)} is truncated`);
     if (!areZero(archive.subarray(start + size, end))) {
-      throw refusal(what, `there are bytes behind the end of ${JSON.stringify(path)}`);
+      throw refusal(what, `there are bytes after the end of ${JSON.stringify(path)}`);
     }
     yield { path, isFolder, bytes: archive.subarray(start, start + size), end };
     at = end;
   }
 }
 
-/** Null for a block of zeros, which ends an archive. */
+/** Decodes the header at offset `at`. Returns null for a zero block, which ends the archive. */
 function readHeader(archive: Buffer, at: number, what: string): Header | null {
   let header: Header;
   try {
@@ -105,10 +111,13 @@ function readHeader(archive: Buffer, at: number, what: string): Header | null {
   return header;
 }
 
-/** PAX and GNU extensions can say another name and another size than the header after them (X10 to X13). */
+/** PAX and GNU header types, which can override the name and size of the next entry (attacks X10 to X13). */
 const EXTENSIONS = /^(Old)?(Global)?ExtendedHeader$|^NextFileHasLong(Path|Linkpath)$|^OldGnuLongPath$/;
 
-/** The path below `package/`, of a plain file or folder. */
+/**
+ * Checks that a header describes a regular file or directory with a safe path, and returns that path without
+ * `package/`.
+ */
 function checkHeader(
   header: Header,
   block: Buffer,
@@ -119,19 +128,19 @@ function checkHeader(
   if (EXTENSIONS.test(type)) throw refusal(what, `${name} has extended headers`);
   const isFolder = type === 'Directory';
   if (type !== 'File' && type !== 'OldFile' && !isFolder) {
-    throw refusal(what, `${name} is of type ${type}; only files and folders are accepted`);
+    throw refusal(what, `${name} is of type ${type}; only files and directories are accepted`);
   }
-  if (linkpath !== '') throw refusal(what, `${name} carries the target of a link`);
-  // The library takes the size of a folder for 0, whatever the header says; another reader may not.
+  if (linkpath !== '') throw refusal(what, `${name} has a link target`);
+  // The `tar` package treats a directory's size as 0 whatever the header says, but other readers may not.
   if (isFolder && !/^[0 \0]*$/.test(block.toString('latin1', 124, 136))) {
-    throw refusal(what, `the folder ${name} carries data`);
+    throw refusal(what, `the directory ${name} contains data`);
   }
   if (size === undefined || !Number.isSafeInteger(size)) throw refusal(what, `${name} has no readable size`);
   const path = full.startsWith(PREFIX) ? full.slice(PREFIX.length) : null;
   if (isFolder && path === '') return { path: '', isFolder, size };
   const plain = isFolder ? path?.replace(/\/$/, '') : path;
   if (plain === undefined || plain === null || !isSafePath(plain)) {
-    throw refusal(what, `${name} is not a path that a package may have`);
+    throw refusal(what, `${name} is not a safe path`);
   }
   return { path: plain, isFolder, size };
 }
@@ -146,7 +155,10 @@ function areZero(bytes: Buffer): boolean {
   return true;
 }
 
-/** No two paths that another file system would take for one: case, Unicode form, file against folder (X07, X08, X17). */
+/**
+ * Detects paths that would collide on some file system: by case, by Unicode normalization, or as both a file and a
+ * directory (attacks X07, X08, X17).
+ */
 class FoldedNames {
   folders = 0;
   readonly #what: string;
@@ -162,11 +174,11 @@ class FoldedNames {
     const parts = path.split('/');
     for (let length = 1; length < parts.length; length++) this.#claim(parts.slice(0, length).join('/'), 'folder');
     if (path !== '' && !this.#claim(path, isFolder ? 'folder' : 'file')) {
-      throw refusal(this.#what, `${JSON.stringify(path)} stands twice`);
+      throw refusal(this.#what, `${JSON.stringify(path)} appears twice`);
     }
   }
 
-  /** False where the very same path stood before. */
+  /** Registers a path. Returns false if it duplicates a file, and throws if it collides with a different path. */
   #claim(path: string, kind: 'file' | 'folder'): boolean {
     const key = path.normalize('NFKC').toLowerCase().normalize('NFKC');
     const known = this.#kinds.get(key);
@@ -179,7 +191,7 @@ class FoldedNames {
   }
 }
 
-/** What npm would believe about the package must be what was signed (attack N16). */
+/** Checks that package.json agrees with the signed manifest, so that npm would see the same package (attack N16). */
 function checkPackage(files: ReadonlyMap<string, Uint8Array>, entry: ArtifactEntry): void {
   const what = `${entry.name} ${entry.version}`;
   const refuse = (reason: string): never => {
@@ -192,13 +204,13 @@ function checkPackage(files: ReadonlyMap<string, Uint8Array>, entry: ArtifactEnt
   const source = `${what} package.json`;
   const limits = { maxBytes: LIMITS.manifestBytes, maxDepth: LIMITS.manifestDepth, source };
   const value = parseJson(bytes, limits) as Readonly<Record<string, JsonValue>> | null;
-  if (value === null || typeof value !== 'object') return refuse('its package.json is no object');
+  if (value === null || typeof value !== 'object') return refuse('its package.json is not an object');
   if (value['name'] !== entry.name || value['version'] !== entry.version) {
-    refuse(`its package.json says ${JSON.stringify(value['name'])} ${JSON.stringify(value['version'])}`);
+    refuse(`its package.json declares ${JSON.stringify(value['name'])} ${JSON.stringify(value['version'])}`);
   }
   const scripts = Object.keys((value['scripts'] ?? {}) as object);
   const lifecycle = scripts.find((script) => LIFECYCLE.includes(script));
-  if (lifecycle !== undefined) refuse(`its package.json wants the script "${lifecycle}" to run`);
+  if (lifecycle !== undefined) refuse(`its package.json declares the install script "${lifecycle}"`);
   const field = FORBIDDEN_FIELDS.find((name) => !isEmpty(value[name]));
   if (field !== undefined) refuse(`its package.json has "${field}"`);
 }

@@ -7,16 +7,16 @@ import { openOrigin } from '../origin.ts';
 import { writeOutput } from '../output-file.ts';
 import { size } from '../report.ts';
 
-/** `hyper-install bundle`: what another host needs to install or upgrade this tier without a connection. */
+/** `hyper-install bundle`: writes an offline bundle from which another host can install or upgrade a tier. */
 export async function bundle(context: Context, out: string | null): Promise<number> {
   const { environment, report } = context;
   const tier = tierOf(context);
   const metadata = new Map<string, Uint8Array>();
   const origin = await openOrigin(context, tier, 'fetch', (path, bytes) => metadata.set(path, bytes));
   try {
-    report.progress({ event: 'phase', phase: 'download', message: 'Fetching and verifying' });
+    report.progress({ event: 'phase', phase: 'download', message: 'Downloading and verifying' });
     const artifacts = await fetchRelease(context, origin);
-    // Hosts whose installer is older than ours go on from the root that they know.
+    // Include the whole root chain, because an older installer starts from an older root.
     for (const [name, bytes] of origin.catalog.files()) {
       if (name.endsWith('.root.json')) metadata.set(`metadata/${name}`, bytes);
     }
@@ -41,8 +41,8 @@ export async function bundle(context: Context, out: string | null): Promise<numb
         expires,
       },
       [
-        `${tierName(tier)} release ${release}: ${artifacts.length - 1} plugins and the runtime, ${size(packed.length)}, in ${file}.`,
-        `On the other host, until ${expires.slice(0, 10)}: hyper-install --tier ${tier} --offline ${file}`,
+        `Wrote ${tierName(tier)} release ${release} (${artifacts.length - 1} plugins and the runtime, ${size(packed.length)}) to ${file}.`,
+        `The bundle expires on ${expires.slice(0, 10)}. To install it, run: hyper-install --tier ${tier} --offline ${file}`,
       ].join('\n'),
     );
     return 0;
@@ -55,16 +55,12 @@ function tierOf({ settings, store }: Context): TierId {
   if (settings.tier !== null) return parseTier(settings.tier);
   const installed = store.state().generations.find((generation) => generation.current)?.lock?.tier;
   if (installed !== undefined) return installed;
-  throw new HyperSyncError(
-    codes.invalidUsage,
-    'A bundle of which tier? None was given, and nothing is installed here.',
-    {
-      hint: 'hyper-install bundle --tier CORE needs no license; hyper-install bundle --help shows the rest.',
-    },
-  );
+  throw new HyperSyncError(codes.invalidUsage, 'No tier was given, and there is no installation to take it from.', {
+    hint: 'Pass --tier, for example hyper-install bundle --tier CORE, which needs no license.',
+  });
 }
 
-/** When the first of the roles ends, each taken in its newest version. */
+/** Returns the earliest expiry among the newest versions of all TUF roles. */
 function endOf(metadata: ReadonlyMap<string, Uint8Array>): Date {
   const roles = new Map<string, { readonly version: number; readonly expires: number }>();
   for (const [path, bytes] of metadata) {

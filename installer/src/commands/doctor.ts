@@ -10,11 +10,14 @@ interface Finding {
   readonly status: 'pass' | 'warn' | 'fail';
   readonly message: string;
   readonly code: ErrorCode | null;
-  /** What to do about it. */
+  /** The suggested remedy. */
   readonly fix: string | null;
 }
 
-/** Looks at everything that an installation needs, changes nothing, and ends with the exit code of the worst finding. */
+/**
+ * `hyper-install doctor`: checks the machine, registry, license and installation without installing anything.
+ * @returns The exit code of the first failed check, or 0.
+ */
 export async function doctor(context: Context): Promise<number> {
   const tier = tierOf(context);
   const findings: Finding[] = [...rootFindings(context)];
@@ -45,7 +48,7 @@ function rootFindings({ store, settings }: Context): readonly Finding[] {
       'root',
       current === null
         ? `nothing is installed in ${settings.root}`
-        : `generation ${current} is in place in ${settings.root}`,
+        : `generation ${current} is active in ${settings.root}`,
     ),
   ];
   if (pending !== null) {
@@ -54,7 +57,7 @@ function rootFindings({ store, settings }: Context): readonly Finding[] {
       status: 'warn',
       message: pending,
       code: null,
-      fix: 'Any command that writes cleans up; hyper-install gc does nothing else.',
+      fix: 'Run hyper-install gc, or any other command that modifies the installation, to complete recovery.',
     });
   }
   if (problem !== null) {
@@ -63,13 +66,13 @@ function rootFindings({ store, settings }: Context): readonly Finding[] {
       status: 'fail',
       message: problem,
       code: codes.generationRecordModified,
-      fix: 'hyper-install rollback --to N chooses a generation again.',
+      fix: 'Run hyper-install rollback --to N to activate a generation again.',
     });
   }
   return findings;
 }
 
-/** Without a license that covers the tier there is still a registry to look at, and a machine. */
+/** Checks the license, registry and machine. If the license check fails, the others are run for the lowest tier. */
 async function catalogFindings(context: Context, tier: TierId): Promise<readonly Finding[]> {
   const { store } = context;
   const installed = store.state().generations.find((generation) => generation.current)?.lock?.tier;
@@ -93,7 +96,7 @@ async function originFindings(context: Context, origin: Origin): Promise<readonl
   try {
     const { catalog, registry } = origin;
     const { offline } = context.settings;
-    const source = offline === null ? `${registry} answers` : `${offline} is fresh`;
+    const source = offline === null ? `${registry} is reachable` : `${offline} has not expired`;
     const { manifest } = origin.manifest;
     const neededBytes = [manifest.runtime, ...manifest.plugins]
       .flatMap((entry) => [entry.tarball.size, ...entry.files.map((file) => file.size)])
@@ -112,7 +115,7 @@ async function installationFindings(context: Context): Promise<readonly Finding[
   if (context.store.state().current === null) return [];
   try {
     const { id, plugins } = await verifyGeneration(context, null);
-    return [pass('installation', `generation ${id} is what was signed: ${plugins.size} plugins and the runtime`)];
+    return [pass('installation', `generation ${id} matches its signatures: ${plugins.size} plugins and the runtime`)];
   } catch (thrown) {
     return [failure('installation', thrown)];
   }

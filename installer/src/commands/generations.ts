@@ -4,7 +4,7 @@ import { notePending, type Context } from '../context.ts';
 import { size } from '../report.ts';
 import { newestRevocations } from '../revocations.ts';
 
-/** What this installation could run, and which one it runs. */
+/** `hyper-install generations`: lists the generations and marks the active one. */
 export async function generations(context: Context): Promise<number> {
   notePending(context);
   const { current, generations: all, pending } = context.store.state();
@@ -32,7 +32,7 @@ export async function generations(context: Context): Promise<number> {
   return 0;
 }
 
-/** What keeps a generation from being loaded, as far as this host has heard of it. */
+/** Lists the packages in a generation that this host knows to be quarantined. They prevent it from loading. */
 function quarantinedIn(lock: LockFile | null, revocations: RevocationList | null): readonly string[] {
   if (lock === null || revocations === null) return [];
   return [lock.runtime, ...Object.values(lock.plugins)]
@@ -40,7 +40,7 @@ function quarantinedIn(lock: LockFile | null, revocations: RevocationList | null
     .map(({ name, version }) => `${name} ${version}`);
 }
 
-/** Frees what no kept generation and no running host needs. */
+/** `hyper-install gc`: removes old generations and the package trees that no remaining generation uses. */
 export async function collectGarbage(context: Context, keep: number): Promise<number> {
   const { store, settings, report, environment } = context;
   if (environment.fs.stat(settings.root) === null) {
@@ -48,10 +48,10 @@ export async function collectGarbage(context: Context, keep: number): Promise<nu
   }
   const done = await store.write('gc', (session) => session.collectGarbage(keep), { waitMs: settings.waitMs });
   const { generations: removed, trees, bytes, inUse } = done;
-  const busy = inUse.length === 0 ? '' : ` In use, and kept: ${inUse.join(', ')}.`;
+  const busy = inUse.length === 0 ? '' : ` Kept because they are in use: ${inUse.join(', ')}.`;
   report.result(
     { schemaVersion: 1, kind: 'gc', generations: removed, trees, bytes, inUse },
-    `Removed ${removed.length} generations and ${trees.length} trees, ${size(bytes)}.${busy}`,
+    `Removed ${removed.length} generations and ${trees.length} unused packages, freeing ${size(bytes)}.${busy}`,
   );
   return 0;
 }

@@ -11,13 +11,13 @@ export interface InstallFlags {
   readonly yes: boolean;
 }
 
-/** `hyper-install --tier T` and `hyper-install apply` without a file. */
+/** `hyper-install --tier T`, and `hyper-install apply` without a plan file. */
 export async function install(context: Context, flags: InstallFlags): Promise<number> {
   const tier = wantedTier(context);
   return applyTier(context, tier, { action: 'install', yes: flags.yes });
 }
 
-/** The newest release of the tier that is installed. */
+/** `hyper-install upgrade`: installs the latest release of the installed tier. */
 export async function upgrade(context: Context, flags: InstallFlags): Promise<number> {
   const installed = installedTier(context);
   if (installed === null) {
@@ -29,7 +29,10 @@ export async function upgrade(context: Context, flags: InstallFlags): Promise<nu
   return applyTier(context, installed, { action: 'upgrade', yes: flags.yes });
 }
 
-/** A saved plan exactly as it was shown, or a refusal. Looking at the plan was the confirmation. */
+/**
+ * `hyper-install apply FILE`: applies a saved plan exactly, or fails. It does not prompt, because the plan was
+ * reviewed.
+ */
 export async function applySaved(context: Context, file: string): Promise<number> {
   const saved = loadPlan(context, file);
   return applyTier(context, parseTier(saved.tier), { action: 'apply', yes: true, require: saved.require });
@@ -48,8 +51,8 @@ export async function plan(context: Context, flags: PlanFlags): Promise<number> 
     const { plan: made } = makePlan(context, origin);
     for (const message of made.warnings) context.report.progress({ event: 'warning', message });
     if (flags.out !== null) savePlan(context, flags.out, made);
-    const saved = flags.out === null ? '' : `\nSaved: hyper-install apply ${flags.out} does exactly this.`;
-    const fetched = made.downloadBytes > 0 ? `\n${size(made.downloadBytes)} to fetch.` : '';
+    const saved = flags.out === null ? '' : `\nSaved the plan. To apply it, run: hyper-install apply ${flags.out}`;
+    const fetched = made.downloadBytes > 0 ? `\nDownload size: ${size(made.downloadBytes)}.` : '';
     context.report.result({ ...made }, `${planText(made, 'would')}${fetched}${saved}`);
     return flags.detailedExitcode && made.pending ? 2 : 0;
   } finally {
@@ -81,15 +84,17 @@ function appliedText({ report, settings }: Context, tier: TierId, applied: Appli
   }
   const plugins = plan.changes.filter(({ id, action }) => id !== 'runtime' && action !== 'remove').length;
   const test = selfTest === null ? '' : ` Self-test passed in ${selfTest.milliseconds} ms.`;
-  const back = previous === null ? '' : `\nTo go back to generation ${previous}: hyper-install rollback`;
+  const back = previous === null ? '' : `\nTo roll back to generation ${previous}: hyper-install rollback`;
   return [
     `${report.style.green('Installed')} ${tierName(tier)} release ${plan.release}: ${plugins} plugins and the runtime, generation ${generation} in ${settings.root}.${test}`,
-    `To see which key and evidence admitted each: hyper-install verify${back}`,
-    `To run them: ${settings.root}/bin/hypersync demo`,
+    `To see each package's signing key and provenance: hyper-install verify${back}`,
+    `To start a demo cluster: ${settings.root}/bin/hypersync demo`,
   ].join('\n');
 }
 
-/** A larger tier is a new installation in the eyes of the license; the same one, or a smaller one, is not. */
+/**
+ * For licensing, moving to a higher tier counts as a new installation. The same or a lower tier counts as an upgrade.
+ */
 function licenseAction(context: Context, tier: TierId): 'install' | 'upgrade' {
   const installed = installedTier(context);
   return installed !== null && tierCovers(installed, tier) ? 'upgrade' : 'install';
@@ -101,7 +106,7 @@ function installedTier({ store }: Context): TierId | null {
 
 function wantedTier({ settings }: Context): TierId {
   if (settings.tier !== null) return parseTier(settings.tier);
-  throw new HyperSyncError(codes.invalidUsage, 'Which tier? None was given.', {
-    hint: 'hyper-install --tier CORE needs no license; hyper-install --help shows the rest.',
+  throw new HyperSyncError(codes.invalidUsage, 'No tier was given.', {
+    hint: 'Pass --tier, for example hyper-install --tier CORE, which needs no license. See hyper-install --help for other commands.',
   });
 }

@@ -5,13 +5,16 @@ import { testOrGoBack } from '../apply.ts';
 import { anchorOf, checkInterrupted, type Context } from '../context.ts';
 import { verifyGeneration } from './verify.ts';
 
-/** To the generation before, or to any other; verified first, tested after. Never a question of licenses. */
+/**
+ * `hyper-install rollback`: activates the previous generation, or generation `to`. The target is verified before the
+ * switch and self-tested after it. No license is required.
+ */
 export async function rollback(context: Context, to: number | null): Promise<number> {
   const { store, settings, report } = context;
   anchorOf(context);
   const targetsIn = (state: StoreState): Targets =>
     to === null ? earlierIn(state, settings.root) : [requireGeneration(state, settings.root, to)];
-  // Asked once without the lock: a root that holds nothing must not be made into an installation.
+  // Check before locking, because taking the lock would create an installation in an empty root.
   targetsIn(store.state());
   return store.write(
     'rollback',
@@ -37,7 +40,7 @@ export async function rollback(context: Context, to: number | null): Promise<num
           release,
           selfTest,
         },
-        `Generation ${target} (${tierName(tier)} release ${release}) is ${changed ? 'in place again' : 'in place already'}; its self-test passed.`,
+        `Generation ${target} (${tierName(tier)} release ${release}) is ${changed ? 'active again' : 'already active'}; its self-test passed.`,
       );
       return 0;
     },
@@ -45,10 +48,10 @@ export async function rollback(context: Context, to: number | null): Promise<num
   );
 }
 
-/** At least one, the most wanted first. */
+/** Candidate generations, in order of preference. */
 type Targets = readonly [number, ...number[]];
 
-/** The first that may still be loaded: a recall or damage since must not bar the way to what lies behind it. */
+/** Returns the first candidate that verifies, so that a quarantined or damaged generation does not block older ones. */
 async function verifyFirst(context: Context, [target, next, ...others]: Targets): Promise<VerifiedGeneration> {
   const { report } = context;
   report.progress({ event: 'phase', phase: 'verify', message: `Verifying generation ${target}` });
@@ -57,7 +60,7 @@ async function verifyFirst(context: Context, [target, next, ...others]: Targets)
   } catch (thrown) {
     const isRefused = isHyperSyncError(thrown) && (thrown.exitCode === 80 || thrown.exitCode === 81);
     if (!isRefused || next === undefined) throw thrown;
-    report.progress({ event: 'warning', message: `generation ${target} is passed by: ${thrown.message}` });
+    report.progress({ event: 'warning', message: `skipping generation ${target}: ${thrown.message}` });
     return verifyFirst(context, [next, ...others]);
   }
 }
@@ -67,7 +70,7 @@ function requireGeneration({ generations }: StoreState, root: string, id: number
   throw new HyperSyncError(codes.generationNotFound, `There is no generation ${id} in ${root}.`);
 }
 
-/** Those below the current one that are not known to be broken, the newest first. */
+/** Lists the generations older than the current one that are not known to be broken, newest first. */
 function earlierIn({ current, generations }: StoreState, root: string): Targets {
   if (generations.length === 0) throw new HyperSyncError(codes.notInstalled, `There is no installation in ${root}.`);
   const [newest, ...others] = generations
@@ -77,6 +80,6 @@ function earlierIn({ current, generations }: StoreState, root: string): Targets 
   if (newest !== undefined) return [newest, ...others];
   throw new HyperSyncError(
     codes.noRollbackTarget,
-    `No generation in ${root} is older than ${current ?? 'the current one'} and healthy.`,
+    `${root} has no healthy generation older than ${current ?? 'the current one'}.`,
   );
 }

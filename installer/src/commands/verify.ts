@@ -6,7 +6,10 @@ import { refuseQuarantined } from '../quarantine.ts';
 import { newestRevocations } from '../revocations.ts';
 import { runSelfTest } from '../self-test.ts';
 
-/** Every byte and signature of a generation, and what admitted each plugin. Reads only; needs no license, no network. */
+/**
+ * `hyper-install verify`: checks every file and signature of a generation, and prints each package's evidence. It is
+ * read-only and needs neither a license nor a network.
+ */
 export async function verify(context: Context, generation: number | null): Promise<number> {
   notePending(context);
   const verified = await verifyGeneration(context, generation);
@@ -41,13 +44,13 @@ export async function verify(context: Context, generation: number | null): Promi
     ({ name, version, evidence }) =>
       `  ${name} ${version}: key ${evidence.keys.join(', ')}${evidence.provenance === null ? '' : `, built by ${evidence.provenance.builder} from ${evidence.provenance.source}`}`,
   );
-  const head = `Generation ${verified.id} is what ${tierName(lock.tier)} release ${lock.manifest.release} (role ${lock.manifest.role} ${lock.manifest.roleVersion}) signed; every file was hashed.`;
+  const head = `Generation ${verified.id} matches the signed ${tierName(lock.tier)} release ${lock.manifest.release} (role ${lock.manifest.role}, version ${lock.manifest.roleVersion}). Every file was hashed.`;
   const last = `  ${runtime.name} ${runtime.version}: key ${runtime.evidence.keys.join(', ')}`;
   context.report.result(result, [head, ...lines, last].join('\n'));
   return 0;
 }
 
-/** Verify, then the runtime's self-test on this machine. */
+/** `hyper-install validate`: verifies the current generation, then runs the runtime's self-test. */
 export async function validate(context: Context): Promise<number> {
   notePending(context);
   const verified = await verifyGeneration(context, null);
@@ -63,12 +66,15 @@ export async function validate(context: Context): Promise<number> {
       release: lock.manifest.release,
       selfTest,
     },
-    `Generation ${id} is ${context.report.style.green('valid')}: ${verified.plugins.size} plugins verified, and the runtime decided with each in ${selfTest.milliseconds} ms.`,
+    `Generation ${id} is ${context.report.style.green('valid')}: ${verified.plugins.size} plugins verified, and the self-test passed in ${selfTest.milliseconds} ms.`,
   );
   return 0;
 }
 
-/** Throws where the generation is not what was signed, or holds what the newest known revocations quarantine. */
+/**
+ * Loads and verifies a generation, by default the current one.
+ * @throws If it does not match its signatures, or contains a version that the newest known revocations quarantine.
+ */
 export async function verifyGeneration(context: Context, generation: number | null): Promise<VerifiedGeneration> {
   const { environment, settings, store } = context;
   const anchor = anchorOf(context);
@@ -86,13 +92,13 @@ export async function verifyGeneration(context: Context, generation: number | nu
   }
 }
 
-/** Held while it is read, so that `gc` in another terminal cannot take it away underneath. */
+/** Takes a shared lock on the generation, so that a concurrent `gc` cannot remove it. Returns the release function. */
 function held(store: Store, id: number | null): () => void {
   if (id === null || !store.state().generations.some((one) => one.id === id)) return () => {};
   try {
     return store.use(id);
   } catch (thrown) {
-    // Who may only read the installation may not be able to hold it; what `gc` removes meanwhile shows as missing.
+    // A read-only user may be unable to take the lock. Files that `gc` then removes are reported as missing.
     if (isHyperSyncError(thrown)) throw thrown;
     return () => {};
   }
@@ -100,8 +106,5 @@ function held(store: Store, id: number | null): () => void {
 
 export function generationNumber(text: string): number {
   if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
-  throw new HyperSyncError(
-    codes.invalidUsage,
-    `${JSON.stringify(text.slice(0, 40))} is not the number of a generation.`,
-  );
+  throw new HyperSyncError(codes.invalidUsage, `${JSON.stringify(text.slice(0, 40))} is not a generation number.`);
 }

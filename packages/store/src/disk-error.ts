@@ -1,6 +1,9 @@
 import { codes, errorFrom, HyperSyncError, isHyperSyncError, writeErrorCode } from '@hypersync/base';
 
-/** Whatever writing to the disk threw, as one of ours: what was being done, and Node's own words. */
+/**
+ * Converts an error from a disk write to a HyperSyncError.
+ * @param doing Describes the operation, and prefixes the system's message.
+ */
 export function writeError(thrown: unknown, doing: string): HyperSyncError {
   if (isHyperSyncError(thrown)) return thrown;
   const code = codeOf(thrown);
@@ -13,8 +16,8 @@ export function writeError(thrown: unknown, doing: string): HyperSyncError {
 }
 
 /**
- * The same for reading: what may not be read is a matter of configuration, the rest of the disk. Ours stay what they are;
- * what did not come from the system is HS-1001.
+ * Converts an error from a disk read to a HyperSyncError: HS-1004 for a missing or forbidden path, HS-1508 for other
+ * system errors, and HS-1001 for anything else. A HyperSyncError is returned unchanged.
  */
 export function readError(thrown: unknown, doing: string): HyperSyncError {
   if (isHyperSyncError(thrown)) return thrown;
@@ -31,7 +34,7 @@ export function readError(thrown: unknown, doing: string): HyperSyncError {
   );
 }
 
-/** The system's name of an error (`ENOSPC`), or null for what did not come from the system. */
+/** Returns the system error code, such as `ENOSPC`, or null if this is not a system error. */
 export function codeOf(thrown: unknown): string | null {
   const code = thrown instanceof Error ? (thrown as { code?: unknown }).code : undefined;
   return typeof code === 'string' && /^E[A-Z0-9]+$/.test(code) ? code : null;

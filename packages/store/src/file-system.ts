@@ -1,8 +1,4 @@
-/**
- * What the store needs of a disk. Changes are synchronous, since a transaction is a sequence and every call is a possible
- * last one; they may be lost until `sync` has made them durable, which is the one thing that takes time and so the one that
- * is waited for.
- */
+/** The result of {@link FileSystem.stat}. */
 export interface FileStat {
   readonly kind: 'file' | 'directory' | 'symlink' | 'other';
   readonly size: number;
@@ -11,32 +7,34 @@ export interface FileStat {
 }
 
 /**
- * Paths are absolute. Errors are Node's (with `code`). No call but `sync` follows a symlink in the last part of its path, so a
- * link planted where a file was expected is an error (ELOOP) and never a read or write elsewhere (attack X09).
+ * The disk operations that the store needs. Changes are synchronous, because a transaction is a strict sequence that
+ * can crash after any call, and they are not durable until `sync` resolves.
+ *
+ * Paths are absolute, and errors are Node.js system errors. No method except `sync` follows a symlink in the last path
+ * component, so a link planted in place of a file causes ELOOP instead of access to its target (attack X09).
  */
 export interface FileSystem {
-  /** Null when there is nothing. */
+  /** Returns null if the path does not exist. */
   stat(path: string): FileStat | null;
-  /** Names, sorted. */
+  /** Returns the entry names, sorted. */
   readDirectory(path: string): readonly string[];
-  /** Throws an error with code EFBIG for a longer file, EINVAL for what is no regular file. */
+  /** Reads a whole file. Throws EFBIG if it exceeds `maxBytes`, and EINVAL if it is not a regular file. */
   readFile(path: string, maxBytes: number): Uint8Array;
   readLink(path: string): string;
   makeDirectory(path: string, mode: number): void;
-  /** Creates (never overwrites), writes, sets exactly this mode. */
+  /** Creates a file with exactly this mode. Fails if the path exists. */
   writeFile(path: string, bytes: Uint8Array, mode: number): void;
   makeLink(target: string, path: string): void;
-  /** Replaces a file or link at `to` in one step; a directory only moves to a free name. */
+  /** Atomically replaces a file or link at `to`. A directory can only be moved to an unused name. */
   rename(from: string, to: string): void;
-  /** A file or link. */
+  /** Removes a file or link. */
   remove(path: string): void;
-  /** An empty directory. */
+  /** Removes an empty directory. */
   removeDirectory(path: string): void;
   changeMode(path: string, mode: number): void;
   /**
-   * Makes durable what files contain and which entries folders have: all of it once it resolves, and until then any part.
-   * The content of a file and its entry in the folder are two things. Where several cannot be flushed, rejects with the
-   * error of the first, after the last was tried.
+   * Fsyncs files and directories. Until it resolves, any subset of the changes may be durable. A new file needs both
+   * itself and its directory synced. It tries every path and then rejects with the first error, if any.
    */
   sync(paths: readonly string[]): Promise<void>;
   freeBytes(path: string): number;

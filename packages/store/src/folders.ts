@@ -3,14 +3,14 @@ import { codeOf } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import { namesIn, type Layout } from './layout.ts';
 
-/** With parents; durable. What is there already stays as it is. */
+/** Durably creates a directory and any missing parents. */
 export async function makeFolders(fs: FileSystem, path: string): Promise<void> {
   const grown = new Set<string>();
   addFolders(fs, path, 0o755, grown);
   await fs.sync([...grown]);
 }
 
-/** `grown`: the folders that got entries, which are to be flushed. */
+/** Creates missing directories, and adds their parents to `grown` so that the caller can fsync them. */
 function addFolders(fs: FileSystem, path: string, mode: number, grown: Set<string>): void {
   if (path === '' || fs.stat(path) !== null) return;
   const parent = path.slice(0, path.lastIndexOf('/'));
@@ -24,7 +24,7 @@ function addFolders(fs: FileSystem, path: string, mode: number, grown: Set<strin
   grown.add(parent === '' ? '/' : parent);
 }
 
-/** The folders of an installation and their modes. */
+/** The directories of an installation and their modes. */
 const foldersOf = (layout: Layout): ReadonlyMap<string, number> =>
   new Map([
     [layout.trees, 0o755],
@@ -34,9 +34,9 @@ const foldersOf = (layout: Layout): ReadonlyMap<string, number> =>
     [layout.locks, 0o755],
     [layout.receipts, 0o755],
     [layout.bin, 0o755],
-    // The license is also the registry's credential.
+    // Private, because the license is also the registry credential.
     [layout.license, 0o700],
-    // Here, and not only when a download breaks off: the registry's client does not know whose the installation is.
+    // Created up front, because the registry client does not know which user should own it.
     [layout.partial, 0o700],
   ]);
 
@@ -47,10 +47,12 @@ export async function makeLayout(fs: FileSystem, layout: Layout): Promise<void> 
   await fs.sync([...grown]);
 }
 
-/** What a folder may hold before its first installation: the file system's own, and what deploy.sh keeps there. */
+/** Entries allowed in a root before the first installation. `config-backups` is created by deploy.sh. */
 const HARMLESS: ReadonlySet<string> = new Set(['lost+found', 'config-backups']);
 
-/** `--root $HOME` must not make a home folder an installation. */
+/**
+ * Rejects a root that has unrelated content, so that `--root $HOME` cannot turn a home directory into an installation.
+ */
 function refuseForeign(fs: FileSystem, layout: Layout): void {
   const names = namesIn(fs, layout.root);
   const known = new Set([...foldersOf(layout).keys()].map((path) => path.slice(layout.root.length + 1)));
@@ -59,6 +61,6 @@ function refuseForeign(fs: FileSystem, layout: Layout): void {
   if (foreign === undefined) return;
   throw new HyperSyncError(
     codes.notAnInstallation,
-    `${layout.root} is not empty (${foreign}) and is not an installation.`,
+    `${layout.root} is not an installation and is not empty: it contains ${foreign}.`,
   );
 }

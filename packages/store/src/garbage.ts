@@ -11,14 +11,14 @@ export interface Collected {
   readonly generations: readonly number[];
   readonly trees: readonly Sha512Hex[];
   readonly bytes: number;
-  /** Generations that stay because a process uses them. */
+  /** Generations that were kept because a process is using them. */
   readonly inUse: readonly number[];
 }
 
 /**
- * Roots are `current`, `keep` others and those in use (attack C07); of the others, those stay longest to which a rollback would
- * go: older than `current` and `sound`, the newest first. Generations go before trees, each moved out of sight by one rename, so that no
- * generation is ever seen without one of its trees.
+ * Removes all generations except `current`, those in use (attack C07) and `keep` others, then all unreferenced trees.
+ * It prefers to keep rollback targets: the newest `sound` generations older than `current`. Generations are removed
+ * before trees, each by one rename, so no visible generation ever lacks a tree.
  */
 export async function collectGarbage(
   context: TransactionContext,
@@ -49,7 +49,7 @@ export async function collectGarbage(
     );
     const trees = referenced === null ? [] : presentTrees(fs, layout).filter((digest) => !referenced.has(digest));
     const bytes = generations.length + trees.length === 0 ? 0 : await removeAll(context, generations, trees);
-    // The folder itself stays: to make it again takes space.
+    // Keep the directory itself, because recreating it would need free space.
     const partial = namesIn(fs, layout.partial).map((name) => removeTree(fs, `${layout.partial}/${name}`));
     removeOldTemporaries(context);
     return { generations, trees, bytes: partial.reduce((sum, size) => sum + size, bytes), inUse };
@@ -59,8 +59,8 @@ export async function collectGarbage(
 }
 
 /**
- * Writes nothing, not even an intent: where the disk is full, this is what frees it. What a death leaves has a name with a dot,
- * and the next command sweeps it away.
+ * Removes generations and trees without writing a journal entry, so that it works on a full disk. A crash leaves only
+ * dot-prefixed names, which the next command removes.
  */
 async function removeAll(
   { fs, layout }: TransactionContext,
@@ -80,7 +80,10 @@ async function removeAll(
   return bytes;
 }
 
-/** Null where a generation cannot be read: then no tree is surely unused, and none is removed. */
+/**
+ * Returns the trees that the generations reference, or null if one is unreadable, in which case no tree is safe to
+ * remove.
+ */
 function treesOf(fs: FileSystem, layout: Layout, ids: readonly number[]): ReadonlySet<Sha512Hex> | null {
   const digests = new Set<Sha512Hex>();
   try {
@@ -108,7 +111,10 @@ function presentTrees(fs: FileSystem, layout: Layout): readonly Sha512Hex[] {
 
 const HOUR_MS = 3_600_000;
 
-/** What a metadata write left that was killed before its rename; a fresh one may belong to a command that still runs. */
+/**
+ * Removes temporary files left by killed metadata writes. Recent ones are kept, because their command may still be
+ * running.
+ */
 function removeOldTemporaries({ fs, layout, clock }: TransactionContext): void {
   for (const name of namesIn(fs, layout.trust)) {
     const path = `${layout.trust}/${name}`;

@@ -5,13 +5,13 @@ import { currentOrNull, namesIn, type Layout } from './layout.ts';
 import { removeTree } from './tree.ts';
 
 /**
- * Brings the root back to a whole state after a command that did not end, and says what that was; null where nothing was
- * pending. A commit whose switch happened stays; one whose switch did not is taken back. Safe to be killed and repeated:
- * the intent goes last.
+ * Recovers from an interrupted command. A commit that already switched `current` is kept; any other is rolled back.
+ * Recovery can itself be killed and repeated, because it removes the intent last.
+ * @returns A description of the interrupted command, or null if there was none.
  */
 export async function heal(fs: FileSystem, layout: Layout): Promise<string | null> {
   const intent = readIntent(fs, layout);
-  // Small files beside the generations (health, license, launcher) are replaced without an intent; the lock says that none is ours.
+  // Health, license and launcher files are replaced without an intent. We hold the lock, so all temporaries are stale.
   for (const folder of [layout.generations, layout.trees, layout.license, layout.bin]) dropUnfinished(fs, folder);
   if (intent === null) return null;
   const current = currentOrNull(fs, layout);
@@ -24,14 +24,14 @@ export async function heal(fs: FileSystem, layout: Layout): Promise<string | nul
   return describe(intent, reached);
 }
 
-/** What a reader says about an intent that it must not heal. */
+/** Describes an interrupted command and its outcome. */
 export function describe(intent: Intent | 'unreadable', reached: boolean): string {
   if (intent === 'unreadable') return 'a command was interrupted before it changed anything';
-  const outcome = reached ? `generation ${intent.generation} was already in place` : 'it was taken back';
-  return `${intent.action} of ${intent.started} was interrupted; ${outcome}`;
+  const outcome = reached ? `generation ${intent.generation} was already active` : 'it was rolled back';
+  return `the ${intent.action} started at ${intent.started} was interrupted; ${outcome}`;
 }
 
-/** The generation before its trees, each out of sight by one rename before it is taken apart. */
+/** Removes the intent's generation and then its trees. Each is renamed first, so it is never visible half deleted. */
 function takeBack(fs: FileSystem, layout: Layout, { generation, trees }: Intent): void {
   removeIfThere(fs, layout.health(generation));
   discard(fs, layout.generation(generation), `${layout.generations}/.gone-${generation}`);
@@ -44,7 +44,9 @@ function discard(fs: FileSystem, path: string, hidden: string): void {
   removeTree(fs, hidden);
 }
 
-/** Names with a dot are never content. A tree that was moved aside comes back where its repair did not arrive. */
+/**
+ * Removes dot-prefixed temporaries. A tree that was moved aside for a repair is restored if its replacement is missing.
+ */
 export function dropUnfinished(fs: FileSystem, folder: string): void {
   for (const name of namesIn(fs, folder)) {
     if (!name.startsWith('.')) continue;

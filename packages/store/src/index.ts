@@ -1,4 +1,6 @@
-/** @file The layout of an installation: verified trees, generations, journal, lock, `current`. Crash-safe; knows no network and no keys. */
+/**
+ * @file The crash-safe on-disk store of an installation: verified package trees, generations, the journal and locks.
+ */
 export type { FileSystem, FileStat } from './file-system.ts';
 export { nodeFileSystem } from './node-file-system.ts';
 export { nodeLockFiles, type LockFiles } from './locks.ts';

@@ -3,22 +3,22 @@ import { readError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import type { Layout } from './layout.ts';
 
-/** What a transaction is about to do, on disk before its first effect. */
+/** The journal entry of a transaction. It is durable before the transaction has any visible effect. */
 export interface Intent {
-  /** The command, for people. */
+  /** The command name, for messages. */
   readonly action: string;
   readonly kind: 'commit' | 'switch';
   readonly started: string;
-  /** The generation to be written or switched to; 0 for none. */
+  /** The generation to write or activate, or 0 for none. */
   readonly generation: number;
-  /** Trees that the transaction adds: what healing takes back when the switch did not happen. */
+  /** The trees that the transaction adds. Recovery removes them if `current` was not switched. */
   readonly trees: readonly Sha512Hex[];
 }
 
 const MAX_BYTES = 64 * 1024;
 const pathOf = (layout: Layout): string => `${layout.journal}/pending.json`;
 
-/** Returns what has to be synced before the first effect. */
+/** Writes the intent, and returns the paths to fsync before the transaction's first visible effect. */
 export function writeIntent(
   fs: FileSystem,
   layout: Layout,
@@ -32,14 +32,14 @@ export function writeIntent(
   return [path, layout.journal];
 }
 
-/** Not followed by a flush: an entry that comes back after a power cut only makes the next command look once more. */
+/** Removes the intent without an fsync. If it reappears after a power loss, recovery finds nothing left to do. */
 export function endIntent(fs: FileSystem, layout: Layout): void {
   fs.remove(pathOf(layout));
 }
 
 /**
- * Null where nothing is pending; `unreadable` for a torn entry, which says that its transaction had not begun: effects
- * start only after the entry and its folder were flushed.
+ * Reads the pending intent, if any. A torn entry yields `unreadable` and means that the transaction had no effect yet,
+ * because effects start only after the entry and its directory are fsynced.
  */
 export function readIntent(fs: FileSystem, layout: Layout): Intent | 'unreadable' | null {
   const path = pathOf(layout);

@@ -6,18 +6,22 @@ import { layoutOf, type Layout } from './layout.ts';
 import { replaceFiles } from './metadata-files.ts';
 
 export interface Launcher {
-  /** Absolute path of the Node that this host has. */
+  /** The absolute path of the Node.js binary. */
   readonly node: string;
-  /** Whether a copy of it stays with the installation: it came with the installer, into a cache that may be emptied. */
+  /**
+   * Whether to copy the binary into the installation. The installer's own Node.js lives in a cache that may be cleared.
+   */
   readonly keepNode: boolean;
-  /** The runtime's entry file, within its tree. */
+  /** The runtime's entry file, relative to its tree. */
   readonly entry: string;
 }
 
-/** `<root>/bin/hypersync`: starts the program of whichever generation is in place. Written once; a second time nothing happens. */
+/**
+ * Writes `<root>/bin/hypersync`, a script that runs the active generation. Files that are up to date are left alone.
+ */
 export async function keepLauncher(fs: FileSystem, layout: Layout, launcher: Launcher): Promise<void> {
   const { node, keepNode } = launcher;
-  // In this order: the script never names a Node that is not there yet.
+  // The binary comes first, so that the script never refers to a missing one.
   const files = new Map(keepNode ? [[OWN_NODE, fs.readFile(node, MAX_NODE_BYTES)]] : []);
   files.set('hypersync', toUtf8(launcherText(launcher)));
   for (const [name, bytes] of files) if (holds(fs, `${layout.bin}/${name}`, bytes)) files.delete(name);
@@ -25,10 +29,10 @@ export async function keepLauncher(fs: FileSystem, layout: Layout, launcher: Lau
   if (!keepNode) removeIfThere(fs, `${layout.bin}/${OWN_NODE}`);
 }
 
-/** Not `node`: whoever has this folder in PATH must not get another Node by it. */
+/** Not named `node`, so that adding this directory to PATH does not shadow the user's Node.js. */
 const OWN_NODE = 'nodejs';
 
-/** Where the Node that came with the installer stays. */
+/** Returns the path of the Node.js binary that is copied into an installation. */
 export const ownNodePath = (root: string): string => `${layoutOf(root).bin}/${OWN_NODE}`;
 
 const MAX_NODE_BYTES = 1 << 29;
@@ -37,30 +41,30 @@ function holds(fs: FileSystem, path: string, bytes: Uint8Array): boolean {
   try {
     return Buffer.compare(fs.readFile(path, bytes.length), bytes) === 0;
   } catch (thrown) {
-    // Longer than it should be, or not there.
+    // The file is longer than expected or missing.
     if (['EFBIG', 'ENOENT'].includes(codeOf(thrown) ?? '')) return false;
     throw thrown;
   }
 }
 
-/** Links to it work, and so does an installation that was moved. */
+/** Returns the launcher script. It resolves its own location, so symlinks to it and moved installations work. */
 function launcherText({ node, keepNode, entry }: Launcher): string {
   return `#!/bin/sh
-# Made by hyper-install. Runs the generation that is in place.
+# Made by hyper-install. Runs the active generation.
 root=$(dirname -- "$(dirname -- "$(readlink -f -- "$0")")")
 program=$root/current/runtime/${entry}
 node=${keepNode ? `$root/bin/${OWN_NODE}` : quoted(node)}
 [ -x "$node" ] || node=$(command -v node) || {
-  printf 'hypersync: there is no Node here.\\nnext: run hyper-install, or put node into PATH.\\n' >&2
+  printf 'hypersync: Node.js was not found.\\nnext: run hyper-install again, or add node to PATH.\\n' >&2
   exit 78
 }
 [ -e "$program" ] || {
-  printf 'hypersync: no generation is in place in %s.\\nnext: hyper-install --tier CORE\\n' "$root" >&2
+  printf 'hypersync: no generation is active in %s.\\nnext: hyper-install --tier CORE\\n' "$root" >&2
   exit 78
 }
-# Left to themselves, glibc and V8 let a busy node take a hundred megabytes more, for a fifth more writes at most.
+# With the glibc and V8 defaults, a busy node uses about 100 MB more memory for at most 20% more write throughput.
 export MALLOC_ARENA_MAX="\${MALLOC_ARENA_MAX:-1}" MALLOC_MMAP_THRESHOLD_="\${MALLOC_MMAP_THRESHOLD_:-131072}"
-# So small a young generation is collected sooner than other threads could be woken to help.
+# Collecting a young generation this small takes less time than waking helper threads.
 young='--max-semi-space-size=2 --no-parallel-scavenge --no-concurrent-array-buffer-sweeping'
 exec "$node" $young --heap-growing-percent=50 --v8-pool-size=2 "$program" "$@"
 `;

@@ -2,7 +2,7 @@ import { codes, HyperSyncError, isHyperSyncError, isSha512Hex, type Sha512Hex } 
 import { codeOf, readError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 
-/** Where things are below a root (formats.md 6). Names that begin with a dot are work in progress and never content. */
+/** The paths within an installation. Dot-prefixed names are always temporary. */
 export interface Layout {
   readonly root: string;
   readonly trees: string;
@@ -12,16 +12,16 @@ export interface Layout {
   readonly journal: string;
   readonly locks: string;
   readonly license: string;
-  /** The program for people: a script that starts what is current. */
+  /** The directory of the launcher script. */
   readonly bin: string;
   readonly receipts: string;
-  /** Downloads that were broken off; written under the lock only. */
+  /** The directory of partial downloads. It is written only under the installation lock. */
   readonly partial: string;
   tree(sha512: Sha512Hex): string;
   generation(id: number): string;
-  /** Whether the self-test passed with this generation; beside it, because a generation never changes. */
+  /** The file with a generation's self-test result. It is outside the generation, which is immutable. */
   health(id: number): string;
-  /** Held shared by who uses a generation, exclusively by who removes it. */
+  /** A generation's lock file. Users of the generation take a shared lock, and `gc` takes an exclusive one. */
   use(id: number): string;
 }
 
@@ -49,7 +49,7 @@ export function layoutOf(root: string): Layout {
 
 export function treeName(sha512: Sha512Hex): string {
   if (!isSha512Hex(sha512))
-    throw new HyperSyncError(codes.inconsistentTransaction, 'A tree is named by something else than a SHA-512 digest.');
+    throw new HyperSyncError(codes.inconsistentTransaction, 'The name of a package tree must be a SHA-512 digest.');
   return `sha512-${sha512}`;
 }
 
@@ -67,12 +67,15 @@ export const currentTarget = (id: number): string => `generations/${id}`;
 export const pluginLink = (sha512: Sha512Hex): string => `../../../store/${treeName(sha512)}`;
 export const runtimeLink = (sha512: Sha512Hex): string => `../../store/${treeName(sha512)}`;
 
-/** `mechanism-raft-1.2.3.sigstore.json` (formats.md 1). */
+/** Returns the file name of an artifact's signature bundle, such as `mechanism-raft-1.2.3.sigstore.json`. */
 export function bundleName(entry: { readonly name: string; readonly version: string }): string {
   return `${entry.name.slice(entry.name.indexOf('/') + 1)}-${entry.version}.sigstore.json`;
 }
 
-/** What `current` names; null where there is none. A link to anywhere else is tampering (HS-1504), not "nothing". */
+/**
+ * Returns the generation that `current` points to, or null if `current` does not exist.
+ * @throws HS-1504 if it is anything other than a link to a generation, which indicates tampering.
+ */
 export function readCurrent(fs: FileSystem, layout: Layout): number | null {
   let target: string;
   try {
@@ -87,13 +90,13 @@ export function readCurrent(fs: FileSystem, layout: Layout): number | null {
   if (id === null) {
     throw new HyperSyncError(
       codes.generationRecordModified,
-      `${layout.current} leads to ${JSON.stringify(target.slice(0, 200))}.`,
+      `${layout.current} points to ${JSON.stringify(target.slice(0, 200))}, which is not a generation.`,
     );
   }
   return id;
 }
 
-/** A `current` that was tampered with must not stop the command that replaces it. */
+/** Like {@link readCurrent}, but returns null for a tampered `current` so that a command can replace it. */
 export function currentOrNull(fs: FileSystem, layout: Layout): number | null {
   try {
     return readCurrent(fs, layout);
@@ -103,13 +106,13 @@ export function currentOrNull(fs: FileSystem, layout: Layout): number | null {
   }
 }
 
-/** Names in a folder; none where the folder does not exist. */
+/** Lists a directory. Returns an empty list if it does not exist. */
 export function namesIn(fs: FileSystem, folder: string): readonly string[] {
   try {
     return fs.readDirectory(folder);
   } catch (thrown) {
     if (codeOf(thrown) === 'ENOENT') return [];
-    throw readError(thrown, `Reading the folder ${folder}`);
+    throw readError(thrown, `Reading the directory ${folder}`);
   }
 }
 

@@ -7,7 +7,7 @@ import { replaceFiles } from './metadata-files.ts';
 const NAME = 'license.jwt';
 const pathOf = (layout: Layout): string => `${layout.license}/${NAME}`;
 
-/** The token kept with the installation, unverified; null where there is none. */
+/** Reads the saved license token without verifying it. Returns null if there is none. */
 export function readLicense(fs: FileSystem, layout: Layout): string | null {
   try {
     return fromUtf8(fs.readFile(pathOf(layout), LIMITS.licenseBytes)).trim();
@@ -18,7 +18,7 @@ export function readLicense(fs: FileSystem, layout: Layout): string | null {
   }
 }
 
-/** Readable by the owner only: it is also the registry's credential. */
+/** Saves the license with mode 0600, because it is also the registry credential. */
 export async function keepLicense(fs: FileSystem, layout: Layout, token: string): Promise<void> {
   await replaceFiles(fs, layout.license, new Map([[NAME, toUtf8(`${token.trim()}\n`)]]), 0o600);
 }

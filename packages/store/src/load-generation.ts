@@ -25,11 +25,11 @@ import { newestCatalog } from './newest-catalog.ts';
 import { parseSeal, SEAL_BYTES } from './seal.ts';
 import { readTree } from './tree.ts';
 
-/** One plugin of a generation, every file hashed and equal to the signed list. */
+/** A plugin whose files have all been verified against the signed file list. */
 export interface VerifiedPlugin {
   readonly entry: PluginEntry;
   readonly evidence: AdmittedEvidence;
-  /** The very bytes that were hashed. */
+  /** The exact bytes that were hashed. */
   readonly files: ReadonlyMap<string, Uint8Array>;
 }
 
@@ -39,24 +39,25 @@ export interface VerifiedGeneration {
   readonly manifest: TierManifest;
   readonly plugins: ReadonlyMap<string, VerifiedPlugin>;
   readonly runtimeFiles: ReadonlyMap<string, Uint8Array>;
-  /** License keys as signed last, for the node limit: the license that is kept may be newer than the generation. */
+  /** The newest signed license keys on this host, because the saved license may be newer than the generation. */
   readonly licenseKeys: Uint8Array;
-  /** The license token kept with the installation; null for none, or where only its owner may read it. */
+  /** The saved license token. Null if there is none or this user cannot read it. */
   readonly license: string | null;
-  /** Newest time that the kept metadata states, milliseconds, 0 for none: the floor for judging this machine's clock. */
+  /** The latest signed time in the stored metadata, in ms, or 0. The system clock should not be earlier than this. */
   readonly latestSignedTime: number;
-  /** Withdrawn versions as signed at the time of installation. */
+  /** The revocation list as of the generation's installation. */
   readonly revocations: RevocationList;
 }
 
 /**
- * Verifies a whole generation from the anchor down: metadata signatures, revocations (quarantine), manifest, lock,
- * bundles, and every byte of every file; an extra file is refused like a changed one. Throws HS-15xx/12xx (exit 80).
+ * Loads a generation and verifies it from the trust anchor down: TUF metadata, quarantines, the manifest, the lock
+ * file, signature bundles and every file. Extra files are rejected like modified ones.
+ * @throws HS-15xx or HS-12xx.
  */
 export async function loadGeneration(options: {
-  /** Absolute, without a trailing slash. */
+  /** An absolute path without a trailing slash. */
   root: string;
-  /** Default: what `current` names. */
+  /** Defaults to the active generation. */
   generation?: number;
   anchor: TrustAnchor;
   fs: FileSystem;
@@ -106,7 +107,7 @@ export async function loadGeneration(options: {
   };
 }
 
-/** Every file of the generation's folder, exactly those that the seal names, with the bytes that it names. */
+/** Reads the files of a generation and checks them against its checksum manifest, `seal.json`. */
 function readSealed(fs: FileSystem, folder: string): ReadonlyMap<string, Uint8Array> {
   const seal = parseSeal(readKept(fs, folder, 'seal.json', SEAL_BYTES), `${folder}/seal.json`);
   const expected = ['lock.json', 'manifest.json', 'metadata', 'plugins', 'runtime', 'seal.json'];
@@ -120,7 +121,7 @@ function readSealed(fs: FileSystem, folder: string): ReadonlyMap<string, Uint8Ar
   const files = new Map<string, Uint8Array>();
   for (const [name, digest] of seal) {
     const bytes = readKept(fs, folder, name, LIMITS.tufTargetsBytes);
-    if (sha512Hex(bytes) !== digest) throw changed(folder, name, 'was changed');
+    if (sha512Hex(bytes) !== digest) throw changed(folder, name, 'was modified');
     files.set(name, bytes);
   }
   return files;
@@ -132,7 +133,7 @@ function kindedNames(fs: FileSystem, folder: string): readonly string[] {
   } catch (thrown) {
     throw readError(thrown, `Reading ${folder}`);
   }
-  throw new HyperSyncError(codes.generationRecordModified, `${folder} is missing or no folder.`);
+  throw new HyperSyncError(codes.generationRecordModified, `${folder} is missing or is not a directory.`);
 }
 
 function readKept(fs: FileSystem, folder: string, name: string, maxBytes: number): Uint8Array {
@@ -172,10 +173,11 @@ function split(kept: ReadonlyMap<string, Uint8Array>): {
   return { bundles, metadata };
 }
 
-/** The lock is not signed: whatever it says about origin must be what the signed manifest says. */
+/** Checks the lock file, which is unsigned, against the signed manifest. */
 function checkLock(lock: LockFile, verified: VerifiedTierManifest, kept: Uint8Array | undefined, folder: string): void {
   const { manifest, bytes } = verified;
-  if (kept === undefined || !bytesEqual(kept, bytes)) throw changed(folder, 'manifest.json', 'is not the signed one');
+  if (kept === undefined || !bytesEqual(kept, bytes))
+    throw changed(folder, 'manifest.json', 'does not match the signed manifest');
   const said = lock.manifest;
   const agrees =
     said.sha512 === verified.sha512 &&
@@ -184,7 +186,7 @@ function checkLock(lock: LockFile, verified: VerifiedTierManifest, kept: Uint8Ar
     said.roleVersion === verified.roleVersion &&
     said.rootVersion === verified.rootVersion &&
     Object.keys(lock.plugins).length === manifest.plugins.length;
-  if (!agrees) throw changed(folder, 'lock.json', 'contradicts the signed manifest');
+  if (!agrees) throw changed(folder, 'lock.json', 'does not match the signed manifest');
 }
 
 function admitted(
@@ -206,7 +208,7 @@ function admitted(
   if (!agrees)
     throw new HyperSyncError(
       codes.generationRecordModified,
-      `The lock file says about ${what} what its signatures do not say.`,
+      `The lock file entry for ${what} does not match its signatures.`,
     );
   return evidence;
 }
@@ -215,7 +217,7 @@ function sorted({ keys, mode, provenance }: AdmittedEvidence): unknown {
   return [keys, mode, provenance?.builder ?? null, provenance?.source ?? null];
 }
 
-/** The runtime is started through these links, so each must lead to the tree that was verified. */
+/** Checks that each link points to its verified tree, because the runtime is started through these links. */
 function checkLinks(fs: FileSystem, layout: Layout, id: number, manifest: TierManifest): void {
   const folder = layout.generation(id);
   const expected = new Map([
@@ -237,7 +239,8 @@ function checkLinks(fs: FileSystem, layout: Layout, id: number, manifest: TierMa
       const code = codeOf(thrown);
       if (code !== 'ENOENT' && code !== 'EINVAL') throw readError(thrown, `Reading ${folder}/${name}`);
     }
-    if (actual !== target) throw changed(folder, name, 'does not lead to its tree', codes.installedFileModified);
+    if (actual !== target)
+      throw changed(folder, name, 'does not point to its verified package', codes.installedFileModified);
   }
 }
 
@@ -249,7 +252,9 @@ async function newestLicenseKeys(
   return newest !== null && newest.latestSignedTime >= own.latestSignedTime ? newest.licenseKeys : own.licenseKeys;
 }
 
-/** It is the owner's secret; that somebody else may not read it says nothing about the generation. */
+/**
+ * Reads the saved license, or returns null if only its owner can read it. That does not make the generation invalid.
+ */
 function readableLicense(fs: FileSystem, layout: Layout): string | null {
   try {
     return readLicense(fs, layout);

@@ -5,20 +5,21 @@ import type { FileSystem } from './file-system.ts';
 import { makeFolders } from './folders.ts';
 
 export interface FileMetadataStore extends MetadataStore {
-  /** Like `write` for each of them, but the disk is waited for once. Each file is replaced as a whole; the set is not. */
+  /** Writes several files with shared fsyncs. Each file is replaced atomically, but the set is not. */
   writeAll(files: ReadonlyMap<string, Uint8Array>): Promise<void>;
 }
 
 /**
- * `<root>/trust/` as a metadata store: temp file, flush, rename, flush of the folder. What cannot be read counts as
- * absent: the chain starts again from the anchor (attack T32). Needs no lock; each file is replaced as a whole.
+ * Creates a TUF metadata store in a directory, normally `<root>/trust/`. It needs no lock, because each file is
+ * replaced atomically. An unreadable file counts as absent, so verification restarts from the trust anchor (attack
+ * T32).
  */
 export function fileMetadataStore(directory: string, fs: FileSystem): FileMetadataStore {
   const pathOf = (name: string): string => {
     if (/^[A-Za-z0-9][A-Za-z0-9._-]{0,200}$/.test(name)) return `${directory}/${name}`;
     throw new HyperSyncError(
       codes.inconsistentTransaction,
-      `Metadata cannot be kept under the name ${JSON.stringify(name.slice(0, 80))}.`,
+      `${JSON.stringify(name.slice(0, 80))} is not a valid metadata file name.`,
     );
   };
   return {
@@ -37,7 +38,7 @@ export function fileMetadataStore(directory: string, fs: FileSystem): FileMetada
         await makeFolders(fs, directory);
         await replaceFiles(fs, directory, new Map([[name, bytes]]), 0o644);
       } catch (thrown) {
-        throw writeError(thrown, `Keeping the trust metadata ${path}`);
+        throw writeError(thrown, `Saving the trust metadata ${path}`);
       }
     },
     writeAll: async (files) => {
@@ -47,7 +48,7 @@ export function fileMetadataStore(directory: string, fs: FileSystem): FileMetada
         await makeFolders(fs, directory);
         await replaceFiles(fs, directory, changed, 0o644);
       } catch (thrown) {
-        throw writeError(thrown, `Keeping trust metadata in ${directory}`);
+        throw writeError(thrown, `Saving trust metadata in ${directory}`);
       }
     },
     remove: async (name) => {
@@ -61,7 +62,7 @@ export function fileMetadataStore(directory: string, fs: FileSystem): FileMetada
   };
 }
 
-/** Most refreshes learn nothing new, and a flush is the dearest thing here. */
+/** Checks whether a file already has this content. Most refreshes change nothing, so this saves an fsync. */
 function holds(fs: FileSystem, path: string, bytes: Uint8Array): boolean {
   try {
     return Buffer.compare(fs.readFile(path, bytes.length), bytes) === 0;
@@ -70,7 +71,7 @@ function holds(fs: FileSystem, path: string, bytes: Uint8Array): boolean {
   }
 }
 
-/** Each has old bytes or new bytes, never a part: the temporary names are this process's own. */
+/** Replaces each file atomically and durably, through a temporary file named after this process. */
 export async function replaceFiles(
   fs: FileSystem,
   folder: string,
@@ -84,11 +85,11 @@ export async function replaceFiles(
   clear();
   try {
     for (const [name, bytes] of files) fs.writeFile(temporary(name), bytes, mode);
-    // Whole before it takes the place of what is there.
+    // The content must be durable before the rename.
     await fs.sync([...files.keys()].map(temporary));
     for (const name of files.keys()) fs.rename(temporary(name), `${folder}/${name}`);
   } catch (thrown) {
-    // A full disk must not stay full of it.
+    // Free the space in case the disk is full.
     clear();
     throw thrown;
   }

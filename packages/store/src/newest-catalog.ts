@@ -6,11 +6,13 @@ import { fileMetadataStore } from './metadata-files.ts';
 
 type Files = ReadonlyMap<string, Uint8Array>;
 
-/** The last refresh that came to its end, as one file. The others beside it fit together no more once a refresh broke off. */
+/**
+ * A copy of all metadata from the last complete refresh. An interrupted refresh leaves the separate files inconsistent.
+ */
 const LAST_REFRESH = 'last-refresh.json';
 const MAX_BYTES = 1 << 23;
 
-/** So that a refresh that breaks off later does not make this host forget what it has learned. */
+/** Saves a refreshed catalog as one file, so that a later interrupted refresh cannot make this host forget it. */
 export async function keepRefresh(fs: FileSystem, root: string, catalog: TrustedCatalog): Promise<void> {
   const files = [...catalog.files()].map(([name, bytes]) => [name, Buffer.from(bytes).toString('base64')]);
   const trust = fileMetadataStore(layoutOf(root).trust, fs);
@@ -18,8 +20,8 @@ export async function keepRefresh(fs: FileSystem, root: string, catalog: Trusted
 }
 
 /**
- * What any refresh on this host learned last, verified from the anchor like everything else; null where nothing can be. A generation
- * knows only the keys and withdrawals of its own time.
+ * Returns the newest stored catalog that verifies against the trust anchor, or null. It can have newer keys and
+ * revocations than the metadata stored in any generation.
  */
 export async function newestCatalog(options: {
   readonly root: string;
@@ -41,7 +43,7 @@ export async function newestCatalog(options: {
     try {
       return await openStoredCatalog({ anchor, files: read() });
     } catch {
-      // Broken off, damaged or not there.
+      // This source is incomplete, damaged or missing, so try the next one.
     }
   }
   return null;

@@ -4,7 +4,7 @@ import type { FileStat, FileSystem } from './file-system.ts';
 
 const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = fs.constants;
 
-/** The real disk. */
+/** The {@link FileSystem} backed by `node:fs`. */
 export const nodeFileSystem: FileSystem = {
   stat(path) {
     const stat = fs.lstatSync(path, { throwIfNoEntry: false });
@@ -16,12 +16,13 @@ export const nodeFileSystem: FileSystem = {
   readDirectory: (path) => fs.readdirSync(path).sort(),
 
   readFile(path, maxBytes) {
-    // O_NONBLOCK: opening a FIFO that somebody planted must fail the check below, not wait for a writer.
+    // With O_NONBLOCK, a planted FIFO fails the check below instead of blocking until it has a writer.
     const handle = fs.openSync(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
     try {
       const stat = fs.fstatSync(handle);
       if (!stat.isFile()) throw systemError('EINVAL', `not a regular file: ${path}`);
-      if (stat.size > maxBytes) throw systemError('EFBIG', `${stat.size} bytes, more than ${maxBytes}: ${path}`);
+      if (stat.size > maxBytes)
+        throw systemError('EFBIG', `file is ${stat.size} bytes long, more than ${maxBytes}: ${path}`);
       return readWhole(handle, stat.size, path);
     } finally {
       fs.closeSync(handle);
@@ -79,8 +80,8 @@ export const nodeFileSystem: FileSystem = {
 };
 
 /**
- * Whose a new file or folder has to become; null where it is right already. What root makes in somebody's folder is that
- * one's, or a single command run as root would lock the owner out.
+ * Returns the owner to give a new file, or null if no change is needed. Files that root creates in another user's
+ * directory go to that user, so that one command run as root does not lock them out.
  */
 function otherOwner(path: string): fs.Stats | null {
   if (process.getuid?.() !== 0) return null;
@@ -88,7 +89,7 @@ function otherOwner(path: string): fs.Stats | null {
   return folder.uid === 0 ? null : folder;
 }
 
-/** Changes a folder itself: chmod(2) and chown(2) follow links. */
+/** Changes a directory through a file descriptor, because chmod(2) and chown(2) follow symlinks. */
 function throughHandle(path: string, change: (handle: number) => void): void {
   const handle = fs.openSync(path, O_RDONLY | O_NOFOLLOW | O_DIRECTORY);
   try {
@@ -98,12 +99,15 @@ function throughHandle(path: string, change: (handle: number) => void): void {
   }
 }
 
-/** More than one, because a disk commits what waits for it at the same time in one go; bounded, because each holds a handle. */
+/** Concurrent fsyncs let the disk commit them together. The number is bounded because each holds a file descriptor. */
 const FLUSHES_AT_ONCE = 16;
 
-/** A file or folder through a handle of its own: Linux reports a failed write-back also to who opens afterwards. */
+/**
+ * Fsyncs a file or directory through a new descriptor. Linux also reports earlier write-back errors to such
+ * descriptors.
+ */
 function flush(path: string): Promise<void> {
-  // Links are followed: a root may be one, and a flush neither reads nor writes what it opens.
+  // Following symlinks is safe here and necessary: fsync neither reads nor writes data, and the root may be a link.
   const handle = fs.openSync(path, O_RDONLY | O_NONBLOCK);
   return new Promise((resolve, reject) => {
     fs.fsync(handle, (failure) => {
@@ -122,13 +126,13 @@ function kindOf(stat: fs.Stats): FileStat['kind'] {
   return stat.isSymbolicLink() ? 'symlink' : 'other';
 }
 
-/** A file that shrinks or grows while it is read is refused: its size was part of what the caller decided on. */
+/** Reads exactly the `size` bytes that the caller checked. Throws EIO if the file shrinks during the read. */
 function readWhole(handle: number, size: number, path: string): Uint8Array {
   const bytes = new Uint8Array(size);
   let offset = 0;
   while (offset < size) {
     const count = fs.readSync(handle, bytes, offset, size - offset, offset);
-    if (count === 0) throw systemError('EIO', `ended early: ${path}`);
+    if (count === 0) throw systemError('EIO', `unexpected end of file: ${path}`);
     offset += count;
   }
   return bytes;

@@ -1,15 +1,18 @@
 import { canonicalJsonBytes, codes, HyperSyncError, bytesEqual, parseJson, sha512Hex } from '@hypersync/base';
 
 /**
- * Digests of every file of a generation. The signatures judge what is signed; the seal finds a changed byte also where no
- * signature reaches (times, addresses, white space around signed JSON), and the exact set of files.
+ * Serializes `seal.json`, the checksum manifest of a generation. It fixes the set of files and detects changes to bytes
+ * that no signature covers, such as times and URLs in the lock file or whitespace in signed JSON.
  */
 export function serializeSeal(files: ReadonlyMap<string, Uint8Array>): Uint8Array {
   const digests = Object.fromEntries([...files].map(([name, bytes]) => [name, sha512Hex(bytes)]));
   return canonicalJsonBytes({ schemaVersion: 1, kind: 'seal', files: digests });
 }
 
-/** Names of the sealed files. Throws HS-1504 for anything but the exact canonical form. */
+/**
+ * Parses a checksum manifest into digests by file name.
+ * @throws HS-1504 unless the bytes are exactly the canonical encoding.
+ */
 export function parseSeal(bytes: Uint8Array, source: string): ReadonlyMap<string, string> {
   const digests = new Map<string, string>();
   try {
@@ -19,7 +22,7 @@ export function parseSeal(bytes: Uint8Array, source: string): ReadonlyMap<string
     const again = { schemaVersion: 1, kind: 'seal', files: Object.fromEntries(digests) };
     if (bytesEqual(canonicalJsonBytes(again), bytes)) return digests;
   } catch (cause) {
-    throw new HyperSyncError(codes.generationRecordModified, `${source} cannot be read as a seal.`, { cause });
+    throw new HyperSyncError(codes.generationRecordModified, `${source} is not a valid checksum manifest.`, { cause });
   }
   throw new HyperSyncError(codes.generationRecordModified, `${source} was edited.`);
 }

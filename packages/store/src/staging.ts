@@ -6,8 +6,8 @@ import { treeName, type Layout } from './layout.ts';
 import { checkFiles, readTree, removeTree, writeTree } from './tree.ts';
 
 /**
- * Trees beside their final names, where a name with a dot says that nothing counts yet; so they need no intent. Their
- * flushes run while the next artifact is fetched and verified, and one barrier waits for them all.
+ * Stages package trees under dot-prefixed temporary names, which need no journal entry. Each tree is fsynced in the
+ * background while the next artifact downloads, and {@link Staging.durable} waits for all of them.
  */
 export class Staging {
   readonly #fs: FileSystem;
@@ -20,14 +20,14 @@ export class Staging {
     this.#layout = layout;
   }
 
-  /** Throws HS-1506 for files that are not the signed ones. Once for each set of files. */
+  /** Throws HS-1506 unless the files match the signed list. Each set of files is checked only once. */
   check({ entry }: Pick<VerifiedArtifact, 'entry'>, files: ReadonlyMap<string, Uint8Array>): void {
     if (this.#checked.get(files) === entry) return;
     checkFiles(entry, files);
     this.#checked.set(files, entry);
   }
 
-  /** Writes what was checked. A tree that is there already is kept. */
+  /** Checks and writes a tree, unless an intact copy is already in the store. */
   add(artifact: Pick<VerifiedArtifact, 'entry'>, files: ReadonlyMap<string, Uint8Array>): void {
     const { entry } = artifact;
     const digest = entry.tarball.sha512;
@@ -35,9 +35,9 @@ export class Staging {
     this.check(artifact, files);
     const isThere = this.#fs.stat(this.#layout.tree(digest)) !== null;
     if (isThere && isIntact(this.#fs, this.#layout, entry)) return;
-    // Known before a byte is written: what a full disk leaves half done is taken back, too.
+    // Register the tree before writing, so that `discard` also removes a partial write.
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    // Whoever waits is told; until then a failure must not count as one that nobody handles.
+    // `durable` reports the failure later. Until then it must not count as an unhandled rejection.
     promise.catch(() => {});
     this.#flushes.set(digest, promise);
     try {
@@ -57,7 +57,7 @@ export class Staging {
     await allSettled(this.#flushes.values());
   }
 
-  /** Gives a durable tree away, to be put up. Returns where it lies. */
+  /** Hands a durable tree over to the caller, who must rename it into place. Returns its temporary path. */
   take(digest: Sha512Hex): string {
     this.#flushes.delete(digest);
     return this.#path(digest);
@@ -67,21 +67,21 @@ export class Staging {
     return `${this.#layout.trees}/.new-${treeName(digest)}`;
   }
 
-  /** Takes back what no transaction put up. Whatever fails here, the next command sweeps away. */
+  /** Removes the staged trees that were not committed. */
   async discard(): Promise<void> {
     await Promise.allSettled(this.#flushes.values());
     for (const digest of this.#flushes.keys()) {
       try {
         removeTree(this.#fs, this.#path(digest));
       } catch {
-        // The disk is the reason why we are here.
+        // The disk may be failing. The next command removes what is left.
       }
     }
     this.#flushes.clear();
   }
 }
 
-/** Waits for the last before it throws the first failure: nothing must be under way when a transaction is taken back. */
+/** Waits for all fsyncs and then throws the first failure, so that none is still running during a rollback. */
 export async function allSettled(flushes: Iterable<Promise<void>>): Promise<void> {
   for (const outcome of await Promise.allSettled(flushes)) if (outcome.status === 'rejected') throw outcome.reason;
 }
@@ -95,12 +95,12 @@ export function isIntact(fs: FileSystem, layout: Layout, entry: ArtifactEntry): 
   }
 }
 
-/** Kept trees are hashed again: a plan must not build on files that were damaged since. */
+/** Hashes a reused tree again, because it may have been damaged since the plan was made. */
 export function requireIntact(fs: FileSystem, layout: Layout, entry: ArtifactEntry): void {
   if (isIntact(fs, layout, entry)) return;
   throw new HyperSyncError(
     codes.storedTreeDamaged,
-    `${entry.name} ${entry.version} was to be kept, but its tree is damaged.`,
+    `The plan reuses ${entry.name} ${entry.version}, but its stored files are damaged.`,
     {
       details: { package: entry.name, version: entry.version },
     },

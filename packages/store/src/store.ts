@@ -34,67 +34,82 @@ import {
 export interface GenerationSummary {
   readonly id: number;
   readonly current: boolean;
-  /** Null where its lock file cannot be read: it exists, but is damaged. */
+  /** Null if the lock file is unreadable, which means that the generation is damaged. */
   readonly lock: LockFile | null;
-  /** False once a health check after the switch failed. */
+  /** False if the generation failed a self-test. */
   readonly healthy: boolean;
-  /** `untested`: the command ended before its health check did. */
+  /** `untested` means that the command exited before the self-test finished. */
   readonly health: 'untested' | 'healthy' | 'unhealthy';
 }
 
 export interface StoreState {
   readonly current: number | null;
   readonly generations: readonly GenerationSummary[];
-  /** What an interrupted command left behind; a writing command heals it first. Null also while a command still runs. */
+  /**
+   * Describes an interrupted command, which the next write recovers from. Null if there is none or it is still running.
+   */
   readonly pending: string | null;
-  /** Set where `current` is no link of ours; the next switch replaces it. */
+  /** Set if `current` is not a valid link to a generation. The next switch replaces it. */
   readonly problem: string | null;
 }
 
-/** One installation root. Reading needs no lock; `write` takes the lock, heals, runs, releases. */
+/** The store of one installation. Reads need no lock. */
 export interface Store {
   readonly root: string;
   state(): StoreState;
-  /** Every file of the tree hashed: a damaged tree is as good as none, and is fetched again. */
+  /** Hashes every file of an artifact's tree. Returns false if the tree is missing or damaged. */
   isIntact(entry: ArtifactEntry): boolean;
-  /** The license token kept with the installation, or null. */
+  /** Returns the saved license token, or null. */
   readLicense(): string | null;
-  /** HS-1502 (exit 75) when another process holds the lock and `waitMs` passed. */
+  /**
+   * Takes the installation lock, recovers from any interrupted command, runs `body` and releases the lock.
+   * @throws HS-1502 if another process still holds the lock after `waitMs`.
+   */
   write<T>(action: string, body: (session: WriteSession) => Promise<T>, options?: { waitMs?: number }): Promise<T>;
-  /** Keeps `gc` away from a generation until released, or until this process dies. HS-1502 while `gc` is removing it. */
+  /**
+   * Protects a generation from `gc` until the returned function is called or this process exits.
+   * @throws HS-1502 if `gc` is removing the generation.
+   */
   use(generation: number): () => void;
 }
 
 export interface WriteSession {
   readonly state: StoreState;
   /**
-   * Writes an artifact's tree beside its place and begins to flush it, so that the disk works while the next artifact is on
-   * its way; `commit` waits for it and puts it up, the end of the session takes back what was not. Optional: `commit` does
-   * it for what was not staged. HS-1506 for files that are not the signed ones.
+   * Writes an artifact's tree under a temporary name and starts to fsync it, so that disk I/O overlaps with downloads.
+   * Calling it is optional, because `commit` stages whatever is missing. Uncommitted trees are removed when the session
+   * ends.
+   * @throws HS-1506 if the files do not match the signed list.
    */
   stage(artifact: VerifiedArtifact, files: ReadonlyMap<string, Uint8Array>): Promise<void>;
-  /** Writes trees and the generation, then switches `current` to it by one rename. Returns the new id. */
+  /**
+   * Writes the trees and a new generation, then activates it with one atomic rename. Returns the new generation's
+   * number.
+   */
   commit(content: GenerationContent, onEvent?: (event: TransactionEvent) => void): Promise<number>;
-  /** Switches to an existing generation by one rename. HS-1505 where there is none. */
+  /**
+   * Activates an existing generation with one atomic rename.
+   * @throws HS-1505 if it does not exist.
+   */
   switchTo(generation: number): Promise<void>;
-  /** Removes `current`: for a first generation that turned out not to work. */
+  /** Removes `current`, leaving no generation active. Used when the first generation fails its self-test. */
   switchOff(): Promise<void>;
-  /** Marks a generation as unhealthy, so that rollback does not choose it again by itself. */
+  /** Marks a generation as unhealthy, so that a rollback does not select it automatically. */
   markUnhealthy(generation: number): Promise<void>;
   markHealthy(generation: number): Promise<void>;
-  /** Replaces the kept license; mode 0600. */
+  /** Saves the license token with mode 0600, replacing any previous one. */
   keepLicense(token: string): Promise<void>;
-  /** Makes `<root>/bin/hypersync`, where it is not there yet. */
+  /** Creates or updates the launcher, `<root>/bin/hypersync`. */
   keepLauncher(launcher: Launcher): Promise<void>;
   /**
-   * Removes generations but the current one, `keep` others (first of all those to which a rollback would go) and those in use, then
-   * trees that nothing refers to.
+   * Removes all generations except the current one, those in use and `keep` others (preferring rollback targets), then
+   * all unreferenced trees.
    */
   collectGarbage(keep: number): Promise<Collected>;
 }
 
 export interface StoreOptions {
-  /** Absolute, without a trailing slash. */
+  /** An absolute path without a trailing slash. */
   readonly root: string;
   readonly fs: FileSystem;
   readonly clock: Clock;
@@ -126,7 +141,7 @@ export function openStore(options: StoreOptions): Store {
       const staging = new Staging(fs, layout);
       try {
         await signOwner(fs, layout, clock, action);
-        const healed = await guarded(`Healing ${root}`, () => heal(fs, layout));
+        const healed = await guarded(`Recovering ${root}`, () => heal(fs, layout));
         if (healed !== null) emit({ event: 'healed', what: healed });
         return await body(sessionOf({ fs, layout, clock, action, emit }, staging, locks, known));
       } finally {
@@ -134,7 +149,7 @@ export function openStore(options: StoreOptions): Store {
         try {
           removeIfThere(fs, ownerPath(layout));
         } catch {
-          // Only a name for people; the lock itself is the kernel's.
+          // The owner link is only informational; the kernel holds the actual lock.
         }
         release();
       }
@@ -147,7 +162,7 @@ function sessionOf(context: TransactionContext, staging: Staging, locks: LockFil
   const mark = async (generation: number, healthy: boolean): Promise<void> => {
     const at = new Date(clock.now()).toISOString();
     const note = new Map([[healthName(generation), canonicalJsonBytes({ schemaVersion: 1, healthy, at })]]);
-    await guarded(`Noting the health of generation ${generation}`, () =>
+    await guarded(`Recording the health of generation ${generation}`, () =>
       replaceFiles(fs, layout.generations, note, 0o644),
     );
   };
@@ -164,24 +179,24 @@ function sessionOf(context: TransactionContext, staging: Staging, locks: LockFil
       if (!generationIds(fs, layout).includes(generation)) {
         throw new HyperSyncError(codes.generationNotFound, `There is no generation ${generation} in ${layout.root}.`);
       }
-      await guarded(`Switching in ${layout.root}`, () => switchGeneration(context, generation));
+      await guarded(`Switching generations in ${layout.root}`, () => switchGeneration(context, generation));
     },
-    switchOff: () => guarded(`Switching off in ${layout.root}`, () => switchOff(context)),
+    switchOff: () => guarded(`Deactivating the generation in ${layout.root}`, () => switchOff(context)),
     markHealthy: (generation) => mark(generation, true),
     markUnhealthy: (generation) => mark(generation, false),
-    keepLicense: (token) => guarded('Keeping the license', () => keepLicense(fs, layout, token)),
-    keepLauncher: (launcher) => guarded('Making the launcher', () => keepLauncher(fs, layout, launcher)),
+    keepLicense: (token) => guarded('Saving the license', () => keepLicense(fs, layout, token)),
+    keepLauncher: (launcher) => guarded('Writing the launcher', () => keepLauncher(fs, layout, launcher)),
     collectGarbage: (keep) => {
       const sound = (id: number): boolean =>
         readHealth(fs, layout, id) !== 'unhealthy' && readLock(fs, layout, id, new Map()) !== null;
-      return guarded(`Removing unused generations in ${layout.root}; the current one is untouched`, () =>
+      return guarded(`Removing unused generations in ${layout.root} (the active one is not affected)`, () =>
         collectGarbage(context, locks, keep, sound),
       );
     },
   };
 }
 
-/** Lock files that were parsed already. Bytes are read and compared each time; only judging them again is saved. */
+/** A cache of parsed lock files. The bytes are still read and compared every time; only validation is skipped. */
 type KnownLocks = Map<number, { readonly bytes: Uint8Array; readonly lock: LockFile }>;
 
 function readState(fs: FileSystem, layout: Layout, locks: LockFiles | null, known: KnownLocks): StoreState {
@@ -190,7 +205,7 @@ function readState(fs: FileSystem, layout: Layout, locks: LockFiles | null, know
   try {
     current = readCurrent(fs, layout);
   } catch (thrown) {
-    // Only what was read and is wrong is a problem of the installation; a disk that cannot be read is not "nothing".
+    // Only an invalid link is reported as `problem`. A read error must not look like an empty installation.
     if (!isHyperSyncError(thrown) || thrown.code !== codes.generationRecordModified) throw thrown;
     problem = thrown.message;
   }
@@ -246,13 +261,9 @@ async function takeLock(fs: FileSystem, layout: Layout, locks: LockFiles, waitMs
     await delay(Math.min(LOCK_POLL_MS, waitMs - waited));
   }
   const owner = readOwner(fs, layout);
-  throw new HyperSyncError(
-    codes.installationLocked,
-    `${layout.root} is being changed by ${owner ?? 'another command'}.`,
-    {
-      details: { root: layout.root, owner, waitedMs: waitMs },
-    },
-  );
+  throw new HyperSyncError(codes.installationLocked, `${layout.root} is locked by ${owner ?? 'another command'}.`, {
+    details: { root: layout.root, owner, waitedMs: waitMs },
+  });
 }
 
 function isRunning(fs: FileSystem, layout: Layout, locks: LockFiles): boolean {
@@ -262,7 +273,7 @@ function isRunning(fs: FileSystem, layout: Layout, locks: LockFiles): boolean {
   return release === null;
 }
 
-/** Who holds the lock, for people: a link, because making one is a single step. */
+/** Records who holds the lock, for error messages. It uses a symlink's target because creating one is atomic. */
 async function signOwner(fs: FileSystem, layout: Layout, clock: Clock, action: string): Promise<void> {
   await guarded(`Locking ${layout.root}`, () => {
     removeIfThere(fs, ownerPath(layout));
@@ -270,7 +281,7 @@ async function signOwner(fs: FileSystem, layout: Layout, clock: Clock, action: s
     try {
       fs.makeLink(`process ${process.pid}: ${action.replaceAll('/', ' ')}, since ${since}`, ownerPath(layout));
     } catch (thrown) {
-      // A full disk is freed by a command that takes the lock.
+      // Continue on a full disk, because `gc` needs the lock to free space.
       if (!['ENOSPC', 'EDQUOT'].includes(codeOf(thrown) ?? '')) throw thrown;
     }
   });
@@ -284,7 +295,7 @@ function readOwner(fs: FileSystem, layout: Layout): string | null {
   }
 }
 
-/** No error of the disk leaves this room without a code. */
+/** Runs `body` and converts any disk error to a HyperSyncError. */
 async function guarded<T>(doing: string, body: () => T | Promise<T>): Promise<T> {
   try {
     return await body();

@@ -18,20 +18,23 @@ import { serializeSeal } from './seal.ts';
 import { allSettled, requireIntact, type Staging } from './staging.ts';
 import { FOLDER_MODE } from './tree.ts';
 
-/** What admitted an artifact, without the tarball, which a generation does not keep. */
+/** A verified artifact without its tarball, which generations do not keep. */
 export type Admitted = Pick<VerifiedArtifact, 'entry' | 'evidence'>;
 
-/** A verified artifact with its unpacked files (path without `package/`), or null when the store already holds the tree. */
+/**
+ * A verified artifact and its unpacked files, keyed by path without `package/`. `files` is null if the store has the
+ * tree.
+ */
 export type GenerationArtifact =
   | { readonly artifact: VerifiedArtifact; readonly files: ReadonlyMap<string, Uint8Array> }
   | { readonly artifact: Admitted; readonly files: null };
 
-/** Everything a new generation is made of. The store checks every file against the artifact's signed list while writing. */
+/** The contents of a new generation. The store checks every file against the signed list before writing it. */
 export interface GenerationContent {
-  /** Without `generation` and `created`, which the transaction decides. */
+  /** The lock file. The transaction fills in `generation` and `created`. */
   readonly lock: Omit<LockFile, 'generation' | 'created'>;
   readonly manifest: Uint8Array;
-  /** Signed metadata by flat name, bundles among them. */
+  /** Signed metadata and signature bundles, keyed by file name. */
   readonly metadata: ReadonlyMap<string, Uint8Array>;
   readonly runtime: GenerationArtifact;
   readonly plugins: ReadonlyMap<string, GenerationArtifact>;
@@ -52,10 +55,13 @@ export interface TransactionContext {
 }
 
 /**
- * Everything is written beside its final name and flushed together with the intent; then it is put in place, and at last
- * comes the one rename that counts. Between these steps the disk is waited for, and only there: what comes before a barrier
- * may become durable in any order. A failure takes everything back; what cannot be taken back now (the disk may be the
- * reason) the next command does, from the intent.
+ * Commits and activates a new generation in three steps, each followed by an fsync barrier:
+ * 1. Write the intent, and write the trees and the generation under temporary names.
+ * 2. Rename the trees and the generation into place.
+ * 3. Rename the new `current` link into place. This is the commit point.
+ *
+ * Writes within a step may become durable in any order. A failure before the commit point rolls everything back; if
+ * that fails too, the next command completes the rollback from the intent.
  */
 export async function commitGeneration(
   context: TransactionContext,
@@ -66,7 +72,7 @@ export async function commitGeneration(
   checkContent(content);
   const artifacts = [content.runtime, ...content.plugins.values()];
   for (const { artifact, files } of artifacts) if (files === null) requireIntact(fs, layout, artifact.entry);
-  // All of them, before the first is written.
+  // Check all artifacts before writing any.
   for (const { artifact, files } of artifacts) if (files !== null) staging.check(artifact, files);
   const from = currentOrNull(fs, layout);
   const generation = Math.max(0, from ?? 0, ...generationIds(fs, layout)) + 1;
@@ -93,7 +99,7 @@ export async function commitGeneration(
   return generation;
 }
 
-/** One rename to a generation that exists. */
+/** Activates an existing generation with one atomic rename. */
 export async function switchGeneration(context: TransactionContext, generation: number): Promise<void> {
   const { fs, layout } = context;
   const from = currentOrNull(fs, layout);
@@ -107,7 +113,7 @@ export async function switchGeneration(context: TransactionContext, generation: 
   await finish(context, false);
 }
 
-/** No generation counts any more: where the first one turned out not to work. */
+/** Removes `current`, leaving no generation active. */
 export async function switchOff(context: TransactionContext): Promise<void> {
   const { fs, layout } = context;
   try {
@@ -129,7 +135,7 @@ async function finish({ fs, layout }: TransactionContext, repaired: boolean): Pr
     }
     endIntent(fs, layout);
   } catch {
-    // The switch is durable. An intent that stays makes the next command look, find its goal reached and remove it.
+    // The switch is already durable. If the intent remains, the next command finds it complete and removes it.
   }
 }
 
@@ -138,34 +144,34 @@ async function takeBack(
   thrown: unknown,
   generation: number,
 ): Promise<HyperSyncError> {
-  let outcome = 'The next command cleans up';
+  let outcome = 'The next command completes recovery';
   try {
     const switched = currentOrNull(fs, layout) === generation;
     outcome = switched
-      ? `Generation ${generation} is in place, but the disk did not confirm it`
-      : 'Nothing was switched; the next command cleans up';
+      ? `Generation ${generation} is active, but the switch may not be durable`
+      : 'The active generation has not changed, and the next command completes recovery';
     await heal(fs, layout);
     if (!switched) outcome = 'Nothing was changed';
   } catch {
-    // Whatever broke the transaction can break this too; the intent is on disk and the next command heals.
+    // The same fault can also break the rollback. The intent is on disk, so the next command recovers.
   }
   return writeError(thrown, `Writing generation ${generation} in ${layout.root} failed. ${outcome}`);
 }
 
-/** The lock must say exactly what is installed; a mistake here would be found only by the next `verify`. */
+/** Checks that the lock file lists exactly the given artifacts. A mismatch would otherwise surface only in `verify`. */
 function checkContent({ lock, runtime, plugins }: GenerationContent): void {
   const refuse = (what: string): never => {
-    throw new HyperSyncError(codes.inconsistentTransaction, `The lock file to be written ${what}.`);
+    throw new HyperSyncError(codes.inconsistentTransaction, `The new lock file ${what}.`);
   };
-  if (lock.runtime.sha512 !== digestOf(runtime.artifact)) refuse('names another runtime');
-  if (Object.keys(lock.plugins).length !== plugins.size) refuse('lists another number of plugins');
+  if (lock.runtime.sha512 !== digestOf(runtime.artifact)) refuse('lists a different runtime');
+  if (Object.keys(lock.plugins).length !== plugins.size) refuse('lists a different number of plugins');
   for (const [id, { artifact }] of plugins) {
-    if (!/^[a-z0-9]+(-[a-z0-9]+)*$/.test(id)) refuse(`has a plugin named ${JSON.stringify(id)}`);
-    if (lock.plugins[id]?.sha512 !== digestOf(artifact)) refuse(`names another ${id}`);
+    if (!/^[a-z0-9]+(-[a-z0-9]+)*$/.test(id)) refuse(`has the invalid plugin ID ${JSON.stringify(id)}`);
+    if (lock.plugins[id]?.sha512 !== digestOf(artifact)) refuse(`lists a different digest for ${id}`);
   }
 }
 
-/** The rename puts up only what is whole and durable. A damaged tree gives way to its repair. */
+/** Renames a durable staged tree into place. A damaged tree of the same name is moved aside first. */
 function putUpTree({ fs, layout, emit }: TransactionContext, staging: Staging, { entry }: Admitted): void {
   const digest = entry.tarball.sha512;
   const final = layout.tree(digest);
@@ -176,7 +182,7 @@ function putUpTree({ fs, layout, emit }: TransactionContext, staging: Staging, {
 
 const stagedGeneration = (layout: Layout, generation: number): string => `${layout.generations}/.new-${generation}`;
 
-/** The generation beside its final name. Returns what has to be synced. */
+/** Writes the generation under a temporary name, and returns the paths to fsync. */
 function stageGeneration(
   context: TransactionContext,
   content: GenerationContent,
@@ -212,12 +218,12 @@ async function switchCurrent({ fs, layout, emit }: TransactionContext, from: num
   emit({ event: 'switched', from, to });
 }
 
-/** Names come from signed metadata, but a name is still no path. */
+/** Checks that a name is a plain file name. Even names from signed metadata must not act as paths. */
 function flat(name: string): string {
   if (!/^[A-Za-z0-9@][A-Za-z0-9._@+-]{0,254}$/.test(name)) {
     throw new HyperSyncError(
       codes.inconsistentTransaction,
-      `Metadata cannot be kept under the name ${JSON.stringify(name.slice(0, 80))}.`,
+      `${JSON.stringify(name.slice(0, 80))} is not a valid metadata file name.`,
     );
   }
   return name;

@@ -6,7 +6,7 @@ import type { FileSystem } from './file-system.ts';
 const FILE_MODE = 0o444;
 export const FOLDER_MODE = 0o555;
 
-/** The files of a tree by path, checked against the signed list: exactly these paths, sizes and digests (attack X19). */
+/** Checks that `files` has exactly the paths, sizes and digests in the signed list (attack X19). */
 export function checkFiles(entry: ArtifactEntry, files: ReadonlyMap<string, Uint8Array>): void {
   const refuse = (path: string, what: string): never => {
     throw new HyperSyncError(
@@ -20,29 +20,33 @@ export function checkFiles(entry: ArtifactEntry, files: ReadonlyMap<string, Uint
   const folders = new Set(foldersOf(entry.files.map((file) => file.path)));
   const folded = new Set<string>();
   for (const listed of entry.files) {
-    if (!isSafePath(listed.path) || folders.has(listed.path)) refuse(listed.path, 'is not a path that a tree may have');
+    if (!isSafePath(listed.path) || folders.has(listed.path)) refuse(listed.path, 'is not a safe path');
     const key = listed.path.normalize('NFC').toLowerCase();
-    if (folded.has(key)) refuse(listed.path, 'collides with another path where case does not count');
+    if (folded.has(key)) refuse(listed.path, 'collides with another path on case-insensitive file systems');
     folded.add(key);
     const bytes = files.get(listed.path);
     if (bytes === undefined) return refuse(listed.path, 'is signed but missing');
-    if (bytes.length !== listed.size || sha512Hex(bytes) !== listed.sha512) refuse(listed.path, 'has other bytes');
+    if (bytes.length !== listed.size || sha512Hex(bytes) !== listed.sha512)
+      refuse(listed.path, 'does not match its signed digest');
   }
   for (const path of files.keys()) {
     if (!entry.files.some((listed) => listed.path === path)) refuse(path, 'is not in the signed list');
   }
 }
 
-/** Relative, forward slashes, no empty, dot or dot-dot part, nothing that another system would read as a drive or device. */
+/**
+ * Checks that a path is relative, uses forward slashes, has no empty, `.` or `..` component, and avoids characters that
+ * are special on other platforms.
+ */
 export function isSafePath(path: string): boolean {
   if (path.length === 0 || toUtf8(path).length > LIMITS.archivePathBytes || !path.isWellFormed()) return false;
-  // Control characters, drive and stream marks, wild cards, and the short names that Windows makes (PLUGIN~1.MJS).
+  // Reject control characters, drive and stream separators, wildcards and Windows short names (PLUGIN~1.MJS).
   if (/[\u0000-\u001f\u007f\\:*?"<>|]|~\d/.test(path)) return false;
   const parts = path.split('/');
   return parts.length <= LIMITS.archiveDepth && parts.every((part) => part !== '' && !/^\.{1,2}$|[. ]$/.test(part));
 }
 
-/** Writes a tree into a new folder; modes last, so that the folders can be filled. Returns what has to be synced. */
+/** Writes a tree into a new directory and then makes it read-only. Returns the paths to fsync. */
 export function writeTree(fs: FileSystem, folder: string, files: ReadonlyMap<string, Uint8Array>): readonly string[] {
   const folders = foldersOf([...files.keys()]);
   fs.makeDirectory(folder, 0o755);
@@ -54,8 +58,8 @@ export function writeTree(fs: FileSystem, folder: string, files: ReadonlyMap<str
 }
 
 /**
- * Every file of a tree, each hashed and equal to the signed list. What is changed, missing, extra or no regular file is
- * HS-1503. Modes and times do not matter: the bytes returned are the bytes that were hashed.
+ * Reads and hashes every file of a tree, and returns the exact bytes that were hashed. Modes and times are ignored.
+ * @throws HS-1503 if a file is modified, missing, unlisted or not a regular file.
  */
 export function readTree(fs: FileSystem, folder: string, entry: ArtifactEntry): ReadonlyMap<string, Uint8Array> {
   const reader = new TreeReader(fs, folder, entry);
@@ -69,7 +73,7 @@ class TreeReader {
   readonly #folder: string;
   readonly #entry: ArtifactEntry;
   readonly #listed: ReadonlyMap<string, ArtifactFile>;
-  /** Folder to the names it must hold. */
+  /** The expected entry names of each directory. */
   readonly #children = new Map<string, Set<string>>([['', new Set()]]);
 
   constructor(fs: FileSystem, folder: string, entry: ArtifactEntry) {
@@ -81,7 +85,7 @@ class TreeReader {
       const cut = path.lastIndexOf('/');
       const parent = cut < 0 ? '' : path.slice(0, cut);
       const siblings = this.#children.get(parent);
-      if (siblings === undefined || !isSafePath(path)) this.#refuse(path, 'is not a path that a tree may have');
+      if (siblings === undefined || !isSafePath(path)) this.#refuse(path, 'is not a safe path');
       siblings.add(path.slice(cut + 1));
       if (!this.#listed.has(path)) this.#children.set(path, new Set());
     }
@@ -102,11 +106,11 @@ class TreeReader {
   }
 
   #namesIn(folder: string, inner: string): readonly string[] {
-    const label = inner === '' ? 'the tree' : inner;
+    const label = inner === '' ? 'the package directory' : inner;
     try {
       const stat = this.#fs.stat(folder);
       if (stat === null) return this.#refuse(label, 'is missing');
-      if (stat.kind !== 'directory') return this.#refuse(label, `is a ${stat.kind} where a folder was`);
+      if (stat.kind !== 'directory') return this.#refuse(label, `is a ${stat.kind} instead of a directory`);
       return this.#fs.readDirectory(folder);
     } catch (thrown) {
       throw readError(thrown, `Reading ${folder}`);
@@ -120,12 +124,12 @@ class TreeReader {
       bytes = this.#fs.readFile(path, listed.size);
     } catch (thrown) {
       const code = codeOf(thrown);
-      if (code === 'EFBIG') return this.#refuse(listed.path, 'is longer than it was');
-      if (code === 'ELOOP' || code === 'EMLINK') return this.#refuse(listed.path, 'is a link where a file was');
-      if (code === 'EINVAL' || code === 'ENXIO') return this.#refuse(listed.path, 'is no regular file');
+      if (code === 'EFBIG') return this.#refuse(listed.path, 'is longer than its signed size');
+      if (code === 'ELOOP' || code === 'EMLINK') return this.#refuse(listed.path, 'is a link instead of a file');
+      if (code === 'EINVAL' || code === 'ENXIO') return this.#refuse(listed.path, 'is not a regular file');
       throw readError(thrown, `Reading ${path}`);
     }
-    if (bytes.length !== listed.size || sha512Hex(bytes) !== listed.sha512) this.#refuse(listed.path, 'was changed');
+    if (bytes.length !== listed.size || sha512Hex(bytes) !== listed.sha512) this.#refuse(listed.path, 'was modified');
     return bytes;
   }
 
@@ -137,7 +141,7 @@ class TreeReader {
   }
 }
 
-/** Removes whatever is there, links as links. Read-only folders are opened first. */
+/** Removes a path recursively, including read-only directories, without following links. Returns the bytes freed. */
 export function removeTree(fs: FileSystem, path: string): number {
   const stat = fs.stat(path);
   if (stat === null) return 0;
@@ -152,7 +156,7 @@ export function removeTree(fs: FileSystem, path: string): number {
   return bytes;
 }
 
-/** All folders that the paths need, parents first. */
+/** Lists all ancestor directories of the paths, parents first. */
 function foldersOf(paths: readonly string[]): readonly string[] {
   const folders = new Set<string>();
   for (const path of paths) {
