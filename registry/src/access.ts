@@ -3,12 +3,13 @@ import { tierCovers, tierName, yankOf, type TierId } from '@hypersync/manifest';
 import type { Identity } from './identity.ts';
 import type { Tree } from './tree.ts';
 
-/** What a resource takes: nothing, a tier, or it does not exist. */
+/** What a resource requires: nothing (`open`) or a tier. Null means that the resource does not exist. */
 export type Needed = 'open' | TierId | null;
 
 /**
- * The table of DESIGN 6, in one place. Returns the tier under which the request is answered, or throws the refusal. Who
- * has no license learns nothing about what is not CORE's: a name that exists and one that does not get the same bytes.
+ * Makes every access decision of the registry. Returns the tier to serve the request under, or throws HS-1801 to
+ * HS-1804. Anonymous callers get identical responses for missing packages and for packages above CORE, so that they
+ * cannot discover which names exist.
  */
 export function admit(identity: Identity, needed: Needed, view: TierId | null): TierId {
   if (needed === 'open') return view ?? 'core';
@@ -22,7 +23,7 @@ export function admit(identity: Identity, needed: Needed, view: TierId | null): 
   if (tierCovers(identity.tier, wanted)) return identity.tier;
   throw new HyperSyncError(
     codes.notInTier,
-    `${tierName(wanted)} has this; the license of ${identity.customer} is for ${tierName(identity.tier)}.`,
+    `This resource requires the ${tierName(wanted)} tier, but the license of ${identity.customer} is for ${tierName(identity.tier)}.`,
     {
       details: { tier: wanted, licensed: identity.tier },
     },
@@ -34,27 +35,29 @@ function higher(tier: TierId, other: TierId | null): TierId {
 }
 
 export function licenseNeeded(): HyperSyncError {
-  return new HyperSyncError(codes.licenseRequired, 'This needs a license.');
+  return new HyperSyncError(codes.licenseRequired, 'This request requires a license.');
 }
 
 export function notFound(): HyperSyncError {
-  return new HyperSyncError(codes.resourceNotFound, 'There is no such thing here.');
+  return new HyperSyncError(codes.resourceNotFound, 'The requested resource does not exist.');
 }
 
-/** The lowest tier that has the package; null for a name that nobody has. */
+/** Returns the lowest tier that includes a package, or null for an unknown package. */
 export function tierOf(tree: Tree, name: string): TierId | null {
   const tier = tree.access[name];
   return Object.hasOwn(tree.access, name) ? (tier ?? null) : null;
 }
 
-/** Throws HS-1805 for a version in quarantine. Milder yanks are hidden from packuments only: locks that hold them still work. */
+/**
+ * Throws HS-1805 for a quarantined version. Other yanked versions stay downloadable, so that existing lock files work.
+ */
 export function refuseQuarantined(tree: Tree, name: string, version: string): void {
   const yank = yankOf(tree.revocations, name, version);
   if (yank?.level !== 'quarantine') return;
   const instead = yank.replacement === null ? 'There is no replacement yet.' : `Use ${yank.replacement} instead.`;
   throw new HyperSyncError(
     codes.resourceQuarantined,
-    `${name}@${version} is in quarantine since ${yank.at}: ${yank.reason} ${instead}`,
+    `${name}@${version} has been quarantined since ${yank.at}: ${yank.reason} ${instead}`,
     {
       details: { reason: yank.reason, replacement: yank.replacement, at: yank.at },
     },

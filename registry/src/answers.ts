@@ -20,37 +20,37 @@ import type { TarballStore } from './tarball-store.ts';
 import { baseOf, bundlePath, readFileOf, tarballPath } from './tree-files.ts';
 import { isObject, type Package, type Tree } from './tree.ts';
 
-/** How long an answer may be kept, and by whom. */
+/** The HTTP caching policy of a response. */
 export type Caching =
-  /** Bytes that can never change, for everybody. */
+  /** Immutable, and cacheable by shared caches. */
   | 'public-for-ever'
-  /** Bytes that can never change, but only for who was allowed to see them. */
+  /** Immutable, but cacheable only by the authorized client. */
   | 'private-for-ever'
-  /** Ask again each time; 304 if nothing changed. */
+  /** Must be revalidated on every use. */
   | 'private-revalidate'
   | 'public-revalidate';
 
 export interface Answer {
   readonly type: string;
   readonly caching: Caching;
-  /** Strong, without quotes. */
+  /** A strong ETag, without quotes. */
   readonly etag: string;
   readonly body:
     | { readonly bytes: Uint8Array }
     | { readonly size: number; stream(start: number, end: number): Readable };
-  /** Worth compressing, and depends on the Accept header. */
+  /** Whether the response depends on the Accept header and may be compressed. */
   readonly negotiated: boolean;
 }
 
 export interface Question {
   readonly address: Address;
   readonly identity: Identity;
-  /** The client asked for npm's abbreviated packument. */
+  /** Whether the client requested npm's abbreviated packument. */
   readonly abbreviated: boolean;
 }
 
 export interface Answerer {
-  /** Throws HyperSyncError with the code of the refusal. */
+  /** Authorizes a request and resolves its content. Throws a HyperSyncError if it is denied or not found. */
   answer(question: Question): Promise<Answer>;
 }
 
@@ -58,7 +58,7 @@ const JSON_TYPE = 'application/json; charset=utf-8';
 const ABBREVIATED_TYPE = 'application/vnd.npm.install-v1+json; charset=utf-8';
 const REMEMBERED_BYTES = 64 * 1024 * 1024;
 
-/** Answers from one state of the tree. Rendered packuments are kept until the next state replaces this answerer. */
+/** Creates the request resolver for one snapshot of the tree. It caches rendered packuments for its own lifetime. */
 export function createAnswerer(tree: Tree, tarballs: TarballStore, origin: string): Answerer {
   const rendered = new LruMap<string, Answer>(REMEMBERED_BYTES);
   const byBase = new Map([...tree.packages.keys()].map((name) => [baseOf(name), name]));
@@ -70,11 +70,11 @@ export function createAnswerer(tree: Tree, tarballs: TarballStore, origin: strin
       const needed = neededBy(tree, resource, name);
       const tier = admit(identity, needed, view);
       try {
-        // A view shows less than the license allows: what its tier lacks is not there.
+        // A tier view hides packages outside its tier, even if the license covers them.
         if (view !== null && name !== null && tree.views.get(view)?.has(name) !== true) throw notFound();
         return await found(context, { resource, query, identity, abbreviated, sight: { tier, view } });
       } catch (error) {
-        // Without a license there are the names of CORE and nothing else, not even what is missing among them.
+        // Anonymous callers get 401 instead of 404, even for a missing version of a CORE package.
         const missing = isHyperSyncError(error) && error.code === codes.resourceNotFound;
         throw missing && needed !== 'open' && identity.kind === 'anonymous' ? licenseNeeded() : error;
       }
@@ -127,17 +127,20 @@ interface Context {
   readonly tarballs: TarballStore;
   readonly origin: string;
   readonly rendered: LruMap<string, Answer>;
-  /** `mechanism-raft` to its full name. */
+  /** Full package names by unscoped name, such as `mechanism-raft`. */
   readonly byBase: ReadonlyMap<string, string>;
 }
 
-/** The package that a resource belongs to; null where it belongs to none. No version is looked up: who may ask comes first. */
+/** Returns the package that a resource belongs to, if any. Versions are looked up only after authorization. */
 function nameIn(context: Context, resource: Resource): string | null {
   if ('name' in resource) return resource.name;
   return resource.kind === 'bundle' ? (context.byBase.get(resource.base) ?? resource.base) : null;
 }
 
-/** TUF metadata is open to all: who has no license must see, too, that there is no next root. */
+/**
+ * Returns the tier that a resource requires. TUF metadata is public, because every client must see the 404 that ends
+ * the root chain.
+ */
 function neededBy(tree: Tree, resource: Resource, name: string | null): Needed {
   switch (resource.kind) {
     case 'ping':
@@ -206,7 +209,10 @@ async function tarball(context: Context, { name, file }: { name: string; file: s
   return { type: 'application/octet-stream', caching: 'private-for-ever', etag, body, negotiated: false };
 }
 
-/** Listed, or withdrawn: a publisher may leave a withdrawn version out of the packument, and locks that hold it must work on. */
+/**
+ * Checks whether a version is listed or yanked. A yanked version may be absent from the packument but must stay
+ * downloadable for existing lock files.
+ */
 function isKnown(tree: Tree, held: Package, wanted: string): boolean {
   return held.versions.has(wanted) || yankOf(tree.revocations, held.name, wanted) !== null;
 }
@@ -248,8 +254,8 @@ function predicateTypeOf(bundle: JsonValue): string {
 }
 
 /**
- * Only the timestamp changes under its name; everything else carries its version or digest in the name. Clients look for the
- * next root by themselves, so one that came after this state is not there yet.
+ * Serves a TUF file. Only the timestamp is mutable; every other name includes a version or digest. Roots newer than
+ * this snapshot are hidden, because clients probe for them and would get inconsistent metadata.
  */
 async function tuf({ tree }: Context, resource: Resource & { kind: 'tuf-metadata' | 'tuf-target' }): Promise<Answer> {
   if (resource.file === 'timestamp.json') return bytesAnswer(tree.timestamp, JSON_TYPE, 'public-revalidate');

@@ -16,7 +16,7 @@ export interface BackupReport {
   readonly form: 'directory' | 'tar';
   readonly files: number;
   readonly bytes: number;
-  /** What fsck says about the copy; null for a tar, which is checked before it is written. */
+  /** The fsck result: of the copy for a directory backup, and of the source tree for a tar backup. */
   readonly check: FsckReport;
 }
 
@@ -24,9 +24,10 @@ const ATTEMPTS = 5;
 const PAUSE_MS = 1000;
 
 /**
- * Copies a tree as it stands between two publications: to a new folder, or to a file that ends in `.tar`. What the
- * publisher keeps beside the tree comes along, its lock and staging do not. The copy appears under its name only when it
- * is whole, flushed, and checked. Throws HS-1005 (cannot create), HS-1809 (the tree has faults), HS-1810 (it kept changing).
+ * Creates a consistent backup of a tree in a new directory, or in a tar file if `to` ends in `.tar`. It includes the
+ * publisher's state but not its lock or staging area. The backup gets its final name only after it is complete, fsynced
+ * and checked.
+ * @throws HS-1005 if it cannot be created, HS-1809 if the tree fails fsck, or HS-1810 if the tree keeps changing.
  */
 export async function backup(
   tree: string,
@@ -58,20 +59,20 @@ export async function backup(
       await wait(PAUSE_MS);
     }
   } catch (error) {
-    // What went wrong first is what counts.
+    // A cleanup failure must not mask the original error.
     await rm(unfinished, { recursive: true, force: true }).catch(() => undefined);
     throw asRefusal(error, to);
   }
 }
 
-/** Stale metadata is no fault of the copy: a tree whose vendor is on holiday can be backed up too. */
+/** Throws if fsck found problems. Expired metadata is allowed, because it does not make the backup inconsistent. */
 function refuseFaults(check: FsckReport): void {
   const grave = check.faults.filter((fault) => fault.kind !== 'stale');
   const [first] = grave;
   if (first === undefined) return;
   throw new HyperSyncError(
     codes.treeCheckFailed,
-    `Not backed up, the tree has ${grave.length} fault(s); the first: ${first.path}: ${first.message}.`,
+    `The tree was not backed up because it has ${grave.length} problem(s). The first is ${first.path}: ${first.message}.`,
     {
       details: { faults: grave },
     },
@@ -84,8 +85,8 @@ async function refuseExisting(to: string): Promise<void> {
     () => false,
   );
   if (exists)
-    throw new HyperSyncError(codes.noSpace, `${to} exists already.`, {
-      hint: 'Name a new folder or file; a backup never overwrites.',
+    throw new HyperSyncError(codes.noSpace, `${to} already exists.`, {
+      hint: 'Pass a new directory or file to --to. A backup never overwrites anything.',
     });
 }
 
@@ -97,7 +98,9 @@ function asRefusal(error: unknown, to: string): unknown {
     : new HyperSyncError(codes.noSpace, `${to}: ${code}.`, { cause: error, details: { code } });
 }
 
-/** Registry.json and the timestamp come last, as in a publication: a copy that is cut short is no tree. */
+/**
+ * Lists the files to copy. The timestamp and registry.json come last, so that a truncated copy is never a valid tree.
+ */
 async function filesOf(tree: string): Promise<(readonly [string, number])[]> {
   const listing = await listTree(tree);
   const kept = [...listing.files].filter(

@@ -7,7 +7,7 @@ import { baseOf, bundlePath, JOURNAL_PATH, packumentPath, readFileOf, tarballPat
 import { readTree, type Package, type Tree } from './tree.ts';
 import { listTree } from './tree-listing.ts';
 
-/** One thing that is wrong, and where. `path` is relative to the tree. */
+/** A problem that fsck found. `path` is relative to the tree. */
 export interface Fault {
   readonly kind:
     | 'refused'
@@ -39,9 +39,9 @@ export interface FsckReport {
 }
 
 /**
- * Checks everything that a client of any tier could ask for: the server's own files, each tarball against its packument,
- * each npm signature against the served keys, the whole signed metadata with its dates, and each tier manifest against the
- * packages. Files that nothing leads to are faults too. Never throws for what is wrong with the tree.
+ * Checks the integrity of a registry tree: the server's own files, each tarball against its packument, each npm
+ * signature against the served keys, all TUF metadata including expiry, and each tier manifest against the packages. It
+ * also reports unreferenced files. Problems in the tree are returned instead of thrown.
  */
 export async function fsck(directory: string, clock: Clock): Promise<FsckReport> {
   const faults: Fault[] = [];
@@ -50,9 +50,13 @@ export async function fsck(directory: string, clock: Clock): Promise<FsckReport>
 
   const listing = await listTree(directory);
   for (const path of listing.strange)
-    fault('strange', path, 'is neither a file nor a folder; the server does not follow it');
+    fault('strange', path, 'is not a regular file or directory, so the server ignores it');
   if (listing.files.has(JOURNAL_PATH)) {
-    fault('unfinished', JOURNAL_PATH, 'a publication is under way or was interrupted; hyper-publish finishes it');
+    fault(
+      'unfinished',
+      JOURNAL_PATH,
+      'a publication is in progress or was interrupted; run hyper-publish publish to complete it',
+    );
   }
   const tree = await attempt(
     () => readTree(directory, null),
@@ -65,7 +69,7 @@ export async function fsck(directory: string, clock: Clock): Promise<FsckReport>
     await checkSigned(tree, clock, fault, counts);
     for (const path of listing.files.keys()) {
       const besides = path.startsWith('.publish/') || path.startsWith('tuf/');
-      if (!besides && !known.has(path)) fault('orphan', path, 'nothing leads to this file');
+      if (!besides && !known.has(path)) fault('orphan', path, 'nothing references this file');
     }
   }
   const bytes = [...listing.files.values()].reduce((sum, size) => sum + size, 0);
@@ -109,7 +113,7 @@ async function checkPackages(
       known.add(tarballPath(held.name, version)).add(bundlePath(held.name, version));
       await checkVersion(tree, held, version, sha512, keys, fault);
     }
-    // Withdrawn versions may be left out of the packument; locks that hold them still need the files.
+    // A yanked version may be absent from the packument, but existing lock files still need its files.
     for (const yank of tree.revocations.yanked.filter((one) => one.package === held.name)) {
       known.add(tarballPath(held.name, yank.version)).add(bundlePath(held.name, yank.version));
     }
@@ -119,7 +123,7 @@ async function checkPackages(
       const held = tree.packages.get(name);
       for (const version of versions) {
         if (held?.versions.has(version) === true || yankOf(tree.revocations, name, version) !== null) continue;
-        fault('contradiction', `views/${tier}.json`, `shows ${name}@${version}, which is not published`);
+        fault('contradiction', `views/${tier}.json`, `lists ${name}@${version}, which is not published`);
       }
     }
   }
@@ -138,16 +142,16 @@ async function checkVersion(
   const tarball = await readOrFault(tree, path, LIMITS.tarballBytes, fault);
   const dist = ((held.packument['versions'] as JsonObject)[version] as JsonObject)['dist'] as JsonObject;
   if (tarball !== null) {
-    if (sha512Hex(tarball) !== sha512) fault('changed', path, 'its SHA-512 is not that of the packument');
+    if (sha512Hex(tarball) !== sha512) fault('changed', path, 'its SHA-512 does not match the packument');
     const sha1 = dist['shasum'];
     if (sha1 !== undefined && sha1 !== createHash('sha1').update(tarball).digest('hex')) {
-      fault('contradiction', packumentPath(name), `shasum of ${version} is not that of the tarball`);
+      fault('contradiction', packumentPath(name), `the shasum of ${version} does not match the tarball`);
     }
   }
   await readOrFault(tree, bundlePath(name, version), LIMITS.bundleBytes, fault);
   const address = `${tree.info.origin}/${name}/-/${baseOf(name)}-${version}.tgz`;
   if (dist['tarball'] !== address)
-    fault('contradiction', packumentPath(name), `tarball of ${version} is not at ${address}`);
+    fault('contradiction', packumentPath(name), `the tarball URL of ${version} is not ${address}`);
   if ('attestations' in dist)
     fault('contradiction', packumentPath(name), `dist.attestations of ${version} would make npm audit fail`);
   const problem = signatureProblem(`${name}@${version}:${dist['integrity'] as string}`, dist['signatures'], keys);
@@ -159,11 +163,11 @@ async function readOrFault(tree: Tree, path: string, maxBytes: number, fault: Re
     () => readFileOf(tree.directory, path, maxBytes),
     (message) => fault('strange', path, message),
   );
-  if (bytes === null) fault('missing', path, 'is missing, or cannot be read');
+  if (bytes === null) fault('missing', path, 'is missing or unreadable');
   return bytes;
 }
 
-/** npm stops at the first signature whose key it does not find, so every one must be good. */
+/** Checks every npm signature, because npm fails on the first one whose key it cannot find. */
 function signatureProblem(signed: string, signatures: unknown, keys: ReadonlyMap<string, KeyObject>): string | null {
   if (!Array.isArray(signatures) || signatures.length === 0) return 'has no registry signature';
   for (const { keyid, sig } of signatures as { keyid?: unknown; sig?: unknown }[]) {
@@ -187,13 +191,13 @@ function npmKeysOf(tree: Tree, fault: Report): ReadonlyMap<string, KeyObject> {
       for (const { keyid, key } of listed)
         keys.set(keyid, createPublicKey({ key: Buffer.from(key, 'base64'), format: 'der', type: 'spki' }));
     } catch (error) {
-      fault('changed', 'keys/npm-keys.json', `is no list of keys: ${(error as Error).message}`);
+      fault('changed', 'keys/npm-keys.json', `is not a valid key list: ${(error as Error).message}`);
     }
   }
   return keys;
 }
 
-/** The metadata as a client of today would judge it, and every tier manifest against the packages. */
+/** Verifies the TUF metadata as a client would now, and checks every tier manifest against the packages. */
 async function checkSigned(tree: Tree, clock: Clock, fault: Report, counts: { tiers: number }): Promise<void> {
   const open = (judge: Clock | null): Promise<TrustedCatalog> => openSignedState(tree.directory, tree.info, judge);
   let catalog = await attempt(
@@ -215,7 +219,7 @@ async function checkSigned(tree: Tree, clock: Clock, fault: Report, counts: { ti
       fault(
         'contradiction',
         'registry.json',
-        `release ${tree.info.release} is behind the manifest of ${tier}, ${verified.manifest.release}`,
+        `release ${tree.info.release} is older than release ${verified.manifest.release} in the manifest of ${tier}`,
       );
     }
     for (const entry of [verified.manifest.runtime, ...verified.manifest.plugins])
@@ -223,17 +227,19 @@ async function checkSigned(tree: Tree, clock: Clock, fault: Report, counts: { ti
   }
 }
 
-/** What a signed manifest names must be there, with these bytes: otherwise every installation of the tier fails. */
+/**
+ * Checks that an artifact in a signed manifest exists with the listed digests. Otherwise the tier cannot be installed.
+ */
 async function checkEntry(tree: Tree, tier: string, entry: ArtifactEntry, fault: Report): Promise<void> {
   const { name, version } = entry;
   const held = tree.packages.get(name);
   const published = held?.versions.get(version);
   if (published === undefined && yankOf(tree.revocations, name, version) === null) {
-    fault('missing', packumentPath(name), `the manifest of ${tier} names ${version}, which is not published`);
+    fault('missing', packumentPath(name), `the manifest of ${tier} lists ${version}, which is not published`);
     return;
   }
   if (published !== undefined && published !== entry.tarball.sha512) {
-    fault('contradiction', packumentPath(name), `the manifest of ${tier} names other bytes for ${version}`);
+    fault('contradiction', packumentPath(name), `the manifest of ${tier} lists a different digest for ${version}`);
   }
   const bundle = await readFileOf(tree.directory, bundlePath(name, version), LIMITS.bundleBytes).catch(
     (error: unknown) => {
@@ -242,6 +248,6 @@ async function checkEntry(tree: Tree, tier: string, entry: ArtifactEntry, fault:
     },
   );
   if (bundle !== null && sha512Hex(bundle) !== entry.bundle.sha512) {
-    fault('changed', bundlePath(name, version), `is not the bundle that the manifest of ${tier} names`);
+    fault('changed', bundlePath(name, version), `does not match the digest in the manifest of ${tier}`);
   }
 }

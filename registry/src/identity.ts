@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { LruMap } from './lru-map.ts';
 import type { Tree } from './tree.ts';
 
-/** Who asks. `refused`: a token came, but it is no license that counts now. */
+/** The caller of a request. `refused` means that it sent a token that is not a currently valid license. */
 export type Identity =
   | { readonly kind: 'anonymous' }
   | { readonly kind: 'refused'; readonly reason: string }
@@ -21,8 +21,9 @@ type Verdict = { readonly license: License } | { readonly reason: string };
 const REMEMBERED_TOKENS = 10_000;
 
 /**
- * Signatures are checked once per token and tree; dates at every request. Tokens are remembered by their SHA-256, so that
- * a memory dump holds none, and forgotten with the tree whose keys and revocations judged them.
+ * Creates the license authenticator for one snapshot of the tree. Signature checks are cached, but dates are checked on
+ * every request. The cache is keyed by SHA-256 so that it holds no tokens, and it is discarded with the snapshot whose
+ * keys and revocations it reflects.
  */
 export function createIdentifier(tree: Tree, clock: Clock): Identifier {
   const verdicts = new LruMap<string, Promise<Verdict>>(REMEMBERED_TOKENS);
@@ -31,7 +32,7 @@ export function createIdentifier(tree: Tree, clock: Clock): Identifier {
       if (authorization === undefined || authorization === '') return { kind: 'anonymous' };
       const token = /^Bearer +([\x21-\x7e]+) *$/i.exec(authorization)?.[1];
       if (token === undefined || token.length > LIMITS.licenseBytes) {
-        return { kind: 'refused', reason: 'The Authorization header holds no license (Bearer <license>).' };
+        return { kind: 'refused', reason: 'The Authorization header must have the form "Bearer <license>".' };
       }
       const key = createHash('sha256').update(token).digest('base64');
       const verdict = await verdicts.getOrMake(key, () => verify(token, tree));
@@ -49,7 +50,7 @@ async function verify(token: string, tree: Tree): Promise<Verdict> {
       return { reason: 'The license is for a tier that this registry does not know.' };
     return { license };
   } catch (error) {
-    // Whatever went wrong, the answer is no. The message of our own errors is safe to show; it never quotes the token.
+    // Fail closed. HyperSyncError messages are safe to return, because they never quote the token.
     return { reason: isHyperSyncError(error) ? error.message : 'The license cannot be read.' };
   }
 }
@@ -61,10 +62,11 @@ function judgeDates(license: License, tree: Tree, clock: Clock): Identity {
   }
   const day = (time: number): string => new Date(time).toISOString().slice(0, 10);
   const reasons = {
-    none: 'There is no license.',
-    'not-yet': `The license begins on ${day(license.notBefore)}.`,
-    expired: `The license expired on ${day(license.expires)}, and its grace of ${license.graceDays} days is over.`,
-    'clock-suspect': "This server's clock stands before a time that was already signed; it cannot judge licenses.",
+    none: 'No license was provided.',
+    'not-yet': `The license is not valid until ${day(license.notBefore)}.`,
+    expired: `The license expired on ${day(license.expires)}, and its grace period of ${license.graceDays} days has ended.`,
+    'clock-suspect':
+      "The server's clock is earlier than a time that the vendor has already signed, so it cannot check licenses.",
   };
   return { kind: 'refused', reason: reasons[state] };
 }

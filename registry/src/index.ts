@@ -1,4 +1,4 @@
-/** @file The entitled server over a published tree, and what keeps that tree sound: fsck and backup. Holds no key. */
+/** @file The license-aware npm registry server for a published tree, with fsck and backup. It holds no signing keys. */
 export {
   createRegistryServer,
   type RegistryLogger,

@@ -6,7 +6,7 @@ import { createTarballStore } from './tarball-store.ts';
 import { readTree } from './tree.ts';
 import { treeFingerprint } from './tree-files.ts';
 
-/** One state of the tree with everything that was derived from it; replaced as a whole. */
+/** One snapshot of the tree and everything derived from it. It is replaced atomically. */
 export interface TreeState {
   readonly identifier: Identifier;
   readonly answerer: Answerer;
@@ -15,15 +15,15 @@ export interface TreeState {
 }
 
 export interface LiveTree {
-  /** The newest state; looks at the disk at most every `recheckMs`. */
+  /** Returns the latest snapshot, checking the disk for changes at most once per `recheckMs`. */
   current(): Promise<TreeState>;
-  /** The state that was served last. */
+  /** Returns the snapshot in use, without checking the disk. */
   served(): TreeState;
 }
 
 /**
- * Follows the tree without being told: looks whether a file that decides was replaced, and whether a publication is still
- * under way. A new state that cannot be read is logged, and the old one goes on being served.
+ * Loads a tree and reloads it when its fingerprint changes and no publication is in progress. If a reload fails, it
+ * logs the error and keeps serving the previous snapshot.
  */
 export async function createLiveTree(options: {
   directory: string;
@@ -37,7 +37,10 @@ export async function createLiveTree(options: {
   const load = async (): Promise<TreeState> => {
     const tree = await readTree(directory, null);
     const origin = options.origin ?? tree.info.origin;
-    logger.info({ tree: directory, release: tree.info.release, packages: tree.packages.size }, 'tree read');
+    logger.info(
+      { tree: directory, release: tree.info.release, packages: tree.packages.size },
+      'loaded the registry tree',
+    );
     return {
       identifier: createIdentifier(tree, clock),
       answerer: createAnswerer(tree, tarballs, origin),
@@ -56,20 +59,23 @@ export async function createLiveTree(options: {
     let found: string | null = null;
     try {
       found = await treeFingerprint(directory);
-      // Half of a publication is no state to serve; a dead publisher's half is finished by the next one.
+      // A publication is in progress, or was interrupted and awaits the next publisher run.
       if (found === null) return;
       if (found !== fingerprint) {
         const loaded = await load();
-        // A publication that began while we read: what we have may be half of it, the next look reads again.
+        // If a publication started during the load, the result may be inconsistent. The next check reloads it.
         if ((await treeFingerprint(directory)) !== found) return;
         [state, fingerprint] = [loaded, found];
       }
       failed = null;
     } catch (error) {
-      // The next look tries again: where a tree is copied, what it lacks may be on its way. The log is told once.
+      // Retry on the next check, because the tree may still be being copied. Log each failure only once.
       const { message } = error as Error;
       if (failed !== (found ?? message))
-        logger.error({ tree: directory, error: message, serving: state.release }, 'the new tree is not served');
+        logger.error(
+          { tree: directory, error: message, serving: state.release },
+          'cannot load the updated tree; serving the previous release',
+        );
       failed = found ?? message;
     }
   };

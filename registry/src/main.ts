@@ -3,7 +3,7 @@ import { systemClock } from '@hypersync/base';
 import { once } from 'node:events';
 import { runProgram } from './program.ts';
 
-// A reader that has seen enough (`| head`) is no failure of ours, and the server goes on when nobody reads its log.
+// A closed pipe (as with `| head`) is not an error, and the server must keep running if its log reader exits.
 for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
 
 process.exitCode = await runProgram({

@@ -3,15 +3,17 @@ import { newestVersion, tiersCoveredBy, yankOf, type TierId } from '@hypersync/m
 import { baseOf } from './tree-files.ts';
 import { isObject, type Package, type Tree } from './tree.ts';
 
-/** Whose eyes a package is seen with: all stages that a tier covers, or exactly one tier's view. */
+/**
+ * What a caller can see: all versions for its tier, or, within a tier view, only those promoted to that view's tier.
+ */
 export interface Sight {
   readonly tier: TierId;
   readonly view: TierId | null;
 }
 
 /**
- * Versions on offer, in the packument's order. Within a view: what was promoted to its tier. Elsewhere: all stages, also
- * candidates, and versions with a warning; `latest` never leads to either.
+ * Lists the visible versions in packument order. A tier view shows only promoted versions. Outside a view, candidates
+ * and versions yanked with `warn` are also visible.
  */
 export function visibleVersions(tree: Tree, held: Package, sight: Sight): readonly string[] {
   return [...held.versions.keys()].filter((version) => {
@@ -27,7 +29,7 @@ function isPromoted(tree: Tree, name: string, version: string, tiers: readonly T
   return promoted && yankOf(tree.revocations, name, version) === null;
 }
 
-/** What install clients need of a version (npm's abbreviated form, "corgi"). */
+/** The version fields in npm's abbreviated packument ("corgi"). */
 const ABBREVIATED = [
   'name',
   'version',
@@ -47,7 +49,7 @@ const ABBREVIATED = [
   '_hasShrinkwrap',
 ] as const;
 
-/** The packument as seen by `sight`; null where nothing of it is on offer. */
+/** Renders a packument for a caller. Returns null if no version is visible. */
 export function renderPackument(
   tree: Tree,
   held: Package,
@@ -72,7 +74,10 @@ export function renderPackument(
   return toUtf8(JSON.stringify(view));
 }
 
-/** Tags whose version is on offer; where `latest` is not, or was withdrawn, it moves to the newest promoted one that is. */
+/**
+ * Returns the dist-tags of visible versions. If `latest` is hidden, yanked or not promoted, it is moved to the newest
+ * promoted version.
+ */
 export function distTags(tree: Tree, held: Package, visible: readonly string[], sight: Sight): Record<string, string> {
   const tags: Record<string, string> = {};
   const stored = held.packument['dist-tags'];
@@ -93,7 +98,10 @@ function timesOf(held: Package, visible: readonly string[]): Record<string, Json
   return isObject(stored) ? pick(stored, ['created', 'modified', ...visible]) : {};
 }
 
-/** One version's manifest: its warning, and the tarball at our own address; the tree may have been built for another. */
+/**
+ * Returns a version's manifest with any yank warning and with this server's tarball URL, since the tree may have been
+ * built for another origin.
+ */
 export function versionManifest(tree: Tree, held: Package, version: string, sight: Sight, origin: string): JsonObject {
   const entry = (held.packument['versions'] as JsonObject)[version] as JsonObject;
   const yank = yankOf(tree.revocations, held.name, version);
@@ -101,7 +109,10 @@ export function versionManifest(tree: Tree, held: Package, version: string, sigh
   return { ...entry, ...(yank === null ? {} : { deprecated: yank.reason }), dist };
 }
 
-/** Within `/tiers/<slug>/`, tarballs lie there too: npm sends a token only below the address that it was given for. */
+/**
+ * Returns a tarball URL. In a tier view it stays under `/tiers/<slug>/`, because npm sends a token only to URLs under
+ * the one that it was configured for.
+ */
 function tarballAddress(origin: string, view: TierId | null, name: string, version: string): string {
   return `${origin}${view === null ? '' : `/tiers/${view}`}/${name}/-/${baseOf(name)}-${version}.tgz`;
 }

@@ -3,14 +3,14 @@ import { Command, CommanderError, Option } from 'commander';
 import { readFile, stat } from 'node:fs/promises';
 import about from '../package.json' with { type: 'json' };
 
-/** What the program takes from outside; `main.ts` alone gives it the real things. */
+/** The external dependencies of the program. `main.ts` supplies the real ones. */
 export interface ProgramEnvironment {
-  /** Without the interpreter and the script. */
+  /** The command-line arguments, without the interpreter and script. */
   readonly argv: readonly string[];
   readonly stdout: { write(text: string): unknown };
   readonly stderr: { write(text: string): unknown };
   readonly clock: Clock;
-  /** Called once the server serves; resolves when it is to stop. */
+  /** Called once the server is listening. The server shuts down when the returned promise resolves. */
   readonly stop: () => Promise<unknown>;
 }
 
@@ -24,7 +24,7 @@ Examples:
   hyper-registry fsck --tree /srv/tree --output json
   hyper-registry backup --tree /srv/tree --to /backup/tree-monday.tar`;
 
-/** One run of the program; resolves to its exit code and never throws. */
+/** Runs `hyper-registry` and resolves to its exit code. It never rejects. */
 export async function runProgram(environment: ProgramEnvironment): Promise<number> {
   const { argv, stdout, stderr } = environment;
   let exitCode = 0;
@@ -52,28 +52,26 @@ export async function runProgram(environment: ProgramEnvironment): Promise<numbe
 
 function build(environment: ProgramEnvironment, exit: (code: number) => void): Command {
   const program = new Command('hyper-registry')
-    .description('Serves a published tree to those who are entitled to it, and keeps the tree sound. It holds no key.')
+    .description('Serves a published registry tree to licensed clients, and checks and backs up the tree.')
     .version(about.version, '-V, --version')
-    .showHelpAfterError('(add --help for flags and examples)')
+    .showHelpAfterError('(run with --help to see the flags and examples)')
     .addHelpText('after', EXAMPLES);
-  const tree = (): Option => new Option('--tree <folder>', 'the tree that hyper-publish writes').makeOptionMandatory();
-  const output = (): Option =>
-    new Option('--output <form>', 'form of the result').choices(['text', 'json']).default('text');
+  const tree = (): Option =>
+    new Option('--tree <folder>', 'registry tree written by hyper-publish').makeOptionMandatory();
+  const output = (): Option => new Option('--output <form>', 'output format').choices(['text', 'json']).default('text');
 
   program
     .command('serve')
-    .description(
-      'serve the tree; picks up publications by itself; stops on SIGINT and SIGTERM after finishing what it began',
-    )
+    .description('serve the tree, reloading it after each publication; shuts down gracefully on SIGINT or SIGTERM')
     .addOption(tree())
     .option('--host <address>', 'address to listen on', '127.0.0.1')
-    .option('--port <number>', 'port to listen on; 0 takes a free one', '4873')
-    .option('--origin <url>', 'public address in packuments (default: that of registry.json)')
-    .option('--tls-cert <file>', 'certificate chain, PEM')
-    .option('--tls-key <file>', 'private key, PEM')
-    .option('--behind-proxy', 'plain http to other machines is wanted: a proxy in front ends TLS')
+    .option('--port <number>', 'port to listen on; 0 picks a free port', '4873')
+    .option('--origin <url>', 'public URL to use in packuments (default: the one in registry.json)')
+    .option('--tls-cert <file>', 'TLS certificate chain (PEM)')
+    .option('--tls-key <file>', 'TLS private key (PEM)')
+    .option('--behind-proxy', 'allow plain HTTP on a non-loopback address, behind a proxy that terminates TLS')
     .addOption(
-      new Option('--log-level <level>', 'what goes to stderr')
+      new Option('--log-level <level>', 'minimum level of the log on stderr')
         .choices(['silent', 'error', 'warn', 'info'])
         .default('info'),
     )
@@ -82,16 +80,16 @@ function build(environment: ProgramEnvironment, exit: (code: number) => void): C
 
   program
     .command('fsck')
-    .description('check every file that a client of any tier could ask for; exit code 65 when something is wrong')
+    .description('check the integrity of every file in the tree; exits with 65 if it finds a problem')
     .addOption(tree())
     .addOption(output())
     .action(async (options: { tree: string; output: Form }) => exit(await check(environment, options)));
 
   program
     .command('backup')
-    .description('copy the tree as it stands between two publications, checked, to a new folder or .tar file')
+    .description('create a consistent, verified copy of the tree in a new directory or .tar file')
     .addOption(tree())
-    .requiredOption('--to <path>', 'new folder, or file that ends in .tar')
+    .requiredOption('--to <path>', 'new directory, or new file ending in .tar')
     .addOption(output())
     .action(async (options: { tree: string; to: string; output: Form }) => copy(environment, options));
   return program;
@@ -112,11 +110,11 @@ interface ServeOptions {
 async function serve({ clock, stdout, stderr, stop }: ProgramEnvironment, options: ServeOptions): Promise<void> {
   const port = Number(options.port);
   if (!/^\d{1,5}$/.test(options.port) || port > 65_535)
-    throw new HyperSyncError(codes.invalidUsage, `--port ${options.port} is no port.`);
+    throw new HyperSyncError(codes.invalidUsage, `--port ${options.port} is not a valid port.`);
   const tls = await readTls(options);
   const local = ['127.0.0.1', '::1', 'localhost'].includes(options.host);
   if (!local && tls === null && options.behindProxy !== true) {
-    throw new HyperSyncError(codes.plainHttpRejected, `--host ${options.host} serves other machines, without TLS.`);
+    throw new HyperSyncError(codes.plainHttpRejected, `--host ${options.host} would serve remote clients without TLS.`);
   }
   await mustBeFolder(options.tree);
   const { pino } = await import('pino');
@@ -149,7 +147,7 @@ async function serve({ clock, stdout, stderr, stop }: ProgramEnvironment, option
 function originOf(text: string): string {
   const url = URL.parse(text);
   if (url === null || !/^https?:$/.test(url.protocol) || url.search !== '' || url.hash !== '' || url.username !== '') {
-    throw new HyperSyncError(codes.invalidUsage, `--origin ${text} is no address like https://registry.example.`);
+    throw new HyperSyncError(codes.invalidUsage, `--origin ${text} is not a URL such as https://registry.example.`);
   }
   return url.href.replace(/\/+$/, '');
 }
@@ -157,7 +155,7 @@ function originOf(text: string): string {
 async function readTls({ tlsCert, tlsKey }: ServeOptions): Promise<{ cert: string; key: string } | null> {
   if (tlsCert === undefined && tlsKey === undefined) return null;
   if (tlsCert === undefined || tlsKey === undefined)
-    throw new HyperSyncError(codes.invalidUsage, '--tls-cert and --tls-key belong together.');
+    throw new HyperSyncError(codes.invalidUsage, '--tls-cert and --tls-key must be used together.');
   const [cert, key] = await Promise.all([readPem(tlsCert), readPem(tlsKey)]);
   return { cert, key };
 }
@@ -190,7 +188,7 @@ async function mustBeFolder(path: string): Promise<void> {
       },
     );
   });
-  if (!facts.isDirectory()) throw new HyperSyncError(codes.fileUnreadable, `${path} is not a folder.`);
+  if (!facts.isDirectory()) throw new HyperSyncError(codes.fileUnreadable, `${path} is not a directory.`);
 }
 
 async function check(
@@ -205,11 +203,11 @@ async function check(
     for (const fault of report.faults) stdout.write(`${fault.kind}: ${fault.path}: ${fault.message}\n`);
     const { packages, versions, tiers, files } = report.checked;
     stdout.write(
-      `${packages} packages, ${versions} versions, ${tiers} tiers, ${files} files: ${report.ok ? 'sound' : `${report.faults.length} fault(s)`}\n`,
+      `${packages} packages, ${versions} versions, ${tiers} tiers, ${files} files: ${report.ok ? 'no problems found' : `${report.faults.length} problem(s)`}\n`,
     );
   }
   if (report.ok) return 0;
-  const error = new HyperSyncError(codes.treeCheckFailed, `${tree} has ${report.faults.length} fault(s).`);
+  const error = new HyperSyncError(codes.treeCheckFailed, `${tree} has ${report.faults.length} problem(s).`);
   stderr.write(`error ${error.code} ${error.message}\n  What to do: ${error.hint}\n`);
   return error.exitCode;
 }
@@ -222,5 +220,5 @@ async function copy(
   const { backup } = await import('./backup.ts');
   const report = await backup(tree, to, { clock });
   if (output === 'json') stdout.write(`${JSON.stringify(report, null, 2)}\n`);
-  else stdout.write(`${report.files} files, ${report.bytes} bytes of ${tree} are in ${to}\n`);
+  else stdout.write(`Backed up ${tree} to ${to} (${report.files} files, ${report.bytes} bytes).\n`);
 }

@@ -1,6 +1,6 @@
 import { TIERS, type TierId } from '@hypersync/manifest';
 
-/** What an address means, without regard to whether it exists or who may have it. */
+/** The resource that a URL refers to, before any existence or access check. */
 export type Resource =
   | { readonly kind: 'ping' | 'whoami' | 'keys' | 'search' | 'unknown' }
   | { readonly kind: 'packument' | 'dist-tags'; readonly name: string }
@@ -14,7 +14,7 @@ export type Resource =
 
 export interface Address {
   readonly resource: Resource;
-  /** The tier of `/tiers/<slug>/`; null outside of it. */
+  /** The tier in a `/tiers/<slug>/` prefix, or null if there is none. */
   readonly view: TierId | null;
   readonly query: URLSearchParams;
 }
@@ -27,7 +27,7 @@ const HEX = '[0-9a-f]{128}';
 
 type Capture = (parts: readonly string[]) => Resource;
 
-/** Everything that this server knows. Exact, anchored, lower case; whatever matches none of it is `unknown`. */
+/** All routes. The patterns are anchored and case-sensitive, and anything that matches none is `unknown`. */
 const ROUTES: readonly (readonly [RegExp, Capture])[] = [
   [/^-\/ping$/, () => ({ kind: 'ping' })],
   [/^-\/whoami$/, () => ({ kind: 'whoami' })],
@@ -41,7 +41,7 @@ const ROUTES: readonly (readonly [RegExp, Capture])[] = [
     new RegExp(`^-/npm/v1/attestations/(${NAME})@(${VERSION})$`),
     ([name = '', version = '']) => ({ kind: 'attestations', name, version }),
   ],
-  // A name has no dots, so there is one place at most where it ends and a version begins.
+  // Package names contain no dots, so the boundary between name and version is unambiguous.
   [
     new RegExp(`^-/hypersync/bundles/(${BASE})-(${VERSION})\\.sigstore\\.json$`),
     ([base = '', version = '']) => ({ kind: 'bundle', base, version }),
@@ -64,9 +64,9 @@ const LONGEST_ADDRESS = 1024;
 const UNKNOWN: Resource = { kind: 'unknown' };
 
 /**
- * Reads the raw request target. Only two encodings exist: `%40` for the at sign and `%2f` (either case) between scope and
- * name, as npm and pnpm send them. Everything else that is encoded, doubled, dotted or upper case is `unknown`, and is then
- * answered like any name that does not exist, so that no spelling reaches a file past the check of its name (attack N23).
+ * Parses a raw request target. It decodes only `%40` and the `%2f` between scope and name, as npm and pnpm send them.
+ * Any other encoding, doubled slash, dot segment or upper-case name is `unknown` and is treated as a missing package,
+ * so that no alternative spelling can bypass the access check (attack N23).
  */
 export function parseAddress(target: string): Address {
   const at = target.indexOf('?');

@@ -3,14 +3,14 @@ import type { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import type { Answer, Caching } from './answers.ts';
 
-/** What goes over the wire. */
+/** An HTTP response. */
 export interface Reply {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array | Readable | null;
 }
 
-/** Headers of a request that change its answer. */
+/** The request headers that affect a response. */
 export interface Conditions {
   readonly ifNoneMatch: string | undefined;
   readonly acceptEncoding: string | undefined;
@@ -27,7 +27,7 @@ const CACHE_CONTROL: Readonly<Record<Caching, string>> = {
   'public-revalidate': 'public, no-cache',
 };
 
-/** Nothing here is meant to be shown by a browser, framed, sniffed or run. */
+/** Headers that stop browsers from rendering, framing, sniffing or executing a response. */
 const SECURITY_HEADERS = {
   'x-content-type-options': 'nosniff',
   'content-security-policy': "default-src 'none'; frame-ancestors 'none'",
@@ -38,7 +38,7 @@ const SECURITY_HEADERS = {
 
 const compressed = new WeakMap<Uint8Array, Uint8Array>();
 
-/** Conditional requests, one range, gzip for packuments; Vary on what decided. */
+/** Builds the HTTP response, handling conditional requests, a single byte range, and gzip for packuments. */
 export function replyTo(answer: Answer, conditions: Conditions): Reply {
   const gzip = answer.negotiated && 'bytes' in answer.body && /\bgzip\b/.test(conditions.acceptEncoding ?? '');
   const etag = `"${answer.etag}${gzip ? '-gzip' : ''}"`;
@@ -47,7 +47,7 @@ export function replyTo(answer: Answer, conditions: Conditions): Reply {
     etag,
     'content-type': answer.type,
     'cache-control': CACHE_CONTROL[answer.caching],
-    // Also where the answer is public: a cache must not give one customer's 200 to another's 401.
+    // Vary on Authorization even for public content, so that a cache never serves one customer's response to another.
     vary: answer.negotiated ? 'Authorization, Accept, Accept-Encoding' : 'Authorization',
   };
   if (matches(conditions.ifNoneMatch, etag)) return { status: 304, headers, body: null };
@@ -87,7 +87,7 @@ function rangeReply(answer: Answer, conditions: Conditions, headers: Record<stri
   };
 }
 
-/** One range with a start; anything else is ignored, as RFC 9110 14.2 allows. */
+/** Parses a single range with a start offset. Other forms are ignored, as RFC 9110 section 14.2 allows. */
 function parseRange(text: string, size: number): readonly [number, number] | 'unsatisfiable' | null {
   const match = /^bytes=(\d{1,15})-(\d{0,15})$/.exec(text);
   if (match === null) return null;
@@ -104,8 +104,8 @@ function matches(ifNoneMatch: string | undefined, etag: string): boolean {
 }
 
 /**
- * A refusal as problem+json (RFC 9457), with the fields that npm prints (`error`) and that our client passes on. What is
- * no refusal of ours says nothing about itself: messages of bugs may hold paths.
+ * Formats an error as problem+json (RFC 9457), with the `error` field that npm prints. Only the registry's own 4xx
+ * errors include their message, because other messages may contain file paths.
  */
 export function problemReply(thrown: unknown): Reply {
   const error = errorFrom(thrown);

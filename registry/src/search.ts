@@ -5,7 +5,9 @@ import { isObject, type Package, type Tree } from './tree.ts';
 
 const MOST = 250;
 
-/** What npm search prints; it needs every field here, down to the maintainers. Only what is in sight is found. */
+/**
+ * Builds the response for `npm search` from the packages visible to the caller. npm requires every one of these fields.
+ */
 export function searchAnswer(tree: Tree, sight: Sight, query: URLSearchParams): JsonObject {
   const words = (query.get('text') ?? '').toLowerCase().split(/\s+/).filter(Boolean).slice(0, 10);
   const found: JsonObject[] = [];

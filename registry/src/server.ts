@@ -5,7 +5,7 @@ import { createLiveTree, type LiveTree } from './live-tree.ts';
 import { parseAddress } from './resource.ts';
 import { problemReply, replyTo, type Reply } from './respond.ts';
 
-/** Where the server tells what it does; pino's shape. */
+/** The server's logger. A pino logger satisfies this interface. */
 export interface RegistryLogger {
   info(facts: object, message: string): void;
   warn(facts: object, message: string): void;
@@ -13,36 +13,42 @@ export interface RegistryLogger {
 }
 
 export interface RegistryServerOptions {
-  /** The tree of formats.md 5. */
+  /** The directory of the registry tree that `hyper-publish` writes. */
   readonly tree: string;
-  /** Judges the dates of licenses. */
+  /** The clock for checking license dates. Defaults to the system clock. */
   readonly clock?: Clock;
   readonly logger?: RegistryLogger;
-  /** Public address in packuments; default: that of registry.json. */
+  /** The public URL to use in packuments. Defaults to the one in registry.json. */
   readonly origin?: string;
-  /** PEM texts; without them the server speaks plain http. */
+  /** The TLS certificate chain and key, in PEM format. Without them, the server uses plain HTTP. */
   readonly tls?: { readonly cert: string; readonly key: string };
-  /** How often, at most, a request looks whether something was published. Milliseconds. */
+  /**
+   * The minimum interval between checks for a new publication, in ms.
+   * @default 1000
+   */
   readonly recheckMs?: number;
 }
 
 export interface RegistryServer {
-  /** Resolves with the address, e.g. `http://127.0.0.1:4873`. Port 0 takes a free one. Throws HS-1811. */
+  /**
+   * Starts listening and resolves to the URL, such as `http://127.0.0.1:4873`. Port 0 picks a free port.
+   * @throws HS-1811 if it cannot listen.
+   */
   listen(options?: { readonly host?: string; readonly port?: number }): Promise<string>;
-  /** Takes no new connections, finishes what it began. */
+  /** Stops accepting connections and waits up to 10 seconds for in-flight requests. */
   close(): Promise<void>;
-  /** What is being served: the release counter of the tree, and the public address. */
+  /** Returns the release number and public URL being served. */
   state(): { readonly release: number; readonly origin: string };
 }
 
-/** A license fits twice into this; nothing else of size is ever sent to us. */
+/** Twice the maximum size of a license, which is the only large thing that clients send. */
 const LIMITED = { maxHeaderSize: 16 * 1024 };
 
 const silent: RegistryLogger = { info: () => undefined, warn: () => undefined, error: () => undefined };
 
 /**
- * The server over a tree. Throws HS-1808 where the tree does not say clearly who may have what: there is no state in which
- * it serves and does not check.
+ * Creates a registry server for a tree.
+ * @throws HS-1808 if the tree's access control files are missing or invalid. The server never runs without them.
  */
 export async function createRegistryServer(options: RegistryServerOptions): Promise<RegistryServer> {
   const { logger = silent, clock = systemClock, tls } = options;
@@ -58,7 +64,7 @@ export async function createRegistryServer(options: RegistryServerOptions): Prom
       ? { http: LIMITED }
       : { https: { ...LIMITED, cert: tls.cert, key: tls.key, minVersion: 'TLSv1.2' } }),
     logger: false,
-    // Routing would decode the address; we read it as it came.
+    // Bypass routing, which would decode the URL. `parseAddress` reads the original.
     rewriteUrl: () => '/',
     exposeHeadRoutes: false,
     bodyLimit: 1024,
@@ -68,7 +74,7 @@ export async function createRegistryServer(options: RegistryServerOptions): Prom
     forceCloseConnections: 'idle',
   } as object);
   app.server.maxConnections = 2048;
-  // Answered before a body could be read: nothing that a client sends is ever parsed.
+  // Respond in the first hook, so that no request body is ever parsed.
   app.addHook('onRequest', async (request, reply) => {
     await handle(request, reply, live, logger);
     return reply;
@@ -93,10 +99,10 @@ export async function createRegistryServer(options: RegistryServerOptions): Prom
   };
 }
 
-/** Longest time that a download may still take after the stop. */
+/** The time that in-flight downloads get to finish during shutdown. */
 const DRAIN_MS = 10_000;
 
-/** A connection that was busy at the stop becomes idle with its answer, and would then be kept open for the next. */
+/** Shuts down, repeatedly closing idle connections because a busy one becomes an idle keep-alive connection later. */
 async function closeGracefully(app: FastifyInstance): Promise<void> {
   const sweep = setInterval(() => app.server.closeIdleConnections(), 20);
   const deadline = setTimeout(() => app.server.closeAllConnections(), DRAIN_MS);
@@ -121,7 +127,7 @@ async function handle(
   let answer: Reply;
   try {
     if (method !== 'GET' && method !== 'HEAD')
-      throw new HyperSyncError(codes.registryReadOnly, `This registry does not answer ${method}.`);
+      throw new HyperSyncError(codes.registryReadOnly, `This registry does not support the ${method} method.`);
     const state = await live.current();
     const identity = await state.identifier.identify(headers.authorization);
     if (identity.kind === 'licensed') customer = identity.customer;
@@ -136,9 +142,9 @@ async function handle(
   } catch (thrown) {
     answer = problemReply(thrown);
     code = isHyperSyncError(thrown) ? thrown.code : codes.unexpected;
-    if (answer.status >= 500) logger.error({ code, error: (thrown as Error).message }, 'a request failed');
+    if (answer.status >= 500) logger.error({ code, error: (thrown as Error).message }, 'request failed');
   }
-  // The path only: a query or a header may hold what is nobody's business.
+  // Log only the path, because the query and headers may contain secrets.
   const path = request.originalUrl.split('?', 1)[0]?.slice(0, 300);
   logger.info(
     { method, path, status: answer.status, code, customer, ms: Math.round(performance.now() - began) },

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { readFileOf } from './tree-files.ts';
 
 /**
- * The signed state of a tree, checked from its own first root on: every signature, digest and version. A server has no
- * anchor of its own, so this proves that the tree is whole, not whose it is; clients prove that with theirs. With `clock`
- * null, expired metadata is accepted: clients refuse it, and a server that stopped over it would only hide why.
+ * Verifies a tree's TUF metadata from its own first root. The server has no trust anchor, so this proves integrity but
+ * not authenticity; clients check that with their own anchor.
+ * @param clock Null to accept expired metadata. Clients reject it anyway, and a stopped server would hide the reason.
  */
 export async function openSignedState(
   directory: string,

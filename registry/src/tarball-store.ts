@@ -7,7 +7,7 @@ import type { Readable } from 'node:stream';
 import { LruMap } from './lru-map.ts';
 import { openFileOf } from './tree-files.ts';
 
-/** A tarball whose bytes have the SHA-512 that is stated here. */
+/** A tarball and the SHA-512 digest of its content. */
 export type Tarball = { readonly sha512: string; readonly size: number } & (
   | { readonly bytes: Uint8Array }
   | { stream(start: number, end: number): Readable }
@@ -15,8 +15,10 @@ export type Tarball = { readonly sha512: string; readonly size: number } & (
 
 export interface TarballStore {
   /**
-   * Throws HS-1807 where the file is missing or has other bytes. `sha512` null: no packument names the digest any more; the
-   * file's own is stated, and clients, who always know it from a signed manifest or a lock, check it.
+   * Reads a tarball and checks its digest.
+   * @param sha512 The expected digest, or null if no packument lists it any more. Clients still check it against their
+   * signed manifest or lock file.
+   * @throws HS-1807 if the file is missing or does not match.
    */
   read(path: string, sha512: string | null): Promise<Tarball>;
 }
@@ -24,8 +26,9 @@ export interface TarballStore {
 const MIB = 1024 * 1024;
 
 /**
- * Small tarballs stay in memory, read and hashed once; large ones are hashed at first use and again when the file has
- * changed, then streamed. Named by digest: a version that is published again with other bytes cannot meet an old entry.
+ * Creates a tarball cache. Small tarballs are read and hashed once and then kept in memory. Large ones are streamed,
+ * and are hashed again only if the file changes. Entries are keyed by digest, so changed content never hits a stale
+ * entry.
  */
 export function createTarballStore(directory: string, limits = { memory: 64 * MIB, small: 4 * MIB }): TarballStore {
   const small = new LruMap<string, Promise<Tarball>>(limits.memory);
@@ -63,7 +66,7 @@ export function createTarballStore(directory: string, limits = { memory: 64 * MI
       const key = `${sha512 ?? '-'}:${path}`;
       const held = small.get(key);
       if (held !== undefined) return held;
-      // While it loads, others wait for the same read; its weight counts once it is known.
+      // Concurrent requests share this read. The entry gets its real size once it has loaded.
       const loading = load(path, sha512, key);
       small.set(key, loading, 1);
       const forget = (): void => {
@@ -82,5 +85,5 @@ async function hashOf(file: FileHandle): Promise<string> {
 }
 
 function damaged(path: string, what: string): HyperSyncError {
-  return new HyperSyncError(codes.treeFileDamaged, `${path} is not served: ${what}.`, { details: { path } });
+  return new HyperSyncError(codes.treeFileDamaged, `Cannot serve ${path}: ${what}.`, { details: { path } });
 }

@@ -15,12 +15,12 @@ export function bundlePath(name: string, version: string): string {
   return `packages/${name}/-/${baseOf(name)}-${version}.sigstore.json`;
 }
 
-/** `raft` of `@hypersync/raft`. */
+/** Returns a package name without its scope. */
 export function baseOf(name: string): string {
   return name.slice(name.indexOf('/') + 1);
 }
 
-/** Opens a regular file of the tree; null where there is none. A symbolic link is not followed out of the tree. */
+/** Opens a regular file in the tree, or returns null if it does not exist. It fails if the file is a symlink. */
 export async function openFileOf(directory: string, path: string): Promise<{ file: FileHandle; size: number } | null> {
   let file: FileHandle;
   try {
@@ -36,7 +36,10 @@ export async function openFileOf(directory: string, path: string): Promise<{ fil
   throw new HyperSyncError(codes.fileUnreadable, `${join(directory, path)} is not a regular file.`);
 }
 
-/** The bytes of a file of the tree, null where there is none, HS-1008 beyond `maxBytes`. */
+/**
+ * Reads a file in the tree, or returns null if it does not exist.
+ * @throws HS-1008 if it exceeds `maxBytes`.
+ */
 export async function readFileOf(directory: string, path: string, maxBytes: number): Promise<Uint8Array | null> {
   const opened = await openFileOf(directory, path);
   if (opened === null) return null;
@@ -52,12 +55,13 @@ export async function readFileOf(directory: string, path: string, maxBytes: numb
   }
 }
 
-/** Exists from the first to the last change that a publication makes to the tree. */
+/** The publisher's journal, which exists for the whole duration of a publication. */
 export const JOURNAL_PATH = '.publish/journal.json';
 
 /**
- * Changes with every publication, also of a mere candidate or a lone root: a file that is renamed into a folder changes the
- * folder. Null while a publication is under way; HS-1808 where nobody can tell.
+ * Returns a value that changes with every publication, or null while one is in progress. It includes directory mtimes,
+ * so it also covers a new candidate version or root.
+ * @throws HS-1808 if the journal cannot be checked.
  */
 export async function treeFingerprint(directory: string): Promise<string | null> {
   const decisive = [
@@ -87,14 +91,10 @@ async function isPublishing(journal: string): Promise<boolean> {
   } catch (cause) {
     const code = (cause as NodeJS.ErrnoException).code ?? 'unreadable';
     if (code === 'ENOENT') return false;
-    throw new HyperSyncError(
-      codes.treeRejected,
-      `${journal}: ${code}; so nobody can tell whether a publication is under way.`,
-      {
-        cause,
-        hint: `Let the user of this server into the folder: chmod 755 ${dirname(journal)}.`,
-      },
-    );
+    throw new HyperSyncError(codes.treeRejected, `Cannot check ${journal} for a publication in progress: ${code}.`, {
+      cause,
+      hint: `Give the server's user access to the directory: chmod 755 ${dirname(journal)}.`,
+    });
   }
 }
 

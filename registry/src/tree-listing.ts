@@ -3,13 +3,16 @@ import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
 export interface TreeListing {
-  /** Relative path, with `/`, to size; sorted. */
+  /** File sizes by relative, `/`-separated path, sorted by path. */
   readonly files: ReadonlyMap<string, number>;
-  /** Links, sockets, devices: nothing of a tree. */
+  /** Entries that do not belong in a tree, such as links, sockets and devices. */
   readonly strange: readonly string[];
 }
 
-/** Every file below `directory`, without following links. Throws HS-1004 where it cannot be read. */
+/**
+ * Lists all files under `directory` without following links.
+ * @throws HS-1004 if it cannot be read.
+ */
 export async function listTree(directory: string): Promise<TreeListing> {
   const files: (readonly [string, number])[] = [];
   const strange: string[] = [];

@@ -23,43 +23,47 @@ import { join } from 'node:path';
 import { openSignedState } from './signed-state.ts';
 import { bundlePath, packumentPath, readFileOf } from './tree-files.ts';
 
-/** One package of the tree, as its packument states it. */
+/** A package in the tree, as described by its packument. */
 export interface Package {
   readonly name: string;
   readonly packument: JsonObject;
-  /** Version to the SHA-512 (hex) of its tarball. */
+  /** The hex SHA-512 digest of each version's tarball. */
   readonly versions: ReadonlyMap<string, string>;
 }
 
-/** One state of the tree, read once; requests see one state and never a mix of two. */
+/** An immutable snapshot of the tree. Each request uses exactly one snapshot. */
 export interface Tree {
   readonly directory: string;
   readonly info: RegistryInfo;
   readonly access: AccessTable['packages'];
-  /** What each tier sees: package to versions. */
+  /** The versions of each package that are promoted to each tier. */
   readonly views: ReadonlyMap<TierId, ReadonlyMap<string, ReadonlySet<string>>>;
   readonly packages: ReadonlyMap<string, Package>;
-  /** Signature bundles by path, also of withdrawn versions; they change when a key is revoked. */
+  /**
+   * Signature bundles by path, including those of yanked versions. They are mutable on disk: revoking a key re-signs
+   * them.
+   */
   readonly bundles: ReadonlyMap<string, Uint8Array>;
   readonly npmKeys: Uint8Array | null;
   readonly licenseKeys: LicenseKeySet;
   readonly revocations: RevocationList;
-  /** Newest time that the signed metadata states, milliseconds. */
+  /** The latest signed time in the metadata, in ms since the Unix epoch. */
   readonly latestSignedTime: number;
   readonly rootVersion: number;
   readonly timestamp: Uint8Array;
 }
 
 /**
- * Reads and checks everything that decides who may have what. Fails closed: what is missing or malformed is HS-1808, never
- * a default. `clock` judges the freshness of signed metadata; null leaves that to the clients, who refuse stale metadata.
+ * Reads and validates everything that controls access. It fails closed instead of applying defaults.
+ * @param clock The clock for checking metadata expiry, or null to leave that check to clients.
+ * @throws HS-1808 if anything is missing or malformed.
  */
 export async function readTree(directory: string, clock: Clock | null): Promise<Tree> {
   try {
     return await readChecked(directory, clock);
   } catch (cause) {
     if (!(cause instanceof HyperSyncError) || cause.code === codes.treeRejected) throw cause;
-    throw new HyperSyncError(codes.treeRejected, `The tree ${directory} is not served: ${cause.message}`, {
+    throw new HyperSyncError(codes.treeRejected, `Cannot serve the tree ${directory}: ${cause.message}`, {
       cause,
       details: { tree: directory, code: cause.code },
     });
@@ -95,7 +99,9 @@ async function readChecked(directory: string, clock: Clock | null): Promise<Tree
   };
 }
 
-/** A tier without a view sees nothing; a view may hold only what the access table gives to its tier. */
+/**
+ * Reads the tier views. A tier without a view sees nothing, and a view may list only packages that its tier can access.
+ */
 async function readViews(directory: string, access: AccessTable['packages']): Promise<Tree['views']> {
   const views = new Map<TierId, ReadonlyMap<string, ReadonlySet<string>>>();
   for (const tier of TIERS) {
@@ -107,7 +113,7 @@ async function readViews(directory: string, access: AccessTable['packages']): Pr
     for (const name of Object.keys(view.packages)) {
       const lowest = Object.hasOwn(access, name) ? access[name] : undefined;
       if (lowest === undefined || TIERS.indexOf(lowest) > TIERS.indexOf(tier)) {
-        throw refuse(`${join(directory, path)} shows ${name}, which access.json gives to ${lowest ?? 'no tier'}.`);
+        throw refuse(`${join(directory, path)} lists ${name}, which access.json assigns to ${lowest ?? 'no tier'}.`);
       }
     }
     views.set(tier, new Map(Object.entries(view.packages).map(([name, versions]) => [name, new Set(versions)])));
@@ -120,7 +126,7 @@ async function readPackages(directory: string, access: AccessTable['packages']):
   for (const name of Object.keys(access)) {
     const path = packumentPath(name);
     const bytes = await readFileOf(directory, path, LIMITS.packumentBytes);
-    // Listed, but nothing published yet.
+    // A package can be in the access table before it is published.
     if (bytes !== null) packages.set(name, readPackument(name, bytes, join(directory, path)));
   }
   return packages;
@@ -137,14 +143,14 @@ async function readBundles(
     for (const version of new Set([...versions.keys(), ...withdrawn])) {
       const path = bundlePath(name, version);
       const bytes = await readFileOf(directory, path, LIMITS.bundleBytes);
-      // fsck tells of one that is missing; everything else can be served.
+      // A missing bundle does not stop the server; fsck reports it.
       if (bytes !== null) bundles.set(path, bytes);
     }
   }
   return bundles;
 }
 
-/** The parts of a packument that decide what is served; everything else passes through. */
+/** Parses a packument and validates the fields that determine what is served. Other fields pass through unchanged. */
 export function readPackument(name: string, bytes: Uint8Array, source: string): Package {
   const packument = parseJson(bytes, { maxBytes: LIMITS.packumentBytes, maxDepth: LIMITS.manifestDepth, source });
   if (!isObject(packument) || packument['name'] !== name) throw refuse(`${source} is not the packument of ${name}.`);

@@ -1,10 +1,13 @@
 import { codes } from '@hypersync/base';
 import type { License } from './license.ts';
 
-/** `clock-suspect`: the clock stands before the latest signed time that this host has seen. */
+/**
+ * The validity of a license at a given time. `clock-suspect` means that the system clock is earlier than the latest
+ * signed time that this host has seen.
+ */
 export type LicenseState = 'none' | 'not-yet' | 'active' | 'grace' | 'expired' | 'clock-suspect';
 
-/** What somebody wants to do. Running and diagnosing are never refused. */
+/** An action that a license may allow. `run` and `diagnose` are always allowed. */
 export type LicenseAction = 'fetch' | 'install' | 'upgrade' | 'scale-out' | 'run' | 'diagnose';
 
 export interface Decision {
@@ -18,15 +21,18 @@ export interface Decision {
     | null;
   readonly reason: string;
   readonly state: LicenseState;
-  /** Tiers that the license covers, as slugs; the smallest always. */
+  /** Slugs of the tiers that the license covers. It always includes the lowest tier. */
   readonly covers: readonly string[];
 }
 
 const DAY_MS = 86_400_000;
-/** Signed times are written by another machine's clock; that much disagreement is no sign of tampering. */
+/** Allowed skew between this clock and the vendor's. */
 const CLOCK_TOLERANCE_MS = 5 * 60_000;
 
-/** `latestSignedTime`: the newest time in signed metadata that this host has accepted, 0 for none. */
+/**
+ * Computes the state of a license at time `now`, in ms since the Unix epoch.
+ * @param latestSignedTime The latest time in signed metadata that this host has accepted, or 0.
+ */
 export function licenseState(license: License | null, now: number, latestSignedTime: number): LicenseState {
   if (license === null) return 'none';
   if (now + CLOCK_TOLERANCE_MS < Math.max(latestSignedTime, license.issuedAt)) return 'clock-suspect';
@@ -35,10 +41,7 @@ export function licenseState(license: License | null, now: number, latestSignedT
   return now < license.expires + license.graceDays * DAY_MS ? 'grace' : 'expired';
 }
 
-/**
- * What each state still allows beside running and diagnosing, which are always allowed. Expiry stops new things after
- * the stated grace; it never stops what runs.
- */
+/** The actions allowed in each state, in addition to `run` and `diagnose`. Expiry never stops a running node. */
 const ALLOWED: Readonly<Record<Exclude<LicenseState, 'none'>, readonly LicenseAction[]>> = {
   active: ['fetch', 'install', 'upgrade', 'scale-out'],
   grace: ['fetch', 'upgrade'],
@@ -55,7 +58,10 @@ const REFUSAL = {
   active: codes.notEntitled,
 } as const;
 
-/** `tiers` from smallest to largest. The first needs no license. */
+/**
+ * Decides whether a license allows an action on a tier. `tiers` is ordered from lowest to highest, and the lowest needs
+ * no license.
+ */
 export function decide(request: {
   license: License | null;
   tier: string;
@@ -79,11 +85,14 @@ export function decide(request: {
   });
 
   if (action === 'run' || action === 'diagnose')
-    return yes('Running and diagnosing never depend on a license’s dates.');
+    return yes('Running and diagnostics do not depend on the license dates.');
   if (rank < 0) return no(codes.notEntitled, `There is no tier ${JSON.stringify(tier)}.`);
   if (rank === 0) return yes(`Tier ${tier} needs no license.`);
   if (license === null || state === 'none')
-    return no(codes.notEntitled, `Tier ${tier} needs a license; without one only ${covers.join(', ')} is covered.`);
+    return no(
+      codes.notEntitled,
+      `Tier ${tier} requires a license; only ${covers.join(', ')} is available without one.`,
+    );
   if (!covers.includes(tier)) {
     return no(
       codes.notEntitled,
@@ -91,7 +100,7 @@ export function decide(request: {
     );
   }
   if (ALLOWED[state].includes(action)) return yes(`The license of ${license.customer} covers tier ${tier}.`);
-  return no(REFUSAL[state], `${explain(state, license)} ${action} is not possible.`);
+  return no(REFUSAL[state], `${explain(state, license)} The action "${action}" is not allowed.`);
 }
 
 function explain(state: Exclude<LicenseState, 'none'>, license: License): string {
@@ -100,12 +109,12 @@ function explain(state: Exclude<LicenseState, 'none'>, license: License): string
     case 'active':
       return `The license of ${license.customer} is active.`;
     case 'grace':
-      return `The license of ${license.customer} expired on ${day(license.expires)}; grace ends on ${day(license.expires + license.graceDays * DAY_MS)}.`;
+      return `The license of ${license.customer} expired on ${day(license.expires)}; its grace period ends on ${day(license.expires + license.graceDays * DAY_MS)}.`;
     case 'expired':
-      return `The license of ${license.customer} expired on ${day(license.expires)} and its grace of ${license.graceDays} days is over.`;
+      return `The license of ${license.customer} expired on ${day(license.expires)}, and its grace period of ${license.graceDays} days has ended.`;
     case 'not-yet':
-      return `The license of ${license.customer} begins on ${day(license.notBefore)}.`;
+      return `The license of ${license.customer} is not valid until ${day(license.notBefore)}.`;
     case 'clock-suspect':
-      return 'This machine’s clock stands before a time that the vendor has already signed.';
+      return 'The system clock is earlier than a time that the vendor has already signed.';
   }
 }

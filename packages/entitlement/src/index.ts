@@ -1,4 +1,7 @@
-/** @file Licenses: issue, verify, decide. Pure: keys, clock and tokens come in as values. */
+/**
+ * @file Issues and verifies licenses, and decides what they allow. It does no I/O: keys, times and tokens are
+ * arguments.
+ */
 export { issueLicense, type LicenseTerms, type LicenseSigner } from './issue.ts';
 export {
   parseLicenseKeys,

@@ -1,18 +1,21 @@
 import { codes, HyperSyncError, toUtf8 } from '@hypersync/base';
 import { claimsOf, type License, LICENSE_TYPE } from './license.ts';
 
-/** What the vendor grants: a license, and who says so. Times are milliseconds since 1970. */
+/** The terms of a license to issue, including the issuing vendor. Times are in ms since the Unix epoch. */
 export interface LicenseTerms extends License {
   readonly vendor: string;
 }
 
 export interface LicenseSigner {
   readonly kid: string;
-  /** Ed25519 over exactly these bytes, 64 bytes. */
+  /** Returns the 64-byte Ed25519 signature of `message`. */
   sign(message: Uint8Array): Promise<Uint8Array>;
 }
 
-/** A compact JWS (formats.md 4). Throws HS-1308 for terms that no verifier would accept. */
+/**
+ * Issues a license as a compact JWS.
+ * @throws HS-1308 for terms that verification would reject.
+ */
 export async function issueLicense(terms: LicenseTerms, signer: LicenseSigner): Promise<string> {
   checkTerms(terms);
   const header = base64url(toUtf8(JSON.stringify({ alg: 'EdDSA', typ: LICENSE_TYPE, kid: signer.kid })));

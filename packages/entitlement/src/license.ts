@@ -1,10 +1,10 @@
 import { createPublicKey, verify } from 'node:crypto';
 import { codes, HyperSyncError, LIMITS, parseJson, toUtf8 } from '@hypersync/base';
 
-/** Slug of a tier. This room knows tiers only by name and by the order that its callers pass in. */
+/** A tier's slug. This package has no tier list of its own; callers pass the tiers in order. */
 export type TierName = string;
 
-/** Body of `license-keys.json`. */
+/** The contents of `license-keys.json`. */
 export interface LicenseKeySet {
   readonly schemaVersion: 1;
   readonly kind: 'license-keys';
@@ -21,27 +21,30 @@ export interface LicenseKey {
   readonly x: string;
 }
 
-/** A license whose signature verified. Times are milliseconds since 1970. */
+/** A license with a verified signature. Times are in ms since the Unix epoch. */
 export interface License {
   readonly customer: string;
   readonly serial: string;
   readonly tier: TierName;
-  /** 0: as many as the tier allows. */
+  /** The node limit, or 0 to use the tier's limit. */
   readonly nodes: number;
   readonly issuedAt: number;
   readonly notBefore: number;
   readonly expires: number;
   readonly graceDays: number;
-  /** Counts the licenses of a customer; a later one takes the place of those before it. */
+  /** The license's position among those issued to the customer. A higher number supersedes lower ones. */
   readonly sequence: number;
-  /** No manifest with a lower release counter is acceptable to this customer. */
+  /** The lowest manifest release number that this customer's hosts accept. */
   readonly floor: number;
 }
 
 export const LICENSE_AUDIENCE = 'hypersync';
 export const LICENSE_TYPE = 'hypersync-license+jwt';
 
-/** Throws HS-1003 for bytes that are no JSON, HS-1309 for another form. */
+/**
+ * Parses `license-keys.json`.
+ * @throws HS-1003 for malformed JSON, or HS-1309 for an unsupported format.
+ */
 export function parseLicenseKeys(bytes: Uint8Array, source: string): LicenseKeySet {
   const value = parseJson(bytes, {
     maxBytes: LIMITS.policyBytes,
@@ -57,7 +60,7 @@ export function parseLicenseKeys(bytes: Uint8Array, source: string): LicenseKeyS
     Array.isArray(value.revokedSerials) &&
     value.revokedSerials.every((serial) => typeof serial === 'string');
   if (!wellFormed)
-    throw new HyperSyncError(codes.malformedLicenseKeys, `${source}: not a list of license keys of schema version 1.`);
+    throw new HyperSyncError(codes.malformedLicenseKeys, `${source} is not a license key list with schema version 1.`);
   return value as LicenseKeySet;
 }
 
@@ -73,7 +76,11 @@ function isLicenseKey(value: unknown): value is LicenseKey {
   );
 }
 
-/** Signature, form, audience, issuer, revocation; not the dates: those are `licenseState`'s. Throws HS-1306 or HS-1307. */
+/**
+ * Verifies a license's format, signature, audience, issuer and revocation status. Use `licenseState` to check its
+ * dates.
+ * @throws HS-1306 if it is invalid, or HS-1307 if it is revoked.
+ */
 export async function verifyLicense(token: string, keys: LicenseKeySet): Promise<License> {
   const license = genuineLicense(token, keys);
   if (keys.revokedSerials.includes(license.serial)) {
@@ -89,9 +96,11 @@ export async function verifyLicense(token: string, keys: LicenseKeySet): Promise
 }
 
 /**
- * Throws HS-1310 where `kept`, the token that an installation used before, is a later license of the same customer: what
- * the vendor took back by issuing anew must not come back by keeping an old file (attack L05). A revoked token counts, for
- * it was issued; one that no published key signed does not, or whoever stole a key could lock a customer out.
+ * Throws HS-1310 if `kept`, the token that the installation used before, is a newer license of the same customer. This
+ * stops an old file from restoring rights that a reissue removed (attack L05).
+ *
+ * `kept` counts even if it is revoked. It is ignored if no published key signed it, because otherwise a stolen key
+ * could be used to lock a customer out.
  */
 export function refuseSuperseded(license: License, kept: string, keys: LicenseKeySet): void {
   let later: License;
@@ -103,7 +112,7 @@ export function refuseSuperseded(license: License, kept: string, keys: LicenseKe
   if (later.customer !== license.customer || later.sequence <= license.sequence) return;
   throw new HyperSyncError(
     codes.licenseSuperseded,
-    `License ${license.serial} is number ${license.sequence} of ${license.customer}; number ${later.sequence} (${later.serial}) was used here already.`,
+    `License ${license.serial} of ${license.customer} has sequence number ${license.sequence}, but this installation has already used number ${later.sequence} (${later.serial}).`,
     { details: { serial: license.serial, sequence: license.sequence, later: later.sequence } },
   );
 }
@@ -111,34 +120,34 @@ export function refuseSuperseded(license: License, kept: string, keys: LicenseKe
 function genuineLicense(token: string, keys: LicenseKeySet): License {
   const compact = token.trim();
   if (compact.length > LIMITS.licenseBytes || !/^[\w-]+\.[\w-]+\.[\w-]+$/.test(compact)) {
-    throw new HyperSyncError(codes.invalidLicense, 'The license is not a signed token (three parts of base64url).');
+    throw new HyperSyncError(codes.invalidLicense, 'The license is not a signed token with three base64url parts.');
   }
   return licenseFromClaims(signedPayload(compact, keys), keys.vendor);
 }
 
 /**
- * A compact JWS (RFC 7515, RFC 8037) of the one form that there is: EdDSA, our type, a published key, nothing critical. Node
- * verifies; a library for every algorithm, on Web Crypto, would cost a start 6 ms.
+ * Verifies a compact JWS (RFC 7515, RFC 8037) and returns its payload. It requires EdDSA, the license type, a published
+ * key and no critical headers. It uses `node:crypto` directly, because loading a JOSE library would slow down startup.
  */
 function signedPayload(compact: string, keys: LicenseKeySet): Uint8Array {
   const refuse = (what: string, cause?: unknown): never => {
     throw new HyperSyncError(
       codes.invalidLicense,
-      `The license does not verify: ${what}.`,
+      `The license is invalid: ${what}.`,
       cause === undefined ? {} : { cause },
     );
   };
   const parts = compact.split('.').map((part) => Buffer.from(part, 'base64url'));
   const [header, payload, signature] = parts as [Buffer, Buffer, Buffer];
-  // Base64 has spare bits that a decoder ignores; one license has one spelling.
+  // Decoders ignore the spare bits of base64, so require the one canonical encoding.
   if (parts.map((part) => part.toString('base64url')).join('.') !== compact) refuse('its base64url is not canonical');
   const { alg, typ, kid, crit } = readHeader(header);
-  // Only this: `none` and HMAC with the public key as a secret are the classic forgeries (attack L02).
+  // Accept only EdDSA: `none`, and HMAC with the public key as the secret, are the classic forgeries (attack L02).
   if (alg !== 'EdDSA') refuse(`alg is ${JSON.stringify(alg ?? null)}`);
   if (typ !== LICENSE_TYPE) refuse(`typ is ${JSON.stringify(typ ?? null)}`);
-  if (crit !== undefined) refuse('it has a critical header that nobody here understands');
+  if (crit !== undefined) refuse('it has an unsupported critical header');
   const key = keys.keys.find((candidate) => candidate.kid === kid);
-  if (key === undefined) return refuse(`no published key ${JSON.stringify(kid ?? null)}`);
+  if (key === undefined) return refuse(`its key ${JSON.stringify(kid ?? null)} is not a published license key`);
   const signed = toUtf8(compact.slice(0, compact.lastIndexOf('.')));
   let genuine: boolean;
   try {
@@ -147,7 +156,7 @@ function signedPayload(compact: string, keys: LicenseKeySet): Uint8Array {
   } catch (cause) {
     return refuse(`the published key ${JSON.stringify(kid)} cannot be used`, cause);
   }
-  return genuine ? payload : refuse('its signature is not by the key that it names');
+  return genuine ? payload : refuse('its signature does not verify');
 }
 
 function readHeader(bytes: Uint8Array): Readonly<Record<string, unknown>> {
@@ -156,7 +165,7 @@ function readHeader(bytes: Uint8Array): Readonly<Record<string, unknown>> {
   try {
     value = parseJson(bytes, limits);
   } catch (cause) {
-    throw new HyperSyncError(codes.invalidLicense, `The license does not verify: ${(cause as Error).message}`, {
+    throw new HyperSyncError(codes.invalidLicense, `The license is invalid: ${(cause as Error).message}`, {
       cause,
     });
   }
@@ -195,16 +204,12 @@ function licenseFromClaims(payload: Uint8Array, vendor: string): License {
 }
 
 function claimError(name: string): HyperSyncError {
-  return new HyperSyncError(
-    codes.invalidLicense,
-    `The license’s claim "${name}" is missing or not what this vendor issues.`,
-    {
-      details: { claim: name },
-    },
-  );
+  return new HyperSyncError(codes.invalidLicense, `The license’s claim "${name}" is missing or invalid.`, {
+    details: { claim: name },
+  });
 }
 
-/** The claims that `licenseFromClaims` reads back. */
+/** Encodes license terms as JWT claims. It is the inverse of `licenseFromClaims`. */
 export function claimsOf(terms: License & { readonly vendor: string }): Uint8Array {
   const seconds = (ms: number): number => Math.floor(ms / 1000);
   return toUtf8(

@@ -1,28 +1,29 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 
 /**
- * The base address of a registry as a URL without a trailing slash in its path. Plain http is accepted only for this
- * machine: elsewhere everybody on the way could read the license. Throws HS-1405.
+ * Parses a registry's base URL and strips trailing slashes. Plain HTTP is accepted only for loopback, because it would
+ * expose the license on the network.
+ * @throws HS-1405 if the URL is not acceptable.
  */
 export function parseAddress(text: string): URL {
   const url = URL.parse(text);
   if (url === null) throw refuse(text, 'is not a URL');
   if (url.protocol !== 'https:' && url.protocol !== 'http:')
-    throw refuse(text, `uses ${url.protocol.slice(0, 20)}, not https`);
+    throw refuse(text, `uses ${url.protocol.slice(0, 20)} instead of https`);
   if (url.username !== '' || url.password !== '')
-    throw refuse(url.origin, 'carries credentials; they belong into a license file');
-  if (url.search !== '' || url.hash !== '') throw refuse(url.origin, 'carries a query or fragment');
-  if (url.protocol === 'http:' && !isLoopback(url.hostname)) throw refuse(text, 'uses plain http to another machine');
+    throw refuse(url.origin, 'contains credentials, which belong in a license or token file');
+  if (url.search !== '' || url.hash !== '') throw refuse(url.origin, 'contains a query or fragment');
+  if (url.protocol === 'http:' && !isLoopback(url.hostname)) throw refuse(text, 'uses plain HTTP to a remote host');
   url.pathname = url.pathname.replace(/\/+$/, '');
   return url;
 }
 
-/** 127.0.0.0/8, ::1 and localhost. URL has already normalised odd spellings (0x7f.1, 2130706433). */
+/** Matches 127.0.0.0/8, ::1 and localhost. `URL` has already normalized forms such as 0x7f.1 and 2130706433. */
 export function isLoopback(hostname: string): boolean {
   return hostname === 'localhost' || hostname === '[::1]' || /^127\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(hostname);
 }
 
-/** Appends to the path of a base address; `path` begins without a slash. */
+/** Appends `path`, which has no leading slash, to a base URL. */
 export function below(base: URL, path: string): URL {
   const url = new URL(base);
   url.pathname = `${base.pathname.replace(/\/$/, '')}/${path}`;
@@ -33,7 +34,10 @@ const SCOPED_NAME = /^@([a-z0-9][a-z0-9-]{0,63})\/([a-z0-9][a-z0-9-]{0,100})$/;
 const VERSION = /^(0|[1-9]\d{0,9})\.(0|[1-9]\d{0,9})\.(0|[1-9]\d{0,9})(-[0-9A-Za-z-]+(\.[0-9A-Za-z-]+)*)?$/;
 const METADATA_PATH = /^[A-Za-z0-9_][A-Za-z0-9._-]*(\/[A-Za-z0-9_][A-Za-z0-9._-]*)*$/;
 
-/** A name that may become part of a URL: `@scope/base`, nothing else (attack N26). Throws HS-1416. */
+/**
+ * Splits `@scope/base`, rejecting any name that is unsafe in a URL (attack N26).
+ * @throws HS-1416.
+ */
 export function splitName(name: string): { readonly scope: string; readonly base: string } {
   const match = SCOPED_NAME.exec(name);
   if (match?.[1] === undefined || match[2] === undefined) throw refuseName('package name', name);
@@ -45,22 +49,22 @@ export function checkVersion(version: string): string {
   return version;
 }
 
-/** `metadata/2.root.json`: parts without a leading dot, so that no path leaves the repository (attack T22). */
+/**
+ * Checks a path such as `metadata/2.root.json`. No component may start with a dot, which prevents traversal (attack
+ * T22).
+ */
 export function checkMetadataPath(path: string): string {
   if (path.length > 400 || !METADATA_PATH.test(path)) throw refuseName('metadata path', path);
   return path;
 }
 
 function refuseName(what: string, text: string): HyperSyncError {
-  return new HyperSyncError(
-    codes.unsafeName,
-    `The ${what} ${JSON.stringify(text.slice(0, 100))} is not of an accepted form.`,
-  );
+  return new HyperSyncError(codes.unsafeName, `The ${what} ${JSON.stringify(text.slice(0, 100))} is malformed.`);
 }
 
 function refuse(address: string, reason: string): HyperSyncError {
   return new HyperSyncError(
     codes.invalidRegistryUrl,
-    `The registry address ${JSON.stringify(address.slice(0, 200))} ${reason}.`,
+    `The registry URL ${JSON.stringify(address.slice(0, 200))} ${reason}.`,
   );
 }

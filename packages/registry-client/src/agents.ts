@@ -4,19 +4,22 @@ import { isLoopback } from './address.ts';
 import { http, https, tls } from './node-http.ts';
 
 export interface Agents {
-  /** The agent for one address. This machine is never reached through a proxy: the license would leave it in the clear. */
+  /**
+   * Returns the agent for a URL. Loopback never uses a proxy, which would send the license off the machine in
+   * plaintext.
+   */
   for(url: URL): Agent;
   close(): void;
 }
 
 export interface AgentOptions {
-  /** PEM bundle added to the roots that Node trusts. */
+  /** Additional trusted CA certificates, in PEM format. */
   readonly ca?: string | undefined;
-  /** Holds HTTPS_PROXY and NO_PROXY in either case. */
+  /** The environment from which HTTPS_PROXY and NO_PROXY are read, in upper or lower case. */
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
-/** Keep-alive pools: one for plain http (this machine only), one direct and one proxied for https. Node does the tunnel. */
+/** Creates keep-alive agents on demand for loopback HTTP, direct HTTPS and proxied HTTPS. */
 export function createAgents({ ca, environment }: AgentOptions): Agents {
   const pool = { keepAlive: true, maxSockets: LIMITS.downloadParallel, scheduling: 'lifo' as const };
   const made: Agent[] = [];
@@ -44,7 +47,11 @@ interface TlsOptions {
   readonly ca?: string[];
 }
 
-/** Whatever NODE_TLS_REJECT_UNAUTHORIZED says: the license goes over this connection. `ca`: PEM, beside the roots that Node trusts. */
+/**
+ * Returns TLS options that always verify certificates, even if NODE_TLS_REJECT_UNAUTHORIZED is set, because the
+ * connection carries the license.
+ * @param ca PEM certificates to trust in addition to the Node.js defaults.
+ */
 export function trustOf(ca: string | undefined): TlsOptions {
   const authorities = ca === undefined ? {} : { ca: [...tls().getCACertificates('default'), ca] };
   return { rejectUnauthorized: true, ...authorities };

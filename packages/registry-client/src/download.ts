@@ -5,7 +5,7 @@ import { noPartial, partialFile } from './partial-file.ts';
 import { withRetries, type RetryPolicy } from './retry.ts';
 import { broken, type Sink, type Transport } from './transport.ts';
 
-/** What is to be fetched, by size and digest. */
+/** The expected size and digest of a download. */
 export interface Wanted {
   readonly name: string;
   readonly size: number;
@@ -13,9 +13,9 @@ export interface Wanted {
 }
 
 /**
- * Fetches exactly these bytes. A transfer that breaks goes on where it stopped, in this process and, with a folder for
- * partial files, in the next. Nothing is believed before the digest over the whole: if resumed bytes do not match, the
- * whole is fetched once more from the start; if those do not match either, it is HS-1408.
+ * Downloads a file and verifies its size and digest. An interrupted transfer resumes, also in a later process if
+ * `partials` is set. If a resumed download has the wrong digest, it is restarted once from the beginning.
+ * @throws HS-1408 if the content does not match.
  */
 export async function downloadExactly(
   wanted: Wanted,
@@ -29,12 +29,12 @@ export async function downloadExactly(
     for (let again = false; ; again = true) {
       await withRetries(at.retry, () => attempt(at, body));
       if (sha512Hex(buffer) === wanted.sha512) break;
-      // Once: whoever breaks off every transfer and resumes it with other bytes would keep us for ever (attack C08).
+      // Restart only once, or a server that corrupts every resumed transfer could stall us forever (attack C08).
       if (again || !body.spliced()) throw otherBytes(at.url, 'its SHA-512 differs');
       body.restart();
     }
   } catch (error) {
-    // What was received is kept where going on makes sense: not after a refusal of the bytes themselves.
+    // Keep the received bytes for resuming, unless they are known to be wrong.
     if (error instanceof HyperSyncError && error.code === codes.downloadDigestMismatch) await partial.remove();
     else await partial.write(buffer.subarray(0, body.received()));
     throw error;
@@ -49,7 +49,7 @@ async function attempt({ url, transport }: { url: URL; transport: Transport }, b
   try {
     await get();
   } catch (error) {
-    // 416: there is no such range, so what we hold is not the beginning of what lies there.
+    // 416 means that our partial data cannot be a prefix of the server's file.
     if (body.received() === 0 || !(error instanceof HyperSyncError) || error.details['status'] !== 416) throw error;
     body.restart();
     await get();
@@ -58,13 +58,15 @@ async function attempt({ url, transport }: { url: URL; transport: Transport }, b
 
 interface ExactBody extends Sink {
   received(): number;
-  /** Whether the buffer is made of more than one answer. */
+  /** Whether the buffer contains data from more than one response. */
   spliced(): boolean;
   nextRange(): { rangeFrom?: number };
   restart(): void;
 }
 
-/** Fills `buffer` from `start` on; knows the length, so it refuses a wrong Content-Length before the first byte. */
+/**
+ * Creates a sink that fills `buffer` from offset `start`. It rejects a wrong Content-Length before reading the body.
+ */
 function exactBody(
   size: number,
   url: URL,
@@ -87,7 +89,7 @@ function exactBody(
       if (answer.statusCode !== 206) restart();
       else {
         const wrong = wrongRange(answer, url, received, size);
-        // The next attempt asks for the whole: whoever lies about ranges may still have the file.
+        // Request the whole file next time: a server with broken range support may still serve it.
         if (wrong !== null) restart();
         if (wrong !== null) throw wrong;
         spliced = true;
@@ -107,7 +109,7 @@ function exactBody(
   };
 }
 
-/** A proxy that serves another range than asked for would splice two files together (attack C08). */
+/** Checks Content-Range, because a wrong range would splice unrelated data together (attack C08). */
 function wrongRange(answer: IncomingMessage, url: URL, from: number, size: number): HyperSyncError | null {
   const range = answer.headers['content-range'] ?? 'none';
   const wanted = `bytes ${from}-${size - 1}/${size}`;
@@ -117,7 +119,7 @@ function wrongRange(answer: IncomingMessage, url: URL, from: number, size: numbe
 function otherBytes(url: URL, what: string): HyperSyncError {
   return new HyperSyncError(
     codes.downloadDigestMismatch,
-    `${shown(url)} is not what the signed manifest names: ${what}.`,
+    `${shown(url)} does not match the signed manifest: ${what}.`,
     {
       details: { url: shown(url) },
     },

@@ -1,7 +1,7 @@
 import { codes, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import type { IncomingHttpHeaders } from 'node:http';
 
-/** Failures that may pass if we ask again: network, stall, broken body, server trouble. */
+/** Errors that are worth retrying. */
 const TRANSIENT: ReadonlySet<ErrorCode> = new Set([
   codes.registryUnreachable,
   codes.registryTimeout,
@@ -13,7 +13,7 @@ export function isTransient(error: HyperSyncError): boolean {
   return TRANSIENT.has(error.code) && error.details['final'] !== true;
 }
 
-/** What Node throws while connecting or reading, as one of ours. `url` is shown without its query (it may be signed). */
+/** Converts a Node.js network error to a HyperSyncError. */
 export function failureFrom(thrown: unknown, url: URL): HyperSyncError {
   if (thrown instanceof HyperSyncError) return thrown;
   const error = thrown as NodeJS.ErrnoException & { statusCode?: number; hostname?: string };
@@ -35,12 +35,12 @@ export function failureFrom(thrown: unknown, url: URL): HyperSyncError {
     });
   }
   if (code.startsWith('HPE_')) {
-    return new HyperSyncError(codes.brokenResponse, `${where}: the answer is not HTTP (${code}).`, {
+    return new HyperSyncError(codes.brokenResponse, `${where}: the response is not valid HTTP (${code}).`, {
       cause: error,
       details,
     });
   }
-  // A name that does not resolve will not resolve a second later either.
+  // Retrying does not help with an unknown host name or a denied permission.
   const final = code === 'ENOTFOUND' || code === 'EACCES';
   const reason = code === '' ? printable(error.message) : code;
   return new HyperSyncError(codes.registryUnreachable, `${where}: ${reason}.`, {
@@ -50,35 +50,37 @@ export function failureFrom(thrown: unknown, url: URL): HyperSyncError {
 }
 
 export function interrupted(url: URL, cause: unknown): HyperSyncError {
-  return new HyperSyncError(codes.interrupted, `Stopped while reading ${shown(url)}.`, {
+  return new HyperSyncError(codes.interrupted, `Interrupted while downloading ${shown(url)}.`, {
     cause,
     details: { url: shown(url) },
   });
 }
 
 const BY_STATUS: Readonly<Record<number, readonly [ErrorCode, string]>> = {
-  401: [codes.registryUnauthorized, 'wants a valid license'],
-  403: [codes.registryForbidden, 'does not give this to the license'],
-  404: [codes.registryNotFound, 'has nothing there'],
-  407: [codes.proxyRejected, 'is behind a proxy that wants credentials'],
-  410: [codes.registryVersionGone, 'serves this no more'],
+  401: [codes.registryUnauthorized, 'requires a valid license'],
+  403: [codes.registryForbidden, 'denied access for this license'],
+  404: [codes.registryNotFound, 'does not have this resource'],
+  407: [codes.proxyRejected, 'is behind a proxy that requires credentials'],
+  410: [codes.registryVersionGone, 'no longer serves this resource'],
 };
 
-/** An answer that is no success. The registry's own words are passed on, bounded and printable, as what it says. */
+/** Converts an HTTP error response to a HyperSyncError. It quotes the server's message, sanitized and truncated. */
 export function failureOf(status: number, body: Uint8Array, headers: IncomingHttpHeaders, url: URL): HyperSyncError {
   const where = shown(url);
   const busy = status >= 500 || status === 408 || status === 425 || status === 429;
   const [code, words] =
     BY_STATUS[status] ??
-    (busy ? [codes.registryServerError, 'has trouble'] : [codes.unexpectedResponse, 'answers strangely']);
+    (busy
+      ? [codes.registryServerError, 'is temporarily unavailable']
+      : [codes.unexpectedResponse, 'returned an unexpected status']);
   const said = problemIn(body);
-  const tail = said.detail === null ? '' : ` It says: ${said.detail}`;
+  const tail = said.detail === null ? '' : ` The server reported: ${said.detail}`;
   return new HyperSyncError(code, `${url.host} ${words} (${status} for ${where}).${tail}`, {
     details: { url: where, status, ...said.facts, retryAfter: retryAfter(headers) },
   });
 }
 
-/** problem+json of our registry, or what npm registries put into `error`. Only texts and lists of texts are taken over. */
+/** Extracts details from a problem+json body or an npm registry's `error` field. Only string values are used. */
 function problemIn(body: Uint8Array): { detail: string | null; facts: Record<string, unknown> } {
   let value: unknown;
   try {
@@ -97,18 +99,20 @@ function problemIn(body: Uint8Array): { detail: string | null; facts: Record<str
   return { detail: typeof detail === 'string' ? printable(detail) : null, facts };
 }
 
-/** Seconds until the server wants to be asked again; null where it does not say. */
+/** Returns the Retry-After header in seconds, or null if it is absent or not a number. */
 function retryAfter(headers: IncomingHttpHeaders): number | null {
   const seconds = Number(headers['retry-after']);
   return Number.isFinite(seconds) && seconds >= 0 ? seconds : null;
 }
 
-/** Remote text for terminals and logs: no control characters, no more than 300 characters. */
+/** Sanitizes remote text for terminals and logs: removes control characters and keeps at most 300 characters. */
 export function printable(text: string): string {
   return text.replaceAll(/[\u0000-\u001f\u007f-\u009f\u2028\u2029\u202a-\u202e\u2066-\u2069]+/g, ' ').slice(0, 300);
 }
 
-/** A query may be a signature (redirects to an object store): it stays out of messages and logs. */
+/**
+ * Formats a URL for messages. The query is omitted because it may be a signature, as in a presigned object store URL.
+ */
 export function shown(url: URL): string {
   return `${url.origin}${url.pathname}`;
 }

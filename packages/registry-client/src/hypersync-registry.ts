@@ -12,7 +12,7 @@ export interface Connection {
   readonly partials: string | null;
 }
 
-/** The whole body below `base`, at most `maxBytes`. */
+/** Fetches `path` relative to the base URL, with retries. The body may be at most `maxBytes` long. */
 export async function fetchBytes(
   connection: Connection,
   path: string,
@@ -27,7 +27,7 @@ export async function fetchBytes(
   });
 }
 
-/** Our own protocol: formats.md 5. */
+/** Creates a client for a HyperSync registry, which serves TUF metadata and signature bundles under `/-/hypersync/`. */
 export function hypersyncRegistry(connection: Connection): Registry {
   const { base } = connection;
   return {
@@ -58,7 +58,7 @@ export function hypersyncRegistry(connection: Connection): Registry {
   };
 }
 
-/** A bundle's digest is checked where it is verified; a wrong size is told early. */
+/** Rejects a signature bundle of the wrong size early. Its digest is checked during verification. */
 export function checkSize(bytes: Uint8Array, size: number, what: string): Uint8Array {
   if (bytes.length === size) return bytes;
   throw new HyperSyncError(codes.downloadDigestMismatch, `${what} has ${bytes.length} bytes instead of ${size}.`);

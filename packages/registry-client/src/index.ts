@@ -1,4 +1,7 @@
-/** @file Speaks to registries: ours and any stock npm registry. Limits, credentials, proxies, retries; trusts nothing it receives. */
+/**
+ * @file Clients for HyperSync registries and standard npm registries, with size limits, credentials, proxies and
+ * retries. Callers must verify everything that these clients return.
+ */
 export { openRegistry, type Registry, type RegistryOptions, type DownloadProgress } from './registry.ts';
 export { METADATA_PACKAGE, type Unpack } from './npm-registry.ts';
 export { readSecretFile, secretOf, type Secret } from './secret.ts';

@@ -7,7 +7,7 @@ import { failureFrom, failureOf, shown } from './failures.ts';
 import { http, https } from './node-http.ts';
 import type { Secret } from './secret.ts';
 
-/** One request to a stock npm registry through npm's own client. */
+/** A request to a standard npm registry, sent through npm's own HTTP client. */
 export interface NpmRequest {
   readonly method: 'GET' | 'PUT';
   readonly url: URL;
@@ -16,11 +16,16 @@ export interface NpmRequest {
 }
 
 export interface NpmClient {
-  /** The JSON of a successful answer, at most `LIMITS.packumentBytes`; otherwise HS-14xx. Does not retry. */
+  /**
+   * Sends a request without retrying, and returns the JSON body, which is limited to `LIMITS.packumentBytes`.
+   * @throws HS-14xx on failure.
+   */
   request(request: NpmRequest): Promise<JsonValue>;
 }
 
-/** npm-registry-fetch takes 100 ms to import, so it is loaded with the first request. */
+/**
+ * Creates a client based on npm-registry-fetch, which is slow to import and is therefore loaded on the first request.
+ */
 export function npmClient(
   options: AgentOptions & { base: URL; token: Secret | null; signal: AbortSignal | undefined },
 ): NpmClient {
@@ -35,7 +40,7 @@ export function npmClient(
           method,
           headers: { accept },
           agent: guard.agent,
-          // Retrying is ours: one policy for all registries.
+          // The caller retries, with the same policy for all kinds of registry.
           retry: { retries: 0 },
           timeout: LIMITS.downloadIdleMs,
           ...(signal === undefined ? {} : { signal }),
@@ -84,8 +89,8 @@ function tooLarge(url: URL): HyperSyncError {
 }
 
 /**
- * npm's client follows redirects to other ports and to plain http with the token still on, and reads error pages
- * without a limit. This agent connects to the registry's own origin only, and cuts a connection that brings too much.
+ * Creates an agent that connects only to the registry's origin and closes connections that send too much data. On its
+ * own, npm's client keeps the token on redirects to other ports or plain HTTP, and reads error pages without a limit.
  */
 function originGuard(
   base: URL,
@@ -103,7 +108,7 @@ function originGuard(
   };
   const watched = new WeakSet<Socket>();
   const watch = (socket: Socket | null | undefined): void => {
-    // Over plain http the callback is the connect listener and brings no socket; over TLS it brings the same one again.
+    // Over plain HTTP the callback receives no socket; over TLS it receives the same socket again.
     if (!socket || watched.has(socket)) return;
     watched.add(socket);
     const timer = setInterval(() => {

@@ -18,14 +18,17 @@ import { memorySink } from './transport.ts';
 
 export type Unpack = (tarball: Uint8Array) => Promise<ReadonlyMap<string, Uint8Array>>;
 
-/** The package that carries what a stock registry cannot: `tuf/metadata/`, `tuf/targets/` (plain names) and `bundles/`. */
+/**
+ * The npm package that carries `tuf/metadata/`, `tuf/targets/` and `bundles/` on a standard npm registry, which has no
+ * routes for them.
+ */
 export const METADATA_PACKAGE = '@hypersync/metadata';
 
 const ABBREVIATED = 'application/vnd.npm.install-v1+json; q=1.0, application/json; q=0.8';
 
 /**
- * Any npm registry. What it says is believed as little as anywhere: TUF metadata by its signatures, tarballs and bundles
- * by the digests that the signed manifest names.
+ * Creates a client for a standard npm registry. The registry is untrusted: callers verify TUF metadata by signature,
+ * and tarballs and bundles by the digests in the signed manifest.
  */
 export function npmRegistry(connection: Connection, client: NpmClient, unpack: Unpack): Registry {
   const { base } = connection;
@@ -44,8 +47,8 @@ export function npmRegistry(connection: Connection, client: NpmClient, unpack: U
     async metadata(path, maxBytes) {
       const carried = await files();
       const name = `tuf/${checkMetadataPath(path)}`;
-      // A name of 128 hex digits does not fit a plain archive header, so targets are carried without; the digest is checked
-      // by whoever asked for it.
+      // Targets are stored without their digest prefix, which is too long for a ustar header. The caller checks the
+      // digest.
       const bytes = carried.get(name) ?? carried.get(name.replace(/\/[0-9a-f]{128}\.([^/]+)$/, '/$1')) ?? null;
       if (bytes !== null && bytes.length > maxBytes) {
         throw new HyperSyncError(
@@ -65,14 +68,17 @@ export function npmRegistry(connection: Connection, client: NpmClient, unpack: U
       const file = `bundles/${splitName(wanted.name).base}-${checkVersion(wanted.version)}.sigstore.json`;
       const bytes = (await files()).get(file);
       if (bytes === undefined)
-        throw new HyperSyncError(codes.registryNotFound, `${METADATA_PACKAGE} on ${base.host} has no ${file}.`);
+        throw new HyperSyncError(
+          codes.registryNotFound,
+          `${METADATA_PACKAGE} on ${base.host} does not contain ${file}.`,
+        );
       return checkSize(bytes, wanted.size, file);
     },
     close: async () => connection.transport.close(),
   };
 }
 
-/** One request however many ask; a failure is not remembered. */
+/** Memoizes a request, so that concurrent callers share it. Failures are not cached. */
 function remembered<T>(memory: Map<string, Promise<T>>, key: string, make: () => Promise<T>): Promise<T> {
   let value = memory.get(key);
   if (value === undefined) {
@@ -88,7 +94,7 @@ async function readPackument(connection: Connection, client: NpmClient, name: st
   const url = below(connection.base, `@${scope}%2f${base}`);
   const value = await withRetries(connection.retry, () => client.request({ method: 'GET', url, accept: ABBREVIATED }));
   if (!isObject(value) || value['name'] !== name || !isObject(value['versions'])) {
-    throw new HyperSyncError(codes.unexpectedResponse, `${shown(url)} is no packument of ${name}.`);
+    throw new HyperSyncError(codes.unexpectedResponse, `${shown(url)} is not the packument of ${name}.`);
   }
   return value;
 }
@@ -108,13 +114,13 @@ async function readMetadataPackage(
     await connection.transport.get(url, { accept: 'application/octet-stream', sink: body });
     return body.bytes();
   });
-  // Not a question of trust (the packument is not signed), but a damaged download is told as such.
+  // The packument is unsigned, so this is not a security check. It only gives a clear error for a damaged download.
   const integrity = distOf(packument, METADATA_PACKAGE, latest)['integrity'];
   const sha512 = typeof integrity === 'string' ? hexFromIntegrity(integrity) : null;
   if (sha512 !== null && sha512 !== sha512Hex(tarball)) {
     throw new HyperSyncError(
       codes.downloadDigestMismatch,
-      `${shown(url)} is not what its packument names: its SHA-512 differs.`,
+      `${shown(url)} does not match the SHA-512 digest in its packument.`,
     );
   }
   const files = await unpack(tarball);
@@ -127,20 +133,20 @@ function distOf(packument: JsonObject, name: string, version: string): JsonObjec
   if (!isObject(entry)) throw new HyperSyncError(codes.registryNotFound, `The registry has no ${name}@${version}.`);
   const dist = entry['dist'];
   if (!isObject(dist))
-    throw new HyperSyncError(codes.unexpectedResponse, `The packument of ${name}@${version} has no dist.`);
+    throw new HyperSyncError(codes.unexpectedResponse, `The packument of ${name}@${version} has no "dist" field.`);
   return dist;
 }
 
-/** Where the packument says that the tarball lies; only within the registry itself (attack N24). */
+/** Returns a version's tarball URL, which must be on the registry's own origin (attack N24). */
 function tarballAddress(packument: JsonObject, name: string, version: string, base: URL): URL {
   const text = distOf(packument, name, version)['tarball'];
   const url = typeof text === 'string' ? URL.parse(text) : null;
   if (url === null)
-    throw new HyperSyncError(codes.unexpectedResponse, `The packument of ${name}@${version} names no tarball.`);
+    throw new HyperSyncError(codes.unexpectedResponse, `The packument of ${name}@${version} has no tarball URL.`);
   if (url.origin !== base.origin || url.username !== '' || url.password !== '') {
     throw new HyperSyncError(
       codes.foreignTarballHost,
-      `The tarball of ${name}@${version} lies at ${url.origin}, not at ${base.origin}.`,
+      `The tarball of ${name}@${version} is hosted at ${url.origin} instead of ${base.origin}.`,
     );
   }
   return url;

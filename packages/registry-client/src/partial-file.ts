@@ -1,9 +1,9 @@
 import { closeSync, existsSync, fstatSync, mkdirSync, openSync, readSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** What is left of a broken download. Only ever a saving of time: it is believed no more than the network. */
+/** The saved prefix of an interrupted download. It is as untrusted as data from the network. */
 export interface Partial {
-  /** Fills `into` from the start; returns how many bytes there were. A file that does not fit counts as none. */
+  /** Copies the saved bytes to the start of `into` and returns their count. A file that is too long counts as empty. */
   read(into: Uint8Array): Promise<number>;
   write(bytes: Uint8Array): Promise<void>;
   remove(): Promise<void>;
@@ -11,10 +11,13 @@ export interface Partial {
 
 export const noPartial: Partial = { read: async () => 0, write: async () => undefined, remove: async () => undefined };
 
-/** Less than this is faster to fetch again than to keep. */
+/** Smaller prefixes are faster to download again than to save. */
 const WORTH_KEEPING_BYTES = 16 * 1024;
 
-/** Named by the digest of the whole, so that no two downloads share one. Rare and small, so without Node's pool of threads. */
+/**
+ * Opens the partial file for a download, named by its digest. The I/O is synchronous because these files are rare and
+ * small.
+ */
 export function partialFile(folder: string, sha512: string): Partial {
   const path = join(folder, `${sha512}.partial`);
   return {
@@ -25,7 +28,7 @@ export function partialFile(folder: string, sha512: string): Partial {
         mkdirSync(folder, { recursive: true, mode: 0o700 });
         writeFileSync(path, bytes, { mode: 0o600 });
       } catch {
-        // A full disk must not hide the failure that brought us here; the installer reports it when it matters.
+        // A full disk must not mask the original download error.
         rmSync(path, { force: true });
       }
     },

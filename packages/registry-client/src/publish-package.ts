@@ -17,22 +17,26 @@ import type { Secret } from './secret.ts';
 export interface PublishRequest {
   readonly address: string;
   readonly token: Secret | null;
-  /** package.json of the tarball plus `dist` additions (signatures). */
+  /** The tarball's package.json, plus any extra `dist` fields such as signatures. */
   readonly manifest: Readonly<Record<string, unknown>>;
   readonly tarball: Uint8Array;
   readonly tag: string;
-  /** PEM bundle added to the system's roots. */
+  /** Additional trusted CA certificates, in PEM format. */
   readonly ca?: string;
   readonly signal?: AbortSignal;
-  /** Where HTTPS_PROXY and NO_PROXY are read; default: the process's environment. */
+  /**
+   * The environment from which HTTPS_PROXY and NO_PROXY are read.
+   * @default process.env
+   */
   readonly environment?: Readonly<Record<string, string | undefined>>;
   readonly random?: Random;
   readonly wait?: Wait;
 }
 
 /**
- * npm's publish protocol through npm-registry-fetch. Same bytes again is `exists`; other bytes is HS-1409. Safe to
- * repeat: an attempt whose answer was lost is found as `exists` by the next.
+ * Publishes a package to a standard npm registry. It is idempotent: if the version exists with the same digest, such as
+ * after a lost response, it returns `exists`.
+ * @throws HS-1409 if the version exists with a different digest.
  */
 export async function publishPackage(request: PublishRequest): Promise<'published' | 'exists'> {
   const { address, token, signal, ca, environment = process.env } = request;
@@ -56,7 +60,7 @@ export async function publishPackage(request: PublishRequest): Promise<'publishe
       await client.request({ method: 'PUT', url, body, accept: 'application/json' });
       return 'published';
     } catch (error) {
-      // Two publishers at once: the registry says conflict to the second; whose bytes won decides.
+      // A concurrent publisher may have won the race. That is fine if it published the same bytes.
       const status = error instanceof HyperSyncError ? error.details['status'] : undefined;
       if (status !== 409 && status !== 403) throw error;
       if (await isPublished(client, url, { name, version, integrity })) return 'exists';
@@ -65,7 +69,7 @@ export async function publishPackage(request: PublishRequest): Promise<'publishe
   });
 }
 
-/** Throws HS-1409 where the version holds other bytes. */
+/** Checks whether the version is published. Throws HS-1409 if it is published with a different digest. */
 async function isPublished(
   client: NpmClient,
   url: URL,
@@ -85,7 +89,7 @@ async function isPublished(
   if (held === wanted.integrity) return true;
   throw new HyperSyncError(
     codes.publishConflict,
-    `${wanted.name}@${wanted.version} is already published with other bytes.`,
+    `${wanted.name}@${wanted.version} is already published with different content.`,
     {
       details: { name: wanted.name, version: wanted.version, published: held ?? null, offered: wanted.integrity },
     },
@@ -101,7 +105,7 @@ function publishBody(
   const dist = {
     ...(typeof additions === 'object' && additions !== null ? additions : {}),
     integrity: facts.integrity,
-    // npm's own field for clients older than 2017; nothing of ours reads it.
+    // The legacy digest for npm clients from before 2017. HyperSync does not rely on it.
     shasum: createHash('sha1').update(tarball).digest('hex'),
     tarball: facts.tarball,
   };

@@ -9,19 +9,27 @@ import type { Secret } from './secret.ts';
 import { createTransport, PATIENCE, type Patience } from './transport.ts';
 
 export interface RegistryOptions {
-  /** Base address without a trailing slash; http is accepted only for loopback. */
+  /** The base URL. Plain HTTP is accepted only for loopback. */
   readonly address: string;
   readonly token: Secret | null;
-  /** `hypersync`: formats.md 5. `npm`: any npm registry; metadata and bundles then come from `@hypersync/metadata`. `auto` asks. */
+  /**
+   * The kind of server. `hypersync` is a `hyper-registry` server. `npm` is any npm registry, where metadata and bundles
+   * come from the `@hypersync/metadata` package. `auto` detects the kind with an extra request.
+   */
   readonly kind: 'hypersync' | 'npm' | 'auto';
-  /** PEM bundle added to the system's roots. */
+  /** Additional trusted CA certificates, in PEM format. */
   readonly ca?: string;
-  /** Folder for partial downloads, so that they resume; null: in memory only. */
+  /** The directory in which to save partial downloads, or null to resume only within this process. */
   readonly partials: string | null;
   readonly signal?: AbortSignal;
-  /** Where HTTPS_PROXY and NO_PROXY are read; default: the process's environment. */
+  /**
+   * The environment from which HTTPS_PROXY and NO_PROXY are read.
+   * @default process.env
+   */
   readonly environment?: Readonly<Record<string, string | undefined>>;
-  /** Seams for tests: jitter, pauses between attempts, and how long a server may take. */
+  /**
+   * For tests: `random` supplies the retry jitter, `wait` sleeps between attempts, and `patience` sets the timeouts.
+   */
   readonly random?: Random;
   readonly wait?: Wait;
   readonly patience?: Patience;
@@ -33,13 +41,16 @@ export interface DownloadProgress {
   readonly total: number;
 }
 
-/** Unverified bytes by name. Every call is bounded; HS-14xx tells network, proxy, TLS, 401, 403, 404, 410 and lies apart. */
+/**
+ * A source of unverified metadata and artifacts. Every call has size and time limits, and fails with an HS-14xx code
+ * that identifies the cause.
+ */
 export interface Registry {
   readonly address: string;
   readonly kind: 'hypersync' | 'npm';
-  /** Path below the TUF repository, e.g. `metadata/timestamp.json`; null for 404. */
+  /** Fetches a file of the TUF repository, such as `metadata/timestamp.json`. Returns null if it does not exist. */
   metadata(path: string, maxBytes: number): Promise<Uint8Array | null>;
-  /** The tarball's bytes, at most `size`; resumes; refuses another digest early (HS-1408). */
+  /** Downloads a tarball, resuming if necessary. Throws HS-1408 unless it has the given size and digest. */
   tarball(
     wanted: { name: string; version: string; size: number; sha512: string },
     onProgress?: (progress: DownloadProgress) => void,
@@ -48,7 +59,10 @@ export interface Registry {
   close(): Promise<void>;
 }
 
-/** `unpack` turns the bytes of a `.tgz` into files; needed only for stock npm registries. */
+/**
+ * Opens a client for a registry.
+ * @param unpack Extracts a `.tgz`. It is used only for the metadata package on standard npm registries.
+ */
 export async function openRegistry(options: RegistryOptions, unpack: Unpack): Promise<Registry> {
   const { token, signal, ca, environment = process.env } = options;
   const base = parseAddress(options.address);
@@ -64,7 +78,7 @@ export async function openRegistry(options: RegistryOptions, unpack: Unpack): Pr
   return npmRegistry(connection, npmClient({ base, token, signal, ca, environment }), unpack);
 }
 
-/** Ours has a TUF timestamp, open to everybody; no other registry has that path. */
+/** Detects the kind of registry: only a HyperSync registry serves a TUF timestamp at this path. */
 async function askKind(connection: Connection): Promise<'hypersync' | 'npm'> {
   try {
     await fetchBytes(

@@ -2,7 +2,7 @@ import { errorFrom, LIMITS, type Random } from '@hypersync/base';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isTransient } from './failures.ts';
 
-/** Waiting as a parameter, so that tests need no real time. */
+/** A sleep function. Tests replace it so that they need no real time. */
 export type Wait = (milliseconds: number, signal: AbortSignal | undefined) => Promise<void>;
 
 export const realWait: Wait = async (milliseconds, signal) => {
@@ -19,8 +19,8 @@ const FIRST_PAUSE_MS = 200;
 const LONGEST_PAUSE_MS = 10_000;
 
 /**
- * Repeats what failed for a reason that may pass, at most `LIMITS.downloadRetries` times. Pauses double and are drawn
- * from their whole range ("full jitter"), so that a fleet that failed together does not come back together.
+ * Retries transient failures up to `LIMITS.downloadRetries` times. It honours Retry-After, and otherwise uses
+ * exponential backoff with full jitter so that hosts that failed together do not retry together.
  */
 export async function withRetries<T>(policy: RetryPolicy, attempt: () => Promise<T>): Promise<T> {
   for (let failed = 0; ; failed++) {
@@ -38,7 +38,7 @@ export async function withRetries<T>(policy: RetryPolicy, attempt: () => Promise
   }
 }
 
-/** Uniform in [0, 1), 16 bits fine. */
+/** Returns a uniform value in [0, 1) with 16 bits of precision. */
 function fraction(random: Random): number {
   const [high = 0, low = 0] = random.bytes(2);
   return (high * 256 + low) / 65536;

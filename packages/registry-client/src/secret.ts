@@ -1,14 +1,14 @@
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { closeSync, openSync, readSync } from 'node:fs';
 
-/** A credential that never prints: its text comes out only through `reveal`. */
+/** A credential that is redacted when printed or serialized. Only `reveal` returns its text. */
 export interface Secret {
   reveal(): string;
   toString(): '[secret]';
   toJSON(): '[secret]';
 }
 
-/** Keeps the text in a closure, where no printer, serialiser or inspector finds it. */
+/** Wraps a credential. The text is held in a closure, where inspectors and serializers cannot reach it. */
 export function secretOf(text: string): Secret {
   return {
     reveal: () => text,
@@ -17,17 +17,20 @@ export function secretOf(text: string): Secret {
   };
 }
 
-/** First line of a file, trimmed; refuses empty files and files over the limit (HS-1404). */
+/**
+ * Reads a credential from the first line of a file.
+ * @throws HS-1404 if the file is unreadable, empty, too large or not printable ASCII.
+ */
 export async function readSecretFile(path: string): Promise<Secret> {
   const text = readBounded(path);
   const line = text.split('\n', 1)[0]?.trim() ?? '';
   if (line === '') throw refuse(path, 'its first line is empty');
-  // What ends up in a header must be printable ASCII: a line break there would forge a second header.
-  if (!/^[\x21-\x7e]+$/.test(line)) throw refuse(path, 'its first line is not plain text without spaces');
+  // The value goes into an HTTP header, where a line break would allow header injection.
+  if (!/^[\x21-\x7e]+$/.test(line)) throw refuse(path, 'its first line must be printable ASCII without spaces');
   return secretOf(line);
 }
 
-/** Not by `node:fs/promises`, which costs a start two milliseconds. */
+/** Reads a small file synchronously, because loading `node:fs/promises` would slow down startup. */
 function readBounded(path: string): string {
   let file;
   try {

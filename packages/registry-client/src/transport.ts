@@ -6,11 +6,11 @@ import { failureFrom, failureOf, interrupted, shown } from './failures.ts';
 import { http, https } from './node-http.ts';
 import type { Secret } from './secret.ts';
 
-/** How long a server may take. Milliseconds and bytes per second. */
+/** The idle timeout and minimum rate of a transfer. */
 export interface Patience {
   readonly idleMs: number;
   readonly minBytesPerSecond: number;
-  /** The minimum rate is asked for only after this. */
+  /** The time after which the minimum rate is enforced. */
   readonly graceMs: number;
 }
 
@@ -20,14 +20,17 @@ export const PATIENCE: Patience = {
   graceMs: 5000,
 };
 
-/** Where the bytes of a successful answer go. Both may throw to refuse; the connection is then cut. */
+/** Receives the body of a successful response. If either method throws, the connection is closed. */
 export interface Sink {
   begin(answer: IncomingMessage): void;
   write(chunk: Uint8Array): void;
 }
 
 export interface Transport {
-  /** One GET with redirects; resolves when the whole body is in the sink. Throws HS-14xx; does not retry. */
+  /**
+   * Sends one GET, following redirects but not retrying. Resolves when the sink has the whole body.
+   * @throws HS-14xx on failure.
+   */
   get(url: URL, request: { accept: string; rangeFrom?: number; sink: Sink }): Promise<void>;
   close(): void;
 }
@@ -49,11 +52,11 @@ export function createTransport(options: {
       for (let hop = 0; ; hop++) {
         const headers: Record<string, string> = { accept, 'accept-encoding': 'identity', 'user-agent': 'hypersync' };
         if (rangeFrom !== undefined) headers['range'] = `bytes=${rangeFrom}-`;
-        // The license goes to the registry and to nobody else, wherever a redirect leads (attack N25).
+        // Send the license only to the registry's own origin, never to a redirect target (attack N25).
         if (token !== null && at.origin === base.origin) headers['authorization'] = `Bearer ${token.reveal()}`;
         const next = await exchange(at, headers, { agents, patience, signal, sink });
         if (next === null) return;
-        if (hop === MAX_REDIRECTS) throw refuseRedirect(at, `${MAX_REDIRECTS + 1} redirects in a row`);
+        if (hop === MAX_REDIRECTS) throw refuseRedirect(at, `${MAX_REDIRECTS + 1} times in a row`);
         at = checkRedirect(at, next);
       }
     },
@@ -61,15 +64,15 @@ export function createTransport(options: {
   };
 }
 
-/** Never from https to http, and plain http only within this machine. */
+/** Validates a redirect target. HTTPS may not be downgraded, and plain HTTP is allowed only for loopback. */
 function checkRedirect(from: URL, location: string): URL {
   const to = URL.parse(location, from.href);
   if (to === null || (to.protocol !== 'https:' && to.protocol !== 'http:'))
-    throw refuseRedirect(from, 'to what is no web address');
+    throw refuseRedirect(from, 'to a location that is not an HTTP(S) URL');
   if (to.protocol === 'http:' && (from.protocol === 'https:' || !isLoopback(to.hostname))) {
-    throw refuseRedirect(from, `to plain http at ${to.host}`);
+    throw refuseRedirect(from, `to plain HTTP at ${to.host}`);
   }
-  if (to.username !== '' || to.password !== '') throw refuseRedirect(from, 'to an address with credentials');
+  if (to.username !== '' || to.password !== '') throw refuseRedirect(from, 'to a URL that contains credentials');
   return to;
 }
 
@@ -86,7 +89,7 @@ interface Exchange {
   readonly sink: Sink;
 }
 
-/** One request and its answer. Resolves with the Location of a redirect, or null once the sink has the whole body. */
+/** Sends one request. Resolves to the Location of a redirect, or to null once the sink has the whole body. */
 function exchange(
   url: URL,
   headers: Record<string, string>,
@@ -104,13 +107,13 @@ function exchange(
     const fail = (thrown: unknown): void => {
       finish();
       request.destroy();
-      // Cutting a connection shows up as a reset; the reason for which we cut it is the one to tell.
+      // Closing the connection surfaces as a reset, so report the reason why we closed it instead.
       const reason: unknown = watch.verdict() ?? (signal?.aborted === true ? signal.reason : thrown);
       reject(signal?.aborted === true ? interrupted(url, reason) : failureFrom(reason, url));
     };
     const stop = (): void => fail(signal?.reason);
     signal?.addEventListener('abort', stop, { once: true });
-    // The clock starts when a connection is ours, not while we wait for one of the pool.
+    // Start timing once a socket is assigned, so that waiting for the pool does not count.
     request.on('socket', () => watch.start());
     request.on('error', fail);
     request.on('response', (answer) => {
@@ -127,25 +130,25 @@ function exchange(
 async function readAnswer(answer: IncomingMessage, url: URL, sink: Sink, watch: RateWatch): Promise<string | null> {
   const status = answer.statusCode ?? 0;
   if ([301, 302, 303, 307, 308].includes(status) && answer.headers.location !== undefined) {
-    // A short body is read, so that the connection can be used again; an endless one is not.
+    // Drain a short body so that the connection can be reused. Otherwise close the connection.
     if (Number(answer.headers['content-length'] ?? Number.NaN) <= ERROR_BODY_BYTES) answer.resume();
     else answer.destroy();
     return answer.headers.location;
   }
   if (status !== 200 && status !== 206) {
     const body = memorySink(ERROR_BODY_BYTES, url);
-    // An error page may be endless too; what counts is the status.
+    // Ignore an oversized or broken error page; the status is enough.
     await pour(answer, url, body, watch).catch(() => undefined);
     throw failureOf(status, body.bytes(), answer.headers, url);
   }
   const encoding = answer.headers['content-encoding'] ?? 'identity';
-  if (encoding !== 'identity') throw broken(url, `it is encoded as ${encoding.slice(0, 20)}, which was not asked for`);
+  if (encoding !== 'identity') throw broken(url, `it has the unrequested encoding ${encoding.slice(0, 20)}`);
   sink.begin(answer);
   await pour(answer, url, sink, watch);
   return null;
 }
 
-/** By events: an asynchronous iterator would cost an installation of twenty downloads 4 ms. */
+/** Streams a response body into a sink. It uses events because async iteration is measurably slower. */
 function pour(answer: IncomingMessage, url: URL, sink: Pick<Sink, 'write'>, watch: RateWatch): Promise<void> {
   const announced = answer.headers['content-length'];
   let received = 0;
@@ -166,7 +169,7 @@ function pour(answer: IncomingMessage, url: URL, sink: Pick<Sink, 'write'>, watc
       if (whole) resolve();
       else endedEarly();
     });
-    // Node cannot say "ended early" better than "aborted"; a stall brings its own error.
+    // Node.js reports a truncated body as ECONNRESET ("aborted"). A timeout has its own error.
     answer.on('error', (error: NodeJS.ErrnoException) => {
       if (error.code === 'ECONNRESET') endedEarly();
       else reject(error);
@@ -181,7 +184,7 @@ const early = (received: number, announced: string | undefined): string =>
   `it ended after ${received} bytes${announced === undefined ? '' : ` of ${announced}`}`;
 
 export function broken(url: URL, what: string): HyperSyncError {
-  return new HyperSyncError(codes.brokenResponse, `The answer of ${shown(url)} is broken: ${what}.`, {
+  return new HyperSyncError(codes.brokenResponse, `The response from ${shown(url)} is broken: ${what}.`, {
     details: { url: shown(url) },
   });
 }
@@ -190,14 +193,14 @@ interface RateWatch {
   start(): void;
   received(bytes: number): void;
   stop(): void;
-  /** Why the transfer was ended; null while it was not. */
+  /** The timeout that aborted the transfer, if any. */
   verdict(): HyperSyncError | null;
 }
 
-/** Monotonic. The global `performance` would load a module of Node's that costs a start 1 ms. */
+/** A monotonic clock. It avoids the global `performance`, which would load another Node.js module at startup. */
 const milliseconds = (): number => process.uptime() * 1000;
 
-/** Ends a transfer that stands still, or that creeps so that it would never end (attack T25). */
+/** Aborts a transfer that is idle for too long or is slower than the minimum rate (attack T25). */
 function watchRate(patience: Patience, url: URL, cut: () => void): RateWatch {
   let started = 0;
   let last = 0;
@@ -212,13 +215,13 @@ function watchRate(patience: Patience, url: URL, cut: () => void): RateWatch {
   };
   const check = (): void => {
     const now = milliseconds();
-    if (now - last > patience.idleMs) tooSlow(`no byte for ${patience.idleMs} ms`);
+    if (now - last > patience.idleMs) tooSlow(`no data arrived for ${patience.idleMs} ms`);
     else if (
       now - started > patience.graceMs &&
       total > 0 &&
       (total * 1000) / (now - started) < patience.minBytesPerSecond
     ) {
-      tooSlow(`fewer than ${patience.minBytesPerSecond} bytes per second`);
+      tooSlow(`the transfer is slower than ${patience.minBytesPerSecond} bytes per second`);
     }
   };
   return {
@@ -235,7 +238,7 @@ function watchRate(patience: Patience, url: URL, cut: () => void): RateWatch {
   };
 }
 
-/** Keeps the body in memory; refuses byte `maxBytes` + 1, and before it a Content-Length that announces it (HS-1008). */
+/** Creates a sink that buffers the body. It throws HS-1008 as soon as Content-Length or the data exceeds `maxBytes`. */
 export function memorySink(maxBytes: number, url: URL): Sink & { bytes(): Uint8Array } {
   let chunks: Uint8Array[] = [];
   let length = 0;

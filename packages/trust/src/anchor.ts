@@ -1,21 +1,21 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 
 /**
- * What an installer or runtime is born with; nothing at run time can replace it. Null in programs run from source,
- * which then refuse (HS-1201).
+ * The root of trust that is compiled into an installer or runtime. Nothing can replace it at run time. Programs that
+ * run from source have none and fail with HS-1201.
  */
 export interface TrustAnchor {
   readonly vendor: string;
-  /** The exact bytes of a root.json, as text. The chain is replayed from it at every start. */
+  /** The exact text of a TUF root.json. The root chain is verified from it on every start. */
   readonly root: string;
-  /** Base address of the registry, without a trailing slash. */
+  /** The registry's base URL, without a trailing slash. */
   readonly registry: string;
-  /** Release counter below which no manifest is accepted: stops a restored old snapshot of a machine (attack T33). */
+  /** The lowest acceptable release number. It limits rollback on a host restored from an old image (attack T33). */
   readonly floor: number;
 }
 
-/** The anchor, or HS-1201 in a program that was started from source. */
+/** Returns the anchor, or throws HS-1201 if there is none. */
 export function requireAnchor(anchor: TrustAnchor | null): TrustAnchor {
   if (anchor !== null) return anchor;
-  throw new HyperSyncError(codes.noTrustAnchor, 'This program runs from source and has no trust anchor.');
+  throw new HyperSyncError(codes.noTrustAnchor, 'This program is running from source and has no trust anchor.');
 }

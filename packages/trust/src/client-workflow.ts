@@ -4,25 +4,27 @@ import type { RootChain } from './root-chain.ts';
 import type { ListedFile, Supply } from './supply.ts';
 import { checkFresh, checkSignatures, listingOf, malformed, maxBytesOf, parseRole } from './tuf-documents.ts';
 
-/** One consistent state: every document signed, listed by the one above, of the version listed, and not expired. */
+/** A consistent set of TUF metadata. Each document is signed, unexpired, and has the version that its parent lists. */
 export interface TrustedState {
   readonly chain: RootChain;
   readonly timestamp: Metadata<Timestamp>;
   readonly snapshot: Metadata<Snapshot>;
   readonly targets: Metadata<Targets>;
-  /** Verified bytes by flat name. */
+  /** The verified files, keyed by local file name. */
   readonly files: Map<string, Uint8Array>;
 }
 
-/** What this host accepted before, already checked against the current root; nulls on a new host. */
+/** The timestamp and snapshot that this host accepted before, verified against the current root. Null on a new host. */
 export interface Accepted {
   readonly timestamp: { readonly document: Metadata<Timestamp>; readonly bytes: Uint8Array } | null;
   readonly snapshot: Metadata<Snapshot> | null;
 }
 
 /**
- * `recall`: what this host has accepted, asked once the new timestamp is there: another run may have learned more while this one waited for it.
- * `reference`: fixed start time of the update (TUF 5.1), or null where freshness is not asked.
+ * Runs the TUF client workflow for the timestamp, snapshot and targets roles.
+ * @param loadAccepted Loads what this host has accepted. It is called after the timestamp arrives, because a concurrent
+ * run may have stored newer metadata in the meantime.
+ * @param reference The fixed start time of the update (TUF 5.1), or null to skip expiry checks.
  */
 export async function runWorkflow(
   chain: RootChain,
@@ -48,7 +50,7 @@ export async function runWorkflow(
   return { chain, timestamp, snapshot, targets, files };
 }
 
-/** TUF 5.4. */
+/** Updates the timestamp role (TUF 5.4). */
 async function updateTimestamp(
   root: Metadata<Root>,
   supply: Supply,
@@ -61,7 +63,7 @@ async function updateTimestamp(
   checkSignatures(root, 'timestamp', timestamp, 'timestamp.json');
   if (accepted !== null) {
     const old = accepted.document.signed;
-    // 5.4.3.1; an equal version keeps the one that was accepted.
+    // 5.4.3.1: if the versions are equal, keep the accepted one.
     if (timestamp.signed.version < old.version) throw rollback('timestamp.json', timestamp.signed.version, old.version);
     if (timestamp.signed.version === old.version) ({ document: timestamp, bytes } = accepted);
     // 5.4.3.2
@@ -74,7 +76,7 @@ async function updateTimestamp(
   return timestamp;
 }
 
-/** TUF 5.5. */
+/** Updates the snapshot role (TUF 5.5). */
 async function updateSnapshot(
   root: Metadata<Root>,
   timestamp: Metadata<Timestamp>,
@@ -89,10 +91,13 @@ async function updateSnapshot(
   checkSignatures(root, 'snapshot', snapshot, 'snapshot.json'); // 5.5.3
   checkVersion(snapshot.signed.version, meta.version, 'snapshot.json'); // 5.5.4
   for (const [name, old] of Object.entries(accepted?.signed.meta ?? {})) {
-    // 5.5.5: no role goes back, none disappears (T14, T15).
+    // 5.5.5: no role may be rolled back or removed (attacks T14, T15).
     const now = Object.hasOwn(snapshot.signed.meta, name) ? snapshot.signed.meta[name] : undefined;
     if (now === undefined)
-      throw new HyperSyncError(codes.metadataRollback, `The snapshot no longer lists ${name}, which this host knows.`);
+      throw new HyperSyncError(
+        codes.metadataRollback,
+        `The snapshot no longer lists ${name}, which this host has accepted before.`,
+      );
     if (now.version < old.version) throw rollback(`${name} in snapshot.json`, now.version, old.version);
   }
   checkFresh(snapshot.signed, reference, 'snapshot.json'); // 5.5.6
@@ -101,7 +106,7 @@ async function updateSnapshot(
   return snapshot;
 }
 
-/** TUF 5.6 for `targets` (delegator: root) and for each tier role (delegator: targets). */
+/** Loads a targets role (TUF 5.6): `targets` as delegated by the root, or a tier role as delegated by `targets`. */
 export async function loadTargets(
   delegator: Metadata<Root> | Metadata<Targets>,
   snapshot: Metadata<Snapshot>,
@@ -135,10 +140,7 @@ function roleFile(role: string, meta: Snapshot['meta'][string]): ListedFile {
 
 function checkVersion(version: number, listed: number, what: string): void {
   if (version === listed) return;
-  throw new HyperSyncError(
-    codes.metadataMismatch,
-    `${what} holds version ${version}, but version ${listed} is listed.`,
-  );
+  throw new HyperSyncError(codes.metadataMismatch, `${what} has version ${version}, but version ${listed} is listed.`);
 }
 
 function rollback(what: string, offered: number, known: number): HyperSyncError {

@@ -14,15 +14,16 @@ import { refusing } from './refusal.ts';
 
 const PAYLOAD_TYPE = 'application/vnd.in-toto+json';
 
-/** The statement's bytes, signed by `keyId` of the policy. */
+/** A verified in-toto statement and the ID of the policy key that signed it. */
 export interface OpenedEnvelope {
   readonly keyId: string;
   readonly payload: Uint8Array;
 }
 
 /**
- * A Sigstore bundle (v0.3) that holds a DSSE envelope with exactly one signature by a key. The policy decides the mode
- * and the keys, never the bundle. Throws HS-1213 (form), HS-1214 (signer), HS-1215 (signature).
+ * Verifies a Sigstore bundle (v0.3) containing a DSSE envelope with exactly one public-key signature. The signer
+ * policy, never the bundle, determines the signing mode and the allowed keys.
+ * @throws HS-1213 for an invalid bundle, HS-1214 for a disallowed signer, or HS-1215 for an invalid signature.
  */
 export function openEnvelope(name: string, bytes: Uint8Array, rule: PackageRule, policy: SignerPolicy): OpenedEnvelope {
   const what = `The signature bundle of ${name}`;
@@ -31,7 +32,7 @@ export function openEnvelope(name: string, bytes: Uint8Array, rule: PackageRule,
   const key = signerKey(hint, rule, policy, name);
   refusing(codes.invalidSignature, what, () => {
     const material = toTrustMaterial(TrustedRoot.fromJSON({}), () => ({ publicKey: key, validFor: () => true }));
-    // No log and no timestamp: the mode is by key, and `checkMode` refused whatever could count as one.
+    // Public-key mode uses no transparency log or timestamp, and `checkMode` has rejected bundles that contain them.
     new Verifier(material, { tlogThreshold: 0, timestampThreshold: 0 }).verify(toSignedEntity(bundle));
   });
   return { keyId: hint, payload: envelope.payload };
@@ -50,12 +51,13 @@ function checkMode(bundle: Bundle, rule: PackageRule, what: string) {
   const { content, tlogEntries, timestampVerificationData } = bundle.verificationMaterial;
   if (rule.mode !== 'public-key' || content.$case !== 'publicKey')
     throw refuse(`is not signed in the mode ${rule.mode}`);
-  // What is not checked in this mode must not be there, so that nobody takes it for checked (N08, N10, N11, N14).
+  // Reject evidence that this mode does not verify, so that nobody mistakes it for verified (attacks N08, N10, N11,
+  // N14).
   if (tlogEntries.length > 0 || (timestampVerificationData?.rfc3161Timestamps.length ?? 0) > 0) {
-    throw refuse('carries log entries or timestamps, which the policy does not ask for');
+    throw refuse('contains log entries or timestamps, which the policy does not use');
   }
-  // Exactly one signature: @sigstore/bundle refuses any other number (N21).
-  if (!isEnvelope(bundle)) throw refuse('holds no DSSE envelope');
+  // @sigstore/bundle has already checked that there is exactly one signature (attack N21).
+  if (!isEnvelope(bundle)) throw refuse('contains no DSSE envelope');
   const envelope = bundle.content.dsseEnvelope;
   if (envelope.payloadType !== PAYLOAD_TYPE) {
     throw refuse(`signs a payload of type ${JSON.stringify(envelope.payloadType.slice(0, 60))}`);
@@ -76,7 +78,7 @@ function signerKey(hint: string, rule: PackageRule, policy: SignerPolicy, name: 
   if (!rule.keys.includes(hint)) throw refuse('which may not sign this package');
   const keys = policy.keys.filter((key) => key.id === hint);
   const [key] = keys;
-  if (key === undefined || keys.length !== 1) throw refuse(`which the policy names ${keys.length} times`);
+  if (key === undefined || keys.length !== 1) throw refuse(`which the policy lists ${keys.length} times`);
   if (key.revoked) throw refuse('which is revoked');
   return refusing(codes.signerNotAllowed, `The key ${key.id}`, () => publicKeyOf(key));
 }
@@ -90,11 +92,14 @@ function publicKeyOf(key: SignerKey): KeyObject {
     'ml-dsa-87': String(object.asymmetricKeyType) === 'ml-dsa-87',
   }[key.algorithm];
   if (!fits)
-    throw new HyperSyncError(codes.signerNotAllowed, `The key ${key.id} is not of the algorithm ${key.algorithm}.`);
+    throw new HyperSyncError(
+      codes.signerNotAllowed,
+      `The key ${key.id} does not match its declared algorithm, ${key.algorithm}.`,
+    );
   return object;
 }
 
-/** The bytes in which a bundle is published: canonical JSON, so that signing again gives the same form. */
+/** Serializes a Sigstore bundle for publication as canonical JSON, so that the encoding is reproducible. */
 export function bundleBytes(bundle: Bundle): Uint8Array {
   return canonicalJsonBytes(bundleToJSON(bundle));
 }

@@ -1,4 +1,7 @@
-/** @file Untrusted bytes in, verified values out: TUF metadata, signer policy, Sigstore bundles, provenance. The one room that constructs `VerifiedArtifact`. */
+/**
+ * @file Verifies TUF metadata, the signer policy, Sigstore bundles and provenance. Only this package can construct a
+ * `VerifiedArtifact`.
+ */
 export { requireAnchor, type TrustAnchor } from './anchor.ts';
 export type { MetadataSource, MetadataStore } from './metadata-store.ts';
 export { memoryMetadataStore } from './metadata-store.ts';

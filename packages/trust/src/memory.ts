@@ -2,16 +2,16 @@ import { canonicalJsonBytes, parseJson, type JsonValue } from '@hypersync/base';
 import type { MetadataStore } from './metadata-store.ts';
 
 /**
- * What a host has already accepted, beside the metadata files themselves. It can only make the checks stricter, so a
- * damaged file counts as none: the anchor's floor and the files' own versions remain.
+ * The high-water marks that a host stores next to its TUF metadata. They only make checks stricter, so a damaged file
+ * is treated as empty; the anchor's minimum release and the stored metadata versions still apply.
  */
 export interface Memory {
   readonly rootVersion: number;
-  /** Key ids of timestamp and snapshot in force when their files were stored. */
+  /** The timestamp and snapshot key IDs that were valid when those files were stored. */
   readonly onlineKeys: readonly string[];
-  /** Newest time that signed metadata stated, milliseconds. */
+  /** The latest signed time seen, in ms since the Unix epoch. */
   readonly signedTime: number;
-  /** By tier: the highest release counter, and the keys that signed it. */
+  /** For each tier, the highest release number seen and the keys that signed it. */
   readonly releases: Readonly<Record<string, { readonly release: number; readonly keys: readonly string[] }>>;
 }
 

@@ -1,10 +1,16 @@
-/** Where TUF files come from. Paths are relative to the repository, e.g. `metadata/2.root.json`, `targets/pro/<sha512>.manifest.json`. */
+/**
+ * A source of TUF files. Paths are relative to the repository, such as `metadata/2.root.json` or
+ * `targets/pro/<sha512>.manifest.json`.
+ */
 export interface MetadataSource {
-  /** At most `maxBytes`, else HS-1008; null when the source says that there is no such file; other failures throw HS-14xx. */
+  /**
+   * Fetches a file, or returns null if it does not exist.
+   * @throws HS-1008 if it exceeds `maxBytes`, or HS-14xx for other failures.
+   */
   fetch(path: string, maxBytes: number): Promise<Uint8Array | null>;
 }
 
-/** What a client remembers between runs. Names are flat file names. `write` is atomic and durable. */
+/** Persistent storage for a client's TUF metadata, keyed by plain file name. `write` must be atomic and durable. */
 export interface MetadataStore {
   read(name: string): Promise<Uint8Array | null>;
   write(name: string, bytes: Uint8Array): Promise<void>;

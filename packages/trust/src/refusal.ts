@@ -2,7 +2,7 @@ import { HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/bas
 
 type TrustCode = Extract<ErrorCode, `HS-12${string}`>;
 
-/** Runs a step of the chain; whatever a library throws inside becomes this room's refusal, with the original as cause. */
+/** Runs a verification step and converts anything that it throws to a trust error with `code`. */
 export function refusing<T>(code: TrustCode, what: string, step: () => T): T {
   try {
     return step();
@@ -11,7 +11,7 @@ export function refusing<T>(code: TrustCode, what: string, step: () => T): T {
   }
 }
 
-/** One of ours from this room stays as it is; anything else is a refusal with `code`. */
+/** Wraps a thrown value in a trust error with `code`. An existing HS-12xx error is returned unchanged. */
 export function refusal(code: TrustCode, what: string, thrown: unknown): HyperSyncError {
   if (isHyperSyncError(thrown) && thrown.code.startsWith('HS-12')) return thrown;
   const reason = thrown instanceof Error ? thrown.message : String(thrown);

@@ -6,16 +6,19 @@ import { checkSignatures, parseRole } from './tuf-documents.ts';
 
 export interface RootChain {
   readonly root: Metadata<Root>;
-  /** Every root from the anchor on, by flat name `N.root.json`. */
+  /** Every root from the anchor onwards, keyed as `N.root.json`. */
   readonly files: ReadonlyMap<string, Uint8Array>;
 }
 
-/** Where the next root comes from. `judge` throws on a root that does not follow; a supplier may then try another copy. */
+/**
+ * Supplies a root version, or null if it does not exist. `validate` throws for an invalid successor, which lets the
+ * supplier try another copy.
+ */
 export type NextRoot = (version: number, judge: (bytes: Uint8Array) => void) => Promise<Uint8Array | null>;
 
 /**
- * TUF 5.3: from the anchor, one version at a time, each root signed by a threshold of the one before and of itself.
- * Nothing that was stored or served is believed without this replay.
+ * Updates the root role (TUF 5.3), one version at a time from the anchor. Each root must be signed by a threshold of
+ * both the previous root's keys and its own. Stored roots are verified in the same way as fetched ones.
  */
 export async function replayRoots(anchor: TrustAnchor, next: NextRoot): Promise<RootChain> {
   const anchorBytes = toUtf8(anchor.root);
@@ -39,9 +42,9 @@ export async function replayRoots(anchor: TrustAnchor, next: NextRoot): Promise<
 }
 
 /**
- * Roots from before the anchor, newest first, as far as each of them vouches for the next and signs itself: anybody can name keys
- * that signed the next. Nothing here trusts them; a generation keeps them for its runtime, whose own anchor may be older than the
- * installer's. A missing one ends the walk.
+ * Collects the roots older than the anchor, newest first. It stops at the first that is missing or whose keys did not
+ * sign both itself and its successor. These roots are not trusted here; a generation stores them for its runtime, whose
+ * anchor may be older than the installer's.
  */
 export async function rootsBefore(
   chain: RootChain,
@@ -68,7 +71,7 @@ export async function rootsBefore(
   return files;
 }
 
-/** TUF 5.3.4 (both thresholds) and 5.3.5 (exactly the next version). */
+/** Verifies the next root: both signature thresholds (TUF 5.3.4) and exactly the next version number (5.3.5). */
 function followingRoot(trusted: Metadata<Root>, bytes: Uint8Array): Metadata<Root> {
   const version = trusted.signed.version + 1;
   const what = `${version}.root.json`;
@@ -78,7 +81,7 @@ function followingRoot(trusted: Metadata<Root>, bytes: Uint8Array): Metadata<Roo
   if (following.signed.version !== version) {
     throw new HyperSyncError(
       codes.rootVersionOutOfOrder,
-      `${what} holds version ${following.signed.version}, and only ${version} may follow.`,
+      `${what} has version ${following.signed.version} instead of ${version}.`,
     );
   }
   return following;

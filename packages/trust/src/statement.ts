@@ -2,19 +2,21 @@ import { codes, HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hyper
 import type { ArtifactEntry, LockedArtifact, PackageRule } from '@hypersync/manifest';
 import { refusing } from './refusal.ts';
 
-/** in-toto Attestation Framework v1: https://in-toto.io/Statement/v1. */
+/** The statement type of the in-toto Attestation Framework v1. */
 export const STATEMENT_TYPE = 'https://in-toto.io/Statement/v1';
-/** SLSA v1 provenance: https://slsa.dev/spec/v1.0/provenance. */
+/** The predicate type of SLSA v1 provenance. */
 export const PREDICATE_TYPE = 'https://slsa.dev/provenance/v1';
 
-/** Package URL of an npm package, the subject's name: `pkg:npm/%40scope/name@1.2.3`. */
+/** Returns the package URL that names an npm package in a statement, such as `pkg:npm/%40scope/name@1.2.3`. */
 export function packageUrl(name: string, version: string): string {
   return `pkg:npm/${name.replace('@', '%40')}@${version}`;
 }
 
 /**
- * A DSSE bundle says nothing of the artifact at hand: subject, digest and types are compared here, exactly. `rule`:
- * whose builder and source the provenance has to match; null where provenance is not demanded. Throws HS-1216, HS-1217.
+ * Checks that a signed statement is about this artifact by comparing its types, subject and digest exactly. A valid
+ * DSSE signature alone does not establish that.
+ * @param rule The required builder and source, or null if the tier does not require provenance.
+ * @throws HS-1216 if the statement is about something else, or HS-1217 if the provenance does not match.
  */
 export function checkStatement(
   entry: ArtifactEntry,
@@ -34,7 +36,7 @@ export function checkStatement(
   );
   const subjects = member(statement, 'subject');
   if (!Array.isArray(subjects) || subjects.length !== 1) {
-    throw new HyperSyncError(codes.statementSubjectMismatch, `${what} has not exactly one subject.`);
+    throw new HyperSyncError(codes.statementSubjectMismatch, `${what} must have exactly one subject.`);
   }
   const subject = subjects[0] as JsonValue;
   expectSame(
@@ -64,13 +66,13 @@ function expectSame(
   code: typeof codes.statementSubjectMismatch | typeof codes.provenanceMismatch,
 ): void {
   if (actual === expected) return;
-  const shown = typeof actual === 'string' ? JSON.stringify(actual.slice(0, 140)) : 'absent or not a text';
+  const shown = typeof actual === 'string' ? JSON.stringify(actual.slice(0, 140)) : 'missing or not a string';
   throw new HyperSyncError(code, `${what} is ${shown}, expected ${JSON.stringify(expected)}.`, {
     details: { expected, actual: typeof actual === 'string' ? actual.slice(0, 500) : null },
   });
 }
 
-/** Own members only, so that no prototype answers. */
+/** Looks up a nested value, ignoring inherited properties. */
 function member(value: JsonValue | undefined, ...path: string[]): JsonValue | undefined {
   let current = value;
   for (const key of path) {

@@ -5,20 +5,23 @@ import { isListed, maxBytesOf, type Listing } from './tuf-documents.ts';
 
 /** A file that a verified role lists. */
 export interface ListedFile {
-  /** Name in the store and in a generation. */
+  /** The file's local name, in the metadata store and in generations. */
   readonly flat: string;
-  /** Name in the repository. */
+  /** The file's path in the TUF repository. */
   readonly path: string;
   readonly listing: Listing;
   readonly maxBytes: number;
 }
 
-/** Where a catalog's bytes come from. What it returns is as listed, but not yet signed for: the caller checks, then keeps. */
+/**
+ * Fetches TUF files. `listed` checks lengths and digests; the caller verifies signatures and then calls `keep` to store
+ * a file.
+ */
 export interface Supply {
   readonly nextRoot: NextRoot;
-  /** A root from before the anchor, unjudged; null where there is none. */
+  /** Returns an unverified root that is older than the anchor, or null if it is unavailable. */
   earlierRoot(version: number): Promise<Uint8Array | null>;
-  /** The current timestamp as offered, unlisted by nature. */
+  /** Returns the unverified current timestamp, which no other role lists. */
   timestamp(): Promise<Uint8Array>;
   listed(file: ListedFile): Promise<Uint8Array>;
   keep(flat: string, bytes: Uint8Array): Promise<void>;
@@ -26,7 +29,10 @@ export interface Supply {
 
 const TIMESTAMP = 'metadata/timestamp.json';
 
-/** Store first where a digest or the root chain vouches for it, then the source. A damaged stored file counts as absent (T32). */
+/**
+ * Creates a fetcher that uses a stored file if its digest or the root chain verifies, and the remote source otherwise.
+ * A damaged stored file is treated as missing (attack T32).
+ */
 export function liveSupply(source: MetadataSource, store: MetadataStore): Supply {
   const askTimestamp = (): Promise<Uint8Array | null> => fetchBounded(source, TIMESTAMP, maxBytesOf('timestamp'));
   let early: Promise<Uint8Array | null> | null = null;
@@ -35,14 +41,14 @@ export function liveSupply(source: MetadataSource, store: MetadataStore): Supply
       const flat = `${version}.root.json`;
       const stored = await store.read(flat);
       if (stored !== null && accepts(judge, stored)) return stored;
-      // Mostly there is no next root. So the timestamp is asked for in the same moment, which saves a round trip; whoever
-      // waits for it is told of a failure, and it is judged by the keys of the last root in any case.
+      // There is usually no next root, so request the timestamp concurrently to save a round trip. A failure surfaces
+      // when the timestamp is awaited, and it is always verified against the final root.
       const asked = fetchBounded(source, `metadata/${flat}`, maxBytesOf('root'));
       early = askTimestamp();
       early.catch(() => {});
       const fetched = await asked;
       if (fetched === null) return null;
-      // Under another root, what was offered before it may be out of date.
+      // The root has changed, so the prefetched timestamp may be out of date.
       early = null;
       judge(fetched);
       await store.write(flat, fetched);
@@ -67,12 +73,12 @@ export function liveSupply(source: MetadataSource, store: MetadataStore): Supply
   };
 }
 
-/** Files of a generation: all there and as listed, or refused. */
+/** Creates a fetcher over the files stored in a generation. A missing or mismatching file is an error. */
 export function keptSupply(files: ReadonlyMap<string, Uint8Array>): Supply {
   const kept = (flat: string): Uint8Array => {
     const bytes = files.get(flat);
     if (bytes === undefined)
-      throw new HyperSyncError(codes.malformedMetadata, `The kept trust metadata has no ${flat}.`);
+      throw new HyperSyncError(codes.malformedMetadata, `The stored trust metadata does not contain ${flat}.`);
     return bytes;
   };
   return {
@@ -95,14 +101,18 @@ function accepts(judge: (bytes: Uint8Array) => void, bytes: Uint8Array): boolean
 
 function asListed(file: ListedFile, bytes: Uint8Array): Uint8Array {
   if (isListed(bytes, file.listing)) return bytes;
-  throw new HyperSyncError(codes.metadataMismatch, `${file.path} is not the file that the signed metadata lists.`, {
-    details: {
-      path: file.path,
-      expectedLength: file.listing.length,
-      length: bytes.length,
-      expected: file.listing.sha512,
+  throw new HyperSyncError(
+    codes.metadataMismatch,
+    `${file.path} does not match the length and digest in the signed metadata.`,
+    {
+      details: {
+        path: file.path,
+        expectedLength: file.listing.length,
+        length: bytes.length,
+        expected: file.listing.sha512,
+      },
     },
-  });
+  );
 }
 
 function checkLimit(file: ListedFile): void {
@@ -113,7 +123,7 @@ function checkLimit(file: ListedFile): void {
   );
 }
 
-/** Attack T24: the source stops at the limit; one that does not is caught here. */
+/** Fetches a file and enforces the size limit even if the source does not (endless data attack, T24). */
 async function fetchBounded(source: MetadataSource, path: string, maxBytes: number): Promise<Uint8Array | null> {
   let bytes: Uint8Array | null;
   try {

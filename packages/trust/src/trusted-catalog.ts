@@ -22,39 +22,43 @@ import { checkSignatures, listingOf, malformed, parseRole, type RoleKind } from 
 
 declare const verifiedManifest: unique symbol;
 
-/** A tier manifest whose bytes a chain from the anchor signed. */
+/** A tier manifest that has been verified from the trust anchor. */
 export interface VerifiedTierManifest {
   readonly [verifiedManifest]: true;
   readonly manifest: TierManifest;
   readonly bytes: Uint8Array;
   readonly sha512: string;
-  /** The delegated role and its version, and the root version that was in force. */
+  /** The delegated TUF role that signed the manifest. `roleVersion` and `rootVersion` are the versions in effect. */
   readonly role: string;
   readonly roleVersion: number;
   readonly rootVersion: number;
 }
 
-/** One refreshed, consistent, signed state of the vendor's catalog. */
+/** A consistent, verified snapshot of the vendor's signed catalog. */
 export interface TrustedCatalog {
   readonly rootVersion: number;
   readonly policy: SignerPolicy;
   readonly revocations: RevocationList;
-  /** Raw, verified bytes of `license-keys.json`; the entitlement room reads them. */
+  /** The verified bytes of `license-keys.json`, for `@hypersync/entitlement` to parse. */
   readonly licenseKeys: Uint8Array;
-  /** Newest time that accepted metadata states, milliseconds; 0 where none does. A clock before it is suspect. */
+  /** The latest signed time in accepted metadata, in ms, or 0. The system clock should not be earlier than this. */
   readonly latestSignedTime: number;
-  /** Tiers that the vendor publishes, smallest first. */
+  /** The published tiers, lowest first. */
   readonly tiers: readonly TierId[];
   /**
-   * Throws HS-12xx; HS-1209 where the vendor publishes no such tier, HS-1219 below a floor. `floor` is the customer's
-   * own lowest acceptable release counter (from the license); the anchor's and the remembered one hold anyway.
+   * Fetches and verifies a tier's manifest. `options.floor` is the license's minimum release number; it applies in
+   * addition to the anchor's minimum and the highest release that this host has accepted.
+   * @throws HS-1209 if the tier is not published, HS-1219 if the release is too old, or another HS-12xx code.
    */
   tierManifest(tier: TierId, options?: { readonly floor?: number }): Promise<VerifiedTierManifest>;
-  /** Every metadata file and target seen so far, by flat name: what a generation keeps so that it can be verified again. */
+  /**
+   * Returns all metadata and target files loaded so far, by local name. A generation stores them for later
+   * verification.
+   */
   files(): ReadonlyMap<string, Uint8Array>;
 }
 
-/** Replays the root from the anchor, refreshes, checks floors, remembers. Fixed start time (TUF 5.1). */
+/** Refreshes and verifies the catalog from the trust anchor, rejects rollbacks, and stores the result. */
 export async function openTrustedCatalog(options: {
   anchor: TrustAnchor;
   source: MetadataSource;
@@ -69,11 +73,11 @@ export async function openTrustedCatalog(options: {
   if (chain.root.signed.version < remembered.rootVersion) {
     throw new HyperSyncError(
       codes.rootRollback,
-      `Only root ${chain.root.signed.version} can be reached, but this host has accepted root ${remembered.rootVersion}.`,
+      `The newest available root is version ${chain.root.signed.version}, but this host has already accepted version ${remembered.rootVersion}.`,
     );
   }
   const before = await recallFor(chain.root, remembered, store);
-  // A clock that was set back must not make expired metadata fresh (T17, L04).
+  // Setting the clock back must not make expired metadata valid again (attacks T17, L04).
   const reference = Math.max(now, before.signedTime);
   const state = await runWorkflow(chain, supply, () => acceptedBefore(chain.root, store), reference);
   const signedTime = Math.max(before.signedTime, signedTimeOf(state));
@@ -98,7 +102,7 @@ export async function openTrustedCatalog(options: {
   });
 }
 
-/** The same from files kept in a generation: every signature and revocation is checked again, freshness is not. */
+/** Verifies a catalog from stored files, such as a generation's. It checks every signature but not expiry. */
 export async function openStoredCatalog(options: {
   anchor: TrustAnchor;
   files: ReadonlyMap<string, Uint8Array>;
@@ -170,8 +174,8 @@ async function loadTierManifest(parts: CatalogParts, tier: TierId, floor: number
   const document = await loadTargets(state.targets, state.snapshot, role, supply, reference, state.files);
   const path = `${tier}/manifest.json`;
   const strangers = Object.keys(document.signed.targets).filter((listed) => listed !== path);
-  if (strangers.length > 0) throw malformed(`${role}.json`, `lists ${strangers[0]}; only ${path} is its own`);
-  if (document.signed.delegations !== undefined) throw malformed(`${role}.json`, 'delegates further');
+  if (strangers.length > 0) throw malformed(`${role}.json`, `lists ${strangers[0]}, but may list only ${path}`);
+  if (document.signed.delegations !== undefined) throw malformed(`${role}.json`, 'must not delegate to other roles');
   const bytes = await loadTarget(document, path, `${tier}.manifest.json`, LIMITS.manifestBytes, supply, state.files);
   const manifest = refusing(codes.malformedMetadata, path, () => parseTierManifest(bytes, path));
   if (manifest.tier !== tier) throw malformed(path, `is the manifest of ${manifest.tier}`);
@@ -189,19 +193,19 @@ async function loadTierManifest(parts: CatalogParts, tier: TierId, floor: number
   });
 }
 
-/** Attack T33: an older valid set, where nothing on this host remembers the newer one. */
+/** Rejects an old but validly signed release, even on a host that has no record of a newer one (attack T33). */
 function checkFloor(manifest: TierManifest, floor: number): void {
   if (manifest.release >= floor) return;
   throw new HyperSyncError(
     codes.releaseTooOld,
-    `The manifest of ${tierName(manifest.tier)} is release ${manifest.release}; at least ${floor} is needed.`,
+    `The manifest of ${tierName(manifest.tier)} is release ${manifest.release}, but release ${floor} or newer is required.`,
     {
       details: { tier: manifest.tier, release: manifest.release, floor },
     },
   );
 }
 
-/** TUF 5.7, with the name of a consistent snapshot. */
+/** Fetches a target by its consistent-snapshot name (TUF 5.7). */
 async function loadTarget(
   role: Metadata<Targets>,
   path: string,
@@ -222,7 +226,10 @@ async function loadTarget(
   return bytes;
 }
 
-/** TUF 5.3.11: once an online key was rotated, what the old keys signed binds no more (recovery from fast-forward, T16). */
+/**
+ * Discards the stored timestamp and snapshot after an online key rotation, to recover from a fast-forward attack (TUF
+ * 5.3.11, attack T16).
+ */
 async function recallFor(root: Metadata<Root>, memory: Memory, store: MetadataStore): Promise<Memory> {
   if (memory.onlineKeys.length === 0 || sameKeys(memory.onlineKeys, onlineKeysOf(root))) return memory;
   await store.remove('timestamp.json');
@@ -230,7 +237,10 @@ async function recallFor(root: Metadata<Root>, memory: Memory, store: MetadataSt
   return { ...memory, signedTime: 0 };
 }
 
-/** Stored timestamp and snapshot, where the current root still vouches for them; expiry does not matter (T18). */
+/**
+ * Loads the stored timestamp and snapshot if they verify against the current root, even if they have expired (attack
+ * T18).
+ */
 async function acceptedBefore(root: Metadata<Root>, store: MetadataStore): Promise<Accepted> {
   const [timestamp, snapshot] = [await storedRole(root, 'timestamp', store), await storedRole(root, 'snapshot', store)];
   return { timestamp, snapshot: snapshot?.document ?? null };
@@ -257,7 +267,9 @@ function sameKeys(a: readonly string[], b: readonly string[]): boolean {
   return [...a].sort().join() === [...b].sort().join();
 }
 
-/** The timestamp's own `issued`; a compromised key can push it no further than the expiry it signs. */
+/**
+ * Returns the timestamp's `issued` time, capped at its expiry so that a compromised key cannot push it further ahead.
+ */
 function signedTimeOf(state: TrustedState): number {
   const { unrecognizedFields, expires } = state.timestamp.signed;
   const issued = unrecognizedFields['issued'];

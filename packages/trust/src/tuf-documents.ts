@@ -4,9 +4,11 @@ import { Metadata, MetadataKind, type Root, type Snapshot, type Targets, type Ti
 import { refusing } from './refusal.ts';
 
 /**
- * TUF metadata as values. @tufjs/models parses, canonicalises and counts signatures; what it leaves open is checked
- * here first: keys twice, numbers that are not counters, thresholds nobody can meet, listings without a digest.
- * Every function throws HS-1210 (shape), HS-1205 (signatures), HS-1207 (expiry) or HS-1208 (listing).
+ * A kind of TUF metadata.
+ *
+ * @tufjs/models parses, canonicalizes and counts signatures. This module adds the checks that it lacks: duplicate keys,
+ * invalid version numbers, unreachable thresholds and listings without a digest. Failures are HS-1210 (format), HS-1205
+ * (signatures) or HS-1207 (expiry).
  */
 export type RoleKind = 'root' | 'timestamp' | 'snapshot' | 'targets';
 
@@ -17,7 +19,7 @@ interface DocumentOf {
   targets: Targets;
 }
 
-/** What a listing says about a file. Both are always there: a listing without them is refused at parse. */
+/** A file's length and digest as listed by its parent role. Both are required. */
 export interface Listing {
   readonly length: number;
   readonly sha512: string;
@@ -34,7 +36,10 @@ export function maxBytesOf(kind: RoleKind): number {
   return MAX_BYTES[kind];
 }
 
-/** `what` names the file in errors. */
+/**
+ * Parses TUF metadata and checks its format, but not its signatures.
+ * @param what The file name to use in error messages.
+ */
 export function parseRole<K extends RoleKind>(kind: K, bytes: Uint8Array, what: string): Metadata<DocumentOf[K]> {
   return refusing(codes.malformedMetadata, what, () => {
     const value = parseJson(bytes, { maxBytes: MAX_BYTES[kind], maxDepth: LIMITS.manifestDepth, source: what });
@@ -61,7 +66,7 @@ function metadataFrom<K extends RoleKind>(kind: K, value: JsonValue): Metadata<D
   return parsers[kind]() as unknown as Metadata<DocumentOf[K]>;
 }
 
-/** On the raw document: members that @tufjs/models would fill with a default, and maps that would keep it busy. */
+/** Checks the raw document for fields that @tufjs/models would silently default, and for oversized maps. */
 function checkShape(kind: RoleKind, value: JsonValue, what: string): void {
   const signed = isRecord(value) ? value['signed'] : undefined;
   if (!isRecord(value) || !isRecord(signed)) throw malformed(what, 'is not a signed document');
@@ -87,20 +92,20 @@ function sizeOf(value: JsonValue | undefined): number {
 function checkCommon(metadata: Metadata<Root | Timestamp | Snapshot | Targets>, what: string): void {
   checkCounter(metadata.signed.version, `${what}: version`);
   if (!/^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}Z$/.test(metadata.signed.expires)) {
-    throw malformed(what, 'expires is not a time of the form 2030-01-31T00:00:00Z');
+    throw malformed(what, 'has an "expires" value that is not of the form 2030-01-31T00:00:00Z');
   }
 }
 
-/** TUF 4.3, and attacks T07, T09, T10. */
+/** Checks a root's roles and thresholds (TUF 4.3; attacks T07, T09, T10). */
 function checkRoot(root: Root, what: string): void {
-  if (!root.consistentSnapshot) throw malformed(what, 'consistent_snapshot has to be true');
+  if (!root.consistentSnapshot) throw malformed(what, 'must set consistent_snapshot to true');
   for (const role of ['root', 'timestamp', 'snapshot', 'targets']) {
     const keys = Object.hasOwn(root.roles, role) ? root.roles[role] : undefined;
     if (keys === undefined) throw malformed(what, `has no role ${role}`);
     checkThreshold(keys, root.keys, `${what}: role ${role}`);
   }
   if (Object.keys(root.roles).length !== 4)
-    throw malformed(what, 'names a role beside root, timestamp, snapshot, targets');
+    throw malformed(what, 'defines a role other than root, timestamp, snapshot and targets');
 }
 
 interface RoleKeys {
@@ -109,23 +114,23 @@ interface RoleKeys {
 }
 type Keys = Readonly<Record<string, { readonly keyVal: { readonly public?: string } }>>;
 
-/** A threshold counts different keys, so one public key under two names would count twice. */
+/** Checks that a threshold can be met by distinct keys. One public key under two IDs would otherwise count twice. */
 function checkThreshold(role: RoleKeys, keys: Keys, what: string): void {
   if (!Number.isSafeInteger(role.threshold) || role.threshold < 1) {
-    throw malformed(what, `threshold ${role.threshold} is not a whole number above zero`);
+    throw malformed(what, `has the threshold ${role.threshold}, which is not a positive integer`);
   }
   const publics = new Set<string>();
   for (const id of role.keyIDs) {
     const key = Object.hasOwn(keys, id) ? keys[id] : undefined;
-    if (typeof key?.keyVal.public !== 'string')
-      throw malformed(what, `names the key ${id.slice(0, 16)} that is not there`);
+    if (typeof key?.keyVal.public !== 'string') throw malformed(what, `refers to the undefined key ${id.slice(0, 16)}`);
     publics.add(identityOf(key.keyVal.public));
   }
   if (publics.size !== role.keyIDs.length) throw malformed(what, 'lists one key twice');
-  if (role.threshold > publics.size) throw malformed(what, `threshold ${role.threshold} with ${publics.size} keys`);
+  if (role.threshold > publics.size)
+    throw malformed(what, `has the threshold ${role.threshold} but only ${publics.size} keys`);
 }
 
-/** The same for a key however it is written: TUF has PEM for all kinds, and hexadecimal beside it for Ed25519 and ECDSA. */
+/** Normalizes a public key for comparison. TUF allows PEM for all key types, and also hex for Ed25519 and ECDSA. */
 function identityOf(text: string): string {
   const plain = text.replaceAll(/\s/g, '').toLowerCase();
   if (!text.includes('-----BEGIN')) return plain;
@@ -141,35 +146,41 @@ function identityOf(text: string): string {
 function checkSnapshot(snapshot: Snapshot, what: string): void {
   for (const name of Object.keys(snapshot.meta)) {
     if (name !== 'targets.json' && !/^tier-[a-z0-9-]{1,32}\.json$/.test(name)) {
-      throw malformed(what, `lists ${JSON.stringify(name.slice(0, 40))}, which is no role of this format`);
+      throw malformed(what, `lists the unsupported role ${JSON.stringify(name.slice(0, 40))}`);
     }
     const meta = snapshot.meta[name];
     if (meta !== undefined) listingOf(meta, `${what}: ${name}`);
   }
 }
 
-/** Attacks T20 to T23: only tier roles, each terminating, each for its own folder, none twice, not too many. */
+/**
+ * Checks target names and delegations. Each delegation must be a terminating tier role that is limited to its own
+ * directory (attacks T20 to T23).
+ */
 function checkTargets(targets: Targets, what: string): void {
   for (const path of Object.keys(targets.targets)) {
     if (!/^([a-z0-9-]{1,32}\/)?[a-z0-9_-]{1,64}\.json$/.test(path)) {
-      throw malformed(what, `lists the target ${JSON.stringify(path.slice(0, 60))}`);
+      throw malformed(what, `lists the invalid target name ${JSON.stringify(path.slice(0, 60))}`);
     }
   }
   if (targets.delegations === undefined) return;
   const { roles, succinctRoles, keys } = targets.delegations;
-  if (succinctRoles !== undefined || roles === undefined) throw malformed(what, 'delegates by hash bins');
+  if (succinctRoles !== undefined || roles === undefined)
+    throw malformed(what, 'uses unsupported hash bin delegations');
   for (const role of Object.values(roles)) {
     const slug = /^tier-([a-z0-9-]{1,32})$/.exec(role.name)?.[1];
     if (slug === undefined) throw malformed(what, `delegates to ${JSON.stringify(role.name.slice(0, 40))}`);
-    if (!role.terminating) throw malformed(what, `the delegation to ${role.name} is not terminating`);
+    if (!role.terminating) throw malformed(what, `has a non-terminating delegation to ${role.name}`);
     if (role.paths?.length !== 1 || role.paths[0] !== `${slug}/*`) {
-      throw malformed(what, `the delegation to ${role.name} is not for exactly ${slug}/*`);
+      throw malformed(what, `has a delegation to ${role.name} whose paths are not exactly ${slug}/*`);
     }
     checkThreshold(role, keys, `${what}: role ${role.name}`);
   }
 }
 
-/** Length and SHA-512 of a listed file; TUF allows leaving them out, this format does not (attack T27). */
+/**
+ * Returns a listed file's length and SHA-512 digest. TUF makes them optional, but HyperSync requires them (attack T27).
+ */
 export function listingOf(
   meta: { version?: number; length?: number; hashes?: Record<string, string> },
   what: string,
@@ -190,7 +201,7 @@ export function isListed(bytes: Uint8Array, listing: Listing): boolean {
   return bytes.length === listing.length && sha512Hex(bytes) === listing.sha512;
 }
 
-/** TUF 5.3.4, 5.4.2, 5.5.3, 5.6.3: a threshold of the delegator's keys for `role`. */
+/** Requires a threshold of signatures from the delegator's keys for `role` (TUF 5.3.4, 5.4.2, 5.5.3, 5.6.3). */
 export function checkSignatures(
   delegator: Metadata<Root> | Metadata<Targets>,
   role: string,
@@ -200,16 +211,16 @@ export function checkSignatures(
   refusing(codes.signatureThresholdNotMet, what, () => delegator.verifyDelegate(role, document));
 }
 
-/** TUF 5.3.10, 5.4.4, 5.5.6, 5.6.5. `reference` null: freshness is not asked (a kept generation). */
+/** Checks expiry (TUF 5.3.10, 5.4.4, 5.5.6, 5.6.5). A null `reference` skips the check, as for stored generations. */
 export function checkFresh(signed: { expires: string }, reference: number | null, what: string): void {
   if (reference === null || reference < Date.parse(signed.expires)) return;
-  throw new HyperSyncError(codes.metadataExpired, `${what} expired at ${signed.expires} (freeze).`, {
+  throw new HyperSyncError(codes.metadataExpired, `${what} expired at ${signed.expires}.`, {
     details: { file: what, expires: signed.expires, reference: new Date(reference).toISOString() },
   });
 }
 
 function checkCounter(value: number, what: string): void {
-  if (!Number.isSafeInteger(value) || value < 1) throw malformed(what, `${value} is not a whole number above zero`);
+  if (!Number.isSafeInteger(value) || value < 1) throw malformed(what, `${value} is not a positive integer`);
 }
 
 export function malformed(what: string, problem: string): HyperSyncError {

@@ -13,17 +13,20 @@ import { checkStatement } from './statement.ts';
 
 declare const verifiedArtifact: unique symbol;
 
-/** What was offered for one entry of a verified manifest. */
+/** The unverified tarball and signature bundle for one entry of a verified manifest. */
 export interface ArtifactClaim {
   readonly entry: ArtifactEntry;
   readonly tarball: Uint8Array;
   readonly bundle: Uint8Array;
 }
 
-/** What proved an artifact's origin; goes into lock file and `verify` output. */
+/** The evidence that verified an artifact. It is recorded in the lock file and printed by `hyper-install verify`. */
 export type AdmittedEvidence = LockedArtifact['evidence'];
 
-/** Bytes whose digest the signed manifest names and whose signatures obey the policy. Only this room makes one. */
+/**
+ * An artifact whose digest matches the signed manifest and whose signature satisfies the signer policy. Only this
+ * package can construct one.
+ */
 export interface VerifiedArtifact {
   readonly [verifiedArtifact]: true;
   readonly entry: ArtifactEntry;
@@ -32,7 +35,7 @@ export interface VerifiedArtifact {
   readonly evidence: AdmittedEvidence;
 }
 
-/** The policy side of a check: who may sign, what must be proven, what was withdrawn. */
+/** The rules to verify an artifact against: allowed signers, required evidence and yanked versions. */
 export interface ArtifactRules {
   readonly policy: SignerPolicy;
   readonly evidence: EvidenceDemand;
@@ -40,8 +43,8 @@ export interface ArtifactRules {
 }
 
 /**
- * Order: limits, digests, signature mode, signatures, statement (subject, name, version, provenance where demanded).
- * Any throw inside is a refusal with HS-12xx. `quarantine` in the revocations refuses too (HS-1212, exit 81).
+ * Verifies an artifact's size and digest, then its evidence as {@link verifyEvidence} does.
+ * @throws HS-12xx for any failure, including HS-1212 for a quarantined version.
  */
 export function verifyArtifact(claim: ArtifactClaim, rules: ArtifactRules): VerifiedArtifact {
   const { entry, tarball, bundle } = claim;
@@ -51,8 +54,9 @@ export function verifyArtifact(claim: ArtifactClaim, rules: ArtifactRules): Veri
 }
 
 /**
- * The same without the tarball, for a tree whose files are compared one by one with `entry.files`: the bundle is the
- * listed one, signed by an allowed key, and states the listed tarball digest. What the host does at every load.
+ * Verifies an artifact's evidence without its tarball: the version is not quarantined, and the bundle is the listed
+ * one, is signed by an allowed key, and attests to the listed tarball digest and any required provenance. The host does
+ * this on every load, and checks the unpacked files against `entry.files` separately.
  */
 export function verifyEvidence(entry: ArtifactEntry, bundle: Uint8Array, rules: ArtifactRules): AdmittedEvidence {
   checkQuarantine(entry, rules.revocations);
@@ -90,7 +94,7 @@ function checkBytes(
   );
 }
 
-/** Throws HS-1212 where the vendor withdrew this version for safety. */
+/** Throws HS-1212 if the vendor has quarantined this version. */
 export function checkQuarantine(entry: ArtifactEntry, revocations: RevocationList): void {
   const yank = yankOf(revocations, entry.name, entry.version);
   if (yank?.level !== 'quarantine') return;
