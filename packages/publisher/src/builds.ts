@@ -19,19 +19,22 @@ import { anchorFrom } from './self-check.ts';
 import { readHeads } from './tuf-author.ts';
 import type { Workspace } from './workspace.ts';
 
-/** A build in the workspace: what `publish` takes. */
+/** A build stored in the workspace, ready for `publish`. */
 export type StoredBuild = BuiltArtifact;
 
 export interface BuildOptions {
-  /** Root of the sources: a checkout of HyperSync. */
+  /** The root of a HyperSync checkout. */
   readonly source: string;
-  /** Mechanism ids, and `runtime`; default: the runtime and every mechanism whose source is there. */
+  /** The mechanism IDs to build, and `runtime`. Defaults to the runtime and every mechanism in the checkout. */
   readonly only?: readonly string[];
-  /** Stamped in place of the version that the sources state. */
+  /** Overrides the version in each source package.json. */
   readonly version?: string;
 }
 
-/** Bundles packages into the workspace. The same sources give the same bytes. Throws HS-1708, HS-1711, HS-1713, HS-1714. */
+/**
+ * Builds packages reproducibly and stores them in the workspace.
+ * @throws HS-1708, HS-1711, HS-1713 or HS-1714.
+ */
 export async function buildPackages(workspace: Workspace, options: BuildOptions): Promise<readonly StoredBuild[]> {
   const checkout = sourceRoot(options.source);
   const stamp = options.version === undefined ? {} : { version: checkVersion(options.version) };
@@ -57,7 +60,7 @@ function sourceOf(checkout: string, id: string): string {
 
 function runtime(workspace: Workspace, request: BuildRequest): Promise<BuiltArtifact> {
   const root = readHeads(workspace.paths.tree).root?.document.signed.version ?? 1;
-  // No floor: it would give the same version other bytes after every release. Installers carry one.
+  // The runtime has no minimum release, which would change its bytes with every release. Only installers have one.
   const anchor = JSON.stringify(anchorFrom(workspace.paths.tree, workspace, root, 0));
   const { hypersync } = readSourcePackage(request.directory) as { hypersync?: { interfaceRange?: string } };
   const interfaceRange = hypersync?.interfaceRange ?? '^1.0.0';
@@ -69,11 +72,11 @@ function sourceRoot(source: string): string {
   if (existsSync(join(source, 'packages', 'mechanisms'))) return realpathSync(source);
   throw new HyperSyncError(
     codes.invalidPackageSource,
-    `${source} is no checkout of HyperSync: it has no packages/mechanisms.`,
+    `${source} is not a HyperSync checkout: it has no packages/mechanisms directory.`,
   );
 }
 
-/** What can be built from a checkout, the runtime first. */
+/** Lists the IDs that can be built from a checkout, starting with `runtime`. */
 export function buildable(checkout: string): readonly string[] {
   const folder = join(checkout, 'packages', 'mechanisms');
   const ids = readdirSync(folder).filter((id) => existsSync(join(folder, id, 'src', 'index.ts')));
@@ -85,9 +88,13 @@ function wantedIds(checkout: string, only: readonly string[] | undefined): reado
   if (only === undefined || only.length === 0) return known;
   const unknown = only.find((id) => !known.includes(id));
   if (unknown === undefined) return [...new Set(only)];
-  throw new HyperSyncError(codes.packageNotFound, `There is no source of ${JSON.stringify(unknown.slice(0, 64))}.`, {
-    hint: `Use some of: ${known.join(', ')}.`,
-  });
+  throw new HyperSyncError(
+    codes.packageNotFound,
+    `The checkout has no package with the ID ${JSON.stringify(unknown.slice(0, 64))}.`,
+    {
+      hint: `Use one or more of: ${known.join(', ')}.`,
+    },
+  );
 }
 
 function checkVersion(version: string): string {
@@ -95,7 +102,7 @@ function checkVersion(version: string): string {
     return version;
   throw new HyperSyncError(
     codes.versionStampFailed,
-    `${JSON.stringify(version.slice(0, 64))} is not a version like 1.2.3.`,
+    `${JSON.stringify(version.slice(0, 64))} is not a valid version such as 1.2.3.`,
   );
 }
 
@@ -106,7 +113,10 @@ function storeBuild(workspace: Workspace, build: StoredBuild): void {
   writeDurably(`${base}.json`, canonicalJsonBytes(facts as unknown as JsonValue));
 }
 
-/** Everything that was built here. Throws HS-1710 where a tarball is not the one that was built. */
+/**
+ * Reads all builds in the workspace.
+ * @throws HS-1710 if a tarball is missing or has changed since it was built.
+ */
 export function readBuilds(workspace: Pick<Workspace, 'paths'>): readonly StoredBuild[] {
   const folder = workspace.paths.builds;
   if (!existsSync(folder)) return [];
@@ -125,7 +135,10 @@ function readBuild(path: string): StoredBuild {
   const file = path.replace(/\.json$/, '.tgz');
   const tarball = readBounded(file, LIMITS.tarballBytes);
   if (tarball === null || sha512Hex(tarball) !== facts.sha512) {
-    throw new HyperSyncError(codes.treeInconsistent, `${file} is not the tarball that was built; build it again.`);
+    throw new HyperSyncError(
+      codes.treeInconsistent,
+      `${file} is missing or has changed since it was built. Run hyper-publish build again.`,
+    );
   }
   return { ...facts, tarball };
 }

@@ -3,12 +3,12 @@ import { canonicalJsonBytes, codes, HyperSyncError, parseJson, type JsonObject, 
 import type { ArtifactEntry, Revocation } from '@hypersync/manifest';
 import { readBounded } from './durable-files.ts';
 
-/** What a tier manifest needs to know of a package beside digests. */
+/** The properties of a package that a tier manifest lists in addition to its digests. */
 export type PackageFacts =
   | { readonly kind: 'plugin'; readonly mechanism: string; readonly interfaceVersion: string }
   | { readonly kind: 'runtime'; readonly entry: string; readonly interfaceRange: string; readonly node: string };
 
-/** `candidate`: served, but no tier manifest names it. `stable`: what tiers install. */
+/** A version's stage. A `candidate` is served but is in no tier manifest. A `stable` version is installed by tiers. */
 export type Stage = 'candidate' | 'stable';
 
 /** One published version. */
@@ -17,24 +17,24 @@ export interface PublishedArtifact {
   readonly facts: PackageFacts;
   readonly stage: Stage;
   readonly published: string;
-  /** Id of the plugin-signing key of the bundle. */
+  /** The ID of the key that signed the Sigstore bundle. */
   readonly signedBy: string;
   readonly npmSignature: { readonly keyid: string; readonly sig: string };
-  /** The package.json inside, for the packument. */
+  /** The package's package.json, for the packument. */
   readonly manifest: JsonObject;
 }
 
-/** What the publisher knows and everything served is derived from. Kept in the tree, never served. */
+/** The publisher's state, from which all served files are derived. It is stored in the tree but never served. */
 export interface CatalogState {
   readonly schemaVersion: 1;
   readonly kind: 'publisher-state';
   readonly vendor: string;
   readonly release: number;
-  /** Package name to version to artifact. */
+  /** Artifacts by package name and then by version. */
   readonly packages: Readonly<Record<string, Readonly<Record<string, PublishedArtifact>>>>;
   readonly yanked: readonly Revocation[];
   readonly revokedSerials: readonly string[];
-  /** `keyListDigest` of the keys that signed it; null before the first publication. */
+  /** The `keyListDigest` of the key list used for this state, or null before the first publication. */
   readonly keys: string | null;
 }
 
@@ -70,7 +70,10 @@ export function stateBytes(state: CatalogState): Uint8Array {
   return canonicalJsonBytes(state as unknown as JsonValue);
 }
 
-/** Throws HS-1711, which names the versions that there are. */
+/**
+ * Looks up a published version.
+ * @throws HS-1711 if it does not exist.
+ */
 export function artifactOf(state: CatalogState, name: string, version: string): PublishedArtifact {
   const versions = state.packages[name];
   const artifact = versions !== undefined && Object.hasOwn(versions, version) ? versions[version] : undefined;
@@ -86,7 +89,7 @@ export function withArtifact(state: CatalogState, artifact: PublishedArtifact): 
   return { ...state, packages: { ...state.packages, [name]: { ...state.packages[name], [version]: artifact } } };
 }
 
-/** Harsher levels last. */
+/** Yank levels in increasing order of severity. */
 const LEVELS: readonly string[] = ['none', 'hidden', 'warn', 'block', 'quarantine'];
 
 export function yankLevel(state: CatalogState, name: string, version: string): number {
@@ -95,8 +98,8 @@ export function yankLevel(state: CatalogState, name: string, version: string): n
 }
 
 /**
- * The version that tier manifests name: the highest stable one that is not withdrawn. Where all are, the least harshly
- * withdrawn one stays named, for a role of TUF cannot disappear; installers then refuse it by its revocation.
+ * Selects the version for tier manifests: the highest stable version that is not yanked. If all are yanked, it selects
+ * the least severely yanked one, because a TUF role cannot be removed; installers then apply the revocation.
  */
 export function selectedVersion(state: CatalogState, name: string): PublishedArtifact | null {
   const stable = Object.values(state.packages[name] ?? {}).filter((artifact) => artifact.stage === 'stable');
@@ -108,7 +111,7 @@ export function selectedVersion(state: CatalogState, name: string): PublishedArt
   return ranked[0] ?? null;
 }
 
-/** Precedence of semver 2.0 without build metadata: negative when `a` comes first. */
+/** Compares versions by semver 2.0 precedence, without build metadata. The result is negative if `a` is lower. */
 export function compareVersions(a: string, b: string): number {
   const [left, right] = [split(a), split(b)];
   for (let i = 0; i < 3; i++) {

@@ -16,60 +16,67 @@ import { commitFiles, isInterrupted, recoverTree, type TreeFile } from './tree-t
 import { readHeads, rootDocument, signDocument, type TufHeads } from './tuf-author.ts';
 import type { Workspace } from './workspace.ts';
 
-/** What a change of the catalog wants: the next state, and files that go with it. */
+/** A requested change to the catalog: the next state and the files that it needs. */
 export interface CatalogChange {
   readonly state: CatalogState;
   /** New tarballs and bundles, by path. */
   readonly artifacts: readonly TreeFile[];
   /** See `ReleaseRequest.resign`. */
   readonly resign?: ReadonlyMap<KeyRole, readonly Signer[]>;
-  /** Version of a new root with the keys as they will be. It is written after everything else. */
+  /** The version of a new root to sign with the new keys. It is written after all other files. */
   readonly rootVersion?: number;
-  /** Keys as they will be after the change; default those in force. */
+  /** The keys after the change. Defaults to the current keys. */
   readonly keyring?: Keyring;
   /** See `ReleaseRequest.renewal`. */
   readonly renewal?: boolean;
 }
 
-/** What a change may look at; all read under the lock. */
+/** The inputs of a change, all read under the tree lock. */
 export interface ChangeContext {
   readonly heads: TufHeads;
   readonly catalog: Catalog;
   readonly keyring: Keyring;
   readonly now: number;
-  /** Nothing will be written: nothing has to be signed either. */
+  /** If true, nothing will be written, so nothing needs to be signed. */
   readonly dryRun: boolean;
 }
 
 export interface ChangeOptions {
-  /** Shows what would be and writes nothing. */
+  /**
+   * Computes the plan without writing anything.
+   * @default false
+   */
   readonly dryRun?: boolean;
-  /** How long to wait for another publisher, milliseconds. */
+  /**
+   * How long to wait for another publisher's lock, in ms.
+   * @default 60000
+   */
   readonly waitMs?: number;
-  /** The catalog of manifests; default the manifests room. */
+  /** The tier and mechanism catalog. Defaults to the repository's `manifests/`. */
   readonly catalog?: Catalog;
-  /** Told the plan before anything is written. */
+  /** Called with the plan before anything is written. */
   readonly onPlan?: (plan: PublicationPlan) => void;
-  /** Told each change of the tree before it happens; tests die in it. */
+  /** Called before each change to the tree. Tests use it to inject crashes. */
   readonly onStep?: (step: string) => void;
 }
 
 export interface ChangeResult {
   readonly plan: PublicationPlan;
-  /** False for a dry run, and when there was nothing to write. */
+  /** False for a dry run, or if there was nothing to write. */
   readonly written: boolean;
-  /** Files that were written, without the publisher's own. */
+  /** The number of files written to the tree. */
   readonly files: number;
-  /** True when an interrupted publication was finished first. */
+  /** Whether an interrupted publication was completed first. */
   readonly recovered: boolean;
 }
 
 const WAIT_MS = 60_000;
 
 /**
- * The one way in which a registry tree changes: lock, finish what a dead publisher had decided, change, show, judge the
- * result as a customer, write. Throws HS-1709 while another publisher works, HS-1718 for a result that no client accepts,
- * HS-1706 where something has to be signed and there is no passphrase; a dry run needs none.
+ * Applies a change to the registry tree. Every publisher command goes through these steps: lock the tree, complete any
+ * interrupted publication, compute the change, report the plan, verify the result as a client would, and write it.
+ * @throws HS-1709 if the tree is locked, HS-1718 if clients would reject the result, or HS-1706 if signing needs a
+ * passphrase. A dry run needs none.
  */
 export async function changeCatalog(
   workspace: Workspace,
@@ -83,7 +90,7 @@ export async function changeCatalog(
   try {
     const recovered = dryRun ? false : recoverTree(tree, options.onStep);
     if (dryRun && isInterrupted(tree)) {
-      workspace.onProgress({ step: 'note', detail: 'an interrupted publication will be finished first' });
+      workspace.onProgress({ step: 'note', detail: 'an interrupted publication will be completed first' });
     }
     const before = readState(tree, workspace.vendor);
     if (!dryRun) adoptKeys(workspace, before.keys);
@@ -119,7 +126,7 @@ async function writeChange(
   const last = wanted.rootVersion === undefined ? [] : [await signedRoot(wanted.rootVersion, ring, now)];
   const files = filesToWrite(workspace, ring, catalog, wanted, made, last);
   if (files.length === 0) return { plan, written: false, files: 0 };
-  workspace.onProgress({ step: 'check', detail: 'as a customer would' });
+  workspace.onProgress({ step: 'check', detail: 'verifying the release as an installer would' });
   await checkAsCustomer(tree, workspace, files, now);
   workspace.onProgress({ step: 'write', detail: `${files.length} files` });
   if (wanted.keyring !== undefined) writeKeys(workspace, ring.records, true);
@@ -128,20 +135,23 @@ async function writeChange(
   return { plan, written: true, files: files.length };
 }
 
-/** A root that runs out is signed again by its own keys. */
+/** Adds a new root version to the change if the current root is due for renewal. */
 function withRootRenewal(workspace: Workspace, change: CatalogChange, context: ChangeContext): CatalogChange {
   const root = context.heads.root?.document.signed;
   if (context.dryRun || change.rootVersion !== undefined || root === undefined) return change;
   return isRenewed('root', root, { workspace, ...context }) ? { ...change, rootVersion: root.version + 1 } : change;
 }
 
-/** Rotation replaces one root key at a time, so the active keys hold the threshold of the root before, too. */
+/**
+ * Signs a root with the active root keys. Rotation replaces one key at a time, so they also meet the previous
+ * threshold.
+ */
 async function signedRoot(version: number, keyring: Keyring, now: number): Promise<TreeFile> {
   const bytes = await signDocument(rootDocument(version, keyring.records, now), keyring.signersOf('root'));
   return { path: `tuf/metadata/${version}.root.json`, bytes };
 }
 
-/** In the order in which they become visible; what the tree already holds is left out. */
+/** Lists the files to write in the order in which they must become visible, skipping those that are unchanged. */
 function filesToWrite(
   workspace: Workspace,
   keyring: Keyring,

@@ -12,7 +12,7 @@ import {
 import { dirname } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 
-/** Writes beside, flushes, renames, flushes the folder: a reader sees the old or the new file, also after a power cut. */
+/** Replaces a file atomically and durably: writes a temporary file, fsyncs it, renames it and fsyncs the directory. */
 export function writeDurably(path: string, bytes: Uint8Array, mode = 0o644): void {
   const directory = dirname(path);
   const temporary = `${path}.${process.pid}.new`;
@@ -27,7 +27,7 @@ export function writeDurably(path: string, bytes: Uint8Array, mode = 0o644): voi
   }
 }
 
-/** A new file, its content flushed; its name is durable once the folder is. Throws Node's errors. */
+/** Creates and fsyncs a file. The caller must fsync the directory. It throws raw system errors. */
 export function writeFlushed(path: string, bytes: Uint8Array, mode = 0o644): void {
   const file = openSync(path, 'wx', mode);
   try {
@@ -47,7 +47,10 @@ export function syncDirectory(directory: string): void {
   }
 }
 
-/** Null where there is no such file; HS-1008 above `maxBytes`. */
+/**
+ * Reads a file, or returns null if it does not exist.
+ * @throws HS-1008 if it exceeds `maxBytes`.
+ */
 export function readBounded(path: string, maxBytes: number): Uint8Array | null {
   let size: number;
   try {

@@ -5,14 +5,16 @@ import { DSSEBundleBuilder } from '@sigstore/sign';
 import type { Signer } from './signer.ts';
 import type { VendorFacts } from './workspace.ts';
 
-/** What a statement is about. */
+/** The package that a provenance statement describes. */
 export interface StatementSubject {
   readonly name: string;
   readonly version: string;
   readonly tarball: Uint8Array;
 }
 
-/** In-toto statement with SLSA v1 provenance. Builder and source are what the signed policy demands. */
+/**
+ * Creates an in-toto statement with SLSA v1 provenance, using the builder and source that the signer policy requires.
+ */
 export function provenanceStatement(subject: StatementSubject, vendor: VendorFacts): unknown {
   return {
     _type: STATEMENT_TYPE,
@@ -30,7 +32,7 @@ export function provenanceStatement(subject: StatementSubject, vendor: VendorFac
   };
 }
 
-/** A Sigstore bundle (DSSE, one signature, key mode) over the provenance of a package. */
+/** Signs a package's provenance. Returns a Sigstore bundle with a DSSE envelope and one public-key signature. */
 export async function signEvidence(
   subject: StatementSubject,
   vendor: VendorFacts,
@@ -47,12 +49,12 @@ export async function signEvidence(
   return bundleBytes(await builder.create({ data, type: 'application/vnd.in-toto+json' }));
 }
 
-/** npm's name of a registry key: base64 of the SHA-256 of its SPKI, unpadded. */
+/** Returns the npm ID of a registry key: the unpadded base64 SHA-256 of its SPKI. */
 export function npmKeyId(spki: Uint8Array): string {
   return `SHA256:${createHash('sha256').update(spki).digest('base64').replace(/=+$/, '')}`;
 }
 
-/** npm's registry signature: over `name@version:integrity`. */
+/** Creates an npm registry signature, which covers `name@version:integrity`. */
 export async function signForNpm(
   subject: StatementSubject,
   signer: Signer,

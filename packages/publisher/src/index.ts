@@ -1,4 +1,4 @@
-/** @file Builds, signs and publishes: the vendor's side, as functions. `hyper-publish` is a thin command line over them. */
+/** @file The vendor's library for building, signing and publishing releases. `hyper-publish` is a thin CLI over it. */
 export { initWorkspace, type InitOptions } from './init.ts';
 export { openWorkspace, type ProgressEvent, type VendorFacts, type Workspace } from './workspace.ts';
 export { buildable, buildPackages, readBuilds, type BuildOptions, type StoredBuild } from './builds.ts';

@@ -15,17 +15,18 @@ export interface InitOptions
 }
 
 /**
- * A new vendor: keys for every role and the first TUF root. `vendor.json` is written last, so that an interrupted init
- * can be run again. Keys and root that are there stay. Throws HS-1702 where a vendor already is.
+ * Creates a vendor workspace with keys for every role and the first TUF root. An interrupted run can be repeated:
+ * `vendor.json` is written last, and existing keys and roots are kept.
+ * @throws HS-1702 if the directory is already a workspace.
  */
 export async function initWorkspace(options: InitOptions): Promise<Workspace> {
   const directory = resolve(options.directory);
   if (existsSync(join(directory, 'vendor.json')))
-    throw new HyperSyncError(codes.workspaceExists, `${directory} already is a workspace.`);
+    throw new HyperSyncError(codes.workspaceExists, `${directory} is already a workspace.`);
   if (options.passphrase.reveal().length < 12) {
     throw new HyperSyncError(
       codes.passphraseRequired,
-      'The passphrase is shorter than 12 characters; it protects every key of this vendor.',
+      'The passphrase must have at least 12 characters, because it protects all of the vendor’s keys.',
     );
   }
   const builder = options.builder ?? `${options.registry}/builders/hyper-publish`;
@@ -38,7 +39,7 @@ export async function initWorkspace(options: InitOptions): Promise<Workspace> {
   }
   const rootPath = join(paths.tree, 'tuf', 'metadata', '1.root.json');
   const hasRoot = existsSync(rootPath);
-  // Where a root was signed there were keys: without their list this is HS-1705, and no reason to make others.
+  // If a root exists, so did its keys. A missing key list must fail with HS-1705 instead of creating new keys.
   const keys = hasRoot || existsSync(join(paths.keys, 'keys.json')) ? readKeys({ paths }) : makeKeys(paths, options);
   if (!hasRoot) {
     const signers = openKeyring({ paths }, options.passphrase, keys).signersOf('root');

@@ -23,16 +23,23 @@ import {
 } from './signer.ts';
 import type { Workspace } from './workspace.ts';
 
-/** The TUF roles of formats.md 2, and beside them: `plugins` signs packages, `npm` packuments, `licenses` licenses. */
+/**
+ * A signing role. In addition to the TUF roles, `plugins` signs packages, `npm` creates npm registry signatures and
+ * `licenses` signs licenses.
+ */
 export type KeyRole = 'root' | 'targets' | 'snapshot' | 'timestamp' | `tier-${TierId}` | 'plugins' | 'npm' | 'licenses';
 
 /**
- * `active`: signs. `accepted`: signs no more, but what it signed still counts (overlap). `revoked`: counts for nothing.
- * For TUF roles there is no overlap to keep: a new root names the keys, so a replaced key is `revoked` at once.
+ * The state of a key.
+ * - `active`: used for signing.
+ * - `accepted`: no longer used, but its signatures remain valid.
+ * - `revoked`: its signatures are invalid.
+ *
+ * A replaced TUF key is revoked immediately, because the new metadata lists only the new keys.
  */
 export type KeyState = 'active' | 'accepted' | 'revoked';
 
-/** What `keys list` prints: nothing of it is secret. */
+/** The public information about a key, as printed by `hyper-publish keys list`. */
 export interface KeyRecord {
   readonly id: string;
   readonly role: KeyRole;
@@ -41,11 +48,11 @@ export interface KeyRecord {
   readonly spki: string;
   readonly created: string;
   readonly state: KeyState;
-  /** When it stopped signing, or null. */
+  /** The time at which it stopped being used for signing, or null. */
   readonly retired: string | null;
 }
 
-/** Keys per role (formats.md 2), and how many of them have to sign. */
+/** The key count and signature threshold of roles that have more than one key. */
 export const ROLE_SHAPES: Readonly<Record<string, { keys: number; threshold: number }>> = {
   root: { keys: 3, threshold: 2 },
   targets: { keys: 2, threshold: 2 },
@@ -66,7 +73,10 @@ export function shapeOf(role: KeyRole): { keys: number; threshold: number } {
   return ROLE_SHAPES[role] ?? { keys: 1, threshold: 1 };
 }
 
-/** Keys that a TUF root or delegation names. What they signed is signed again at once, so nothing of the old key remains. */
+/**
+ * Checks whether a role's keys are listed in TUF metadata. Rotating such a key re-signs the role's metadata
+ * immediately.
+ */
 export function isTufRole(role: KeyRole): role is Exclude<KeyRole, 'plugins' | 'npm' | 'licenses'> {
   return role !== 'plugins' && role !== 'npm' && role !== 'licenses';
 }
@@ -78,7 +88,7 @@ export function readKeys(workspace: Pick<Workspace, 'paths'>): readonly KeyRecor
   const path = join(workspace.paths.keys, INDEX);
   const bytes = readBounded(path, LIMITS.policyBytes);
   if (bytes === null)
-    throw new HyperSyncError(codes.keyFileUnreadable, `${path} is missing, so no key of this workspace is known.`);
+    throw new HyperSyncError(codes.keyFileUnreadable, `The workspace’s key list, ${path}, is missing.`);
   const value = parseJson(bytes, { maxBytes: LIMITS.policyBytes, maxDepth: 6, source: path }) as { keys?: unknown };
   if (!Array.isArray(value.keys) || !value.keys.every(isKeyRecord)) {
     throw new HyperSyncError(codes.keyFileUnreadable, `${path} is not the key list of a workspace.`);
@@ -86,19 +96,22 @@ export function readKeys(workspace: Pick<Workspace, 'paths'>): readonly KeyRecor
   return value.keys;
 }
 
-/** `next`: lays the list ready for `adoptKeys`, without putting it in force. */
+/**
+ * Writes the key list.
+ * @param next If true, only stages the list for {@link adoptKeys}.
+ */
 export function writeKeys(workspace: Pick<Workspace, 'paths'>, keys: readonly KeyRecord[], next = false): void {
   writeDurably(join(workspace.paths.keys, next ? NEXT : INDEX), keyListBytes(keys));
 }
 
-/** Names a list of keys: the state of the tree says which one it was signed with. */
+/** Returns the digest of a key list. The tree's state records it to identify the keys that signed the tree. */
 export function keyListDigest(keys: readonly KeyRecord[]): string {
   return sha512Hex(keyListBytes(keys));
 }
 
 /**
- * A rotation changes this list and the tree, which cannot happen in one step; the tree decides. Puts the list laid ready
- * in force if it is the one that the tree was signed with.
+ * Activates the staged key list if the tree was signed with it. A rotation cannot update the key list and the tree
+ * atomically, so the tree's commit decides.
  */
 export function adoptKeys(workspace: Pick<Workspace, 'paths'>, digest: string | null): void {
   const bytes = readBounded(join(workspace.paths.keys, NEXT), LIMITS.policyBytes);
@@ -123,14 +136,14 @@ function isKeyRecord(value: unknown): value is KeyRecord {
   );
 }
 
-/** TUF and licenses use Ed25519; npm's clients and Sigstore bundles want ECDSA P-256. */
+/** Returns a role's algorithm: Ed25519 for TUF and licenses, and ECDSA P-256 for npm clients and Sigstore bundles. */
 export function algorithmOf(role: KeyRole): SignatureAlgorithm {
   return role === 'plugins' || role === 'npm' ? 'ecdsa-p256-sha256' : 'ed25519';
 }
 
 /**
- * Makes a key, writes its sealed file, and returns its record; the caller lists it with `writeKeys`. No file is overwritten,
- * listed or not: it may be the only copy of a key in force.
+ * Generates a key, writes its encrypted file and returns its record for the caller to list with `writeKeys`. It never
+ * overwrites a file, even an unlisted one, which could be the only copy of an active key.
  */
 export function makeKey(
   workspace: Pick<Workspace, 'paths'>,
@@ -150,13 +163,13 @@ export function makeKey(
   return { id, role, algorithm: algorithmOf(role), spki, created, state: 'active', retired: null };
 }
 
-/** Opens key files when they are needed, each once. */
+/** Provides signers, decrypting each key file on first use. */
 export interface Keyring {
   readonly records: readonly KeyRecord[];
   signer(id: string): Signer;
-  /** Signers of a role's active keys, newest last. Throws HS-1705 where there is none. */
+  /** Returns the signers of a role's active keys, oldest first. Throws HS-1705 if there are none. */
   signersOf(role: KeyRole): readonly Signer[];
-  /** Ids of a role's active keys whose files are not there: offline keys lie on a medium that is not always mounted. */
+  /** Lists a role's active keys whose files are absent, as when offline keys are not mounted. */
   missingOf(role: KeyRole): readonly string[];
 }
 
@@ -195,12 +208,15 @@ export function openKeyring(
   return { records, signer, signersOf, missingOf };
 }
 
-/** `ids`: all of the role that are missing; one command has to replace them, for it cannot sign with the others. */
+/**
+ * Creates the error for a missing key file. `ids` are all missing keys of the role, which one rotation must replace
+ * together.
+ */
 function missingKey(path: string, role: KeyRole, ids: readonly string[]): HyperSyncError {
-  // What licenses and packages were signed with goes on counting, also when it is lost.
+  // Suggest --revoke only for TUF roles: existing licenses and packages remain valid if their key is merely lost.
   const replace = `hyper-publish keys rotate --role ${role}${isTufRole(role) ? ` --revoke ${ids.join(' ')}` : ''}`;
   return new HyperSyncError(codes.keyFileUnreadable, `${path} is missing.`, {
-    hint: `Mount its medium, or restore it from a backup. If it is lost, replace it: ${replace}.`,
+    hint: `Mount the storage that holds it, or restore it from a backup. If it is lost, replace it with: ${replace}.`,
   });
 }
 
@@ -212,30 +228,30 @@ function openKey(workspace: Pick<Workspace, 'paths'>, record: KeyRecord, passphr
   try {
     signer = signerOf(record.id, record.algorithm, unsealPrivateKey(pem, passphrase));
   } catch (cause) {
-    // OpenSSL's words never hold the passphrase, but they help nobody either.
+    // OpenSSL's message is not helpful, so keep it only as the cause.
     throw new HyperSyncError(codes.keyFileUnreadable, `${path} cannot be opened with this passphrase.`, { cause });
   }
   if (Buffer.from(signer.publicKey).toString('base64') !== record.spki) {
     throw new HyperSyncError(
       codes.keyFileUnreadable,
-      `${path} holds another key than ${INDEX} lists for ${record.id}.`,
+      `${path} does not contain the key that ${INDEX} lists for ${record.id}.`,
     );
   }
   return signer;
 }
 
 function checkPrivate(path: string): void {
-  if (process.platform === 'win32') return; // no such bits there
+  if (process.platform === 'win32') return; // Windows has no POSIX mode bits
   const mode = statSync(path).mode & 0o777;
   if ((mode & 0o077) !== 0)
-    throw new HyperSyncError(codes.keyFileExposed, `${path} has the mode ${mode.toString(8)}; 600 is needed.`);
+    throw new HyperSyncError(codes.keyFileExposed, `${path} has mode ${mode.toString(8)}, but must have mode 600.`);
 }
 
 function keyPath(workspace: Pick<Workspace, 'paths'>, id: string): string {
   return join(workspace.paths.keys, `${id}.pem`);
 }
 
-/** Signers are listed oldest first; a role of one signs with its newest. */
+/** Returns the signer of a role's newest active key. */
 export function newestSigner(keyring: Keyring, role: KeyRole): Signer {
   const signer = keyring.signersOf(role).at(-1);
   if (signer === undefined)

@@ -27,21 +27,27 @@ const DAY = 86_400_000;
 export interface LicenseRequest {
   readonly customer: string;
   readonly tier: TierId;
-  /** Days of validity. */
+  /** The validity period, in days. */
   readonly days: number;
-  /** 0: as many as the tier allows. Default 0. */
+  /**
+   * The node limit, or 0 to use the tier's limit.
+   * @default 0
+   */
   readonly nodes?: number;
-  /** Days after expiry in which upgrades still work. Default 14. */
+  /**
+   * The days after expiry during which upgrades still work.
+   * @default 14
+   */
   readonly graceDays?: number;
-  /** Default: a random one. */
+  /** The serial number. Defaults to a random one. */
   readonly serial?: string;
-  /** Lowest release counter that this customer may be given. Default: the present one. */
+  /** The lowest release number that the customer's hosts accept. Defaults to the current release. */
   readonly floor?: number;
-  /** Milliseconds; default now. */
+  /** The start of validity, in ms since the Unix epoch. Defaults to now. */
   readonly notBefore?: number;
 }
 
-/** A license as the workspace keeps it. `file` holds the token, which is a credential. */
+/** A license stored in the workspace. `file` is the path of its token, which is a credential. */
 export interface IssuedLicense {
   readonly terms: LicenseTerms;
   readonly key: string;
@@ -49,7 +55,10 @@ export interface IssuedLicense {
   readonly file: string;
 }
 
-/** Signs a license and keeps it in the workspace (mode 0600). Throws HS-1308 for terms that no verifier accepts. */
+/**
+ * Issues a license and stores its token in the workspace with mode 0600.
+ * @throws HS-1308 for invalid terms.
+ */
 export async function issueWorkspaceLicense(
   workspace: Workspace,
   passphrase: Secret,
@@ -79,14 +88,14 @@ export async function issueWorkspaceLicense(
   const token = await issueLicense(terms, { kid: signer.id, sign: (message) => signer.sign(message) });
   const file = tokenPath(workspace, serial);
   if (existsSync(file))
-    throw new HyperSyncError(codes.versionImmutable, `A license with the serial ${serial} was issued before.`);
+    throw new HyperSyncError(codes.versionImmutable, `A license with the serial ${serial} has already been issued.`);
   writeDurably(file, toUtf8(`${token}\n`), 0o600);
   writeDurably(recordPath(workspace, serial), canonicalJsonBytes({ terms, key: signer.id } as unknown as JsonValue));
   const secret: Secret = { reveal: () => token, toString: () => '[secret]', toJSON: () => '[secret]' };
   return { terms, key: signer.id, revoked: false, file, token: secret };
 }
 
-/** All licenses of the workspace, oldest first. */
+/** Lists the workspace's licenses, oldest first. */
 export function listLicenses(workspace: Workspace): readonly IssuedLicense[] {
   const folder = workspace.paths.licenses;
   if (!existsSync(folder)) return [];
@@ -96,7 +105,10 @@ export function listLicenses(workspace: Workspace): readonly IssuedLicense[] {
     .sort((a, b) => a.terms.issuedAt - b.terms.issuedAt || a.terms.sequence - b.terms.sequence);
 }
 
-/** Throws HS-1715. */
+/**
+ * Looks up a license by serial number.
+ * @throws HS-1715 if it does not exist.
+ */
 export function showLicense(workspace: Workspace, serial: string): IssuedLicense {
   checkSerial(serial);
   const path = recordPath(workspace, serial);
@@ -111,7 +123,7 @@ export function showLicense(workspace: Workspace, serial: string): IssuedLicense
   return { terms, key, revoked, file: tokenPath(workspace, serial) };
 }
 
-/** Tells registry, installers and hosts in the next signed `license-keys.json` that the serial counts no more. */
+/** Revokes a license by publishing its serial number in the signed `license-keys.json`. */
 export async function revokeLicense(
   workspace: Workspace,
   passphrase: Secret | null,
@@ -125,7 +137,7 @@ export async function revokeLicense(
   });
 }
 
-/** The token of a license, for whoever sends it to the customer. */
+/** Reads a license's token, to send to the customer. */
 export function licenseToken(workspace: Workspace, serial: string): string {
   const bytes = readBounded(showLicense(workspace, serial).file, LIMITS.licenseBytes);
   if (bytes === null)
@@ -137,11 +149,11 @@ function checkSerial(serial: string): void {
   if (/^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/.test(serial)) return;
   throw new HyperSyncError(
     codes.licenseNotFound,
-    `${JSON.stringify(serial.slice(0, 40))} is not a serial (letters, digits, . _ -).`,
+    `${JSON.stringify(serial.slice(0, 40))} is not a valid serial number; use letters, digits, ".", "_" and "-".`,
   );
 }
 
-/** A license counts in seconds. */
+/** Rounds a time in ms down to whole seconds, the precision of license claims. */
 function seconds(time: number): number {
   return Math.floor(time / 1000) * 1000;
 }

@@ -2,7 +2,7 @@
 import { systemClock } from '@hypersync/base';
 import { runPublisher } from './cli/program.ts';
 
-// A reader that has seen enough (`| head`) is no failure of ours.
+// A closed pipe (as with `| head`) is not an error.
 for (const stream of [process.stdout, process.stderr]) {
   stream.on('error', (error: NodeJS.ErrnoException) => process.exit(error.code === 'EPIPE' ? 0 : 70));
 }

@@ -14,7 +14,7 @@ import type { KeyRecord } from './keyring.ts';
 import type { TreeFile } from './tree-transaction.ts';
 import type { VendorFacts } from './workspace.ts';
 
-/** `@hypersync/x` and `1.2.3` as file name without extension: `x-1.2.3`. */
+/** Returns a version's file name without extension, such as `x-1.2.3` for `@hypersync/x`. */
 export function fileBase(name: string, version: string): string {
   return `${name.split('/').at(-1)}-${version}`;
 }
@@ -23,14 +23,14 @@ export function packagePath(name: string, version: string, extension: 'tgz' | 's
   return `packages/${name}/-/${fileBase(name, version)}.${extension}`;
 }
 
-/** Lowest tier that holds a package; the runtime is in all. */
+/** Returns the lowest tier that includes a package. Every tier includes the runtime. */
 export function firstTierOf(catalog: Catalog, artifact: PublishedArtifact): TierId {
   const { facts } = artifact;
   if (facts.kind === 'runtime') return 'core';
   return catalog.mechanisms.find((mechanism) => mechanism.id === facts.mechanism)?.firstTier ?? 'qm-imperium';
 }
 
-/** Everything below the tree that npm clients and the server's decisions need (formats.md 5), without tarballs. */
+/** Generates the unsigned files of the tree: the access table, npm keys, packuments, tier views and `registry.json`. */
 export function npmSurface(
   state: CatalogState,
   catalog: Catalog,
@@ -70,7 +70,7 @@ export function npmSurface(
   ];
 }
 
-/** Stable versions that plans may choose. */
+/** Lists a package's stable versions that are not yanked, in ascending order. */
 export function visibleVersions(state: CatalogState, name: string): readonly string[] {
   return Object.values(state.packages[name] ?? {})
     .filter(({ entry, stage }) => stage === 'stable' && yankLevel(state, name, entry.version) === 0)
@@ -78,7 +78,7 @@ export function visibleVersions(state: CatalogState, name: string): readonly str
     .sort(compareVersions);
 }
 
-/** Hidden, blocked and quarantined versions are not listed; a warned one is, as deprecated. */
+/** Checks whether a version appears in the packument. Of yanked versions, only `warn` ones do, marked as deprecated. */
 function isListed(state: CatalogState, artifact: PublishedArtifact): boolean {
   const yank = state.yanked.find(
     (entry) => entry.package === artifact.entry.name && entry.version === artifact.entry.version,
@@ -109,7 +109,7 @@ function packument(
     versions: Object.fromEntries(
       sorted.map((artifact) => [artifact.entry.version, versionOf(state, artifact, vendor, tarballOf(artifact))]),
     ),
-    // npm compares the expiry of a registry key with these; without them an expired key would count for ever.
+    // npm compares these times with a registry key's expiry. Without them, an expired key would stay valid.
     time: { created: moments[0], modified: moments.at(-1), ...Object.fromEntries(times) },
     license: sorted.at(-1)?.manifest['license'] ?? 'Apache-2.0',
   };
@@ -140,7 +140,7 @@ function versionOf(
   };
 }
 
-/** Every key that ever signed stays listed: npm refuses a packument with a signature by a key it cannot find. */
+/** Lists all npm keys that are not revoked, including retired ones, because npm rejects signatures by unknown keys. */
 function npmKeys(records: readonly KeyRecord[]): readonly unknown[] {
   return records
     .filter((record) => record.role === 'npm' && record.state !== 'revoked')

@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 
-/** The checkout that this program is part of: where sources come from unless somebody names another. */
+/** Returns the root of the checkout that contains this program, which is the default source of builds. */
 export function ownCheckout(): string {
   return fileURLToPath(new URL('../../..', import.meta.url)).replace(/[/\\]$/, '');
 }

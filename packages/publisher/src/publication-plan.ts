@@ -4,28 +4,28 @@ import { yankLevel } from './catalog-state.ts';
 import { tierContents, type TierContent } from './tier-manifests.ts';
 import type { Catalog } from '@hypersync/manifest';
 
-/** One package in the eyes of one tier. */
+/** A package's version in one tier, before and after a publication. */
 export interface TierChange {
   readonly package: string;
   readonly from: string | null;
   readonly to: string;
-  /** The version named is withdrawn and there is no other. */
+  /** Whether `to` is yanked, which happens only if every stable version is. */
   readonly withdrawn: boolean;
 }
 
 export interface TierOutlook {
   readonly tier: TierId;
   readonly title: string;
-  /** `unclaimed`: not published, for `missing` does not exist. */
+  /** `unclaimed` means that the tier is not published because it lacks the packages in `missing`. */
   readonly status: 'new' | 'changed' | 'unchanged' | 'unclaimed';
   readonly missing: readonly string[];
   readonly packages: readonly TierChange[];
 }
 
-/** What each tier will see after a change: shown before anything is written. */
+/** What each tier will contain after a change. It is reported before anything is written. */
 export interface PublicationPlan {
   readonly release: { readonly from: number; readonly to: number };
-  /** `name@version` that are served for the first time. */
+  /** The newly published versions, as `name@version`. */
   readonly added: readonly string[];
   readonly tiers: readonly TierOutlook[];
 }
@@ -80,7 +80,7 @@ function namesOf(state: CatalogState): readonly string[] {
     .sort();
 }
 
-/** The plan as a table for people. */
+/** Formats a plan as a human-readable table. */
 export function formatPlan(plan: PublicationPlan): string {
   const lines = [`Release ${plan.release.from} -> ${plan.release.to}`];
   const width = Math.max(...plan.tiers.flatMap((tier) => tier.packages.map((change) => change.package.length)));
@@ -93,7 +93,7 @@ export function formatPlan(plan: PublicationPlan): string {
     for (const change of tier.packages) {
       if (change.from === change.to && !change.withdrawn) continue;
       const move = change.from === null ? `+ ${change.to}` : `${change.from} -> ${change.to}`;
-      const end = change.withdrawn ? '  (withdrawn, no other version)' : '';
+      const end = change.withdrawn ? '  (yanked, and no other version is available)' : '';
       lines.push(`      ${change.package.padEnd(width)} ${move}${end}`);
     }
   }

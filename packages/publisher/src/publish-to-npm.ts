@@ -10,20 +10,21 @@ import { readHeads, type TufHeads } from './tuf-author.ts';
 import type { Workspace } from './workspace.ts';
 
 export interface NpmTarget {
-  /** Base address of an npm registry. */
+  /** The base URL of the npm registry. */
   readonly address: string;
   readonly token: Secret | null;
 }
 
 export interface NpmResult {
   readonly published: readonly string[];
-  /** There before, with the same bytes. */
+  /** The versions that the registry already had with the same digest. */
   readonly existing: readonly string[];
 }
 
 /**
- * Puts what is published here into any npm registry: each visible version, and `@hypersync/metadata` with the TUF
- * repository and the bundles. Safe to repeat. Throws HS-1409 where that registry holds other bytes of a version.
+ * Mirrors the published release to a standard npm registry: every visible version, and `@hypersync/metadata` with the
+ * TUF repository and signature bundles. It is idempotent.
+ * @throws HS-1409 if that registry has a version with different content.
  */
 export async function publishToNpm(workspace: Workspace, target: NpmTarget): Promise<NpmResult> {
   const state = readState(workspace.paths.tree, workspace.vendor);
@@ -48,7 +49,7 @@ export async function publishToNpm(workspace: Workspace, target: NpmTarget): Pro
       await put(manifestOf(artifact), read(workspace, packagePath(name, version, 'tgz')), tag);
     }
   }
-  // Last, for it names the others: before it is there, clients see the release before.
+  // Publish the metadata last, so that clients see the previous release until all packages exist.
   const metadata = await metadataPackage(workspace, state.release, heads, bundles);
   await put(metadata.manifest, metadata.tarball, 'latest');
   return { published, existing };
@@ -58,7 +59,7 @@ function manifestOf({ manifest, npmSignature }: PublishedArtifact): Readonly<Rec
   return { ...manifest, dist: { signatures: [npmSignature] } };
 }
 
-/** Its version grows with every release and every renewal of the timestamp. */
+/** Builds the metadata package. Its version increases with every release and every timestamp renewal. */
 async function metadataPackage(
   workspace: Workspace,
   release: number,
@@ -66,7 +67,8 @@ async function metadataPackage(
   bundles: ReadonlyMap<string, Uint8Array>,
 ): Promise<{ manifest: Readonly<Record<string, unknown>>; tarball: Uint8Array }> {
   const { timestamp } = heads;
-  if (timestamp === null) throw new HyperSyncError(codes.packageNotFound, 'Nothing is published here yet.');
+  if (timestamp === null)
+    throw new HyperSyncError(codes.packageNotFound, 'Nothing has been published from this workspace yet.');
   const manifest = {
     name: METADATA_PACKAGE,
     version: `${release}.${timestamp.version}.0`,
@@ -80,8 +82,8 @@ async function metadataPackage(
 }
 
 /**
- * Every root, and of the rest what the newest timestamp leads to: name in the package to path in the tree. Targets go by
- * their plain names, for one with its digest does not fit a plain archive header.
+ * Maps paths in the metadata package to paths in the tree, for all roots and everything that the newest timestamp
+ * references. Targets lose their digest prefix, which is too long for a ustar header.
  */
 function currentMetadata(
   workspace: Workspace,

@@ -21,15 +21,18 @@ import type { TreeFile } from './tree-transaction.ts';
 import type { Workspace } from './workspace.ts';
 
 export interface PublishOptions extends ChangeOptions {
-  /** `name`, `name@version` or a mechanism id; default: everything that was built. */
+  /** The builds to publish, each as `name`, `name@version` or a mechanism ID. Defaults to all builds. */
   readonly only?: readonly string[];
-  /** Default `stable`: tiers install it at once. */
+  /**
+   * The stage of the new versions. Tiers install `stable` versions immediately.
+   * @default 'stable'
+   */
   readonly stage?: Stage;
 }
 
 /**
- * Publishes what was built, and renews what runs out. Safe to repeat. Throws HS-1703 where a version would change its
- * bytes, HS-1712 where no tier would be complete.
+ * Signs and publishes the workspace's builds, and renews expiring metadata. It is idempotent.
+ * @throws HS-1703 if a published version would change, or HS-1712 if no tier would be complete.
  */
 export async function publish(
   workspace: Workspace,
@@ -43,7 +46,7 @@ export async function publish(
     const fresh = builds.filter((build) => isNew(build, builds, before, note));
     for (const { name, mechanism } of fresh) {
       if (mechanism === null || catalog.mechanisms.some(({ id }) => id === mechanism)) continue;
-      note(`${name} is in no tier: manifests/tier-mapping.json does not name ${mechanism}`);
+      note(`${name} is in no tier, because manifests/tier-mapping.json does not list ${mechanism}`);
     }
     const outlook = fresh.reduce((state, build) => withArtifact(state, unsigned(build, stage, now)), before);
     if (dryRun) return { state: outlook, artifacts: [] };
@@ -67,19 +70,26 @@ export async function publish(
   });
 }
 
-/** Signs again what runs out and releases nothing: for timers. Throws HS-1711 before the first publication. */
+/**
+ * Renews expiring metadata without publishing anything new. It is intended for scheduled jobs.
+ * @throws HS-1711 before the first publication.
+ */
 export async function renew(
   workspace: Workspace,
   passphrase: Secret | null,
   options: ChangeOptions = {},
 ): Promise<ChangeResult> {
   return changeCatalog(workspace, passphrase, options, async (before, { heads }) => {
-    if (heads.timestamp === null) throw new HyperSyncError(codes.packageNotFound, 'Nothing is published here yet.');
+    if (heads.timestamp === null)
+      throw new HyperSyncError(codes.packageNotFound, 'Nothing has been published from this workspace yet.');
     return { state: before, artifacts: [], renewal: true };
   });
 }
 
-/** Makes candidates stable. Throws HS-1711. */
+/**
+ * Promotes the given versions, or all candidates if none is given, to `stable`.
+ * @throws HS-1711 if a version does not exist or there is no candidate.
+ */
 export async function promote(
   workspace: Workspace,
   passphrase: Secret | null,
@@ -98,15 +108,18 @@ export async function promote(
 }
 
 export interface YankRequest {
-  /** `name@version`. */
+  /** The version to yank, as `name@version`. */
   readonly package: string;
   readonly level: YankLevel | 'none';
   readonly reason: string;
-  /** Version to use instead, or null. */
+  /** The replacement version to recommend, or null. */
   readonly replacement: string | null;
 }
 
-/** Withdraws a version, or with the level `none` takes that back. Throws HS-1711 for a version or replacement that is not there. */
+/**
+ * Yanks a version, or undoes a yank if the level is `none`.
+ * @throws HS-1711 if the version or its replacement does not exist.
+ */
 export async function yank(
   workspace: Workspace,
   passphrase: Secret | null,
@@ -145,7 +158,7 @@ function named(state: CatalogState, id: string): PublishedArtifact {
   return artifactOf(state, packageName(id.slice(0, cut)), id.slice(cut + 1));
 }
 
-/** A mechanism id stands for its package. */
+/** Expands a mechanism ID or `runtime` to its npm package name. */
 function packageName(name: string): string {
   if (name.startsWith('@')) return name;
   return name === 'runtime' ? '@hypersync/runtime' : `@hypersync/mechanism-${name}`;
@@ -161,7 +174,7 @@ function chosen(builds: readonly StoredBuild[], only: readonly string[]): readon
     });
     if (matching.length === 0) {
       const known = builds.map((build) => `${build.name}@${build.version}`);
-      throw new HyperSyncError(codes.packageNotFound, `${id} was not built here.`, {
+      throw new HyperSyncError(codes.packageNotFound, `${id} has not been built in this workspace.`, {
         hint: `Builds: ${known.join(', ') || 'none'}.`,
       });
     }
@@ -171,7 +184,8 @@ function chosen(builds: readonly StoredBuild[], only: readonly string[]): readon
 }
 
 /**
- * False for what is published already. One that was built again with other bytes gives way to a later version; without any, HS-1703.
+ * Checks whether a build still needs publishing. A rebuild of a published version with different content is skipped if
+ * a later version was also built, and is HS-1703 otherwise.
  */
 function isNew(
   build: StoredBuild,
@@ -185,14 +199,18 @@ function isNew(
   const id = `${build.name}@${build.version}`;
   const later = builds.find(({ name, version }) => name === build.name && compareVersions(version, build.version) > 0);
   if (later === undefined)
-    throw new HyperSyncError(codes.versionImmutable, `${id} is published with other bytes than the build here.`, {
-      details: { package: id, published: held.entry.tarball.sha512, built: build.sha512 },
-    });
-  note(`${id} stays as it was published, though it was built again; ${later.version} follows it`);
+    throw new HyperSyncError(
+      codes.versionImmutable,
+      `${id} is already published, and this build has different content.`,
+      {
+        details: { package: id, published: held.entry.tarball.sha512, built: build.sha512 },
+      },
+    );
+  note(`skipping the rebuilt ${id}, which is already published; ${later.version} supersedes it`);
   return false;
 }
 
-/** As a dry run sees it. */
+/** Describes a build as a published artifact with empty signatures, for planning. */
 function unsigned(build: StoredBuild, stage: Stage, now: number): PublishedArtifact {
   return {
     entry: {

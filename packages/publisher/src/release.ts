@@ -35,22 +35,25 @@ export interface ReleaseRequest {
   readonly catalog: Catalog;
   readonly keyring: Keyring;
   readonly heads: TufHeads;
-  /** `release` still as before; the result says whether it grew. */
+  /** The new state, with the old release number. `makeRelease` increments it if needed. */
   readonly state: CatalogState;
   readonly now: number;
-  /** Roles that are signed again although nothing else changed, with the keys that sign beside the active ones (overlap). */
+  /** Roles to re-sign even if unchanged, with any outgoing keys that must sign in addition to the active ones. */
   readonly resign: ReadonlyMap<KeyRole, readonly Signer[]>;
-  /** Everything stays as it is published, whatever catalog and program say by now; only dates change. */
+  /** If true, only renews expiry dates. Published content is kept even if the catalog or this program has changed. */
   readonly renewal: boolean;
 }
 
 export interface Release {
   readonly state: CatalogState;
-  /** TUF targets and metadata that are new; the timestamp is last. Empty when nothing changed. */
+  /** The new TUF targets and metadata, with the timestamp last. Empty if nothing changed. */
   readonly files: readonly TreeFile[];
 }
 
-/** Derives signed metadata from the state: only what changed, runs out, or has to be signed again gets a new version. */
+/**
+ * Derives signed TUF metadata from the state. A role gets a new version only if it changed, is expiring or is in
+ * `resign`.
+ */
 export async function makeRelease(request: ReleaseRequest): Promise<Release> {
   const manifests = nextManifests(request);
   const state = { ...request.state, release: manifests.release };
@@ -62,18 +65,18 @@ export async function makeRelease(request: ReleaseRequest): Promise<Release> {
   return { state, files };
 }
 
-/** The release counter that `makeRelease` would arrive at; needs no key. */
+/** Returns the release number that `makeRelease` would produce. It needs no keys. */
 export function nextRelease(request: ReleaseRequest): number {
   return nextManifests(request).release;
 }
 
 interface Manifests {
   readonly release: number;
-  /** Slug to bytes; what did not change keeps its bytes. */
+  /** Manifest bytes by tier slug. They are the published bytes if nothing changed. */
   readonly byTier: ReadonlyMap<string, Uint8Array>;
 }
 
-/** One counter for all tiers: when any tier changes, all get manifests of the new release. */
+/** Computes the tier manifests. Tiers share one release number, so a change to any tier reissues all of them. */
 function nextManifests(request: ReleaseRequest): Manifests {
   const { heads, state, catalog, now, workspace, renewal } = request;
   const contents = tierContents(state, catalog).filter(
@@ -85,7 +88,10 @@ function nextManifests(request: ReleaseRequest): Manifests {
     const next = tierManifest(content, catalog, state.release, now);
     const bytes = publishedManifest(workspace.paths.tree, content.tier.id, heads.tiers.get(content.tier.id));
     if (next === null)
-      throw new HyperSyncError(codes.treeInconsistent, `The published tier ${content.tier.id} has lost its runtime.`);
+      throw new HyperSyncError(
+        codes.treeInconsistent,
+        `The published tier ${content.tier.id} no longer has a runtime.`,
+      );
     if (bytes !== null) old.set(content.tier.id, bytes);
     if (bytes === null || essence(JSON.parse(fromUtf8(bytes))) !== essence(next)) changed = true;
   }
@@ -97,7 +103,7 @@ function nextManifests(request: ReleaseRequest): Manifests {
   return { release, byTier: new Map(made) };
 }
 
-/** A manifest without what changes in every release, whatever the order of its keys. */
+/** Returns a canonical form of a manifest for comparison, ignoring its release number and issue time. */
 function essence(manifest: object): string {
   return canonicalJson({ ...manifest, release: 0, issued: '' });
 }
@@ -174,7 +180,7 @@ async function addOnline(request: ReleaseRequest, files: TreeFile[], meta: Recor
   const isFast = old !== null && !resign.has('timestamp') && isOfTheFuture(old, now);
   if (isFast) {
     const detail =
-      'the last timestamp is of the future: hosts that saw it need hyper-publish keys rotate --role timestamp';
+      'the last timestamp is dated in the future; to recover hosts that accepted it, run hyper-publish keys rotate --role timestamp';
     workspace.onProgress({ step: 'note', detail });
   }
   const renew = old === null || isFast || needsRenewal(old, 'timestamp', now) || resign.has('timestamp');
@@ -185,8 +191,8 @@ async function addOnline(request: ReleaseRequest, files: TreeFile[], meta: Recor
 }
 
 /**
- * Whether a document that says nothing new is signed again. Its keys may be offline: until it has run out, nothing else
- * waits for them, and the publisher is told.
+ * Decides whether to re-sign unchanged metadata that is due for renewal. If its keys are offline and it has not expired
+ * yet, it prints a reminder instead of blocking the publication.
  */
 export function isRenewed(
   role: KeyRole,
@@ -196,7 +202,7 @@ export function isRenewed(
   if (!needsRenewal(document, role.startsWith('tier-') ? 'tier' : role, now)) return false;
   const missing = keyring.missingOf(role);
   if (missing.length === 0 || Date.parse(document.expires) <= now) return true;
-  const detail = `${role} runs out on ${document.expires.slice(0, 10)}: mount ${missing.join(' and ')}, then publish again`;
+  const detail = `${role} expires on ${document.expires.slice(0, 10)}: mount ${missing.join(' and ')}, then publish again`;
   workspace.onProgress({ step: 'note', detail });
   return false;
 }
@@ -219,7 +225,7 @@ function topTargets(request: ReleaseRequest, state: CatalogState): ReadonlyMap<s
   ]);
 }
 
-/** One rule per package ever published; keys that are accepted verify what they signed before their rotation. */
+/** Builds the signer policy, with one rule per published package. Retired keys stay allowed unless they are revoked. */
 export function signerPolicy(vendor: VendorFacts, records: readonly KeyRecord[], state: CatalogState): SignerPolicy {
   const signing = records.filter((record) => record.role === 'plugins');
   const usable = signing.filter((record) => record.state !== 'revoked').map((record) => record.id);

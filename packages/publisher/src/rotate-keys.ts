@@ -14,20 +14,22 @@ import type { Workspace } from './workspace.ts';
 
 export interface RotateRequest {
   readonly role: KeyRole;
-  /** Ids of keys that are replaced in place of the oldest, and count for nothing from now on. */
+  /** The IDs of keys to revoke and replace. By default, the oldest active key is retired. */
   readonly revoke?: readonly string[];
 }
 
 export interface RotateResult extends ChangeResult {
   readonly made: readonly KeyRecord[];
-  /** Keys whose state changed, as they are now. */
+  /** The updated records of the keys whose state changed. */
   readonly changed: readonly KeyRecord[];
 }
 
 /**
- * Makes a new key for a role and takes the oldest active one out of service, or those that are revoked. A root is signed by
- * the keys that stay and the new one; roles that it names by old and new, for clients that still know the old root. Keys of
- * packages, packuments and licenses stay accepted for what they signed, unless revoked; then packages are signed again.
+ * Replaces a role's oldest active key, or the keys in `request.revoke`, and publishes the result.
+ *
+ * A new root is signed by the remaining root keys and the new one. Other top-level roles are signed by both the old and
+ * the new key, for clients that still have the old root. Old `plugins`, `npm` and `licenses` keys stay accepted unless
+ * revoked, in which case packages are re-signed.
  */
 export async function rotateKeys(
   workspace: Workspace,
@@ -38,10 +40,7 @@ export async function rotateKeys(
   let outcome: Pick<RotateResult, 'made' | 'changed'> = { made: [], changed: [] };
   const result = await changeCatalog(workspace, passphrase, options, async (state, context) => {
     if (context.heads.timestamp === null) {
-      throw new HyperSyncError(
-        codes.keyNotRotatable,
-        'Nothing is published yet, so there is nobody to whom a new key could be told.',
-      );
+      throw new HyperSyncError(codes.keyNotRotatable, 'Keys can be rotated only after the first publication.');
     }
     const planned = planRotation(workspace, passphrase, request, context, options.dryRun === true);
     outcome = planned;
@@ -79,7 +78,7 @@ function planRotation(
     }
   }
   const active = own.filter((record) => record.state === 'active');
-  // A revoked key that signs no more needs no successor.
+  // A revoked key that was already retired needs no replacement.
   const leaving = revoke.size === 0 ? active.slice(0, 1) : active.filter((record) => revoke.has(record.id));
   const retired = new Date(now).toISOString();
   const changed: KeyRecord[] = [];
@@ -96,7 +95,7 @@ function planRotation(
   return { records: [...records, ...made], made, changed };
 }
 
-/** What has to be signed again, and by whom beside the new keys. */
+/** Determines the TUF metadata to re-sign after a rotation, and the outgoing keys that must also sign it. */
 function tufChange(
   { role, revoke = [] }: RotateRequest,
   changed: readonly KeyRecord[],
@@ -105,7 +104,7 @@ function tufChange(
   if (role.startsWith('tier-')) return { resign: new Map([[role, []]]) };
   const rootVersion = (heads.root?.document.signed.version ?? 0) + 1;
   if (role === 'root') return { rootVersion };
-  // Until the new root is in place, clients know the old keys only. One that is lost cannot sign, one that is stolen must not.
+  // Clients know only the old keys until the new root is published. A revoked key does not sign: it is lost or stolen.
   const leaving = changed.filter((record) => !revoke.includes(record.id));
   const signers: readonly Signer[] = leaving.map((record) => keyring.signer(record.id));
   return { rootVersion, resign: new Map([[role, signers]]) };

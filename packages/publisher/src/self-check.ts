@@ -12,7 +12,10 @@ import { packagePath } from './npm-surface.ts';
 import type { TreeFile } from './tree-transaction.ts';
 import type { VendorFacts } from './workspace.ts';
 
-/** The anchor of an installer made now. HS-1710 where the tree has no such root. */
+/**
+ * Builds a trust anchor from one of the tree's roots.
+ * @throws HS-1710 if that root is missing.
+ */
 export function anchorFrom(tree: string, vendor: VendorFacts, rootVersion: number, floor: number): TrustAnchor {
   const path = join(tree, 'tuf', 'metadata', `${rootVersion}.root.json`);
   const bytes = readBounded(path, 1024 * 1024);
@@ -21,8 +24,9 @@ export function anchorFrom(tree: string, vendor: VendorFacts, rootVersion: numbe
 }
 
 /**
- * Judges a tree with `files` laid over it as a customer would who has followed this vendor since its first root: first the
- * present state, then the next, every tier and every artifact. Throws HS-1718 with the refusal as cause.
+ * Verifies the tree with `files` applied, as a client that started from the first root would. It accepts the current
+ * state first, and then verifies the new one with every tier and artifact.
+ * @throws HS-1718 with the client's error as its cause.
  */
 export async function checkAsCustomer(
   tree: string,
@@ -36,7 +40,7 @@ export async function checkAsCustomer(
   const anchor = anchorFrom(tree, vendor, 1, 0);
   const options = { anchor, store, clock: fixedClock(now) };
   if ((await present.fetch('metadata/timestamp.json', 1024 * 1024)) !== null) {
-    // A state that ran out is no reason not to publish the next.
+    // Expired current metadata must not block the next publication.
     await openTrustedCatalog({ ...options, source: present }).catch(() => {});
   }
   try {
@@ -48,7 +52,7 @@ export async function checkAsCustomer(
           const path = packagePath(entry.name, entry.version, extension);
           return overlay.get(path) ?? readBounded(join(tree, path), 64 * 1024 * 1024) ?? new Uint8Array();
         });
-        // Withdrawn versions are refused by design, and still named where there is no other.
+        // Ignore yanks here: a manifest still lists a yanked version if there is no other.
         const revocations = { ...catalog.revocations, yanked: [] };
         const claim = { entry, tarball: tarball ?? new Uint8Array(), bundle: bundle ?? new Uint8Array() };
         verifyArtifact(claim, { policy: catalog.policy, evidence: manifest.evidence, revocations });
@@ -57,7 +61,7 @@ export async function checkAsCustomer(
   } catch (cause) {
     throw new HyperSyncError(
       codes.publicationCheckFailed,
-      `A customer would refuse this publication: ${(cause as Error).message}`,
+      `Installers would reject this publication: ${(cause as Error).message}`,
       {
         cause,
       },

@@ -8,8 +8,9 @@ import type { TreeFile } from './tree-transaction.ts';
 import type { Workspace } from './workspace.ts';
 
 /**
- * New bundles, or npm signatures, in place of those by revoked keys; the tarballs stay as they are. Only what was built in this
- * workspace is signed: with a stolen key, somebody may have put other tarballs into the tree. Throws HS-1711.
+ * Replaces the Sigstore bundles or npm signatures made by revoked keys. It re-signs only versions that were built in
+ * this workspace, because the holder of a stolen key may have added other tarballs to the tree.
+ * @throws HS-1711 if a version has no matching build.
  */
 export async function signAgain(
   workspace: Workspace,
@@ -40,7 +41,7 @@ export async function signAgain(
   return { state: next, artifacts: files };
 }
 
-/** By the names that bundles and packuments have for them. */
+/** Returns the revoked keys of a role, by the IDs that bundles or packuments use. */
 function revokedKeys({ records }: Keyring, role: 'plugins' | 'npm'): ReadonlySet<string> {
   const revoked = records.filter((record) => record.role === role && record.state === 'revoked');
   return new Set(revoked.map(({ id, spki }) => (role === 'npm' ? npmKeyId(Buffer.from(spki, 'base64')) : id)));
@@ -52,9 +53,9 @@ function buildOf({ entry }: PublishedArtifact, builds: readonly StoredBuild[]): 
   if (build?.sha512 === tarball.sha512) return build;
   throw new HyperSyncError(
     codes.packageNotFound,
-    `${name}@${version} is not among the builds here, so it is not signed again.`,
+    `${name}@${version} cannot be re-signed, because this workspace has no matching build.`,
     {
-      hint: `Build it again (the same sources give the same bytes), or withdraw it: hyper-publish yank ${name}@${version} --level quarantine.`,
+      hint: `Rebuild it from the same sources, or yank it with: hyper-publish yank ${name}@${version} --level quarantine --reason TEXT.`,
     },
   );
 }

@@ -4,15 +4,15 @@ import type { Secret } from '@hypersync/registry-client';
 export type SignatureAlgorithm = 'ecdsa-p256-sha256' | 'ed25519';
 
 /**
- * Something that can sign. Files are one kind; an HSM or a Sigstore certificate authority is another that callers need not
- * tell apart, hence the promise and no access to a private key.
+ * A signing key. The interface is asynchronous and hides the private key, so that an HSM or remote service can
+ * implement it.
  */
 export interface Signer {
   readonly id: string;
   readonly algorithm: SignatureAlgorithm;
-  /** SubjectPublicKeyInfo, DER. */
+  /** The DER-encoded SubjectPublicKeyInfo. */
   readonly publicKey: Uint8Array;
-  /** ECDSA: DER signature over SHA-256; Ed25519: 64 bytes. */
+  /** Returns a DER signature over SHA-256 for ECDSA, or a 64-byte signature for Ed25519. */
   sign(message: Uint8Array): Promise<Uint8Array>;
 }
 
@@ -31,7 +31,7 @@ export function makePrivateKey(algorithm: SignatureAlgorithm): KeyObject {
   return generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey;
 }
 
-/** PKCS#8 PEM under a passphrase (PBES2, AES-256). */
+/** Encrypts a private key as PKCS#8 PEM (PBES2, AES-256). */
 export function sealPrivateKey(key: KeyObject, passphrase: Secret): string {
   return key
     .export({ type: 'pkcs8', format: 'pem', cipher: 'aes-256-cbc', passphrase: passphrase.reveal() })

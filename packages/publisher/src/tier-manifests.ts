@@ -11,13 +11,13 @@ import { isoSeconds } from './tuf-author.ts';
 
 const RUNTIME = '@hypersync/runtime';
 
-/** What a tier would hold, and what it lacks to be published at all. */
+/** The packages that a tier would contain, and those that it lacks. */
 export interface TierContent {
   readonly tier: TierSource;
   readonly runtime: PublishedArtifact | null;
-  /** By mechanism id, sorted. */
+  /** Keyed and sorted by mechanism ID. */
   readonly plugins: ReadonlyMap<string, PublishedArtifact>;
-  /** Ids of mechanisms without a stable version; `runtime` beside them. */
+  /** The IDs of the mechanisms, and `runtime`, that have no stable version. */
   readonly missing: readonly string[];
 }
 
@@ -40,7 +40,7 @@ export function tierContents(state: CatalogState, catalog: Catalog): readonly Ti
   });
 }
 
-/** The manifest of a tier whose runtime exists; plugins that it lacks are left out. */
+/** Builds a tier's manifest, omitting missing plugins. Returns null if there is no runtime. */
 export function tierManifest(
   content: TierContent,
   catalog: Catalog,

@@ -9,8 +9,9 @@ const SQLITE_BUSY = 5;
 const POLL_MS = 50;
 
 /**
- * One publisher at a time. The lock is the kernel's (SQLite's, on a database that is never written), so it goes away with
- * its process, however that ends. Throws HS-1709 when another holds it for longer than `waitMs`.
+ * Takes the tree's exclusive lock and returns the release function. It is a SQLite file lock, which the kernel releases
+ * when the process exits.
+ * @throws HS-1709 if another publisher still holds it after `waitMs`.
  */
 export async function lockTree(tree: string, waitMs: number): Promise<() => void> {
   const path = join(tree, '.publish', 'lock');
@@ -18,7 +19,8 @@ export async function lockTree(tree: string, waitMs: number): Promise<() => void
   for (;;) {
     const release = tryLock(path);
     if (release !== null) return release;
-    if (performance.now() >= deadline) throw new HyperSyncError(codes.treeLocked, `Another publisher holds ${path}.`);
+    if (performance.now() >= deadline)
+      throw new HyperSyncError(codes.treeLocked, `Another publisher holds the lock ${path}.`);
     await wait(POLL_MS);
   }
 }
@@ -27,10 +29,10 @@ function tryLock(path: string): (() => void) | null {
   let database: DatabaseSync | null = null;
   try {
     mkdirSync(dirname(path), { recursive: true });
-    // The server may have a user of its own, and looks here whether a publication is under way.
+    // The server may run as another user, and checks this directory for a publication in progress.
     chmodSync(dirname(path), 0o755);
     database = new DatabaseSync(path, { timeout: 0 });
-    // Whoever may read the file could hold the lock.
+    // Anyone who can read the file could take the lock.
     chmodSync(path, 0o600);
     database.exec('PRAGMA journal_mode = MEMORY');
     database.exec('BEGIN EXCLUSIVE');

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { canonicalJsonBytes, codes, HyperSyncError, isSha512Hex, LIMITS, parseJson, sha512Hex } from '@hypersync/base';
 import { diskError, readBounded, syncDirectory, writeDurably, writeFlushed } from './durable-files.ts';
 
-/** One file of a publication: path below the tree, and its bytes. Written in order; the last one makes it visible. */
+/** One file of a publication, with its path relative to the tree. */
 export interface TreeFile {
   readonly path: string;
   readonly bytes: Uint8Array;
@@ -16,9 +16,9 @@ interface Journal {
 const MAX_FILE = 256 * 1024 * 1024;
 
 /**
- * Puts all files into the tree, or none: first everything is staged and flushed, then the journal is written (from here
- * on the publication happens, also after a crash), then each file is renamed into place in order. `onStep` is told before
- * every change of the disk, so that tests can die there.
+ * Writes all files to the tree, or none. It stages and fsyncs them, writes the journal (the commit point, after which
+ * recovery completes the publication), and then renames them into place in order.
+ * @param onStep Called before each change on disk. Tests use it to inject crashes.
  */
 export function commitFiles(tree: string, files: readonly TreeFile[], onStep: (step: string) => void = () => {}): void {
   const staging = join(tree, '.publish', 'staging');
@@ -40,7 +40,10 @@ export function commitFiles(tree: string, files: readonly TreeFile[], onStep: (s
   finishCommit(tree, onStep);
 }
 
-/** Finishes what a dead publisher had decided, or forgets what it had not. True when there was something to finish. */
+/**
+ * Completes a committed publication that was interrupted, or discards an uncommitted one. Returns true if it completed
+ * one.
+ */
 export function recoverTree(tree: string, onStep: (step: string) => void = () => {}): boolean {
   if (!existsSync(journalPath(tree))) {
     rmSync(join(tree, '.publish', 'staging'), { recursive: true, force: true });
@@ -66,10 +69,13 @@ function finishCommit(tree: string, onStep: (step: string) => void): void {
     }
     const placed = readBounded(target, MAX_FILE);
     if (placed === null || sha512Hex(placed) !== sha512) {
-      throw new HyperSyncError(codes.treeInconsistent, `${target} is not what the interrupted publication wrote.`);
+      throw new HyperSyncError(
+        codes.treeInconsistent,
+        `${target} does not match the journal of the interrupted publication.`,
+      );
     }
   }
-  // Only now may the journal go: a rename that a power cut undoes is done again from it.
+  // Keep the journal until the renames are durable, so that they can be redone after a power loss.
   for (const folder of folders) syncDirectory(folder);
   onStep('done');
   rmSync(journalPath(tree), { force: true });
@@ -104,7 +110,7 @@ function journalPath(tree: string): string {
   return join(tree, '.publish', 'journal.json');
 }
 
-/** Names in a folder of the tree; none where it does not exist. */
+/** Lists a directory in sorted order. Returns an empty list if it does not exist. */
 export function namesIn(directory: string): readonly string[] {
   return existsSync(directory) ? readdirSync(directory).sort() : [];
 }

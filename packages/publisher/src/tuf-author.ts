@@ -31,7 +31,7 @@ import { namesIn } from './tree-transaction.ts';
 
 type Signable = Root | Targets | Snapshot | Timestamp;
 
-/** Days that a role's metadata is valid; it is signed again once half of it is over. */
+/** The validity of each role's metadata, in days. It is renewed once half of that time has passed. */
 export const LIFETIMES: Readonly<Record<string, number>> = {
   root: 365,
   targets: 180,
@@ -42,7 +42,7 @@ export const LIFETIMES: Readonly<Record<string, number>> = {
 const DAY = 86_400_000;
 const SPEC = '1.0.31';
 
-/** The newest metadata in a tree; nulls before the first publication. */
+/** The newest TUF metadata in a tree. Only `root` is set before the first publication. */
 export interface TufHeads {
   readonly root: { readonly document: Metadata<Root>; readonly bytes: Uint8Array } | null;
   readonly timestamp: Timestamp | null;
@@ -52,8 +52,8 @@ export interface TufHeads {
 }
 
 /**
- * Reads a tree's own metadata. It is not trusted, only continued: before anything is written, a client judges the result.
- * Throws HS-1710 for a file that is missing or malformed.
+ * Reads a tree's newest metadata without verifying it. The next release is verified before it is written.
+ * @throws HS-1710 if a file is missing or malformed.
  */
 export function readHeads(tree: string): TufHeads {
   const directory = join(tree, 'tuf', 'metadata');
@@ -99,7 +99,7 @@ export function readHeads(tree: string): TufHeads {
 
 type Json = Parameters<typeof Metadata.fromJSON>[1];
 
-/** The Ed25519 key of a role as TUF names it. */
+/** Converts an Ed25519 public key to a TUF key. */
 export function tufKey(spki: Uint8Array): Key {
   const body = { keytype: 'ed25519', scheme: 'ed25519', keyval: { public: toHex(spki.slice(-32)) } };
   const keyID = sha256Hex(toUtf8(canonicalJson(body)));
@@ -122,7 +122,7 @@ export function rootDocument(version: number, records: readonly KeyRecord[], now
   return root;
 }
 
-/** Delegations to `slugs`: one key each, terminating, each for its own folder (formats.md 2). */
+/** Builds a terminating delegation for each tier, with one key and limited to the tier's directory. */
 export function delegationsTo(slugs: readonly string[], records: readonly KeyRecord[]): Delegations {
   const roles: Record<string, DelegatedRole> = {};
   const keys: Record<string, Key> = {};
@@ -160,7 +160,7 @@ export function snapshotDocument(version: number, meta: Record<string, MetaFile>
   return new Snapshot({ specVersion: SPEC, version, expires: expiry('snapshot', now), meta });
 }
 
-/** `issued` is the signed time by which clients notice a clock that was set back. */
+/** Builds a timestamp. Its custom `issued` field lets clients detect a clock that was set back. */
 export function timestampDocument(version: number, snapshotMeta: MetaFile, now: number): Timestamp {
   const expires = expiry('timestamp', now);
   return new Timestamp({
@@ -172,10 +172,13 @@ export function timestampDocument(version: number, snapshotMeta: MetaFile, now: 
   });
 }
 
-/** As much as clients forgive (packages/entitlement). */
+/** The clock skew that clients allow, as in `@hypersync/entitlement`. */
 const CLOCK_TOLERANCE = 5 * 60_000;
 
-/** The publisher's clock was fast when it signed this: to whoever accepts it, every clock that is right is suspect. */
+/**
+ * Checks whether a timestamp was signed by a fast clock. Hosts that accept it consider their correct clocks to be
+ * behind.
+ */
 export function isOfTheFuture({ unrecognizedFields }: Timestamp, now: number): boolean {
   const { issued } = unrecognizedFields;
   return typeof issued === 'string' && Date.parse(issued) > now + CLOCK_TOLERANCE;
@@ -188,7 +191,7 @@ export function metaOf(version: number, bytes: Uint8Array): MetaFile {
 export async function signDocument(document: Signable, signers: readonly Signer[]): Promise<Uint8Array> {
   const metadata = new Metadata(document);
   let canonical = new Uint8Array();
-  // The library signs synchronously and a Signer need not; so it only hands out the bytes that are to be signed.
+  // The library signs synchronously but a Signer is asynchronous, so use it only to obtain the canonical bytes.
   metadata.sign((bytes) => {
     canonical = new Uint8Array(bytes);
     return new Signature({ keyID: '', sig: '' });
@@ -201,7 +204,7 @@ export async function signDocument(document: Signable, signers: readonly Signer[
   return toUtf8(JSON.stringify(metadata.toJSON()));
 }
 
-/** True once half of the lifetime is over. */
+/** Checks whether more than half of the metadata's lifetime has passed. */
 export function needsRenewal(signed: { readonly expires: string }, lifetime: string, now: number): boolean {
   return Date.parse(signed.expires) - now < ((LIFETIMES[lifetime] ?? 1) * DAY) / 2;
 }

@@ -8,21 +8,30 @@ import { readHeads } from './tuf-author.ts';
 import type { Workspace } from './workspace.ts';
 
 export interface InstallerOptions {
-  /** Root of the sources: a checkout of HyperSync. */
+  /** The root of a HyperSync checkout. */
   readonly source: string;
-  /** Folder that receives the result. */
+  /** The output directory. */
   readonly out: string;
-  /** One executable with its own Node for this platform; null: a folder that runs on the host's Node. */
+  /**
+   * The platform of a single-file installer that includes Node.js, or null for a directory that uses the host's
+   * Node.js.
+   */
   readonly platform: OneFilePlatform | null;
 }
 
-/** What an installer or runtime made now would trust: the newest root, this registry, the present release as floor. */
+/**
+ * Returns the trust anchor for a new installer: the newest root, the registry URL, and the current release as the
+ * minimum.
+ */
 export function currentAnchor(workspace: Workspace): TrustAnchor {
   const root = readHeads(workspace.paths.tree).root?.document.signed.version ?? 1;
   return anchorFrom(workspace.paths.tree, workspace, root, readState(workspace.paths.tree, workspace.vendor).release);
 }
 
-/** The vendor's own `hyper-install`, with its trust compiled in. Returns the path of what to run. Throws HS-1708, HS-1716. */
+/**
+ * Builds `hyper-install` with the vendor's trust anchor compiled in, and returns the path of the executable.
+ * @throws HS-1708 or HS-1716.
+ */
 export async function makeInstaller(workspace: Workspace, options: InstallerOptions): Promise<string> {
   workspace.onProgress({ step: 'bundle', detail: 'hyper-install' });
   const files = await bundleInstaller(resolve(options.source), currentAnchor(workspace));

@@ -10,19 +10,19 @@ import {
 } from '@hypersync/base';
 import { readBounded, writeDurably } from './durable-files.ts';
 
-/** Who publishes, and what its statements say. `vendor.json` of the workspace. */
+/** The vendor's identity and provenance settings, stored in the workspace's `vendor.json`. */
 export interface VendorFacts {
   readonly vendor: string;
-  /** Public address of the registry without a trailing slash; compiled into installers. */
+  /** The registry's public URL, without a trailing slash. It is compiled into installers. */
   readonly registry: string;
-  /** SLSA `builder.id` and source of every package. */
+  /** The SLSA `builder.id` in every package's provenance, which also records `source`. */
   readonly builder: string;
   readonly source: string;
 }
 
 export type ProgressEvent = { readonly step: string; readonly detail: string };
 
-/** A vendor's folder: facts, keys, builds, the registry tree, licenses. */
+/** A vendor's working directory, which contains its settings, keys, builds, registry tree and licenses. */
 export interface Workspace extends VendorFacts {
   readonly directory: string;
   readonly clock: Clock;
@@ -30,7 +30,7 @@ export interface Workspace extends VendorFacts {
   readonly paths: {
     readonly keys: string;
     readonly builds: string;
-    /** The registry tree of formats.md 5, which `hyper-registry serve` serves. */
+    /** The registry tree, which `hyper-registry serve` serves. */
     readonly tree: string;
     readonly licenses: string;
   };
@@ -49,7 +49,10 @@ export function workspacePaths(directory: string): Workspace['paths'] {
   };
 }
 
-/** Throws HS-1701. */
+/**
+ * Opens an existing workspace.
+ * @throws HS-1701 if the directory has no valid `vendor.json`.
+ */
 export function openWorkspace(options: {
   directory: string;
   clock: Clock;
@@ -86,7 +89,7 @@ function checkFacts(value: JsonValue, source: string): VendorFacts {
   for (const name of NAMES) {
     const text = facts[name];
     if (typeof text !== 'string' || text.length < 1 || text.length > 200) {
-      throw new HyperSyncError(codes.notAWorkspace, `${source}: ${name} has to be a text of 1 to 200 characters.`);
+      throw new HyperSyncError(codes.notAWorkspace, `${source}: ${name} must be a string of 1 to 200 characters.`);
     }
   }
   const { vendor, registry, builder, source: origin } = facts as VendorFacts;
@@ -94,7 +97,7 @@ function checkFacts(value: JsonValue, source: string): VendorFacts {
   if (url === null || !/^https?:$/.test(url.protocol) || /[?#]|\/$/.test(registry) || url.username !== '') {
     throw new HyperSyncError(
       codes.notAWorkspace,
-      `${source}: registry has to be an address like https://registry.example/hypersync.`,
+      `${source}: registry must be a URL such as https://registry.example/hypersync.`,
     );
   }
   return { vendor, registry, builder, source: origin };

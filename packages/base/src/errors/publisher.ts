@@ -50,8 +50,8 @@ export const PUBLISHER_ERRORS = {
   },
   'HS-1707': {
     title: 'Bundling failed',
-    cause: 'The bundler could not read, resolve or parse a source file.',
-    hint: 'Correct the source file named in the message. Running npm run check finds most causes faster.',
+    cause: 'A source file could not be bundled, or an output path is too long for the package archive.',
+    hint: 'Correct or rename the file named in the message, then run hyper-publish build again.',
     exit: 65,
     http: 500,
   },
@@ -99,10 +99,9 @@ export const PUBLISHER_ERRORS = {
     http: 500,
   },
   'HS-1714': {
-    title: 'Cannot set the package version',
-    cause:
-      'The version is not valid semver, or the source does not declare its version exactly once, so the build cannot replace it.',
-    hint: "Use a version such as 1.2.3. The version in the mechanism's src/descriptor.ts must match its package.json.",
+    title: 'Invalid package version',
+    cause: 'The value of --version is not a valid semver version.',
+    hint: 'Pass a version such as 1.2.3 or 1.3.0-rc.1 to --version.',
     exit: 65,
     http: 400,
   },
@@ -117,7 +116,7 @@ export const PUBLISHER_ERRORS = {
     title: 'Node.js binary not found for this platform',
     cause:
       'The single-file installer includes the Node.js binary of the target platform, and the package with that binary is not installed.',
-    hint: 'Build on a machine of that platform, or pass the binary with --node FILE.',
+    hint: 'Run npm ci and hyper-publish installer on a machine of that platform, or omit --platform to build an installer that uses the Node.js of the host.',
     exit: 69,
     http: 404,
   },

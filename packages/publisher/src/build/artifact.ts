@@ -12,41 +12,44 @@ import { packTarball } from './tarball.ts';
 /** A package ready to be signed and published. */
 export interface BuiltArtifact {
   readonly kind: 'plugin' | 'runtime';
-  /** npm name. */
+  /** The npm package name. */
   readonly name: string;
   readonly version: string;
-  /** Mechanism id for a plugin, null for the runtime. */
+  /** The mechanism ID of a plugin, or null for the runtime. */
   readonly mechanism: string | null;
-  /** Version of the interface that a plugin was built for, range of those that the runtime drives. */
+  /** For a plugin, the interface version that it was built for. For the runtime, the range that it supports. */
   readonly interface: string;
   readonly tarball: Uint8Array;
   readonly sha512: string;
   readonly files: readonly ArtifactFile[];
-  /** The package.json inside: what a packument repeats. */
+  /** The package's package.json, which is copied into the packument. */
   readonly manifest: JsonObject;
 }
 
 export interface BuildRequest {
   readonly checkout: string;
-  /** Folder of the source package, absolute. */
+  /** The absolute directory of the source package. */
   readonly directory: string;
-  /** Default: the version of its package.json. */
+  /** Defaults to the version in the source's package.json. */
   readonly version?: string;
-  /** From `typesOfLibraries`, where several packages are built. Default: they are compiled for this one. */
+  /** Declarations from `typesOfLibraries`, shared when building several packages. By default they are compiled here. */
   readonly types?: CompiledTypes;
 }
 
-/** The parts of a plugin's descriptor that this room reads; the host checks the whole. */
+/** The fields of a plugin's descriptor that the publisher reads. The host validates the rest. */
 interface PluginModule {
   readonly default: { readonly descriptor: { readonly id: string; readonly interfaceVersion: string } };
 }
 
-/** One self-contained `plugin.mjs` and its papers. Throws HS-1708, HS-1713. */
+/**
+ * Builds a plugin package: a self-contained `plugin.mjs`, its descriptor and the common package files.
+ * @throws HS-1708 or HS-1713.
+ */
 export async function buildPlugin(request: BuildRequest): Promise<BuiltArtifact> {
   const source = readSourcePackage(request.directory);
   const subject = { ...source, version: request.version ?? source.version };
   const entry = join(request.directory, 'src', 'index.ts');
-  // The version has one home, package.json (or --version): the entry that is bundled stamps it on the descriptor.
+  // The version comes only from package.json or --version. A generated entry module writes it into the descriptor.
   const stamp = join(request.directory, 'src', 'stamped-entry.ts');
   const text = [
     `import plugin from ${JSON.stringify('./index.ts')};`,
@@ -86,8 +89,8 @@ export async function buildPlugin(request: BuildRequest): Promise<BuiltArtifact>
 }
 
 /**
- * What the vendor trusts and offers is compiled in: `anchor` (JSON) takes the place of `src/anchor.ts`, `offer` (JSON) that of
- * `src/offer.ts`.
+ * Builds the runtime package. The JSON texts `anchor` (the trust anchor) and `offer` (the catalog) are compiled in,
+ * replacing `src/anchor.ts` and `src/offer.ts`.
  */
 export async function buildRuntime(
   request: BuildRequest & {
@@ -120,24 +123,26 @@ export async function buildRuntime(
   return finish({ kind: 'runtime', ...subject, mechanism: null, interface: request.interfaceRange }, files);
 }
 
-/** Replaces an `anchor.ts`; `json` is the anchor as JSON. */
+/** Returns the source of a module that replaces `anchor.ts`, given the anchor as JSON. */
 export function anchorModule(json: string): string {
   return `export const anchor = Object.freeze(${json});\n`;
 }
 
-/** Replaces the package.json from which a program has its version: nothing else of it is to travel. */
+/** Returns a package.json with only the version, so that no other field ends up in the bundle. */
 export function versionOnly({ version }: { readonly version: string }): string {
   return JSON.stringify({ version });
 }
 
-/** Parsed only by who asks: as a text it costs a start next to nothing. */
+/**
+ * Returns the source of the catalog module. It keeps the JSON as a string and parses it on demand, for fast startup.
+ */
 function offerModule(json: string): string {
   return `export const offer = () => JSON.parse(${JSON.stringify(json)});\n`;
 }
 
 /**
- * What the runtime's own package says to bundle: output name to absolute entry path, which of them are evaluated from
- * their text, so that each has to be one file, and what is loaded late but then whole (`BundleRequest.together`).
+ * Reads the `hypersync` field of the runtime's package.json: the entry points by output name, those that must be single
+ * files because they are evaluated from their text, and the chunk groups (see `BundleRequest.together`).
  */
 function runtimeEntries(directory: string): {
   readonly entries: Readonly<Record<string, string>>;
@@ -167,7 +172,7 @@ function runtimeEntries(directory: string): {
   };
 }
 
-/** The entries that may share chunks, together; each of the others on its own. */
+/** Groups the entries that may share chunks, and puts each self-contained entry in its own group. */
 function entryGroups(
   entries: Readonly<Record<string, string>>,
   alone: readonly string[],
@@ -183,7 +188,10 @@ function isAlone(group: Readonly<Record<string, string>>, alone: readonly string
   return Object.keys(group).every((name) => alone.includes(name));
 }
 
-/** What every package carries beside its program: libraries, a manifest without scripts and dependencies, license, README, SBOM. */
+/**
+ * Returns the files common to all packages: libraries, a package.json without scripts or dependencies, the license, the
+ * README and the SBOM.
+ */
 function papers(
   request: BuildRequest,
   subject: {
@@ -222,7 +230,7 @@ function readSourceFile(path: string): Uint8Array {
   try {
     return new Uint8Array(readFileSync(path));
   } catch (cause) {
-    throw new HyperSyncError(codes.invalidPackageSource, `${path} cannot be read: ${(cause as Error).message}`, {
+    throw new HyperSyncError(codes.invalidPackageSource, `Cannot read ${path}: ${(cause as Error).message}`, {
       cause,
     });
   }

@@ -1,10 +1,9 @@
 import { isBuiltin } from 'node:module';
 
 /**
- * Takes Node's own modules by `process.getBuiltinModule` instead of by `import`. An import makes Node read every export of
- * the module at once, getters that load half of Node among them: `node:fs`, `node:process` and `node:http` cost a start 3,
- * 3 and 14 ms that way, and next to nothing without. The same for what bundled CommonJS requires, which would bring up
- * Node's loader for CommonJS. An import for its effects stays what it is.
+ * Rewrites imports of Node.js built-ins to `process.getBuiltinModule`, to speed up startup. An ES import evaluates
+ * every export of a module, including getters that load many others. Bundled `require` calls are rewritten too, which
+ * avoids starting the CommonJS loader. Side-effect imports are left alone.
  */
 export async function takeBuiltinsDirectly(name: string, code: string): Promise<string> {
   const { parseSync, Visitor } = await import('rolldown/utils');
@@ -18,7 +17,7 @@ export async function takeBuiltinsDirectly(name: string, code: string): Promise<
     });
     edits.push({ start, end, text: declarations(moduleRequest.value, bindings) });
   }
-  // `__require("id")` is what the bundler makes of a `require` that it leaves to Node. The tree is dear, and few chunks have one.
+  // The bundler emits `__require("id")` for an external `require`. Building the AST is slow, so check the text first.
   if (code.includes('__require(')) {
     const visitor = new Visitor({
       CallExpression({ callee, arguments: [id, ...more], start, end }) {
@@ -45,7 +44,7 @@ interface Edit {
 
 interface Binding {
   readonly local: string;
-  /** Null for the module as a whole: its default export is the same object as its namespace has. */
+  /** Null for a default or namespace import, both of which become the module object. */
   readonly imported: string | null;
 }
 

@@ -5,48 +5,53 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { CodeSplittingOptions } from 'rolldown';
 import { takeBuiltinsDirectly } from './builtin-imports.ts';
 
-/** What one bundling makes: file name to text, and the source modules that went in (absolute paths). */
+/** The output of one bundler run: code by file name, and the absolute paths of the source modules. */
 export interface Bundle {
   readonly files: ReadonlyMap<string, string>;
   readonly modules: readonly string[];
 }
 
 export interface BundleRequest {
-  /** Root of the checkout; explicit, because paths in the output are relative to it and the bytes must not depend on the caller's folder. */
+  /**
+   * The root of the checkout. Paths in the output are relative to it, so that the working directory cannot affect it.
+   */
   readonly checkout: string;
-  /** Name of the output (without `.mjs`) to the absolute path of its entry; an entry may exist in `replace` only. */
+  /** Absolute entry paths by output name (without `.mjs`). An entry may be a virtual module from `replace`. */
   readonly entries: Readonly<Record<string, string>>;
-  /** Absolute path of a source module to the text that takes its place: how the vendor's anchor gets in. */
+  /** Replacement source text by absolute module path. This is how the trust anchor is compiled in. */
   readonly replace: ReadonlyMap<string, string>;
-  /** `plugin`: no imports of any kind may remain. `program`: Node's own modules and the bundle's own chunks may. */
+  /** A `plugin` may have no imports. A `program` may import Node.js built-ins and its own chunks. */
   readonly kind: 'plugin' | 'program';
-  /** False: one file per entry, with what it imports inside. Default: true for programs. */
+  /** Whether to split code into chunks instead of writing one file per entry. Defaults to true for programs. */
   readonly chunks?: boolean;
-  /** Keeps lines short: Node shows the one that throws to whoever runs a program. Default: programs are as small as they get. */
+  /**
+   * Disables minification of a program, because Node.js prints the whole source line of an uncaught error.
+   * @default false
+   */
   readonly readable?: boolean;
   /**
-   * Absolute paths of modules that each get one chunk with all that they import, beside what an earlier one of the list
-   * has already. For what is loaded late but then whole: left alone, the bundler makes a chunk for every set of lazy entries
-   * that share something, and each of dozens of files costs a start half a millisecond.
+   * Absolute paths of lazily loaded modules that each get one chunk with all their imports, except those in an earlier
+   * module's chunk. Otherwise the bundler creates dozens of small shared chunks, and each file slows down startup.
    */
   readonly together?: readonly string[];
 }
 
-/** Modules that libraries ask for only where they are installed; left out on purpose, loading them fails as it does without them. */
+/** Optional dependencies that are left out. Loading one fails as it would if it were not installed. */
 const ABSENT_ON_PURPOSE = new Set(['kerberos']);
 
 /**
- * What a library brings along for something that we never ask of it. @tufjs/models matches the paths of a delegation as
- * patterns; the room trust compares them as text and refuses all others. Whoever did ask would be told. `name`: what is taken
- * from it; null where the module itself is a function.
+ * Dependencies of libraries that HyperSync never uses. They are replaced with stubs that throw. `by` matches the
+ * importer, and `name` is the export to stub, or null if the module itself is a function.
+ *
+ * @tufjs/models uses minimatch for delegation paths, which `@hypersync/trust` compares literally instead.
  */
 const UNUSED: Readonly<Record<string, { readonly by: RegExp; readonly name: string | null }>> = {
   minimatch: { by: /[\\/]@tufjs[\\/]models[\\/]/, name: 'minimatch' },
-  // for subcommands that are programs of their own; loading it costs each start two milliseconds
+  // Used only for executable subcommands, and slow to load.
   'node:child_process': { by: /[\\/]commander[\\/]/, name: 'default' },
-  // for services that are described by files; ours has two calls of bytes
+  // Used only for services that are loaded from .proto files.
   '@grpc/proto-loader': { by: /[\\/]@grpc[\\/]grpc-js[\\/]/, name: 'loadSync' },
-  // for schemas at routes, and for requests that come from no network; the room api holds requests against its contract itself
+  // Used only for route schemas and injected requests. `@hypersync/api` validates requests itself.
   '@fastify/ajv-compiler': { by: /[\\/]fastify[\\/]/, name: null },
   '@fastify/fast-json-stringify-compiler': { by: /[\\/]fastify[\\/]/, name: null },
   'light-my-request': { by: /[\\/]fastify[\\/]/, name: null },
@@ -62,7 +67,7 @@ function leftOut(id: string): string | null {
   const name = UNUSED[id]?.name;
   if (name === undefined) return null;
   const refuses = `() => { throw new TypeError(${JSON.stringify(`${id} is not part of this bundle`)}); }`;
-  // Called once to make a compiler, which then is asked nothing.
+  // Fastify calls the module once to create a compiler, and never calls the compiler.
   if (name === null) return `module.exports = () => ${refuses};`;
   return name === 'default'
     ? `export default new Proxy({}, { get: ${refuses} });`
@@ -70,8 +75,8 @@ function leftOut(id: string): string | null {
 }
 
 /**
- * Bundles with rolldown. Same sources, same bytes, from any folder. Throws HS-1708 for an import that cannot be resolved
- * or must not remain: rolldown itself only warns.
+ * Bundles entry points with rolldown. The output is reproducible and independent of the working directory.
+ * @throws HS-1708 for an unresolved or forbidden import, about which rolldown only warns.
  */
 export async function bundle(request: BundleRequest): Promise<Bundle> {
   const { rolldown } = await import('rolldown');
@@ -105,15 +110,15 @@ export async function bundle(request: BundleRequest): Promise<Bundle> {
       entryFileNames: '[name].mjs',
       chunkFileNames: 'chunk-[hash].mjs',
       codeSplitting: codeSplitting(request),
-      // A program's start is mostly the reading of its text: short local names, but functions keep theirs for stack traces.
-      // V8 keeps that text, and at two bytes a character if a single one is beyond Latin-1.
+      // Startup time is dominated by parsing, so minify, but keep function names for stack traces. Emit only ASCII,
+      // because V8 retains the source and uses two bytes per character if any character is outside Latin-1.
       ...(request.kind === 'program' && {
         minify:
           request.readable === true
             ? false
             : { compress: true, mangle: { keepNames: true }, codegen: { asciiOnly: true } },
       }),
-      // The licenses of what is bundled ask to go with it.
+      // The licenses of bundled libraries require their notices to be kept.
       comments: { legal: true },
     });
     const files = new Map<string, string>();
@@ -141,7 +146,7 @@ function codeSplitting({ chunks, kind, together = [] }: BundleRequest): boolean 
   return groups.length === 0 ? true : { groups };
 }
 
-/** Reads the output again with a parser: what it really imports is what counts, not what the bundler meant. */
+/** Parses the output and lists its forbidden imports, instead of trusting the bundler's own report. */
 async function remainingImports(
   name: string,
   text: string,
@@ -170,7 +175,7 @@ function refusal(message: string): HyperSyncError {
   return new HyperSyncError(codes.packageNotSelfContained, `Cannot bundle: ${message}`);
 }
 
-/** The part of a workspace's package.json that builds read. */
+/** The fields of a source package.json that builds use. */
 export interface SourcePackage {
   readonly name: string;
   readonly version: string;
@@ -184,10 +189,6 @@ export function readSourcePackage(directory: string): SourcePackage {
   try {
     return JSON.parse(readFileSync(path, 'utf8')) as SourcePackage;
   } catch (cause) {
-    throw new HyperSyncError(
-      codes.invalidPackageSource,
-      `${path} cannot be read as a package: ${(cause as Error).message}`,
-      { cause },
-    );
+    throw new HyperSyncError(codes.invalidPackageSource, `Cannot read ${path}: ${(cause as Error).message}`, { cause });
   }
 }

@@ -6,23 +6,24 @@ import { dirname, join, posix, relative, sep } from 'node:path';
 import { promisify } from 'node:util';
 import { codes, HyperSyncError } from '@hypersync/base';
 
-/** `import` and `export` with names from another module, as the compiler writes them, and types that are imported in place. */
+/** Patterns for named imports and exports, `export *` and inline `import()` types, as tsc emits them. */
 const NAMES = /^(import|export)( type)? \{([^}]*)\} from ['"]([^'"]+)['"];$/gm;
 const ALL = /^export \* from ['"]([^'"]+)['"];$/gm;
 const IN_PLACE = /\bimport\(['"]([^'"]+)['"]\)/g;
 
 /**
- * Types of libraries, out of their source: `<name>.d.ts` for each, and `types.d.ts`, where every module that they need is an ambient one. Modules that
- * only pass on what others export are passed by, or each library would have the types of everything. Throws HS-1708 for a type of a package that
- * whoever installs the library does not have.
+ * Generates the type declarations of a package's libraries: a `<name>.d.ts` for each, and a `types.d.ts` that declares
+ * every module they need as an ambient module. Re-exports are resolved to their source, so that a library does not pull
+ * in the types of a whole index file.
+ * @throws HS-1708 if a type comes from a package that the library's users would not have.
  */
 export function declarationsOf(request: {
   readonly checkout: string;
-  /** Of at least these libraries. */
+  /** Declarations that cover at least these libraries. */
   readonly compiled: CompiledTypes;
-  /** Name of the library to the absolute path of its entry. */
+  /** The absolute entry path of each library, by name. */
   readonly libraries: Readonly<Record<string, string>>;
-  /** npm name of the package that they travel in. */
+  /** The npm name of the package that contains the libraries. */
   readonly packageName: string;
 }): Map<string, string> {
   const { checkout, compiled, libraries, packageName } = request;
@@ -47,7 +48,7 @@ export function declarationsOf(request: {
   return new Map([['types.d.ts', types.join('')], ...own]);
 }
 
-/** Declarations by module; a module is named by its path from the checkout, without ending. */
+/** Compiled declarations by module name, which is the path relative to the checkout, without the extension. */
 class Declared {
   readonly #texts: ReadonlyMap<string, string>;
   readonly #packageName: string;
@@ -61,7 +62,7 @@ class Declared {
     return `${this.#packageName}/${module}`;
   }
 
-  /** The text of a module as the body of an ambient one, and which others it needs. */
+  /** Rewrites a module's declarations as the body of an ambient module, and lists the modules that it uses. */
   linked(module: string): { readonly text: string; readonly uses: readonly string[] } {
     const uses: string[] = [];
     const use = (target: string): string => {
@@ -82,12 +83,12 @@ class Declared {
       .replaceAll(IN_PLACE, (whole, specifier: string) =>
         isBuiltin(specifier) ? whole : `import('${use(this.#resolve(module, specifier))}')`,
       )
-      // whatever is in an ambient module is declared
+      // `declare` is not allowed inside an ambient module.
       .replaceAll(/^(export )?(default )?declare /gm, '$1$2');
     return { text, uses };
   }
 
-  /** Where a name comes from that a module may only pass on. */
+  /** Follows re-exports to the module that declares a name. */
   #homeOf(module: string, name: string): { readonly module: string; readonly name: string } {
     for (const [, verb, , names = '', specifier = ''] of this.#textOf(module).matchAll(NAMES)) {
       const passed = verb === 'export' ? namesIn(names).find(({ ours }) => ours === name) : undefined;
@@ -100,12 +101,12 @@ class Declared {
     const own = /^@hypersync\/([^/]+)$/.exec(specifier);
     if (own !== null) return `packages/${own[1]}/src/index`;
     if (specifier.startsWith('.')) return moduleName(posix.join(posix.dirname(module), specifier));
-    throw refusal(`${module} has a type of ${specifier}, which whoever installs it does not have`);
+    throw refusal(`${module} uses a type from ${specifier}, which users of the package will not have installed`);
   }
 
   #textOf(module: string): string {
     const text = this.#texts.get(module);
-    if (text === undefined) throw refusal(`there is no ${module}`);
+    if (text === undefined) throw refusal(`the module ${module} has no declarations`);
     return text;
   }
 }
@@ -126,10 +127,13 @@ const moduleName = (path: string): string =>
     .join('/')
     .replace(/(\.d)?\.ts$/, '');
 
-/** The compiler's declarations, by module. */
+/** The declarations that tsc emitted, by module name. */
 export type CompiledTypes = ReadonlyMap<string, string>;
 
-/** Of these files and of all that they import. Throws HS-1708. */
+/**
+ * Runs tsc to emit declarations for `files` and everything that they import.
+ * @throws HS-1708 if it fails.
+ */
 export async function compileTypes(checkout: string, files: readonly string[]): Promise<CompiledTypes> {
   if (files.length === 0) return new Map();
   const stage = mkdtempSync(join(tmpdir(), 'hyper-publish-'));
@@ -138,12 +142,12 @@ export async function compileTypes(checkout: string, files: readonly string[]): 
       noEmit: false,
       declaration: true,
       emitDeclarationOnly: true,
-      // `npm run check` does, and this is twice as fast
+      // `npm run check` does the type checking, and skipping it here is much faster.
       noCheck: true,
       rootDir: checkout,
       outDir: join(stage, 'out'),
       typeRoots: [join(checkout, 'node_modules/@types')],
-      // else they are packages that somebody installed, of which nothing is written
+      // Otherwise tsc treats these as installed packages and emits nothing for them.
       paths: { '@hypersync/*': [join(checkout, 'packages/*/src/index.ts')] },
     };
     const project = join(stage, 'tsconfig.json');
@@ -167,5 +171,8 @@ export async function compileTypes(checkout: string, files: readonly string[]): 
 }
 
 function refusal(message: string): HyperSyncError {
-  return new HyperSyncError(codes.packageNotSelfContained, `Cannot write down the types of a library: ${message}.`);
+  return new HyperSyncError(
+    codes.packageNotSelfContained,
+    `Cannot generate the type declarations of a library: ${message}.`,
+  );
 }

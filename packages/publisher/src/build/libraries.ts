@@ -3,16 +3,19 @@ import type { JsonObject } from '@hypersync/base';
 import { bundle, readSourcePackage, type BundleRequest } from './bundle.ts';
 import { compileTypes, declarationsOf, type CompiledTypes } from './declarations.ts';
 
-/** What programs of others may import from a published package: all that its source exports beside `.`, with types. */
+/** The importable libraries of a published package: every source export other than `.`, with type declarations. */
 export interface Libraries {
   readonly files: ReadonlyMap<string, string>;
-  /** The source modules that went in, absolute paths. */
+  /** The absolute paths of the bundled source modules. */
   readonly modules: readonly string[];
-  /** For its package.json; null for none. */
+  /** The `exports` field for package.json, or null if there are no libraries. */
   readonly exports: JsonObject | null;
 }
 
-/** For the libraries of all these source packages at once: most of a compiler's run goes into what they have in common. */
+/**
+ * Compiles the declarations for the libraries of several packages in one tsc run, because they share most of their
+ * code.
+ */
 export function typesOfLibraries(checkout: string, directories: readonly string[]): Promise<CompiledTypes> {
   return compileTypes(
     checkout,
@@ -20,7 +23,7 @@ export function typesOfLibraries(checkout: string, directories: readonly string[
   );
 }
 
-/** Name of each library to the absolute path of its entry. */
+/** Returns the absolute entry path of each library, by name. */
 function entriesIn(directory: string): Readonly<Record<string, string>> {
   const offered = Object.entries(readSourcePackage(directory).exports ?? {}).filter(([name]) => name !== '.');
   return Object.fromEntries(offered.map(([name, path]) => [name.replace('./', ''), join(directory, path)]));
@@ -30,7 +33,7 @@ export async function buildLibraries(
   request: Pick<BundleRequest, 'checkout' | 'kind' | 'replace'> & {
     readonly directory: string;
     readonly types?: CompiledTypes;
-    /** npm name that it is published under. */
+    /** The npm name under which the package is published. */
     readonly packageName: string;
   },
 ): Promise<Libraries> {
@@ -38,7 +41,7 @@ export async function buildLibraries(
   const entries = entriesIn(directory);
   const names = Object.keys(entries);
   if (names.length === 0) return { files: new Map(), modules: [], exports: null };
-  // A plugin's are one file each, as the plugin is; a program's share what they have in common.
+  // A plugin's libraries are single files, like the plugin. A program's libraries share chunks.
   const groups = kind === 'plugin' ? names.map((name) => ({ [name]: entries[name]! })) : [entries];
   const [compiled, ...made] = await Promise.all([
     request.types ?? typesOfLibraries(checkout, [directory]),

@@ -4,8 +4,8 @@ import { canonicalJson, sha256Hex, toUtf8 } from '@hypersync/base';
 import { readSourcePackage, type SourcePackage } from './bundle.ts';
 
 /**
- * A CycloneDX 1.6 bill of materials: every package with a module in the bundle. No time and no random serial number, so
- * that it is as reproducible as the bundle; the serial is derived from the content.
+ * Generates a CycloneDX 1.6 SBOM that lists every package with a module in the bundle. To keep it reproducible, it has
+ * no timestamp and its serial number is derived from its content.
  */
 export function softwareBillOfMaterials(subject: SourcePackage, modules: readonly string[], checkout: string): string {
   const roots = new Set(
@@ -40,7 +40,9 @@ function component(pack: SourcePackage) {
   };
 }
 
-/** The folder of the nearest package.json with a name and a version; null for modules outside the checkout. */
+/**
+ * Returns the directory of the nearest package.json with a name and version, or null for modules outside the checkout.
+ */
 function packageRoot(module: string, checkout: string): string | null {
   for (let folder = dirname(module); !relative(checkout, folder).startsWith('..'); folder = dirname(folder)) {
     if (existsSync(join(folder, 'package.json'))) {
@@ -52,7 +54,7 @@ function packageRoot(module: string, checkout: string): string | null {
   return null;
 }
 
-/** A version 8 UUID (RFC 9562: content of our own choice) from a digest. */
+/** Derives a version 8 (custom) UUID from the digest of a text, as RFC 9562 describes. */
 function uuidOf(text: string): string {
   const hex = sha256Hex(toUtf8(text)).slice(0, 32).split('');
   hex[12] = '8';

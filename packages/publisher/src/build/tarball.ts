@@ -5,7 +5,7 @@ import { constants, gzipSync } from 'node:zlib';
 import { codes, HyperSyncError, sha512Hex } from '@hypersync/base';
 import type { ArtifactFile } from '@hypersync/manifest';
 
-/** A package as npm ships it: `package/<path>` for every file. */
+/** An npm package tarball, in which every file is under `package/`. */
 export interface Tarball {
   readonly bytes: Uint8Array;
   /** Sorted by path, without `package/`. */
@@ -13,8 +13,8 @@ export interface Tarball {
 }
 
 /**
- * Packs files so that the same files give the same bytes everywhere: entries sorted, no times, owners or extended
- * headers, modes 0644, and a gzip header that does not name the operating system.
+ * Packs files into a reproducible tarball: sorted entries, mode 0644, no times, owners or extended headers, and no
+ * operating system in the gzip header.
  */
 export async function packTarball(files: ReadonlyMap<string, Uint8Array>): Promise<Tarball> {
   const { create } = await import('tar');
@@ -39,7 +39,7 @@ export async function packTarball(files: ReadonlyMap<string, Uint8Array>): Promi
   }
 }
 
-/** Without extended headers a longer name would be cut off in silence. */
+/** Rejects a path that would be silently truncated without extended headers. */
 function checkName(path: string): void {
   const cut = path.lastIndexOf('/') + 1;
   if (Buffer.byteLength(path.slice(cut)) < 100 && Buffer.byteLength(path.slice(0, cut)) < 140) return;
@@ -50,7 +50,9 @@ function describe(path: string, bytes: Uint8Array = new Uint8Array()): ArtifactF
   return { path, size: bytes.length, sha512: sha512Hex(bytes) };
 }
 
-/** RFC 1952: byte 9 is the operating system; 255 says "unknown" on all of them. Node writes no time. */
+/**
+ * Compresses reproducibly. Byte 9 is the operating system, set to "unknown" (RFC 1952); Node.js writes no timestamp.
+ */
 function gzip(bytes: Uint8Array): Uint8Array {
   const zipped = gzipSync(bytes, { level: constants.Z_BEST_COMPRESSION });
   zipped[9] = 255;

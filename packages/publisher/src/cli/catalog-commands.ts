@@ -10,7 +10,7 @@ interface ChangeFlags {
   readonly dryRun?: boolean;
 }
 
-/** `init`, `build`, `publish`, `promote`, `yank`, `installer`. */
+/** Adds the `init`, `build`, `publish`, `promote`, `yank` and `installer` commands. */
 export function addCatalogCommands(program: Command, add: AddCommand): void {
   addInit(program, add);
   addBuild(program, add);
@@ -24,7 +24,7 @@ function addInit(program: Command, add: AddCommand): void {
   add<{ vendor: string; registry: string; builder?: string; source?: string }>(
     program,
     'init',
-    'make a vendor: keys for every role and the first root of trust',
+    'create a vendor workspace with keys for every role and the first TUF root',
     [
       'hyper-publish init --workspace acme --vendor "Acme" --registry https://registry.acme.example --passphrase-file pass',
     ],
@@ -50,20 +50,23 @@ function addInit(program: Command, add: AddCommand): void {
         keys,
         tree: workspace.paths.tree,
       };
-      context.console.result(body, `${workspace.directory}: vendor ${vendor}, ${keys} keys. Next: hyper-publish build`);
+      context.console.result(
+        body,
+        `Created a workspace for ${vendor} with ${keys} keys in ${workspace.directory}. Next: hyper-publish build`,
+      );
     },
   )
     .requiredOption('--vendor <name>', 'name of the vendor')
-    .requiredOption('--registry <url>', 'public address of the registry, compiled into installers')
-    .option('--builder <uri>', 'SLSA builder id that packages state')
-    .option('--source <uri>', 'source repository that packages state');
+    .requiredOption('--registry <url>', 'public URL of the registry; it is compiled into installers')
+    .option('--builder <uri>', 'SLSA builder ID to record in provenance')
+    .option('--source <uri>', 'source repository to record in provenance');
 }
 
 function addBuild(program: Command, add: AddCommand): void {
   add<{ source: string; version?: string }>(
     program,
     'build [ids...]',
-    'bundle mechanisms and runtime; the same sources give the same bytes',
+    'build reproducible packages of the mechanisms and the runtime',
     [
       'hyper-publish build',
       'hyper-publish build raft --version 1.1.0',
@@ -87,7 +90,7 @@ function addBuild(program: Command, add: AddCommand): void {
     },
   )
     .option('--source <dir>', 'checkout to build from', ownCheckout())
-    .option('--version <semver>', 'version to stamp instead of the one that the sources state');
+    .option('--version <semver>', 'version to use instead of the one in the sources');
 }
 
 interface PublishFlags extends ChangeFlags {
@@ -101,7 +104,7 @@ function addPublish(program: Command, add: AddCommand): void {
   const command = add<PublishFlags>(
     program,
     'publish [packages...]',
-    'sign and publish what was built, and renew what runs out',
+    'sign and publish the builds, and renew expiring metadata',
     [
       'hyper-publish publish --dry-run',
       'hyper-publish publish --passphrase-file pass',
@@ -113,7 +116,10 @@ function addPublish(program: Command, add: AddCommand): void {
       if (flags.toNpm !== undefined) return publishElsewhere(context, flags.toNpm, flags.tokenFile);
       const { publish, renew } = await import('../publish.ts');
       if (flags.renew === true && only.length > 0)
-        throw new HyperSyncError(codes.invalidUsage, '--renew releases nothing, so it takes no packages.');
+        throw new HyperSyncError(
+          codes.invalidUsage,
+          '--renew publishes no new versions, so it takes no package arguments.',
+        );
       const [workspace, passphrase] = [await context.workspace(), await context.passphrase()];
       const options = changeOptions(context, flags);
       const result =
@@ -124,13 +130,15 @@ function addPublish(program: Command, add: AddCommand): void {
     },
   )
     .addOption(
-      new Option('--stage <stage>', 'candidate: served, but not installed by tiers')
+      new Option('--stage <stage>', 'a candidate is served, but tiers do not install it until it is promoted')
         .choices(['stable', 'candidate'])
         .default('stable'),
     )
-    .addOption(new Option('--renew', 'only sign again what runs out; for timers').conflicts(['toNpm', 'stage']))
-    .option('--to-npm <url>', 'put what is published into this npm registry')
-    .option('--token-file <file>', 'file with the token of that registry');
+    .addOption(
+      new Option('--renew', 'only renew expiring metadata; intended for scheduled jobs').conflicts(['toNpm', 'stage']),
+    )
+    .option('--to-npm <url>', 'mirror the published release to a standard npm registry')
+    .option('--token-file <file>', 'file with the access token for that registry');
   withDryRun(command);
 }
 
@@ -143,7 +151,7 @@ async function publishElsewhere(
   const { readSecretFile } = await import('@hypersync/registry-client');
   const token = tokenFile === undefined ? null : await readSecretFile(tokenFile);
   const { published, existing } = await publishToNpm(await context.workspace(), { address, token });
-  const text = `${published.length} published, ${existing.length} were there already.`;
+  const text = `Published ${published.length} packages; ${existing.length} already existed.`;
   context.console.result({ kind: 'npm-publication', registry: address, published, existing }, text);
 }
 
@@ -151,7 +159,7 @@ function addPromote(program: Command, add: AddCommand): void {
   const command = add<ChangeFlags>(
     program,
     'promote [packages...]',
-    'make candidates (all, or name@version) what tiers install',
+    'promote candidates (all, or each name@version) so that tiers install them',
     ['hyper-publish promote --dry-run', 'hyper-publish promote raft@1.1.0 --passphrase-file pass'],
     async (context, flags, packages) => {
       const { promote } = await import('../publish.ts');
@@ -170,7 +178,7 @@ function addYank(program: Command, add: AddCommand): void {
   const command = add<ChangeFlags & { level: YankLevel | 'none'; reason: string; use?: string }>(
     program,
     'yank <package>',
-    'withdraw a version (name@version), harder or softer; the level none takes it back',
+    'withdraw a version (name@version), or undo that with --level none',
     [
       'hyper-publish yank raft@1.1.0 --level warn --reason "slow elections" --use 1.1.1 --passphrase-file pass',
       'hyper-publish yank raft@1.1.0 --level quarantine --reason "loses writes" --use 1.0.0 --passphrase-file pass',
@@ -185,13 +193,13 @@ function addYank(program: Command, add: AddCommand): void {
     .addOption(
       new Option(
         '--level <level>',
-        'hidden: not chosen; warn: told; block: not installed anew; quarantine: not served, not loaded',
+        'hidden: no longer selected; warn: also warns hosts; block: no new installations; quarantine: not served or loaded',
       )
         .choices(['hidden', 'warn', 'block', 'quarantine', 'none'])
         .makeOptionMandatory(),
     )
-    .requiredOption('--reason <text>', 'what customers are told')
-    .option('--use <version>', 'version to use instead');
+    .requiredOption('--reason <text>', 'reason to show to customers')
+    .option('--use <version>', 'replacement version to recommend');
   withDryRun(command);
 }
 
@@ -199,7 +207,7 @@ function addInstaller(program: Command, add: AddCommand): void {
   add<{ out: string; platform?: 'linux-x64' | 'linux-arm64'; source: string }>(
     program,
     'installer',
-    'make hyper-install with this vendor’s root of trust and registry compiled in',
+    'build hyper-install with this vendor’s trust anchor and registry URL compiled in',
     ['hyper-publish installer --out dist', 'hyper-publish installer --platform linux-x64 --out dist'],
     async (context, flags) => {
       const { makeInstaller } = await import('../vendor-installer.ts');
@@ -208,21 +216,26 @@ function addInstaller(program: Command, add: AddCommand): void {
       context.console.result({ kind: 'installer', path, platform }, path);
     },
   )
-    .requiredOption('--out <dir>', 'folder that receives it')
-    .addOption(new Option('--platform <platform>', 'one file with its own Node').choices(['linux-x64', 'linux-arm64']))
-    .option('--source <dir>', 'checkout to bundle from', ownCheckout());
+    .requiredOption('--out <dir>', 'output directory')
+    .addOption(
+      new Option('--platform <platform>', 'build a single file that includes Node.js for this platform').choices([
+        'linux-x64',
+        'linux-arm64',
+      ]),
+    )
+    .option('--source <dir>', 'checkout to build from', ownCheckout());
 }
 
 function withDryRun(command: Command): void {
-  command.option('--dry-run', 'show what each tier will see, and stop there');
+  command.option('--dry-run', 'show what each tier would contain, without writing anything');
 }
 
 function changeOptions(context: CommandContext, flags: ChangeFlags): ChangeOptions {
-  // Shown before anything is written, also where the result goes to a program.
+  // The plan goes to stderr before anything is written, even with JSON output.
   return { dryRun: flags.dryRun ?? false, onPlan: (plan) => context.console.note(formatPlan(plan)) };
 }
 
-/** Shared with keys and licenses: what a change of the catalog did. */
+/** Prints the result of a catalog change. The key and license commands use it too. */
 export function report(
   context: CommandContext,
   result: ChangeResult,
@@ -231,11 +244,11 @@ export function report(
 ): void {
   const { plan, written, files, recovered } = result;
   const dryRun = flags.dryRun ?? false;
-  if (recovered) context.console.note('An interrupted publication was finished first.');
+  if (recovered) context.console.note('An interrupted publication was completed first.');
   const text = dryRun
     ? 'Dry run: nothing was written.'
     : written
       ? `Release ${plan.release.to} is published (${files} files).`
-      : 'Nothing to do: everything is published and fresh.';
+      : 'Nothing to do: everything is published and no metadata needs renewal.';
   context.console.result({ kind: 'publication', dryRun, written, files, recovered, ...plan, ...more }, text);
 }

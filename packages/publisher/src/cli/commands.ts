@@ -4,7 +4,7 @@ import { addKeyCommands } from './key-commands.ts';
 import { addLicenseCommands } from './license-commands.ts';
 import type { AddCommand } from './program.ts';
 
-/** The whole command line (DESIGN 9). */
+/** Adds all commands of `hyper-publish`. */
 export function addCommands(program: Command, add: AddCommand): void {
   addCatalogCommands(program, add);
   addLicenseCommands(program, add);

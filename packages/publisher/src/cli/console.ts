@@ -3,24 +3,24 @@ import { codes, HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
 import { secretOf, type Secret } from '@hypersync/registry-client';
 import { readBounded } from '../durable-files.ts';
 
-/** What the program needs of its surroundings; tests bring their own. */
+/** The external dependencies of the program. Tests supply fakes. */
 export interface PublisherEnvironment {
   readonly clock: Clock;
   readonly stdout: { write(text: string): unknown };
   readonly stderr: { write(text: string): unknown; readonly isTTY?: boolean };
-  /** Standard input as chunks; read only where a command was told to. */
+  /** Standard input. It is read only for `--passphrase-stdin`. */
   readonly stdin: AsyncIterable<Uint8Array | string>;
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
 export type OutputForm = 'text' | 'json';
 
-/** A result for machines: `kind` names it. */
+/** A machine-readable result. Its schema is `output-<kind>`. */
 export type Result = Readonly<Record<string, unknown>> & { readonly kind: string };
 
 export interface Console {
   readonly form: OutputForm;
-  /** One line on stderr. */
+  /** Prints a progress note to stderr. */
   note(text: string): void;
   result(value: Result, text: string): void;
   error(error: HyperSyncError): void;
@@ -28,7 +28,7 @@ export interface Console {
 
 export function createConsole(environment: PublisherEnvironment, form: OutputForm): Console {
   const { stdout, stderr } = environment;
-  // Names come from files; whoever wrote one must not steer the terminal of who publishes it.
+  // Names come from files, so strip escape sequences that could control the terminal.
   const clean = (text: string): string => text.split('\n').map(stripVTControlCharacters).join('\n');
   const json = (value: object): void =>
     void stdout.write(`${JSON.stringify({ schemaVersion: 1, ...value }, null, 2)}\n`);
@@ -47,19 +47,21 @@ export function createConsole(environment: PublisherEnvironment, form: OutputFor
   };
 }
 
-/** The passphrase from where the user said: the first line, spaces included. Null where no place was named. */
+/**
+ * Reads the passphrase from the first line of the given source, keeping spaces. Returns null if no source was given.
+ */
 export async function readPassphrase(
   environment: PublisherEnvironment,
   options: { readonly passphraseFile?: string; readonly passphraseStdin?: boolean },
 ): Promise<Secret | null> {
   const { passphraseFile, passphraseStdin = false } = options;
   if (passphraseFile !== undefined && passphraseStdin) {
-    throw new HyperSyncError(codes.invalidUsage, '--passphrase-file and --passphrase-stdin exclude each other.');
+    throw new HyperSyncError(codes.invalidUsage, '--passphrase-file and --passphrase-stdin cannot be used together.');
   }
   if (passphraseFile !== undefined) {
     const bytes = readBounded(passphraseFile, LIMITS.licenseBytes);
     if (bytes === null)
-      throw new HyperSyncError(codes.passphraseRequired, `There is no passphrase file ${passphraseFile}.`);
+      throw new HyperSyncError(codes.passphraseRequired, `The passphrase file ${passphraseFile} does not exist.`);
     return firstLine(Buffer.from(bytes).toString('utf8'), passphraseFile);
   }
   return passphraseStdin ? firstLine(await readLine(environment.stdin), 'standard input') : null;

@@ -4,26 +4,20 @@ import { KEY_ROLES, readKeys, type KeyRole } from '../keyring.ts';
 import { report } from './catalog-commands.ts';
 import type { AddCommand } from './program.ts';
 
-/** `keys list | rotate`. */
+/** Adds the `keys list` and `keys rotate` commands. */
 export function addKeyCommands(program: Command, add: AddCommand): void {
   const keys = program.command('keys').description('list and rotate keys');
-  add(
-    keys,
-    'list',
-    'show roles, ids and states of keys; nothing secret',
-    ['hyper-publish keys list'],
-    async (context) => {
-      const records = readKeys(await context.workspace());
-      const lines = records.map(({ id, role, algorithm, state, created }) =>
-        [id.padEnd(22), role.padEnd(18), algorithm.padEnd(18), state.padEnd(9), created.slice(0, 10)].join(' '),
-      );
-      context.console.result({ kind: 'keys', keys: records }, lines.join('\n'));
-    },
-  );
+  add(keys, 'list', 'list the ID, role and state of every key', ['hyper-publish keys list'], async (context) => {
+    const records = readKeys(await context.workspace());
+    const lines = records.map(({ id, role, algorithm, state, created }) =>
+      [id.padEnd(22), role.padEnd(18), algorithm.padEnd(18), state.padEnd(9), created.slice(0, 10)].join(' '),
+    );
+    context.console.result({ kind: 'keys', keys: records }, lines.join('\n'));
+  });
   add<{ role: KeyRole; revoke?: string[]; dryRun?: boolean }>(
     keys,
     'rotate',
-    'make a new key for a role; what the old one signed is signed again, or stays accepted',
+    'replace a role’s key; existing signatures are renewed or remain accepted',
     [
       'hyper-publish keys rotate --role timestamp --passphrase-file pass',
       'hyper-publish keys rotate --role timestamp --revoke timestamp-1 --passphrase-file pass',
@@ -45,10 +39,10 @@ export function addKeyCommands(program: Command, add: AddCommand): void {
       report(context, result, flags, { made: result.made.map(({ id }) => id).join(' ') || null, changed });
     },
   )
-    .addOption(new Option('--role <role>', 'whose key').choices([...KEY_ROLES]).makeOptionMandatory())
+    .addOption(new Option('--role <role>', 'role whose key to replace').choices([...KEY_ROLES]).makeOptionMandatory())
     .option(
       '--revoke <id...>',
-      'replace these instead of the oldest; they count for nothing from now on, and packages are signed again',
+      'revoke and replace these keys instead of the oldest; their signatures become invalid, and packages are re-signed',
     )
-    .option('--dry-run', 'show what each tier will see, and stop there');
+    .option('--dry-run', 'show what each tier would contain, without writing anything');
 }

@@ -15,13 +15,13 @@ interface IssueFlags {
   readonly out?: string;
 }
 
-/** `license issue | show | revoke`. */
+/** Adds the `license issue`, `license show` and `license revoke` commands. */
 export function addLicenseCommands(program: Command, add: AddCommand): void {
   const license = program.command('license').description('issue, show and revoke licenses');
   add<IssueFlags>(
     license,
     'issue',
-    'sign a license; its token is written to a file that only you can read',
+    'issue a license and write its token to a file that only you can read',
     ['hyper-publish license issue --customer "Globex" --tier PRO --days 365 --passphrase-file pass --out globex.jwt'],
     async (context, flags) => {
       const { issueWorkspaceLicense, licenseToken } = await import('../licenses.ts');
@@ -44,31 +44,31 @@ export function addLicenseCommands(program: Command, add: AddCommand): void {
       context.console.result({ kind: 'license', ...shown(issued), file }, `${describe(issued)}\n${file}`);
     },
   )
-    .requiredOption('--customer <name>', 'who it is for')
+    .requiredOption('--customer <name>', 'name of the customer')
     .requiredOption('--tier <tier>', 'CORE, Basic, PRO, Advanced, "QM Venture", "QM Campaign" or "QM Imperium"')
     .addOption(new Option('--days <number>', 'days of validity').default('365'))
-    .option('--nodes <number>', 'largest cluster; 0: as many as the tier allows')
-    .option('--grace <number>', 'days after expiry in which upgrades still work (14)')
-    .option('--serial <text>', 'serial number; a random one otherwise')
-    .option('--floor <number>', 'lowest release that the customer may be given; the present one otherwise')
-    .option('--out <file>', 'where the token is written; in the workspace otherwise');
+    .option('--nodes <number>', 'node limit (default: 0, the limit of the tier)')
+    .option('--grace <number>', 'days after expiry during which upgrades still work (default: 14)')
+    .option('--serial <text>', 'serial number (default: random)')
+    .option('--floor <number>', 'lowest release number that the customer’s hosts accept (default: the current release)')
+    .option('--out <file>', 'also write the token to this file; a copy is always kept in the workspace');
   add(
     license,
     'show [serial]',
-    'show one license, or list all; never the token',
+    'show the terms of one license, or list all; tokens are never printed',
     ['hyper-publish license show', 'hyper-publish license show L-0a1b2c3d4e5f6071 --output json'],
     async (context, _flags, [serial]) => {
       const { listLicenses, showLicense } = await import('../licenses.ts');
       const workspace = await context.workspace();
       const licenses = serial === undefined ? listLicenses(workspace) : [showLicense(workspace, serial)];
-      const text = licenses.length === 0 ? 'No license was issued yet.' : licenses.map(describe).join('\n');
+      const text = licenses.length === 0 ? 'No licenses have been issued yet.' : licenses.map(describe).join('\n');
       context.console.result({ kind: 'licenses', licenses: licenses.map(shown) }, text);
     },
   );
   add<{ dryRun?: boolean }>(
     license,
     'revoke <serial>',
-    'tell registry, installers and hosts that a license counts no more',
+    'publish the revocation of a license to the registry, installers and hosts',
     ['hyper-publish license revoke L-0a1b2c3d4e5f6071 --passphrase-file pass'],
     async (context, flags, [serial = '']) => {
       const { revokeLicense } = await import('../licenses.ts');
@@ -80,7 +80,7 @@ export function addLicenseCommands(program: Command, add: AddCommand): void {
         { serial },
       );
     },
-  ).option('--dry-run', 'check only');
+  ).option('--dry-run', 'check the request without writing anything');
 }
 
 function shown({ terms, key, revoked, file }: IssuedLicense): Readonly<Record<string, unknown>> {
@@ -97,7 +97,7 @@ function shown({ terms, key, revoked, file }: IssuedLicense): Readonly<Record<st
 }
 
 function describe({ terms, revoked }: IssuedLicense): string {
-  const nodes = terms.nodes === 0 ? 'nodes as the tier allows' : `${terms.nodes} nodes`;
+  const nodes = terms.nodes === 0 ? 'node limit of the tier' : `${terms.nodes} nodes`;
   const until = new Date(terms.expires).toISOString().slice(0, 10);
   const tier = tierName(parseTier(terms.tier));
   return `${terms.serial}  ${tier}  ${terms.customer}, ${nodes}, until ${until}${revoked ? ', REVOKED' : ''}`;

@@ -4,7 +4,7 @@ import { createConsole, readPassphrase, type Console, type OutputForm, type Publ
 import type { Secret } from '@hypersync/registry-client';
 import type { Workspace } from '../workspace.ts';
 
-/** Flags that every command has. */
+/** The flags common to all commands. */
 export interface CommonFlags {
   readonly workspace: string;
   readonly output: OutputForm;
@@ -12,20 +12,20 @@ export interface CommonFlags {
   readonly passphraseStdin?: boolean;
 }
 
-/** What a command works with. */
+/** The dependencies of a command. */
 export interface CommandContext {
   readonly environment: PublisherEnvironment;
   readonly console: Console;
-  /** Opens the workspace; progress goes to stderr. */
+  /** Opens the workspace, with progress going to stderr. */
   workspace(): Promise<Workspace>;
-  /** Null where none was named; commands that sign use `neededPassphrase`. */
+  /** Reads the passphrase, or returns null if none was given. `neededPassphrase` throws HS-1706 instead. */
   passphrase(): Promise<Secret | null>;
   neededPassphrase(): Promise<Secret>;
 }
 
 export type Action<F> = (context: CommandContext, flags: F & CommonFlags, args: readonly string[]) => Promise<void>;
 
-/** Adds a command whose errors and output are handled in one place. */
+/** Adds a command with the common flags, output and error handling. */
 export type AddCommand = <F>(
   parent: Command,
   usage: string,
@@ -34,7 +34,7 @@ export type AddCommand = <F>(
   action: Action<F>,
 ) => Command;
 
-/** Runs the command line and answers with the exit code (DESIGN 9). Never throws. */
+/** Runs `hyper-publish` and resolves to its exit code. Errors of a command are printed instead of thrown. */
 export async function runPublisher(argv: readonly string[], environment: PublisherEnvironment): Promise<number> {
   let exitCode = 0;
   const add: AddCommand = (parent, usage, summary, examples, action) => {
@@ -42,12 +42,12 @@ export async function runPublisher(argv: readonly string[], environment: Publish
       .command(usage)
       .description(summary)
       .addOption(
-        new Option('-w, --workspace <dir>', 'the vendor workspace').default(
+        new Option('-w, --workspace <dir>', 'vendor workspace directory').default(
           environment.env['HYPERSYNC_WORKSPACE'] ?? '.',
         ),
       )
-      .addOption(new Option('--output <form>', 'form of the result').choices(['text', 'json']).default('text'))
-      .option('--passphrase-file <file>', 'file with the passphrase of the key files (first line)')
+      .addOption(new Option('--output <form>', 'output format').choices(['text', 'json']).default('text'))
+      .option('--passphrase-file <file>', 'file whose first line is the passphrase of the key files')
       .option('--passphrase-stdin', 'read the passphrase from standard input')
       .addHelpText('after', `\nExamples:\n${examples.map((example) => `  $ ${example}`).join('\n')}\n`);
     command.action(async () => {
@@ -68,13 +68,13 @@ export async function runPublisher(argv: readonly string[], environment: Publish
     return command;
   };
   const program = new Command('hyper-publish')
-    .description('Builds, signs and publishes consensus plugins; keys and licenses of a HyperSync vendor.')
+    .description('Builds, signs and publishes HyperSync packages, and manages a vendor’s keys and licenses.')
     .exitOverride()
     .configureOutput({
       writeOut: (text) => environment.stdout.write(text),
       writeErr: (text) => environment.stderr.write(text),
     })
-    .showHelpAfterError('(add --help for usage and examples)')
+    .showHelpAfterError('(run with --help to see usage and examples)')
     .addHelpText('after', EXIT_CODES);
   const { addCommands } = await import('./commands.ts');
   addCommands(program, add);
@@ -90,8 +90,9 @@ export async function runPublisher(argv: readonly string[], environment: Publish
 }
 
 const EXIT_CODES = `
-Exit codes: 0 ok, 64 usage, 65 bad data, 69 registry unavailable, 70 bug, 73 no space, 75 another publisher is at work,
-78 bad configuration or keys. Secrets are read from files or standard input only.
+Exit codes: 0 success, 64 invalid usage, 65 invalid data, 69 registry unreachable, 70 internal error, 73 disk full,
+75 tree is locked, 78 invalid configuration or keys.
+Secrets are read from files or standard input only.
 `;
 
 function contextFor(environment: PublisherEnvironment, console: Console, flags: CommonFlags): CommandContext {
@@ -111,20 +112,20 @@ function contextFor(environment: PublisherEnvironment, console: Console, flags: 
       if (secret === null)
         throw new HyperSyncError(
           codes.passphraseRequired,
-          'This command signs and needs the passphrase of the key files.',
+          'This command needs the passphrase of the key files in order to sign.',
         );
       return secret;
     },
   };
 }
 
-/** A whole number of a flag; HS-1002 otherwise. */
+/** Parses a flag's value as a non-negative integer, or throws HS-1002. */
 export function wholeNumber(flag: string, text: string | undefined, otherwise: number): number {
   if (text === undefined) return otherwise;
   const value = Number(text);
   if (/^\d{1,9}$/.test(text)) return value;
   throw new HyperSyncError(
     codes.invalidUsage,
-    `${flag} has to be a whole number, 0 or more; it is ${JSON.stringify(text.slice(0, 40))}.`,
+    `${flag} must be a whole number, 0 or more, but it is ${JSON.stringify(text.slice(0, 40))}.`,
   );
 }

@@ -6,12 +6,12 @@ import { anchorModule, versionOnly } from '../build/artifact.ts';
 import { bundle, readSourcePackage } from '../build/bundle.ts';
 import { softwareBillOfMaterials } from '../build/sbom.ts';
 
-/** The vendor's installer as files: `hyper-install.mjs`, its chunks and papers. Needs Node on the host. */
+/** The files of a bundled installer by name: `hyper-install.mjs`, its chunks, package.json, license and SBOM. */
 export type InstallerFiles = ReadonlyMap<string, Uint8Array>;
 
 /**
- * Bundles `hyper-install` with the vendor's anchor in place of the empty one. Chunks stay chunks: what the program loads
- * late must not cost at start. Same sources and anchor, same bytes.
+ * Bundles `hyper-install` reproducibly with the vendor's trust anchor. Lazily loaded code stays in separate chunks to
+ * keep startup fast.
  */
 export async function bundleInstaller(checkout: string, anchor: TrustAnchor): Promise<InstallerFiles> {
   const directory = join(checkout, 'installer');
@@ -41,7 +41,10 @@ export async function bundleInstaller(checkout: string, anchor: TrustAnchor): Pr
   return new Map([...files].sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** Writes the files as `<out>/hyper-install/`, whole or not at all; an earlier bundle there is replaced. Returns its path. */
+/**
+ * Writes the files to `<out>/hyper-install/`, replacing any earlier bundle, and returns that path. The directory never
+ * appears partially written.
+ */
 export function writeInstaller(files: InstallerFiles, out: string): string {
   const target = join(out, 'hyper-install');
   mkdirSync(out, { recursive: true });

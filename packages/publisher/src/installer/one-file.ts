@@ -4,15 +4,17 @@ import { gzipSync } from 'node:zlib';
 import { codes, HyperSyncError, sha256Hex, toUtf8 } from '@hypersync/base';
 import type { InstallerFiles } from './installer-bundle.ts';
 
-/** Platforms whose Node the lock file brings and whose hosts have a POSIX shell. */
+/** The platforms that have a Node.js binary in the lock file and a POSIX shell. */
 export const ONE_FILE_PLATFORMS = ['linux-x64', 'linux-arm64'] as const;
 export type OneFilePlatform = (typeof ONE_FILE_PLATFORMS)[number];
 
 /**
- * One executable for a host without Node: a shell script with Node and the bundle behind it. On its first start it checks
- * its own payload, unpacks it into a private folder named by the digest, and from then on starts from there. A shell
- * script and not a single executable application of Node: a copy of that Node also runs what is installed, and the bundle's
- * lazy chunks stay lazy.
+ * Writes a self-extracting installer for hosts without Node.js: a shell script followed by an archive of Node.js and
+ * the bundle. The first run checks the archive's digest and unpacks it into a private cache directory named by that
+ * digest.
+ *
+ * It is not a Node.js single executable application, because the same binary must also run the installed runtime, and
+ * lazy chunks must stay lazy.
  */
 export async function writeOneFile(
   files: InstallerFiles,
@@ -22,7 +24,7 @@ export async function writeOneFile(
   if (!existsSync(node)) {
     throw new HyperSyncError(
       codes.nodeBinaryMissing,
-      `The Node of ${options.platform} is not in this checkout (${node}).`,
+      `The Node.js binary for ${options.platform} is not in this checkout (${node}).`,
     );
   }
   const payload = gzipSync(await packPayload(files, readFileSync(node), options.out), { level: 6 });
@@ -51,7 +53,10 @@ async function packPayload(files: InstallerFiles, node: Uint8Array, out: string)
   }
 }
 
-/** The offset of the payload is part of the text before it, so it is written with a fixed width. */
+/**
+ * Returns the shell script. It contains the payload's offset, which has a fixed width because it depends on the
+ * script's own length.
+ */
 function stub(payload: Uint8Array, platform: OneFilePlatform): string {
   const digest = sha256Hex(payload);
   const text = (offset: string): string => `#!/bin/sh
@@ -60,25 +65,25 @@ set -eu
 digest=${digest}
 offset=${offset}
 fail() { printf 'hyper-install: %s\\nnext: %s\\n' "$2" "$3" >&2; exit "$1"; }
-[ -n "\${XDG_CACHE_HOME:-}\${HOME:-}" ] || fail 78 'neither HOME nor XDG_CACHE_HOME is set, so there is no place to unpack to.' 'set XDG_CACHE_HOME to a folder of yours.'
+[ -n "\${XDG_CACHE_HOME:-}\${HOME:-}" ] || fail 78 'neither HOME nor XDG_CACHE_HOME is set, so the installer has nowhere to unpack itself.' 'set XDG_CACHE_HOME to a writable directory.'
 cache=\${XDG_CACHE_HOME:-$HOME/.cache}/hypersync
 home=$cache/installer-$digest
 if [ ! -x "$home/node" ]; then
   before=$(umask)
   umask 077
-  mkdir -p "$cache" 2>/dev/null || fail 73 "cannot create $cache." 'set XDG_CACHE_HOME to a folder of yours.'
-  stage=$(mktemp -d "$cache/.unpack-XXXXXXXX") || fail 73 "cannot write in $cache." 'set XDG_CACHE_HOME to a folder of yours with 200 MB of space.'
+  mkdir -p "$cache" 2>/dev/null || fail 73 "cannot create $cache." 'set XDG_CACHE_HOME to a writable directory.'
+  stage=$(mktemp -d "$cache/.unpack-XXXXXXXX") || fail 73 "cannot write in $cache." 'set XDG_CACHE_HOME to a writable directory with 200 MB free.'
   trap 'rm -rf "$stage"' EXIT
   trap 'exit 130' INT TERM
   tail -c +"$offset" "$0" > "$stage/payload" || fail 73 "cannot unpack to $cache." 'free 200 MB there, or set XDG_CACHE_HOME.'
   if command -v sha256sum >/dev/null 2>&1; then found=$(sha256sum < "$stage/payload")
   elif command -v openssl >/dev/null 2>&1; then found=$(openssl dgst -sha256 -r < "$stage/payload")
-  else fail 78 'neither sha256sum nor openssl is there to check this file.' 'install coreutils or openssl.'; fi
-  [ "\${found%% *}" = "$digest" ] || fail 80 'this file was damaged or changed on its way.' 'fetch it from your vendor again.'
+  else fail 78 'neither sha256sum nor openssl is available to verify this file.' 'install coreutils or openssl.'; fi
+  [ "\${found%% *}" = "$digest" ] || fail 80 'this file is damaged or was modified.' 'download it from your vendor again.'
   mkdir "$stage/home"
   tar -xzf "$stage/payload" -C "$stage/home" || fail 73 "cannot unpack to $cache." 'free 200 MB there, or set XDG_CACHE_HOME.'
-  # Another start may have been faster: then the rename fails, and its result is the same.
-  mv -T "$stage/home" "$home" 2>/dev/null || [ -x "$home/node" ] || fail 73 "cannot create $home." 'check the permissions of that folder.'
+  # The rename fails if a concurrent run finished first, but that run unpacked the same files.
+  mv -T "$stage/home" "$home" 2>/dev/null || [ -x "$home/node" ] || fail 73 "cannot create $home." 'check the permissions of that directory.'
   rm -rf "$stage"
   trap - EXIT INT TERM
   umask "$before"
