@@ -8,11 +8,11 @@ import {
   type JsonObject,
   type JsonValue,
 } from '@hypersync/base';
+import { LRUCache } from 'lru-cache';
 import type { Readable } from 'node:stream';
 import { yankOf } from '@hypersync/manifest';
 import { admit, licenseNeeded, notFound, refuseQuarantined, tierOf, type Needed } from './access.ts';
 import type { Identity } from './identity.ts';
-import { LruMap } from './lru-map.ts';
 import { distTags, renderPackument, versionManifest, visibleVersions, type Sight } from './packument-view.ts';
 import type { Address, Resource } from './resource.ts';
 import { searchAnswer } from './search.ts';
@@ -60,7 +60,7 @@ const REMEMBERED_BYTES = 64 * 1024 * 1024;
 
 /** Creates the request resolver for one snapshot of the tree. It caches rendered packuments for its own lifetime. */
 export function createAnswerer(tree: Tree, tarballs: TarballStore, origin: string): Answerer {
-  const rendered = new LruMap<string, Answer>(REMEMBERED_BYTES);
+  const rendered = new LRUCache<string, Answer>({ maxSize: REMEMBERED_BYTES });
   const byBase = new Map([...tree.packages.keys()].map((name) => [baseOf(name), name]));
   const context: Context = { tree, tarballs, origin, rendered, byBase };
   return {
@@ -126,7 +126,7 @@ interface Context {
   readonly tree: Tree;
   readonly tarballs: TarballStore;
   readonly origin: string;
-  readonly rendered: LruMap<string, Answer>;
+  readonly rendered: LRUCache<string, Answer>;
   /** Full package names by unscoped name, such as `mechanism-raft`. */
   readonly byBase: ReadonlyMap<string, string>;
 }
@@ -186,7 +186,7 @@ function packument(context: Context, held: Package, sight: Sight, abbreviated: b
     ...bytesAnswer(bytes, abbreviated ? ABBREVIATED_TYPE : JSON_TYPE, 'private-revalidate'),
     negotiated: true,
   };
-  context.rendered.set(key, answer, bytes.length);
+  context.rendered.set(key, answer, { size: bytes.length });
   return answer;
 }
 

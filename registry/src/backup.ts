@@ -1,10 +1,10 @@
 import { codes, HyperSyncError, type Clock } from '@hypersync/base';
-import { createReadStream } from 'node:fs';
-import { copyFile, mkdir, open, rename, rm, stat, type FileHandle } from 'node:fs/promises';
+import { constants, copyFile, mkdir, open, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
 import { setTimeout as delay } from 'node:timers/promises';
+import { Pack } from 'tar';
 import { fsck, type FsckReport } from './fsck.ts';
-import { padding, TAR_END, tarHeader } from './tar-writer.ts';
 import { treeFingerprint } from './tree-files.ts';
 import { listTree } from './tree-listing.ts';
 
@@ -22,6 +22,7 @@ export interface BackupReport {
 
 const ATTEMPTS = 5;
 const PAUSE_MS = 1000;
+const READ_BYTES = 1024 * 1024;
 
 /**
  * Creates a consistent backup of a tree in a new directory, or in a tar file if `to` ends in `.tar`. It includes the
@@ -135,32 +136,32 @@ async function flush(path: string): Promise<void> {
   }
 }
 
+/** Streams the tree into a tar file and fsyncs it. Times, owners and modes are fixed, so the output is reproducible. */
 async function writeTar(tree: string, to: string): Promise<{ files: number; bytes: number }> {
-  let bytes = 0;
   const files = await filesOf(tree);
   const archive = await open(to, 'wx', 0o644);
+  const pack = new Pack({
+    cwd: tree,
+    portable: true,
+    mtime: new Date(0),
+    noDirRecurse: true,
+    maxReadSize: READ_BYTES,
+    filter: (_path, stats) => {
+      // A link count of 1 makes tar store hard-linked files in full instead of as link entries.
+      Object.assign(stats, { mode: (stats.mode! & constants.S_IFMT) | 0o644, nlink: 1 });
+      return true;
+    },
+  });
+  for (const [path] of files) pack.add(path);
   try {
-    for (const [path, size] of files) {
-      await archive.writeFile(tarHeader(path, size));
-      await append(archive, join(tree, path), size);
-      await archive.writeFile(padding(size));
-      bytes += size;
-    }
-    await archive.writeFile(TAR_END);
-    await archive.sync();
+    await pipeline(pack.end(), archive.createWriteStream({ flush: true }));
+  } catch (cause) {
+    // tar reports EOF if a file's size changes while it is being read.
+    const { code, path = tree } = cause as NodeJS.ErrnoException;
+    if (code !== 'EOF') throw cause;
+    throw new HyperSyncError(codes.treeChangedDuringBackup, `${path} changed while it was being copied.`, { cause });
   } finally {
     await archive.close();
   }
-  return { files: files.length, bytes };
-}
-
-/** Exactly `size` bytes, as the header has promised. */
-async function append(archive: FileHandle, path: string, size: number): Promise<void> {
-  let written = 0;
-  if (size === 0) return;
-  for await (const chunk of createReadStream(path, { end: size - 1 })) {
-    await archive.writeFile(chunk as Uint8Array);
-    written += (chunk as Uint8Array).length;
-  }
-  if (written !== size) throw new HyperSyncError(codes.treeChangedDuringBackup, `${path} shrank while it was copied.`);
+  return { files: files.length, bytes: files.reduce((sum, [, size]) => sum + size, 0) };
 }

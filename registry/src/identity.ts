@@ -2,8 +2,8 @@ import { LIMITS, type Clock } from '@hypersync/base';
 import { isHyperSyncError } from '@hypersync/base';
 import { licenseState, verifyLicense, type License } from '@hypersync/entitlement';
 import { TIERS, type TierId } from '@hypersync/manifest';
+import { LRUCache } from 'lru-cache';
 import { createHash } from 'node:crypto';
-import { LruMap } from './lru-map.ts';
 import type { Tree } from './tree.ts';
 
 /** The caller of a request. `refused` means that it sent a token that is not a currently valid license. */
@@ -26,7 +26,10 @@ const REMEMBERED_TOKENS = 10_000;
  * keys and revocations it reflects.
  */
 export function createIdentifier(tree: Tree, clock: Clock): Identifier {
-  const verdicts = new LruMap<string, Promise<Verdict>>(REMEMBERED_TOKENS);
+  const verdicts = new LRUCache<string, Promise<Verdict>, string>({
+    max: REMEMBERED_TOKENS,
+    memoMethod: (_key, _stale, { context: token }) => verify(token, tree),
+  });
   return {
     async identify(authorization) {
       if (authorization === undefined || authorization === '') return { kind: 'anonymous' };
@@ -35,7 +38,7 @@ export function createIdentifier(tree: Tree, clock: Clock): Identifier {
         return { kind: 'refused', reason: 'The Authorization header must have the form "Bearer <license>".' };
       }
       const key = createHash('sha256').update(token).digest('base64');
-      const verdict = await verdicts.getOrMake(key, () => verify(token, tree));
+      const verdict = await verdicts.memo(key, { context: token });
       return 'license' in verdict
         ? judgeDates(verdict.license, tree, clock)
         : { kind: 'refused', reason: verdict.reason };

@@ -1,10 +1,10 @@
 import { codes, HyperSyncError, sha512Hex } from '@hypersync/base';
+import { LRUCache } from 'lru-cache';
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { LruMap } from './lru-map.ts';
 import { openFileOf } from './tree-files.ts';
 
 /** A tarball and the SHA-512 digest of its content. */
@@ -31,8 +31,8 @@ const MIB = 1024 * 1024;
  * entry.
  */
 export function createTarballStore(directory: string, limits = { memory: 64 * MIB, small: 4 * MIB }): TarballStore {
-  const small = new LruMap<string, Promise<Tarball>>(limits.memory);
-  const hashed = new LruMap<string, string>(4096);
+  const small = new LRUCache<string, Promise<Tarball>>({ maxSize: limits.memory });
+  const hashed = new LRUCache<string, string>({ max: 4096 });
 
   const load = async (path: string, sha512: string | null, key: string): Promise<Tarball> => {
     const opened = await openFileOf(directory, path);
@@ -44,7 +44,7 @@ export function createTarballStore(directory: string, limits = { memory: 64 * MI
       const found = sha512Hex(bytes);
       if (sha512 !== null && found !== sha512) throw damaged(path, 'its SHA-512 differs');
       const tarball = { sha512: found, size: bytes.length, bytes };
-      small.set(key, Promise.resolve(tarball), Math.max(1, bytes.length));
+      small.set(key, Promise.resolve(tarball), { size: Math.max(1, bytes.length) });
       return tarball;
     } finally {
       await file.close();
@@ -68,7 +68,7 @@ export function createTarballStore(directory: string, limits = { memory: 64 * MI
       if (held !== undefined) return held;
       // Concurrent requests share this read. The entry gets its real size once it has loaded.
       const loading = load(path, sha512, key);
-      small.set(key, loading, 1);
+      small.set(key, loading, { size: 1 });
       const forget = (): void => {
         if (small.get(key) === loading) small.delete(key);
       };

@@ -2,7 +2,9 @@ import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { fixedClock } from '@hypersync/base';
 import { execFileSync } from 'node:child_process';
 import {
+  chmodSync,
   existsSync,
+  linkSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -10,6 +12,7 @@ import {
   renameSync,
   rmSync,
   statSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -59,6 +62,23 @@ test('a tar, which any tar unpacks to the same files; twice the same bytes', asy
   mkdirSync(join(folder, 'unpacked'));
   execFileSync('tar', ['-xf', join(folder, 'one.tar'), '-C', join(folder, 'unpacked')]);
   expect(contents(join(folder, 'unpacked'))).toEqual(contents(tree));
+});
+
+test('a tar does not depend on modes, times or hard links, and ends with registry.json', async () => {
+  const large = new Uint8Array(3 * 1024 * 1024 + 1).fill(7);
+  mkdirSync(join(tree, '.publish'));
+  for (const name of ['a', 'b']) writeFileSync(join(tree, '.publish', name), large);
+  await backup(tree, join(folder, 'one.tar'), clock());
+  rmSync(join(tree, '.publish/b'));
+  linkSync(join(tree, '.publish/a'), join(tree, '.publish/b'));
+  chmodSync(join(tree, 'access.json'), 0o600);
+  utimesSync(join(tree, 'access.json'), 1, 1);
+  await backup(tree, join(folder, 'two.tar'), clock());
+  expect(readFileSync(join(folder, 'one.tar')).equals(readFileSync(join(folder, 'two.tar')))).toBe(true);
+  const names = execFileSync('tar', ['-tf', join(folder, 'two.tar')], { encoding: 'utf8' })
+    .trim()
+    .split('\n');
+  expect(names.slice(-2)).toEqual(['tuf/metadata/timestamp.json', 'registry.json']);
 });
 
 test('what the publisher keeps comes along, its lock and staging do not', async () => {

@@ -3,7 +3,6 @@ import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { LruMap } from '../src/lru-map.ts';
 import { createTarballStore, type Tarball } from '../src/tarball-store.ts';
 
 let folder: string;
@@ -61,15 +60,12 @@ test('a failure is not remembered', async () => {
   expect((await store.read('a.tgz', sha512Hex(bytes))).size).toBe(100);
 });
 
-test('memory is bounded: what was not used for the longest time goes first', () => {
-  const map = new LruMap<string, number>(10);
-  map.set('a', 1, 4);
-  map.set('b', 2, 4);
-  expect(map.get('a')).toBe(1);
-  map.set('c', 3, 4);
-  expect([map.get('a'), map.get('b'), map.get('c')]).toEqual([1, undefined, 3]);
-  map.set('huge', 4, 11);
-  expect([map.get('huge'), map.get('a'), map.get('c')]).toEqual([undefined, 1, 3]);
-  map.set('a', 5, 8);
-  expect([map.get('a'), map.get('c')]).toEqual([5, undefined]);
+test('the cache is bounded, and evicts the least recently used tarball first', async () => {
+  const store = createTarballStore(folder, { memory: 10, small: 10 });
+  const read = (name: string): Promise<Tarball> => store.read(name, null);
+  for (const name of ['a', 'b', 'c']) put(name, new Uint8Array(4));
+  for (const name of ['a', 'b', 'a', 'c']) await read(name);
+  for (const name of ['a', 'b', 'c']) rmSync(join(folder, name));
+  expect([(await read('a')).size, (await read('c')).size]).toEqual([4, 4]);
+  await expect(read('b')).rejects.toThrow(expect.objectContaining({ code: 'HS-1807' }));
 });

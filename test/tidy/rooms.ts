@@ -61,7 +61,7 @@ export const ROOMS: readonly Room[] = [
     'base schemas manifest trust entitlement registry-client',
     'commander tar @sigstore/sign @sigstore/bundle @tufjs/models rolldown typescript',
   ),
-  room(4, 'registry', 'base schemas manifest trust entitlement', 'fastify commander pino'),
+  room(4, 'registry', 'base schemas manifest trust entitlement', 'fastify commander lru-cache pino tar'),
   room(4, 'installer', 'base manifest trust entitlement registry-client store', 'commander tar'),
   room(2, 'packages/network', 'interface base', '@grpc/grpc-js @bufbuild/protobuf'),
   room(
