@@ -111,7 +111,7 @@ describe('who may use the API', () => {
     await expect(get({ maxVersion: 'TLSv1.2' })).rejects.toThrow(/protocol version|EPROTO|alert/i);
     await expect.poll(() => api.refusals().get('HS-2208')).toMatchObject({ count: 1, from: '127.0.0.1' });
     const next = issueCertificates({ nodes: [{ id: 'n1', hosts: ['127.0.0.1'] }] });
-    expect(() => api.reload({ certificate: 'none', key: 'none' })).toThrow(/cannot be used/);
+    expect(() => api.reload({ certificate: 'none', key: 'none' })).toThrow(/certificate of the API is invalid/);
     api.reload(next.nodes.get('n1')!);
     expect(await get({ ca: next.authority.certificate })).toBe(200);
     await expect(get({})).rejects.toThrow(/certificate/);

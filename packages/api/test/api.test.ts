@@ -204,7 +204,7 @@ it('without one order of all operations a repetition may write again, as the con
   await Promise.all([ask(first, '/v1/proposals', add), ask(other, '/v1/proposals', add)]);
   const seen = async (): Promise<unknown> => (await ask(other, '/v1/values/seen')).body['values'];
   await expect.poll(seen).toEqual([Buffer.of(1, 0, 10).toString()]);
-  expect(OPERATIONS.propose.description).toMatch(/once where .* one order .* Elsewhere it may write .* again/);
+  expect(OPERATIONS.propose.description).toMatch(/total-order .* once, .* Other mechanisms may write .* again/);
 });
 
 it('tells in whose trace a request is', async () => {

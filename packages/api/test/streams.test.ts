@@ -50,7 +50,7 @@ it('has a bounded number of readers, and room again when one leaves', async () =
     return body as Readable;
   };
   const readers = Array.from({ length: LIMITS.eventReaders }, open);
-  expect(open).toThrow(/follow events already/);
+  expect(open).toThrow(/open event streams has been reached/);
   await new Promise((resolve) => readers[0]!.once('close', resolve).destroy());
   readers.push(open());
   for (const reader of readers) reader.destroy();

@@ -42,18 +42,18 @@ describe('a node that takes connections and falls silent, as one that was frozen
 
   it('is found without http:// before its address, where that leads nowhere else', async () => {
     const { code, err } = await program(null, 'status', '--wait', '1', '--api', api.replace('http://', ''));
-    expect([code, err]).toEqual([69, expect.stringContaining(`HS-2213: ${api} says nothing`)]);
+    expect([code, err]).toEqual([69, expect.stringContaining(`HS-2213: The node at ${api} has not responded`)]);
   });
 
   it('status --wait ends with its time, and says what to do', async () => {
     const begun = performance.now();
     const { code, err } = await program(null, 'status', '--wait', '1', '--api', api);
-    expect([code, err]).toEqual([69, expect.stringMatching(/HS-2213: .* says nothing [^]*What to do: /)]);
+    expect([code, err]).toEqual([69, expect.stringMatching(/HS-2213: .* has not responded [^]*What to do: /)]);
     expect(performance.now() - begun).toBeLessThan(5000);
   });
 });
 
-it.each(['node-1:8001', '10.0.0.1:8001', 'localhost:80010', 'ftp://localhost', 'http://', ''])(
+it.each(['node-1:8001', '0.0.0.0:0', 'localhost:80010', 'ftp://localhost', 'http://', ''])(
   '--api %j is refused with what to write',
   async (api) => {
     const { code, err } = await program(null, 'members', '--api', api);

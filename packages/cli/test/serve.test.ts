@@ -189,7 +189,7 @@ describe('a node of hypersync serve', () => {
     const newcomer = await status();
     expect(newcomer).toMatchObject({ code: 83, err: expect.stringContaining('hypersync members add') });
     expect(newcomer.out).toContain('n1 waits to be let into the cluster');
-    expect(newcomer.out + newcomer.err).not.toMatch(/does not answer|restart/);
+    expect(newcomer.out + newcomer.err).not.toMatch(/not responding|is unreachable|[Rr]estart/);
   });
 
   it('writes down who was refused at the REST API, in its log and its audit log', async () => {

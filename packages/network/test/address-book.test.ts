@@ -107,5 +107,5 @@ it('doubts where a member is only when it was not met there for some attempts', 
 it('says of whom nothing is known', async () => {
   const n1 = await member('n1', '127.0.0.1');
   const problems = n1.transport.peers().map(({ problem }) => problem);
-  expect(problems).toEqual(['Nobody has said yet where n2 is.', 'Nobody has said yet where n3 is.']);
+  expect(problems).toEqual(['No address is known yet for node "n2".', 'No address is known yet for node "n3".']);
 });

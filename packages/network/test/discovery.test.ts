@@ -73,7 +73,7 @@ describe('DNS', () => {
       [{ id: null, address: '10.0.0.3:7000' }],
     ]);
     expect(failures.map(({ code, message }) => [code, message])).toEqual([
-      ['HS-2209', 'Members cannot be looked up: queryA ESERVFAIL'],
+      ['HS-2209', 'Member discovery failed: queryA ESERVFAIL'],
     ]);
   });
 
@@ -193,7 +193,7 @@ describe('Kubernetes', () => {
   it('says what the API refused, and goes on when it no longer does', async () => {
     [status, slices] = [403, slice(['hs-0', '10.1.0.1'])];
     follow(service());
-    await eventually(() => expect(failures[0]?.message).toContain('answered 403'));
+    await eventually(() => expect(failures[0]?.message).toContain('returned status 403'));
     status = 200;
     await goOn();
     await eventually(() => expect(found).toHaveLength(1));
@@ -204,7 +204,7 @@ describe('Kubernetes', () => {
     const source = kubernetesSource(service(), async (ms) => void waited.push(ms), time);
     const { signal } = new AbortController();
     status = 403;
-    await expect(source.change(signal)).rejects.toThrow('answered 403');
+    await expect(source.change(signal)).rejects.toThrow('returned status 403');
     await source.change(signal);
     expect(waited).toEqual([5000]);
     status = 200;
@@ -213,13 +213,13 @@ describe('Kubernetes', () => {
     watches[0]?.end();
     await rung;
     status = 403;
-    await expect(source.change(signal)).rejects.toThrow('answered 403');
+    await expect(source.change(signal)).rejects.toThrow('returned status 403');
   });
 
   it('reads no answer without end', async () => {
     slices = { items: Array.from({ length: 100 }, () => 'x'.repeat(100_000)) };
     follow(service());
-    await eventually(() => expect(failures[0]?.message).toContain('too long'));
+    await eventually(() => expect(failures[0]?.message).toContain('exceeds the size limit'));
   });
 
   it('gives up an API that says nothing, and a watch whose other end is gone', async () => {

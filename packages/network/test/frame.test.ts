@@ -139,6 +139,6 @@ describe('from outbox to inbox', () => {
     const inbox = new Inbox(1000, () => expect.unreachable());
     inbox.part(1, 10, new Uint8Array(10));
     inbox.part(channel, remaining, new Uint8Array(length));
-    expect(inbox.fault).toContain('no message together');
+    expect(inbox.fault).toContain('inconsistent message fragments');
   });
 });

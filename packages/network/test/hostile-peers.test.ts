@@ -103,7 +103,7 @@ it('reads no gRPC message beyond the size of a frame', async () => {
 
 it('does not believe a peer that claims to be another one', async () => {
   const { ended } = call('n1', n3, { 'hypersync-from': 'n2' });
-  expect(await ended).toContain('HS-2206: the certificate is of n1, not of n2');
+  expect(await ended).toContain('HS-2206: the certificate names node "n1", not node "n2"');
   expect(refused('HS-2206')).toBe(1);
   await stillServes();
 });
@@ -112,7 +112,7 @@ it('lets no client in, whatever its certificate calls it', async () => {
   const clients = [{ name: 'n1', role: 'admin' }] as const;
   const issued = issueCertificates({ nodes: [], clients, authority: testAuthority });
   const tls = tlsOptions({ ca: testAuthority.certificate, ...issued.clients.get('n1')! });
-  expect(await call('n1', n3, {}, tls).ended).toContain('HS-2206: the certificate is of no node, not of n1');
+  expect(await call('n1', n3, {}, tls).ended).toContain('HS-2206: the certificate names no node, not node "n1"');
   expect(n3.transport.refusals().get('HS-2206')).toMatchObject({ count: 1, from: '127.0.0.1' });
   expect(n3.received).toEqual([]);
   await stillServes();
@@ -132,15 +132,15 @@ it('tells a server that has another certificate nothing, whatever it would accep
   });
   const n1 = await openMember('n1');
   n1.transport.connect([{ id: 'n2', address: impostor.address }]);
-  await eventually(() => expect(n1.transport.peers()[0]?.problem).toContain('is n3, not n2'));
+  await eventually(() => expect(n1.transport.peers()[0]?.problem).toContain('names node "n3", not node "n2"'));
   expect(calls).toEqual([]);
   await n1.transport.close({ drainMs: 0 });
   await impostor.close();
 });
 
 it('is not dialled by whom it dials, and knows two lanes', async () => {
-  expect(await call('n3', n2).ended).toContain('HS-2207: between n2 and n3, n2 dials');
-  expect(await call('n1', n3, { 'hypersync-lane': 'fast' }).ended).toContain('HS-2207: there is no lane fast');
+  expect(await call('n3', n2).ended).toContain('HS-2207: node "n3" must not dial node "n2"');
+  expect(await call('n1', n3, { 'hypersync-lane': 'fast' }).ended).toContain('HS-2207: lane "fast" does not exist');
   await stillServes();
 });
 
@@ -190,7 +190,7 @@ it('gives up a connection on which it hears nothing', async () => {
   const { ended, accepted } = call('n1', n2);
   await accepted;
   expect(await ended).toContain('dropped');
-  expect(n2.transport.peers().find(({ id }) => id === 'n1')?.problem).toContain('nothing was heard');
+  expect(n2.transport.peers().find(({ id }) => id === 'n1')?.problem).toContain('the connection timed out');
 });
 
 it('answers a flood of heartbeats once a turn, not once each', async () => {

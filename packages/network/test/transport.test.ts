@@ -232,7 +232,7 @@ it.each(['n1', 'n2'])('refuses %s while its certificate has expired, whoever dia
 it('tells whom it does not know any more, whoever dials', async () => {
   const [n1, n2] = [await member('n1'), await member('n2')];
   n2.transport.connect([{ id: 'n1', address: n1.transport.address }]);
-  await eventually(() => expect(problemOf(n2, 'n1')).toBe('HS-2205: n1 knows no member n2'));
+  await eventually(() => expect(problemOf(n2, 'n1')).toBe('HS-2205: node "n1" does not list node "n2" as a member'));
 });
 
 it('dials when the peer asks it to, not when its next attempt is due', async () => {
@@ -254,7 +254,7 @@ it('dials when the peer asks it to, not when its next attempt is due', async () 
 it('does not talk to another member than it meant to reach', async () => {
   const [n1, n3] = [await member('n1'), await member('n3')];
   n1.transport.connect([{ id: 'n2', address: n3.transport.address }]);
-  await eventually(() => expect(problemOf(n1, 'n2')).toContain('is n3, not n2'));
+  await eventually(() => expect(problemOf(n1, 'n2')).toContain('names node "n3", not node "n2"'));
 });
 
 it('refuses a certificate of another authority, and everything older than TLS 1.3', async () => {
@@ -287,8 +287,9 @@ it('speaks plain text only when asked to, and never beyond this machine', async 
   const [n1, n2] = [await member('n1', { insecure: true }), await member('n2', { insecure: true })];
   introduce(n1, n2);
   await connected(n1, n2);
-  n1.transport.connect([{ id: 'n3', address: '192.0.2.1:1' }]);
-  await eventually(() => expect(problemOf(n1, 'n3')).toContain('no TLS'));
+  // Not a loopback address, but a broken check would still reach only this test's own listener.
+  n1.transport.connect([{ id: 'n3', address: n2.transport.address.replace('127.0.0.1', '0.0.0.0') }]);
+  await eventually(() => expect(problemOf(n1, 'n3')).toContain('TLS is required'));
 
   const handlers = { message: () => {}, suspicion: () => {}, changed: () => {} };
   const options = { self: 'n1', cluster: 'test', handlers };
