@@ -280,7 +280,9 @@ describe('the schema', () => {
   it('says of every key when a change takes effect', () => {
     const silent = keys(schema, '').filter(
       ([, { description }]) =>
-        !/live: |takes effect at a restart|never changes|hypersync migrate$/.test(description ?? ''),
+        !/reloaded on SIGHUP|takes effect at a restart|never changes|hypersync (migrate|members)$/.test(
+          description ?? '',
+        ),
     );
     expect(silent).toEqual([]);
   });
