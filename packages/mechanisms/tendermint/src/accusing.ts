@@ -4,19 +4,21 @@ import { readEvidence } from './evidence.ts';
 import { encodeMessage } from './messages.ts';
 import type { State } from './state.ts';
 
-/** Misbehaviour that this node found itself: told to the driver, to the others, and put into the next block. */
+/**
+ * Reports misbehavior that this node detected to the driver and its peers, and queues the evidence for the next block.
+ */
 export function report(s: State, found: Misbehaviour): void {
   if (!note(s, found)) return;
   s.fx.send('all', encodeMessage({ t: 'evidence', proofs: [found.proof] }, s.setup.table));
 }
 
-/** The same found by a peer, its signatures checked here. */
+/** Records evidence from a peer or a block. Its signatures must already be verified. */
 export function noteProof(s: State, proof: Uint8Array): void {
   const evidence = readEvidence(proof);
   if (evidence !== null) note(s, { culprit: evidence.culprit, kind: evidence.kind, provable: true, proof });
 }
 
-/** False when it says nothing new. */
+/** Records evidence. Returns false if it is a duplicate or too large. */
 function note(s: State, found: Misbehaviour): boolean {
   const charge = `${found.culprit}/${found.kind}`;
   if (s.reported.has(charge) || found.proof.length > MAX_EVIDENCE_BYTES) return false;
@@ -28,7 +30,7 @@ function note(s: State, found: Misbehaviour): boolean {
   return true;
 }
 
-/** Members that are proven guilty, in the chain or not yet. */
+/** Returns the members with evidence against them, whether committed or pending. */
 export function suspects(s: State): Set<NodeId> {
   return new Set([...s.chain.convicted, ...s.evidence.keys()]);
 }

@@ -8,8 +8,9 @@ import { NIL } from './vote.ts';
 import { isTimely } from './wall-clock.ts';
 
 /**
- * Algorithm 1 of Buchman, Kwon, Milosevic 2018. Each rule fires when its condition holds and says whether it did; line
- * numbers are the paper's. Proposing (lines 14 to 19) is in `proposing.ts`, resting between heights in `pacing.ts`.
+ * The rules of Algorithm 1 in Buchman, Kwon and Milosevic (2018). Each fires if its condition holds and returns whether
+ * it did. Line numbers refer to the paper. Proposing (lines 14 to 19) is in `proposing.ts`, and idling between heights
+ * is in `timers.ts`.
  */
 const RULES: readonly ((s: State) => boolean)[] = [
   decideCommitted,
@@ -21,15 +22,18 @@ const RULES: readonly ((s: State) => boolean)[] = [
   endHopelessRound,
 ];
 
-/** How far the round moves at one instant: what a third of the weight claims is not worth more work than this at once. */
+/** Maximum number of rounds skipped at one instant, which bounds the work that a claimed round number can cause. */
 const LONGEST_SKIP = 10_000;
 
-/** Fires rules until none is left to fire. */
+/** Fires rules until none applies. */
 export function progress(s: State): void {
   while (s.ledger.sealed === null && !s.broken && RULES.some((rule) => rule(s)));
 }
 
-/** Lines 11 to 21. Whoever proposes waits, too: its own proposal may be kept back by what it signed before a restart. */
+/**
+ * StartRound, lines 11 to 21. The proposer starts the timeout too, because its last sign state may forbid proposing
+ * after a restart.
+ */
 export function startRound(s: State, round: number): void {
   const { instance: i } = s;
   i.enter(round, s.now);
@@ -38,21 +42,21 @@ export function startRound(s: State, round: number): void {
   i.resendAt ??= s.now + 2 * timeoutVote(s.setup.config, 0);
 }
 
-/** Lines 49 to 54, for any round. */
+/** Lines 49 to 54: decides a value that has a commit in any round. */
 function decideCommitted(s: State): boolean {
   const { instance: i, chain } = s;
   const { commit } = i.votes;
   const block = commit === null ? undefined : i.values.get(commit.key);
   if (commit === null || block === undefined) return false;
   if (chain.blockProblem(block) !== null) {
-    s.stopSigning(); // more than two thirds want what no correct node accepts
+    s.stopSigning(); // Over 2/3 of the weight committed an invalid block.
     return false;
   }
   decide(s, { block, commit });
   return true;
 }
 
-/** Lines 55 and 56. */
+/** Lines 55 and 56: skips to a later round that over 1/3 of the weight has reached. */
 function skipRound(s: State): boolean {
   const { instance: i } = s;
   const round = i.votes.skipTo(i.round);
@@ -63,10 +67,12 @@ function skipRound(s: State): boolean {
 }
 
 /**
- * Lines 22 to 33. A proof of lock of this very round stands in for the proposal: correct nodes have prevoted on it. Lock
- * rule: another value than the locked one is accepted only with a proof of lock from the lock's round or a later one. The
- * locked value itself, for which the paper asks none, needs one from the last lock on anything else or later: without it the
- * prevote would prove that lock forgotten. Correct proposers come to know it, since what made us lock is told to all.
+ * Lines 22 to 33: prevotes on the round's proposal. A proof of lock (POL) from this round can replace the proposal,
+ * because correct nodes prevoted for its value.
+ *
+ * A value other than the locked one needs a POL from the lock's round or later. Unlike in the paper, the locked value
+ * also needs a POL that is no older than our last lock on a different value. Otherwise the prevote would be evidence of
+ * amnesia. Correct proposers eventually have such a POL, because every POL that causes a lock is broadcast.
  */
 function prevoteProposal(s: State): boolean {
   const { instance: i } = s;
@@ -84,7 +90,7 @@ function prevoteProposal(s: State): boolean {
   return true;
 }
 
-/** The paper's valid(v); its time is judged only when it is proposed first. */
+/** The paper's valid(v). The timestamp is checked only when the value is first proposed. */
 function isAcceptable(s: State, value: Block, polRound: number): boolean {
   const { instance: i, setup } = s;
   if (s.chain.blockProblem(value) !== null || value.size > setup.config.maxBlockBytes) return false;
@@ -96,7 +102,9 @@ function isAcceptable(s: State, value: Block, polRound: number): boolean {
   return polRound >= 0 || isTimely(value.header.time, i.round, arrival, limits);
 }
 
-/** Lines 36 to 43. */
+/**
+ * Lines 36 to 43: on a POL in this round, updates the valid value, and locks and precommits it if in the prevote step.
+ */
 function lockOrFollow(s: State): boolean {
   const { instance: i, setup } = s;
   const pol = i.votes.pol(i.round);
@@ -115,7 +123,7 @@ function lockOrFollow(s: State): boolean {
   return true;
 }
 
-/** Lines 44 to 46; and as soon as no value can be locked any more in this round (cometbft#1430). */
+/** Lines 44 to 46: precommits nil. Also fires as soon as no value can get a POL in this round (CometBFT issue 1430). */
 function precommitNil(s: State): boolean {
   const { instance: i } = s;
   if (i.step !== 'prevote') return false;
@@ -124,7 +132,7 @@ function precommitNil(s: State): boolean {
   return true;
 }
 
-/** Lines 34, 35, 47 and 48. */
+/** Lines 34, 35, 47 and 48: schedules the prevote and precommit timeouts. */
 function scheduleTimeouts(s: State): boolean {
   const { instance: i } = s;
   if (i.step === 'new-height') return false;
@@ -137,8 +145,8 @@ function scheduleTimeouts(s: State): boolean {
 }
 
 /**
- * Does not wait for line 65 when nothing can be decided in this round any more; but whoever precommitted a value has seen
- * a proof of lock, and that must have reached us, too, before we go on (the paper's Lemma 7 needs it).
+ * Starts the next round without waiting for the timeout of line 65, if this round can no longer decide. If any
+ * validator precommitted a value, its POL must reach us first, as Lemma 7 of the paper requires.
  */
 function endHopelessRound(s: State): boolean {
   const { instance: i } = s;
@@ -149,7 +157,7 @@ function endHopelessRound(s: State): boolean {
   return true;
 }
 
-/** Lines 57 to 67. */
+/** Lines 57 to 67: handles expired timeouts. */
 export function expireTimeouts(s: State): void {
   const { instance: i } = s;
   if (s.ledger.sealed !== null || s.broken) return;

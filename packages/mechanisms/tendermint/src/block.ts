@@ -11,43 +11,45 @@ import {
   type BundleLimits,
 } from '@hypersync/consensus-kit';
 
-/** What the id of a block covers. */
+/** A block header. The block's ID is its hash. */
 export interface Header {
   readonly height: number;
-  /** Id of the block before; the genesis id for height 1. */
+  /** ID of the previous block, or the genesis ID at height 1. */
   readonly parent: Uint8Array;
-  /** Microseconds since 1970 where proposers know the time, else just larger than the parent's. */
+  /** Microseconds since the Unix epoch if the proposer has a clock. It always exceeds the parent's time. */
   readonly time: number;
-  /** Hashes of the sets that vote at this height and at the next. */
+  /** Hash of this height's validator set. `nextValidatorsHash` is that of the next height. */
   readonly validatorsHash: Uint8Array;
   readonly nextValidatorsHash: Uint8Array;
-  /** Over the ids of the bundles. */
+  /** Hash of the bundle IDs. */
   readonly payloadHash: Uint8Array;
-  /** Over the pieces of evidence. */
+  /** Hash of the evidence list. */
   readonly evidenceHash: Uint8Array;
 }
 
-/** A block but for its operations, which it only names: what proposals carry, since everybody gets the bundles from their origins. */
+/**
+ * A block that lists its bundles by ID only. Proposals carry this form, because origins broadcast their own bundles.
+ */
 export interface Outline {
   readonly header: Header;
   /** The paper's id(v). */
   readonly id: Uint8Array;
   readonly key: string;
   readonly bundleIds: readonly Uint8Array[];
-  /** Proofs of misbehaviour, encoded: decided in the log, they cost votes at the next period. */
+  /** Encoded proofs of misbehavior. Once decided, they remove the offender from the next period's validator set. */
   readonly evidence: readonly Uint8Array[];
 }
 
-/** The value that a height decides. */
+/** The value decided at a height. */
 export interface Block extends Outline {
   readonly bundles: readonly Bundle[];
-  /** Encoded, bytes. */
+  /** Encoded size in bytes. */
   readonly size: number;
 }
 
 const PAYLOAD_TAG = 0x50;
 const EVIDENCE_TAG = 0x45;
-/** Bundles in a block; each holds up to `MAX_OPERATIONS`. */
+/** Maximum number of bundles in a block. Each holds up to `MAX_OPERATIONS` operations. */
 export const MAX_BUNDLES = 1024;
 export const MAX_EVIDENCE = 16;
 export const MAX_EVIDENCE_BYTES = 65_536;
@@ -77,7 +79,7 @@ function withBundles(outline: Outline, bundles: readonly Bundle[]): Block {
   return { ...outline, bundles, size };
 }
 
-/** The block of an outline; null while one of its bundles is not known. */
+/** Builds the full block from an outline, or returns null if a bundle is missing. */
 export function fillIn(outline: Outline, find: (key: string) => Bundle | undefined): Block | null {
   const bundles = outline.bundleIds.map((id) => find(hashKey(id)));
   return bundles.includes(undefined) ? null : withBundles(outline, bundles as Bundle[]);
@@ -106,7 +108,7 @@ export function encodeHeader(header: Header): Uint8Array {
   return writer.raw(header.payloadHash).raw(header.evidenceHash).finish();
 }
 
-/** Null for anything but one header. */
+/** Returns null unless the bytes are exactly one header. */
 export function decodeHeader(bytes: Uint8Array): Header | null {
   const reader = new ByteReader(bytes);
   const header = { ...readPlace(reader), payloadHash: reader.raw(32), evidenceHash: reader.raw(32) };
@@ -123,7 +125,7 @@ export function writeOutline(writer: ByteWriter, { header, bundleIds, evidence }
   writer.list(bundleIds, (w, id) => void w.raw(id)).list(evidence, (w, proof) => void w.bytes(proof));
 }
 
-/** Bounded; hashes are computed, never taken from the wire. */
+/** Reads an outline. Its hashes are recomputed instead of being read from the wire. */
 export function readOutline(reader: ByteReader): Outline {
   const place = readPlace(reader);
   const bundleIds = reader.list(MAX_BUNDLES, (r) => r.raw(32));
@@ -131,7 +133,7 @@ export function readOutline(reader: ByteReader): Outline {
   return reader.ok ? makeOutline(place, bundleIds, evidence) : NOTHING;
 }
 
-/** Likewise. */
+/** Reads a block within `limits`. Its hashes are recomputed instead of being read from the wire. */
 export function readBlock(reader: ByteReader, limits: BundleLimits): Block {
   const place = readPlace(reader);
   const bundles = reader.list(MAX_BUNDLES, (r) => readBundle(r, limits));
@@ -139,7 +141,7 @@ export function readBlock(reader: ByteReader, limits: BundleLimits): Block {
   return reader.ok ? makeBlock(place, bundles, evidence) : NOTHING;
 }
 
-/** What a reader that has failed returns: nobody looks at it. */
+/** Placeholders returned after a read failure, which callers discard. */
 const BLANK = new Uint8Array(32);
 const NOTHING = makeBlock(
   { height: 1, parent: BLANK, time: 0, validatorsHash: BLANK, nextValidatorsHash: BLANK },
@@ -147,13 +149,16 @@ const NOTHING = makeBlock(
   [],
 );
 
-/** Rules that every node of a chain must share: part of what the genesis id binds. */
+/** Settings that must be equal on all nodes of a chain. The genesis ID commits to them. */
 export interface ChainRules {
-  /** A validator proven guilty loses its vote at the next height that is one more than a multiple of this. */
+  /**
+   * Number of heights between validator set changes. A proven offender is removed at the next height of the form k *
+   * `validatorPeriod` + 1.
+   */
   readonly validatorPeriod: number;
 }
 
-/** The parent of height 1: it binds the chain to this epoch, to exactly these members and to these rules. */
+/** Returns the parent ID of height 1, which binds the chain to this epoch, member list and rules. */
 export function genesisId(epoch: Epoch, members: readonly Member[], rules: ChainRules): Uint8Array {
   const writer = new ByteWriter(256).string('tendermint-genesis').varint(epoch);
   writer.list(members, (w, { id, weight }) => void w.string(id).varint(weight));
@@ -161,7 +166,7 @@ export function genesisId(epoch: Epoch, members: readonly Member[], rules: Chain
   return sha256(writer.finish());
 }
 
-/** Separates the signatures of this chain from all others. */
+/** Returns the domain-separation string for signatures on this chain. */
 export function domainOf(genesisKey: string): string {
   return `tendermint/1/${genesisKey.slice(0, 32)}`;
 }

@@ -10,8 +10,8 @@ import { encodeMembers } from './validators.ts';
 import { keyOf, readStatement, voteStatement, type Certificate, type Vote, type VoteType } from './vote.ts';
 
 /**
- * Signs a vote for the current round, once its entry is on its way to the disk; it leaves and counts when both are done.
- * Moves the step in any case: whoever may not sign (any more) follows the round silently.
+ * Persists a vote for the current round and requests its signature. It is sent and counted once both are done. The step
+ * advances even if this node may not sign, so that it still follows the round.
  */
 export function cast(
   s: State,
@@ -27,7 +27,10 @@ export function cast(
   if (!said && writes.length > 0) s.fx.persist(writes, false);
 }
 
-/** False, and nothing is signed, when that would go back behind what was signed before. */
+/**
+ * Persists and signs a statement. Returns false without signing if this node may not vote or the last sign state
+ * forbids it.
+ */
 export function signOnce(
   s: State,
   { height, round }: Pick<Vote, 'height' | 'round'>,
@@ -47,7 +50,7 @@ export function signStatement(s: State, payload: Uint8Array, token: Token): void
   s.authenticator.sign(s.fx, payload);
 }
 
-/** Our signature arrived: the vote leaves, gated on its entry. */
+/** Handles the host's signature for our vote, which is sent once it is durable. */
 export function voteSigned(s: State, statement: Signed): void {
   const read = readStatement(statement.payload);
   const casting = s.casting.get(hashKey(statement.payload));
@@ -63,7 +66,7 @@ export function sendVotes(s: State, votes: readonly { vote: Vote; signature: Uin
   s.fx.send('all', encodeMessage({ t: 'votes', votes: signed }, table), { after });
 }
 
-/** Our own votes count only once they are durable, or a certificate could carry what a crash makes us forget. */
+/** Counts our own votes that are durable. Otherwise a certificate could contain a vote that we forget in a crash. */
 export function countOwnVotes(s: State): void {
   for (const [key, { payload, token, signature }] of s.casting) {
     const read = readStatement(payload);
@@ -73,7 +76,10 @@ export function countOwnVotes(s: State): void {
   }
 }
 
-/** Counts one verified vote; what it proves is reported. Votes of heights just decided are read for that alone. */
+/**
+ * Counts a verified vote and reports any misbehavior that it proves. Votes for recently decided heights serve only as
+ * evidence.
+ */
 export function recordVote(s: State, voter: NodeId, vote: Vote, signature: Uint8Array): void {
   const { instance: i } = s;
   const votes = vote.height === i.height ? i.votes : s.past.get(vote.height);
@@ -89,7 +95,7 @@ export function recordVote(s: State, voter: NodeId, vote: Vote, signature: Uint8
   if (found !== null) report(s, found);
 }
 
-/** Takes a certificate of the height being decided whose signatures are known to be good. */
+/** Adds a verified certificate for the current height. */
 export function learn(s: State, certificate: Certificate): void {
   for (const found of s.instance.votes.learn(certificate, s.instance.round)) report(s, found);
 }

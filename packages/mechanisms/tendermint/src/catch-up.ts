@@ -13,17 +13,17 @@ import { signersOf, type Certificate } from './vote.ts';
 
 type Of<T extends Message['t']> = Extract<Message, { t: T }>;
 
-/** One answer stays well below the largest message, and below what a receiver verifies at once. */
+/** Limits for one reply, which keep it below the maximum message size and the receiver's verification queue. */
 const ANSWER_BYTES = 2.5 * 1024 * 1024;
 const ANSWER_SIGNATURES = 1024;
-/** How many, roughly, answer a status that went to all. */
+/** Approximate number of peers that answer a broadcast status. */
 const SPEAKERS = 8;
 
 function reply(s: State, peer: NodeId, message: Message): void {
   s.served.answer(s.fx, peer, s.now, () => encodeMessage(message, s.setup.table));
 }
 
-/** A peer says where it stands: whoever is ahead shows the other why. */
+/** Handles a peer's status: sends the votes or blocks it lacks, or our own status if it is ahead. */
 export function onStatus(s: State, from: NodeId, status: Of<'status'>): void {
   const { height, id } = status;
   if (contradicts(s, height, id))
@@ -37,8 +37,8 @@ export function onStatus(s: State, from: NodeId, status: Of<'status'>): void {
 }
 
 /**
- * The peer is in this height, too, in our round or behind: the votes of its round that it lacks, whoever cast them. So what
- * one correct node has received, all receive (the paper's gossip property), also from voters that are silent by now.
+ * Sends a peer at our height the votes of its round that it lacks, including other validators' votes. This provides the
+ * paper's gossip property: what one correct node receives, all receive, even if the voter has since failed.
  */
 function fillIn(s: State, from: NodeId, { round, prevotes, precommits, asks }: Of<'status'>): void {
   const { instance: i } = s;
@@ -51,7 +51,10 @@ function fillIn(s: State, from: NodeId, { round, prevotes, precommits, asks }: O
   if (votes.length > 0) reply(s, from, { t: 'votes', votes: votes.slice(0, MAX_VOTES) });
 }
 
-/** In a large cluster some answer what went to all, in turns: all at once would send everything a hundred times. */
+/**
+ * Returns whether it is this node's turn to answer a broadcast status. Taking turns limits duplicates in a large
+ * cluster.
+ */
 function isOurTurn(s: State): boolean {
   const { ids } = s.setup.table;
   s.turn++;
@@ -63,7 +66,7 @@ function contradicts(s: State, height: number, id: Uint8Array): boolean {
   return ours !== undefined && ours.block.key !== hashKey(id);
 }
 
-/** Tells a peer that is ahead where we stand, now and then. */
+/** Sends our status to a peer that is ahead, subject to a rate limit. */
 function showUs(s: State, peer: NodeId): void {
   if (s.now - (s.answered.get(peer) ?? -Infinity) < timeoutVote(s.setup.config, 0) / 2) return;
   s.answered.set(peer, s.now);
@@ -84,7 +87,9 @@ function stretch(s: State, first: number): Decided[] {
   return blocks;
 }
 
-/** Decided blocks with commits whose signatures are good: taken one by one, each by the validators of its height. */
+/**
+ * Applies decided blocks with verified signatures in order, checking each commit against its height's validator set.
+ */
 export function onDecided(s: State, from: NodeId, { blocks }: Of<'decided'>): void {
   for (const { block, commit } of blocks) {
     const { instance: i } = s;
@@ -94,11 +99,14 @@ export function onDecided(s: State, from: NodeId, { blocks }: Of<'decided'>): vo
     learn(s, commit);
     decide(s, { block, commit });
   }
-  // the peer may have more to show than fits into one answer
+  // The peer may have more blocks than fit in one reply.
   if (blocks.length > 1 && s.chain.height === blocks.at(-1)!.block.header.height) sendStatus(s, from);
 }
 
-/** Asks for a block of this height that is named but not here, one of those who must have it after another. */
+/**
+ * Fetches a missing block that a proposal or certificate of this height refers to, trying its proposer or signers in
+ * turn.
+ */
 export function fetchMissing(s: State): void {
   const wanted = missing(s);
   if (wanted === null) {
@@ -143,21 +151,21 @@ export function onFetch(s: State, from: NodeId, { height, id }: Of<'fetch'>): vo
   if (block !== undefined) reply(s, from, { t: 'block', block });
 }
 
-/** A verified certificate: of the height being decided, or of one where the sender has seen something else than we. */
+/** Handles a verified certificate for the current height, or one that conflicts with a decided height. */
 export function onCertificate(s: State, certificate: Certificate): void {
   if (certificate.height === s.instance.height) return learn(s, certificate);
   const votes = s.past.get(certificate.height);
   for (const found of votes?.learn(certificate, certificate.round) ?? []) report(s, found);
   const decided = s.log.at(certificate.height);
   if (decided === undefined || certificate.type !== 'precommit' || decided.commit.key === certificate.key) return;
-  // the validators of a height long past are not at hand; more than two thirds of all members are enough in any case
+  // Old validator sets are not kept, but over 2/3 of all members is a quorum in any of them.
   const table = votes?.validators.table ?? s.setup.table;
   if (table.hasByzantineQuorum(signersOf(certificate))) onFork(s, decided, certificate);
 }
 
 /**
- * Two commits at one height: a third or more of the weight is faulty. This node signs nothing any more and shows everybody
- * all it knows of that height, so that the culprits are found wherever the two halves of their lies meet.
+ * Handles two conflicting commits at one height, which require at least 1/3 of the weight to be faulty. Stops signing
+ * and broadcasts that height's certificates and votes, so that nodes on both sides can identify the offenders.
  */
 function onFork(s: State, decided: Decided, rival: Certificate): void {
   s.stopSigning();

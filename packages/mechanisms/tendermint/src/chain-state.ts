@@ -15,7 +15,7 @@ interface Parts {
   readonly verdicts: readonly Verdict[];
 }
 
-/** A member that a block holds evidence against: the first that did. */
+/** The first committed evidence against a member. */
 export interface Verdict {
   readonly member: NodeId;
   readonly offence: Offence;
@@ -26,23 +26,23 @@ const MAX_MEMBERS = 4096;
 const MAX_MEMBER_BYTES = 1 << 20;
 
 /**
- * What the decided chain says after a block: a function of the blocks alone, hence equal on all correct nodes. Immutable.
- * Whoever was proven guilty in a block loses its vote at the next boundary of a period, so that everybody, light clients
- * included, knows the next set one height ahead.
+ * The immutable state of the chain after a block. It depends only on the decided blocks, so it is equal on all correct
+ * nodes. A proven offender is removed at the next period boundary, so that all nodes and light clients know each
+ * validator set one height ahead.
  */
 export class ChainState {
-  /** All members of the epoch; the sets of validators are drawn from it. */
+  /** All members of the epoch. Each validator set is a subset. */
   readonly members: WeightTable;
   readonly rules: ChainRules;
-  /** Of the last decided block; 0 before the first. */
+  /** Height of the last decided block; 0 before the first. */
   readonly height: number;
   readonly id: Uint8Array;
   readonly key: string;
   readonly time: number;
-  /** Who votes at `height + 1`, and at `height + 2`. */
+  /** The validators at `height + 1`. `nextValidators` are those at `height + 2`. */
   readonly validators: ValidatorSet;
   readonly nextValidators: ValidatorSet;
-  /** Members with evidence against them in the chain, sorted. */
+  /** Members with committed evidence against them, sorted by ID. */
   readonly verdicts: readonly Verdict[];
   readonly #rotation: ProposerRotation;
 
@@ -77,7 +77,7 @@ export class ChainState {
     return new Proposers(this.#rotation, this.validators.table);
   }
 
-  /** The header of a block on top of this one, but for what it holds. */
+  /** Returns the header fields of the next block that do not depend on its contents. */
   place(time: number): Omit<Header, 'payloadHash' | 'evidenceHash'> {
     return {
       height: this.height + 1,
@@ -88,33 +88,33 @@ export class ChainState {
     };
   }
 
-  /** What no correct proposer gets wrong, as a sentence; null for a header that may follow. */
+  /** Returns why a header cannot be the next one, or null if it can. */
   headerProblem(header: Header): string | null {
     if (header.height !== this.height + 1) return `height ${header.height} does not follow ${this.height}`;
-    if (!bytesSame(header.parent, this.id)) return 'another parent';
-    if (header.time <= this.time) return 'time does not move on';
-    if (!bytesSame(header.validatorsHash, this.validators.hash)) return 'other validators';
-    if (!bytesSame(header.nextValidatorsHash, this.nextValidators.hash)) return 'other next validators';
+    if (!bytesSame(header.parent, this.id)) return 'the parent ID does not match the previous block';
+    if (header.time <= this.time) return 'the block time does not increase';
+    if (!bytesSame(header.validatorsHash, this.validators.hash)) return 'the validator set hash is wrong';
+    if (!bytesSame(header.nextValidatorsHash, this.nextValidators.hash)) return 'the next validator set hash is wrong';
     return null;
   }
 
-  /** May this evidence be in the next block? Signatures are checked apart. */
+  /** Returns whether evidence is well-formed and against a member with no verdict yet. Does not verify signatures. */
   isNews(proof: Uint8Array): boolean {
     const read = readEvidence(proof);
     return read !== null && this.members.has(read.culprit) && !this.convicted.includes(read.culprit);
   }
 
-  /** The paper's valid(v), but for signatures and the time of arrival. */
+  /** The paper's valid(v), except for signatures and timeliness. Returns why the block is invalid, or null. */
   blockProblem({ header, evidence }: Block): string | null {
     const problem = this.headerProblem(header);
     if (problem !== null) return problem;
     const culprits = evidence.map((proof) => (this.isNews(proof) ? readEvidence(proof)!.culprit : null));
     if (culprits.includes(null) || new Set(culprits).size < culprits.length)
-      return 'evidence that is none, or not news';
+      return 'the evidence is invalid or duplicate';
     return null;
   }
 
-  /** The state after a decided block that follows. */
+  /** Returns the state after the next decided block. */
   apply({ header, id, evidence }: Block): ChainState {
     const { height, time } = header;
     const verdicts = [...this.verdicts];
@@ -124,7 +124,7 @@ export class ChainState {
     verdicts.sort((a, b) => (a.member < b.member ? -1 : 1));
     const convicted = verdicts.map(({ member }) => member);
     const validators = this.nextValidators;
-    const isBoundary = (height + 1) % this.rules.validatorPeriod === 0; // height + 2 begins a period
+    const isBoundary = (height + 1) % this.rules.validatorPeriod === 0; // height + 2 starts a period
     const nextValidators = isBoundary ? this.#without(convicted, validators) : validators;
     const rotation = this.#rotation.clone();
     rotation.next(this.validators.table);
@@ -133,19 +133,22 @@ export class ChainState {
     return new ChainState(this.members, this.rules, parts);
   }
 
-  /** With a third or more proven guilty nothing can be promised any more, and nobody is left to trust more than others. */
+  /**
+   * Returns the set without the offenders. It stays unchanged if they hold 1/3 or more of the weight, as no guarantee
+   * holds then.
+   */
   #without(convicted: readonly NodeId[], current: ValidatorSet): ValidatorSet {
     const kept = this.members.members.filter(({ id }) => !convicted.includes(id));
     if (kept.length === current.table.size || this.isOverwhelmed(convicted)) return current;
     return new ValidatorSet(kept);
   }
 
-  /** Is a third or more of the weight guilty? */
+  /** Returns whether `culprits` hold at least 1/3 of the weight. */
   isOverwhelmed(culprits: Iterable<NodeId> = this.convicted): boolean {
     return 3 * this.members.tally(culprits) >= this.members.total;
   }
 
-  /** Canonical: part of what members sign when they compact. */
+  /** Returns the canonical encoding, which members sign as part of a snapshot. */
   encode(): Uint8Array {
     const writer = new ByteWriter(512).varint(this.height).raw(this.id).varint(this.time);
     writer.bytes(encodeMembers(this.validators.table.members)).bytes(encodeMembers(this.nextValidators.table.members));
@@ -160,7 +163,7 @@ export class ChainState {
     return writer.finish();
   }
 
-  /** The inverse, for the same members and rules; null for anything else. */
+  /** Decodes a state of this chain, or returns null if the bytes are malformed. */
   decode(bytes: Uint8Array): ChainState | null {
     const reader = new ByteReader(bytes);
     const [height, id, time] = [reader.varint(), reader.raw(32), reader.varint()];

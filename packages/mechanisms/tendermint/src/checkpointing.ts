@@ -13,14 +13,17 @@ import { moveTo } from './deciding.ts';
 import { encodeMessage } from './messages.ts';
 import type { State } from './state.ts';
 
-/** The application's state after `index` is `state`: proposes to forget the log up to there. */
+/**
+ * Proposes a snapshot of `state`, the application state at decision `index`. The log is truncated once a quorum signs
+ * it.
+ */
 export function compact(s: State, index: number, state: Uint8Array): void {
   if (index <= s.compaction.stableIndex || index > s.ledger.index) return;
   const statement = s.compaction.propose(snapshotAt(s, index, state));
   if (statement !== null) s.authenticator.sign(s.fx, statement);
 }
 
-/** The chain where the snapshot of `index` ends, by replaying the log from the savepoint before. */
+/** Builds the snapshot for decision `index` by replaying the log from the preceding savepoint. */
 function snapshotAt(s: State, index: number, state: Uint8Array): Snapshot {
   const start = s.savepoints.before(index);
   const ledger = start.ledger.clone();
@@ -32,13 +35,13 @@ function snapshotAt(s: State, index: number, state: Uint8Array): Snapshot {
   return { index, place: chain.height, chain: chain.encode(), ledger, state };
 }
 
-/** Null when the snapshot's account of the chain is none. */
+/** Decodes the chain state in a snapshot, or returns null if it is invalid. */
 function chainOf(s: State, { place, chain }: Snapshot): ChainState | null {
   const decoded = s.setup.genesis.decode(chain);
   return decoded?.height === place ? decoded : null;
 }
 
-/** Our signature under one of our own snapshots arrived. True when the statement was one. */
+/** Handles the host's signature for one of our snapshots. Returns false if the statement is of another kind. */
 export function snapshotSigned(s: State, statement: Signed): boolean {
   const message = s.compaction.signed(statement);
   if (message === null) return false;
@@ -47,7 +50,7 @@ export function snapshotSigned(s: State, statement: Signed): boolean {
   return true;
 }
 
-/** A message whose signatures are good. */
+/** Handles a compaction message with verified signatures. */
 export function onCompaction(s: State, from: NodeId, message: CompactionMessage): void {
   if (message.t === 'claim') {
     const snapshot = s.compaction.claim(from, message);
@@ -61,7 +64,7 @@ export function onCompaction(s: State, from: NodeId, message: CompactionMessage)
   }
 }
 
-/** The log starts at the snapshot from now on, in memory and on disk. */
+/** Truncates the log at a stable snapshot, in memory and on disk. */
 function rebase(s: State, snapshot: Snapshot, chain: ChainState): void {
   s.savepoints.rebase({ ledger: snapshot.ledger.clone(), chain });
   s.log.trim(snapshot.place);
@@ -78,7 +81,7 @@ function sendPiece(s: State, peer: NodeId, message: CompactionMessage | null): v
   s.served.answer(s.fx, peer, s.now, () => encodeMessage({ t: 'compaction', message }, s.setup.table));
 }
 
-/** Replaces our state by a complete download. Waits for the next step when this one has delivered decisions already. */
+/** Installs a fully downloaded snapshot. If this step has already delivered decisions, it waits for the next step. */
 export function installDownload(s: State): void {
   if (!s.compaction.isComplete || s.delivered) return;
   const download = s.compaction.takeDownload();
@@ -94,7 +97,7 @@ export function installDownload(s: State): void {
   s.desk.installed(s.fx, s.ledger);
 }
 
-/** The snapshot takes the place of what we had; the application gets its state where it is behind. */
+/** Replaces the chain and ledger with the snapshot, and passes its state to the application if that is behind. */
 function adopt(s: State, snapshot: Snapshot, chain: ChainState): void {
   s.log = new DecidedLog(chain.height);
   s.ledger = snapshot.ledger.clone();
@@ -104,7 +107,10 @@ function adopt(s: State, snapshot: Snapshot, chain: ChainState): void {
   s.fx.install({ index: snapshot.index, state: snapshot.state });
 }
 
-/** From our own disk, hence trusted; throws RangeError when damaged. */
+/**
+ * Restores the snapshot from local storage, without verifying its signatures.
+ * @throws RangeError if it is corrupt.
+ */
 export function restoreStable(s: State, encoded: Uint8Array): void {
   const restored = decodeStable(encoded, s.setup.ledger);
   const chain = restored === null ? null : chainOf(s, restored.snapshot);

@@ -1,26 +1,26 @@
 import type { ConfigProblem } from '@hypersync/interface';
 
-/** All times in milliseconds, sizes in bytes. */
+/** Tendermint settings. Durations are in milliseconds and sizes in bytes. */
 export interface Config {
-  /** The paper's timeoutPropose(r) = timeoutPropose + r * delta. */
+  /** The paper's timeoutPropose(r) is `timeoutProposeMs + r * timeoutProposeDeltaMs`. */
   readonly timeoutProposeMs: number;
   readonly timeoutProposeDeltaMs: number;
-  /** timeoutPrevote(r) and timeoutPrecommit(r), likewise. */
+  /** The paper's timeoutPrevote(r) and timeoutPrecommit(r) are `timeoutVoteMs + r * timeoutVoteDeltaMs`. */
   readonly timeoutVoteMs: number;
   readonly timeoutVoteDeltaMs: number;
-  /** No timeout grows beyond this: a cluster that was halted for long must not wait for hours. */
+  /** Upper bound on all timeouts, so that a cluster resumes promptly after a long outage. */
   readonly timeoutMaxMs: number;
   /** Pause between a decision and the next height. */
   readonly timeoutCommitMs: number;
-  /** How often a resting node tells the others where it stands. */
+  /** Interval between the status messages of an idle node. */
   readonly heartbeatMs: number;
   readonly maxValueBytes: number;
   readonly maxBlockBytes: number;
   readonly maxPending: number;
   readonly ticketTimeoutMs: number;
-  /** Who was proven guilty loses its vote at the next multiple of so many heights, plus one. */
+  /** Number of heights between validator set changes, which remove proven offenders. */
   readonly validatorPeriod: number;
-  /** Proposer-based timestamps: how well clocks agree, and how long a proposal may be under way. */
+  /** For proposer-based timestamps: the maximum clock skew. `messageDelayMs` is the maximum delay of a proposal. */
   readonly precisionMs: number;
   readonly messageDelayMs: number;
 }
@@ -33,41 +33,71 @@ interface Rule {
 }
 
 const HOUR = 3_600_000;
-const GROWTH = 'timeouts must grow with the round until they exceed the delays of the network';
+const GROWTH = 'timeouts must grow with each round until they exceed the network delay';
 
 const RULES: { readonly [K in keyof Config]: Rule } = {
   timeoutProposeMs: {
     byDefault: 1000,
     min: 1,
     max: HOUR,
-    reason: 'too small skips correct proposers, too large waits long for dead ones',
+    reason: 'a short timeout skips correct proposers, and a long one delays skipping a failed proposer',
   },
   timeoutProposeDeltaMs: { byDefault: 500, min: 1, max: HOUR, reason: GROWTH },
-  timeoutVoteMs: { byDefault: 500, min: 1, max: HOUR, reason: 'how long late votes are waited for' },
+  timeoutVoteMs: { byDefault: 500, min: 1, max: HOUR, reason: 'a validator waits this long for late votes' },
   timeoutVoteDeltaMs: { byDefault: 250, min: 1, max: HOUR, reason: GROWTH },
-  timeoutMaxMs: { byDefault: 60_000, min: 1, max: HOUR, reason: 'after a long halt rounds must still end' },
-  timeoutCommitMs: { byDefault: 0, min: 0, max: HOUR, reason: 'a pause after each block; 0 for none' },
-  heartbeatMs: { byDefault: 2000, min: 10, max: 600_000, reason: 'resting nodes must find out that they lag behind' },
-  maxValueBytes: { byDefault: 1_048_576, min: 1, max: 1_048_576, reason: 'the limit of one proposal' },
+  timeoutMaxMs: {
+    byDefault: 60_000,
+    min: 1,
+    max: HOUR,
+    reason: 'this caps all timeouts, so that the cluster resumes promptly after a long outage',
+  },
+  timeoutCommitMs: {
+    byDefault: 0,
+    min: 0,
+    max: HOUR,
+    reason: 'a validator pauses this long after each block; 0 disables the pause',
+  },
+  heartbeatMs: {
+    byDefault: 2000,
+    min: 10,
+    max: 600_000,
+    reason: 'idle nodes exchange their status at this interval to detect that they are behind',
+  },
+  maxValueBytes: { byDefault: 1_048_576, min: 1, max: 1_048_576, reason: 'this limits the size of a proposed value' },
   maxBlockBytes: {
     byDefault: 2_097_152,
     min: 16_384,
     max: 2_097_152,
-    reason: 'a block and its proof of lock must fit into one message of 4 MiB',
+    reason: 'a block and its proof of lock must fit in a 4 MiB message',
   },
-  maxPending: { byDefault: 4096, min: 1, max: 100_000, reason: 'operations of own clients held in memory' },
+  maxPending: {
+    byDefault: 4096,
+    min: 1,
+    max: 100_000,
+    reason: 'this limits the pending client operations that a node holds in memory',
+  },
   ticketTimeoutMs: {
     byDefault: 30_000,
     min: 10,
     max: HOUR,
-    reason: 'when an operation without a decision is answered "unknown"',
+    reason: 'after this time, an undecided operation ends as "unknown"',
   },
-  validatorPeriod: { byDefault: 64, min: 2, max: 1_000_000, reason: 'heights between two changes of the validators' },
-  precisionMs: { byDefault: 500, min: 1, max: 60_000, reason: 'the largest difference between two correct clocks' },
-  messageDelayMs: { byDefault: 15_000, min: 1, max: HOUR, reason: 'how old a proposal may be when it arrives' },
+  validatorPeriod: {
+    byDefault: 64,
+    min: 2,
+    max: 1_000_000,
+    reason: 'this is the number of heights between validator set changes',
+  },
+  precisionMs: {
+    byDefault: 500,
+    min: 1,
+    max: 60_000,
+    reason: 'this is the maximum skew between the clocks of correct nodes',
+  },
+  messageDelayMs: { byDefault: 15_000, min: 1, max: HOUR, reason: 'this is the maximum age of a proposal on arrival' },
 };
 
-/** Bytes that a block needs beside one value: header, bundle, signature, one piece of evidence. */
+/** Bytes that a block needs in addition to one value, for headers, a signature and one piece of evidence. */
 const BLOCK_ROOM = 10_240;
 
 export function checkConfig(config: Readonly<Record<string, unknown>>): ConfigProblem[] {
@@ -75,7 +105,7 @@ export function checkConfig(config: Readonly<Record<string, unknown>>): ConfigPr
   for (const [key, value] of Object.entries(config)) {
     const rule = Object.hasOwn(RULES, key) ? RULES[key as keyof Config] : undefined;
     if (rule === undefined) {
-      problems.push({ key, allowed: Object.keys(RULES).join(', '), reason: 'tendermint has no such key' });
+      problems.push({ key, allowed: Object.keys(RULES).join(', '), reason: 'Tendermint has no such setting' });
     } else if (!(Number.isInteger(value) && (value as number) >= rule.min && (value as number) <= rule.max)) {
       problems.push({ key, allowed: `an integer from ${rule.min} to ${rule.max}`, reason: rule.reason });
     }
@@ -88,17 +118,17 @@ function relations(merged: Config): ConfigProblem[] {
   const least = merged.maxValueBytes + BLOCK_ROOM;
   if (merged.maxBlockBytes < least) {
     const allowed = `at least maxValueBytes + ${BLOCK_ROOM} = ${least}`;
-    problems.push({ key: 'maxBlockBytes', allowed, reason: 'the largest value must fit into a block' });
+    problems.push({ key: 'maxBlockBytes', allowed, reason: 'the largest value must fit in a block' });
   }
   const longest = Math.max(merged.timeoutProposeMs, merged.timeoutVoteMs);
   if (merged.timeoutMaxMs < longest) {
-    const allowed = `at least timeoutProposeMs and timeoutVoteMs, ${longest}`;
-    problems.push({ key: 'timeoutMaxMs', allowed, reason: 'timeouts grow, they never shrink' });
+    const allowed = `at least the greater of timeoutProposeMs and timeoutVoteMs = ${longest}`;
+    problems.push({ key: 'timeoutMaxMs', allowed, reason: 'the cap must not be below the initial timeouts' });
   }
   return problems;
 }
 
-/** Defaults filled in; `config` has passed `checkConfig`. */
+/** Applies defaults. `config` must have passed `checkConfig`. */
 export function mergeConfig(config: Readonly<Record<string, unknown>>): Config {
   return Object.fromEntries(
     Object.entries(RULES).map(([key, { byDefault }]) => [key, (config[key] as number | undefined) ?? byDefault]),

@@ -2,13 +2,13 @@ import type { StateWriter } from '@hypersync/consensus-kit';
 import type { Decided } from './messages.ts';
 
 export interface LogEntry extends Decided {
-  /** Index of the last decision in it or below it. */
+  /** Index of the last decision in or before this block. */
   readonly endIndex: number;
 }
 
-/** The decided blocks since the checkpoint, one per height. */
+/** The decided blocks since the last snapshot, one per height. */
 export class DecidedLog {
-  /** The height below the first entry. */
+  /** The height before the first entry. */
   #base: number;
   #entries: LogEntry[] = [];
 
@@ -28,7 +28,7 @@ export class DecidedLog {
     return this.#entries;
   }
 
-  /** The blocks above `height`, which is not below the base. */
+  /** Returns the blocks above `height`, which must not be below the base. */
   after(height: number): readonly LogEntry[] {
     return this.#entries.slice(height - this.#base);
   }
@@ -41,7 +41,7 @@ export class DecidedLog {
     this.#entries.push(entry);
   }
 
-  /** Drops everything up to and with `height`. */
+  /** Discards the blocks up to and including `height`. */
   trim(height: number): void {
     const count = Math.min(this.#entries.length, height - this.#base);
     if (count <= 0) return;

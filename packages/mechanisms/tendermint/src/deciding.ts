@@ -8,7 +8,7 @@ import { remember } from './past-heights.ts';
 import { readEvidence } from './evidence.ts';
 import type { State } from './state.ts';
 
-/** Lines 51 to 53: the block follows our tip, and its commit was checked. */
+/** Lines 51 to 53: decides a block. It must be the next valid block and have a verified commit. */
 export function decide(s: State, decided: Decided): void {
   const { instance: i, chain } = s;
   const { block } = decided;
@@ -27,7 +27,7 @@ export function decide(s: State, decided: Decided): void {
   s.pool.prune(s.ledger);
 }
 
-/** The next height begins, on top of `chain`. The end of the epoch takes votes away as the end of a period does. */
+/** Starts the height after `chain`. Proven offenders are convicted at the end of the epoch as well as of a period. */
 export function moveTo(s: State, chain: State['chain']): void {
   s.chain = chain;
   s.instance = new Instance(chain);
@@ -37,7 +37,7 @@ export function moveTo(s: State, chain: State['chain']): void {
   for (const [culprit, proof] of s.evidence) if (!chain.isNews(proof)) s.evidence.delete(culprit);
 }
 
-/** Hands the operations of a decided block to the application, each once, and answers our clients. */
+/** Delivers each operation of a decided block to the application once, and resolves local clients' tickets. */
 export function deliver(s: State, decided: Decided): void {
   const { block } = decided;
   let certificate: Uint8Array | null = null;
@@ -63,7 +63,10 @@ export function deliver(s: State, decided: Decided): void {
   }
 }
 
-/** The chain takes this member's vote away, by evidence in a block: the guard is told, with the proof while we have it. */
+/**
+ * Reports to the guard that committed evidence removed a member's vote. Includes the proof if its block is still in the
+ * log.
+ */
 function convict(s: State, member: NodeId): void {
   const { offence, height } = s.chain.verdicts.find((verdict) => verdict.member === member)!;
   const proofs = s.log.at(height)?.block.evidence ?? [];

@@ -3,7 +3,10 @@ import { decodeHeader, encodeHeader, MAX_BUNDLES, MAX_HEADER, payloadHash, type 
 import type { Decided } from './messages.ts';
 import { certificateStatements, readCertificate, writeCertificate, type Certificate } from './vote.ts';
 
-/** What convinces somebody who knows the members that operations were decided: a header, what it holds, and its commit. */
+/**
+ * Proof that operations were decided, which anyone with the member list can verify: a header, its bundle IDs and its
+ * commit.
+ */
 export interface DecisionProof {
   readonly header: Header;
   readonly bundleIds: readonly Uint8Array[];
@@ -18,8 +21,9 @@ export function encodeDecisionProof({ block, commit }: Decided, table: WeightTab
 }
 
 /**
- * Checks everything but signatures and the weight of the signers, which depends on the validators of that height; returns
- * the statements left to check. `table` holds all members of the epoch. Null when the proof does not hold.
+ * Decodes a proof and checks everything except its signatures and the signers' weight, which depends on the height.
+ * Returns the statements that remain to be verified, or null if the proof is invalid.
+ * @param table All members of the epoch.
  */
 export function readDecisionProof(
   bytes: Uint8Array,

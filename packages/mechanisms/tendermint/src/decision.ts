@@ -1,4 +1,4 @@
-/** @file `@hypersync/mechanism-tendermint/decision`: whether somebody who knows the members is to believe that they decided something. */
+/** @file `@hypersync/mechanism-tendermint/decision`: verifies a decision's certificate outside the cluster. */
 import { hashKey, isProven, type DecisionClaim } from '@hypersync/consensus-kit';
 import { domainOf, genesisId } from './block.ts';
 import { mergeConfig } from './config.ts';
@@ -8,7 +8,10 @@ import { signersOf } from './vote.ts';
 export type { DecisionClaim };
 
 /**
- * `config`: as the cluster's, over the defaults. Votes are weighed as at the beginning of the epoch: after convictions a proof may need the light client.
+ * Resolves to true if `claim.certificate` proves that the members decided `claim.value` in `claim.epoch`. Votes are
+ * weighed by the epoch's initial validator set. After validators have been removed, a valid proof may therefore need
+ * the light client instead.
+ * @param config The cluster's mechanism settings. Omitted keys take their defaults.
  */
 export function isDecided(claim: DecisionClaim, config: Readonly<Record<string, unknown>> = {}): Promise<boolean> {
   const rules = mergeConfig(config);

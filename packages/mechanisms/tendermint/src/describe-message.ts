@@ -2,7 +2,9 @@ import { ByteReader, hashKey } from '@hypersync/consensus-kit';
 import { MESSAGE_NAMES } from './messages.ts';
 import { readVote } from './vote.ts';
 
-/** One line for people. Reads only the head of the message, so that it needs no member list and never fails. */
+/**
+ * Describes a message in one human-readable line. Reads only its header, so it needs no member list and never throws.
+ */
 export function describeMessage(bytes: Uint8Array): string {
   const reader = new ByteReader(bytes);
   const name = MESSAGE_NAMES[reader.u8()];

@@ -7,19 +7,19 @@ export interface Letter {
   readonly bytes: Uint8Array;
 }
 
-/** Whoever is further ahead than this shows us decided blocks instead. */
+/** Messages more than this many heights ahead are dropped. That gap is closed by fetching decided blocks. */
 const HEIGHTS_AHEAD = 2;
 const MAX_LETTERS = 24;
 const MAX_BYTES = 5 * 1024 * 1024;
 
 /**
- * Messages for heights that this node has not reached, as they came: kept per peer, the oldest dropped, so that a flooding
- * peer only drowns itself. Unread until their height begins, since who may speak there depends on the blocks below.
+ * Buffers raw messages for future heights, whose validator sets are not known yet. Each peer has its own bounded queue
+ * that drops the oldest message, so a flooding peer evicts only its own messages.
  */
 export class EarlyMail {
   readonly #letters = new Map<NodeId, Letter[]>();
 
-  /** What is too far ahead is not kept. */
+  /** Buffers a message unless it is too far ahead of the `current` height. */
   keep(from: NodeId, height: number, bytes: Uint8Array, current: number): void {
     if (height > current + HEIGHTS_AHEAD) return;
     const letters = [...(this.#letters.get(from) ?? []), { from, height, bytes }];
@@ -30,7 +30,7 @@ export class EarlyMail {
     this.#letters.set(from, letters);
   }
 
-  /** Takes out what is due at `height`, and drops what is older. */
+  /** Removes and returns the messages for `height`, and discards older ones. */
   take(height: number): Letter[] {
     const due: Letter[] = [];
     for (const [from, letters] of this.#letters) {

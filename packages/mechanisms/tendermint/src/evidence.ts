@@ -6,9 +6,11 @@ import { decodeMembers } from './validators.ts';
 import { MAX_SIGNATURE, MAX_STATEMENT, readStatement, type ProposalHead, type Statement, type Vote } from './vote.ts';
 
 /**
- * What signed messages alone can prove (CometBFT, "Fork accountability"). F1 equivocation: `double-proposal`,
- * `double-vote`. F2 amnesia, which also covers F3 (back to the past: a precommit made up afterwards for an earlier round
- * contradicts the prevotes that followed it). F4 `phantom`, F5 `lunatic`.
+ * Misbehavior that signed messages prove, classified as in CometBFT's "Fork accountability":
+ * - F1, equivocation: `double-proposal` and `double-vote`.
+ * - F2, `amnesia`. It also covers F3, "back to the past", because a precommit forged for an earlier round conflicts
+ *   with the prevotes that followed it.
+ * - F4, `phantom`, and F5, `lunatic`.
  */
 export type Offence = 'double-proposal' | 'double-vote' | 'amnesia' | 'lunatic' | 'phantom';
 
@@ -20,14 +22,14 @@ export interface SignedPayload {
 export interface Evidence {
   readonly kind: Offence;
   readonly culprit: NodeId;
-  /** All by the culprit; the proof holds once these signatures are found good. */
+  /** Statements by the culprit. The evidence is valid if their signatures verify. */
   readonly statements: readonly Signed[];
 }
 
 export const OFFENCES: readonly Offence[] = ['double-proposal', 'double-vote', 'amnesia', 'lunatic', 'phantom'];
 const MAX_ATTACHMENT = 65_000;
 
-/** The rule that one signer of both has broken; null when a correct node may sign both. */
+/** Returns the offense committed by signing both statements, or null if a correct node may sign both. */
 export function offenceOf(
   first: Statement | null,
   second: Statement | null,
@@ -51,8 +53,8 @@ function isSameHead(a: ProposalHead, b: ProposalHead): boolean {
 }
 
 /**
- * Lines 29 and 40: who precommits v in round r has locked it, and accepts (or proposes) another value later only with a
- * proof of lock from round r or above.
+ * Detects amnesia (lines 29 and 40). A validator that precommits a value in round r locks it, and may later prevote or
+ * propose another value only with a proof of lock from round r or later.
  */
 function forgets(locking: Statement, later: Statement): boolean {
   if (locking.kind !== 'vote' || locking.vote.type !== 'precommit') return false;
@@ -75,13 +77,16 @@ function makeProof(
   return readEvidence(proof) === null ? null : { culprit, kind, provable: true, proof };
 }
 
-/** Two statements that contradict each other; null when they do not. */
+/** Returns evidence if two statements conflict, otherwise null. */
 export function contradiction(culprit: NodeId, first: SignedPayload, second: SignedPayload): Misbehaviour | null {
   const kind = offenceOf(readStatement(first.payload), readStatement(second.payload));
   return kind === null ? null : makeProof(kind, culprit, [first, second]);
 }
 
-/** A statement for a header that contradicts its own parent: no state in which a correct node accepts it. */
+/**
+ * Returns evidence that a validator signed a header which is inconsistent with its own parent or height, otherwise
+ * null.
+ */
 export function lunacy(
   culprit: NodeId,
   statement: SignedPayload,
@@ -91,7 +96,7 @@ export function lunacy(
   return makeProof('lunatic', culprit, [statement], parent === null ? [header] : [header, parent]);
 }
 
-/** A vote for a header by somebody whom that header's validators do not include. */
+/** Returns evidence that a node voted for a header whose validator set does not include it, otherwise null. */
 export function phantom(
   culprit: NodeId,
   vote: SignedPayload,
@@ -101,7 +106,7 @@ export function phantom(
   return makeProof('phantom', culprit, [vote], [header, validators]);
 }
 
-/** Null unless the proof shows what it claims, signatures apart. Needs nothing but its bytes. */
+/** Decodes self-contained evidence. Returns null unless it proves its claim. Signatures are not verified here. */
 export function readEvidence(proof: Uint8Array): Evidence | null {
   const reader = new ByteReader(proof);
   const kind = OFFENCES[reader.u8()];

@@ -18,10 +18,10 @@ export interface Cast {
   readonly signature: Uint8Array;
 }
 
-/** The votes of one type in one round: each validator's first, and what they add up to. */
+/** The votes of one type in one round: each validator's first vote, and the weight totals. */
 class Tally {
   readonly casts = new Map<NodeId, Cast>();
-  /** Weight by choice. */
+  /** Total weight by `choiceOf` the vote. */
   readonly weights = new Map<string, number>();
   any = 0;
 
@@ -36,23 +36,26 @@ class Tally {
 
 type Round = Readonly<Record<VoteType, Tally>>;
 
-/** Rounds above the node's own that are kept for each voter: the newest, so that a correct voter's latest always counts. */
+/** Number of future rounds kept per voter. The highest are kept, so a correct voter's latest vote always counts. */
 const ROUNDS_AHEAD = 2;
-/** Rounds below that are kept; what was locked or decided there is known as a certificate. */
+/** Number of past rounds kept. Locks and decisions in older rounds survive as certificates. */
 const ROUNDS_BEHIND = 64;
 
-/** Verified votes of one height (CometBFT's HeightVoteSet). Only the first vote of each kind counts; a second is evidence. */
+/**
+ * The verified votes of one height, like CometBFT's HeightVoteSet. Only the first of each kind counts, and a
+ * conflicting one is evidence.
+ */
 export class HeightVotes {
   readonly height: number;
   readonly validators: ValidatorSet;
   readonly #rounds = new Map<number, Round>();
   /** Proofs of lock by round. */
   readonly #pols = new Map<number, Certificate>();
-  /** The first commit seen, of any round. */
+  /** The first commit seen, from any round. */
   commit: Certificate | null = null;
-  /** The highest round in which each voter has said anything. */
+  /** The highest round in which each validator has voted or proposed. */
   readonly #latest = new Map<NodeId, number>();
-  /** Whom we have accused of what, so that each offence is reported once. */
+  /** Offenses already reported, by kind and culprit. */
   readonly #accused = new Set<string>();
 
   constructor(height: number, validators: ValidatorSet) {
@@ -64,7 +67,10 @@ export class HeightVotes {
     return this.#latest.size === 0;
   }
 
-  /** Records a verified vote of a validator; returns what it proves. `current` is the round that this node is in. */
+  /**
+   * Records a validator's verified vote and returns any misbehavior that it proves.
+   * @param current The round that this node is in.
+   */
   add(voter: NodeId, vote: Vote, signature: Uint8Array, current: number): Misbehaviour[] {
     if (!this.validators.has(voter)) return [];
     const known = this.#tally(vote.type, vote.round)?.casts.get(voter);
@@ -107,24 +113,27 @@ export class HeightVotes {
     return this.validators.table.isByzantineQuorum(weight);
   }
 
-  /** Do its signers, known to have signed, make it one? */
+  /** Returns whether a certificate's signers hold over 2/3 of this height's weight. */
   isCertified(certificate: Certificate): boolean {
     return this.validators.table.hasByzantineQuorum(signersOf(certificate));
   }
 
-  /** Takes a verified certificate as it is, also where some of its signers told us something else; returns what that proves. */
+  /**
+   * Accepts a verified certificate, even if some signers sent us different votes. Returns any misbehavior that it
+   * proves.
+   */
   learn(certificate: Certificate, current: number): Misbehaviour[] {
     if (certificate.height !== this.height || !this.isCertified(certificate)) return [];
     if (certificate.key !== NIL_KEY) this.#keep(certificate);
     return certificate.votes.flatMap(({ signer, signature }) => this.add(signer, certificate, signature, current));
   }
 
-  /** The voter is in this round: votes and proposals say so. */
+  /** Records that a validator has reached a round. */
   heard(voter: NodeId, round: number): void {
     if (round > (this.#latest.get(voter) ?? -1)) this.#latest.set(voter, round);
   }
 
-  /** Drops the voter's votes of rounds far ahead but for the newest, and everybody's of rounds long past. */
+  /** Bounds memory by dropping all but the voter's highest future rounds, and all votes of old rounds. */
   #bound(voter: NodeId, round: number, current: number): void {
     if (round > current) {
       const ahead = [...this.#rounds.keys()].filter((at) => at > current && this.#spoke(voter, at));
@@ -157,22 +166,22 @@ export class HeightVotes {
     return this.#rounds.get(round)?.[type];
   }
 
-  /** The proof of lock of a round; null for none. */
+  /** Returns a round's proof of lock, or null. */
   pol(round: number): Certificate | null {
     return this.#pols.get(round) ?? null;
   }
 
-  /** More than two thirds for anything (lines 34 and 47). */
+  /** Returns whether over 2/3 of the weight has voted, for any values (lines 34 and 47). */
   hasAny(type: VoteType, round: number): boolean {
     return this.#isQuorum(this.#tally(type, round)?.any ?? 0);
   }
 
-  /** More than two thirds for nil (line 44). */
+  /** Returns whether over 2/3 of the weight has voted nil (line 44). */
   hasNil(type: VoteType, round: number): boolean {
     return this.#isQuorum(this.#tally(type, round)?.weights.get(NIL_KEY) ?? 0);
   }
 
-  /** False once no value can reach more than two thirds in the round any more, whatever the rest will say (cometbft#1430). */
+  /** Returns whether some value can still reach over 2/3 of the weight in this round (CometBFT issue 1430). */
   isOpen(type: VoteType, round: number): boolean {
     const tally = this.#tally(type, round);
     if (tally === undefined) return true;
@@ -181,15 +190,15 @@ export class HeightVotes {
     return this.#isQuorum(most + this.validators.table.total - tally.any);
   }
 
-  /** Values that somebody precommitted in the round. */
+  /** Returns the keys of the values that have a precommit in the round. */
   precommitted(round: number): string[] {
     const weights = this.#tally('precommit', round)?.weights ?? [];
     return [...weights].filter(([choice, weight]) => choice !== NIL_KEY && weight > 0).map(([choice]) => choice);
   }
 
   /**
-   * Line 55, a little wider: the highest round that more than a third of the weight has reached or passed. One of them is
-   * correct, so round `current` is over.
+   * Returns the highest round above `current` that over 1/3 of the weight, and therefore a correct validator, has
+   * reached or passed; otherwise null. This generalizes line 55, which requires the same round.
    */
   skipTo(current: number): number | null {
     const { table } = this.validators;
@@ -208,7 +217,7 @@ export class HeightVotes {
     return this.#tally(type, round)?.casts.get(voter);
   }
 
-  /** Who has voted, as far as we know. */
+  /** Returns the validators whose vote we have. */
   voters(type: VoteType, round: number): ReadonlySet<NodeId> {
     return new Set(this.#tally(type, round)?.casts.keys());
   }
@@ -225,7 +234,7 @@ export class HeightVotes {
       for (const [voter, cast] of casts) yield { voter, ...cast };
   }
 
-  /** Every vote kept, lowest round first. */
+  /** Yields all stored votes, lowest round first. */
   *all(): Generator<{ readonly voter: NodeId } & Cast> {
     for (const round of [...this.#rounds.keys()].sort((a, b) => a - b)) yield* this.ofRound(round);
   }
@@ -235,7 +244,7 @@ export class HeightVotes {
     if (this.commit !== null) yield this.commit;
   }
 
-  /** What the new vote proves together with the voter's earlier ones. */
+  /** Returns the offenses that a new vote proves together with the voter's earlier votes. */
   #offences(voter: NodeId, { vote, signature }: Cast): Misbehaviour[] {
     const found: Misbehaviour[] = [];
     const fresh = { payload: voteStatement(vote), signature };
@@ -246,7 +255,10 @@ export class HeightVotes {
     return found;
   }
 
-  /** The voter's votes that may contradict: the same place, and for a value all of the other type. */
+  /**
+   * Yields the voter's potentially conflicting votes: that of the same type and round and, for a non-nil vote, all
+   * non-nil votes of the other type.
+   */
   *#rivals(voter: NodeId, { type, round, id }: Vote): Generator<Cast> {
     const same = this.cast(type, round, voter);
     if (same !== undefined) yield same;
@@ -258,13 +270,15 @@ export class HeightVotes {
     }
   }
 
-  /** Two signed payloads of one voter; null where they agree, or where the voter stands accused of it. */
+  /**
+   * Returns evidence if two signed payloads of one voter conflict and the offense is not reported yet, otherwise null.
+   */
   #charge(voter: NodeId, first: SignedPayload, second: SignedPayload): Misbehaviour | null {
     const misbehaviour = contradiction(voter, first, second);
     return misbehaviour === null ? null : this.accuse(misbehaviour);
   }
 
-  /** Once per kind of offence and culprit. */
+  /** Returns `misbehaviour` the first time for each kind and culprit, and null afterwards. */
   accuse(misbehaviour: Misbehaviour): Misbehaviour | null {
     const charge = `${misbehaviour.kind}/${misbehaviour.culprit}`;
     if (this.#accused.has(charge)) return null;
@@ -272,7 +286,7 @@ export class HeightVotes {
     return misbehaviour;
   }
 
-  /** Checks a proposal's head against the proposer's precommits (a proposal may forget a lock as well as a prevote). */
+  /** Checks a proposal against its proposer's precommits, because a proposal can show amnesia just as a prevote can. */
   offencesOfProposal(proposer: NodeId, proposal: SignedPayload): Misbehaviour[] {
     const found: Misbehaviour[] = [];
     for (const { precommit } of this.#rounds.values()) {

@@ -6,34 +6,34 @@ import { HeightVotes } from './height-votes.ts';
 import type { Proposers } from './validators.ts';
 import type { Interval } from './wall-clock.ts';
 
-/** The paper's steps; `new-height` before StartRound(0), while there is nothing to decide. */
+/** The paper's steps, plus `new-height` for an idle height before StartRound(0). */
 export type Step = 'new-height' | 'propose' | 'prevote' | 'precommit';
 
 export interface Proposal {
   readonly proposer: NodeId;
   readonly polRound: number;
   readonly outline: Outline;
-  /** Of the block. */
+  /** The block's ID. */
   readonly id: Uint8Array;
   readonly key: string;
   readonly signature: Uint8Array;
-  /** Its bundles are expected until then; what is missing after that is asked for. */
+  /** When to fetch the block if some of its bundles have still not arrived. */
   readonly fetchAt: Micros;
-  /** The true time when it came, as far as known. */
+  /** Wall-clock bounds on its arrival time; null without a clock. */
   readonly arrival: Interval | null;
 }
 
-/** A value with the round in which it was locked or could be; round -1 for none. */
+/** A locked or valid value and its round. Round -1 means none. */
 export interface Chosen {
   readonly round: number;
   readonly key: string;
 }
 
 const NONE: Chosen = { round: -1, key: '' };
-/** Values of so many rounds back are kept, beside those locked, valid or certified. */
+/** Proposed values are kept for this many past rounds. Locked, valid and certified values are always kept. */
 const VALUES_BEHIND = 4;
 
-/** The variables of Algorithm 1 for one height, and what was received for it. */
+/** The variables of Algorithm 1 for one height, and the messages received for it. */
 export class Instance {
   readonly height: number;
   readonly votes: HeightVotes;
@@ -42,26 +42,26 @@ export class Instance {
   step: Step = 'new-height';
   /** lockedValue and lockedRound. */
   locked: Chosen = NONE;
-  /** The last round in which another value than the locked one was locked; -1 for none. */
+  /** The last round in which a value other than the currently locked one was locked; -1 if none. */
   leftRound = -1;
   /** validValue and validRound. */
   valid: Chosen = NONE;
-  /** First verified proposal of each round. */
+  /** The first verified proposal of each round. */
   readonly proposals = new Map<number, Proposal>();
-  /** Blocks by key: proposed, or named by a certificate. */
+  /** Proposed or certified blocks, by key. */
   readonly values = new Map<string, Block>();
-  /** Blocks that are on our disk. */
+  /** Keys of the blocks that have been persisted. */
   readonly stored = new Set<string>();
   startedAt: Micros = 0;
   timeoutPropose: Micros | null = null;
   timeoutPrevote: Micros | null = null;
   timeoutPrecommit: Micros | null = null;
-  /** When the proof of lock of this round is passed on, should the round not end before. */
+  /** When to broadcast this round's proof of lock, unless the round ends first. */
   relayPolAt: Micros | null = null;
-  /** Whether undecided operations were passed on to this round's proposer. */
+  /** Whether pending operations have been forwarded to this round's proposer. */
   nudged = false;
   resendAt: Micros | null = null;
-  /** Our own latest proposal may leave once this is durable. */
+  /** The write that must be durable before our latest proposal is sent. */
   proposalToken: Token = 0;
 
   constructor(chain: ChainState) {
@@ -74,12 +74,12 @@ export class Instance {
     return this.#proposers.of(round);
   }
 
-  /** Has anybody begun to decide this height? */
+  /** Whether any vote or proposal has been seen at this height. */
   get isStirred(): boolean {
     return !this.votes.isEmpty || this.proposals.size > 0;
   }
 
-  /** The proposal of a round as votes see it: the proposer's own message, else what its proof of lock names. */
+  /** Returns the value proposed in a round, from the proposal itself or else from the round's proof of lock. */
   headOf(round: number): { readonly key: string; readonly id: Uint8Array; readonly polRound: number } | null {
     return this.proposals.get(round) ?? this.votes.pol(round);
   }
@@ -95,7 +95,7 @@ export class Instance {
     this.#forgetValues();
   }
 
-  /** Lines 38 and 39. */
+  /** Lines 38 and 39: locks a value. */
   lock(chosen: Chosen): void {
     if (this.locked.key !== chosen.key) this.leftRound = this.locked.round;
     this.locked = chosen;

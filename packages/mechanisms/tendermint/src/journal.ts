@@ -7,25 +7,30 @@ import type { SignedStep } from './sign-state.ts';
 import { readCertificate, readStatement, writeCertificate, type Certificate, type Statement } from './vote.ts';
 
 /**
- * The durable image, this mechanism's write-ahead log: `sign/<height>/<round>/<step>` every statement that we have signed
- * for the height being decided, `block/<height>/<id>` values, `pol/<height>/<round>` proofs of lock, `commit/<height>` the
- * decided chain, `checkpoint` where it starts, `incarnation` how often we started, `broken` that we sign nothing any more.
+ * @file A replica's persistent state, which serves as its write-ahead log. By key:
+ * - `sign/<height>/<round>/<step>`: every statement signed at the current height.
+ * - `block/<height>/<id>`: values.
+ * - `pol/<height>/<round>`: proofs of lock.
+ * - `commit/<height>`: the decided chain.
+ * - `checkpoint`: the snapshot at which the chain starts.
+ * - `incarnation`: the number of starts.
+ * - `broken`: present if the node has stopped signing.
  */
 const INCARNATION = 'incarnation';
 const CHECKPOINT = 'checkpoint';
 const BROKEN = 'broken';
 const STEPS: Readonly<Record<SignedStep, number>> = { propose: 1, prevote: 2, precommit: 3 };
 
-/** What the image holds, lowest height and round first. */
+/** The decoded persistent state. Lists are sorted by height and round. */
 export interface Restored {
   readonly broken: boolean;
   readonly checkpoint: Uint8Array | null;
   readonly decided: readonly Decided[];
-  /** Of the height that is not decided. */
+  /** Statements signed at the current height. */
   readonly signed: readonly Statement[];
-  /** Of all heights kept, and those proposed for the next. */
+  /** The retained decided blocks, and those proposed at the current height. */
   readonly blocks: readonly Block[];
-  /** Of the next height, and of those decided lately. */
+  /** Proofs of lock of the current and recently decided heights. */
   readonly pols: readonly Certificate[];
 }
 
@@ -44,12 +49,12 @@ export class Journal {
     return { op: 'put', key: INCARNATION, value: new ByteWriter(8).varint(value).finish() };
   }
 
-  /** That this node signs nothing any more. */
+  /** Records that this node has stopped signing. */
   broken(): StoreOp {
     return { op: 'put', key: BROKEN, value: new Uint8Array([1]) };
   }
 
-  /** The entry of one statement; there is never a second for the same place. */
+  /** Records a signed statement. There is at most one per height, round and step. */
   signed(height: number, round: number, step: SignedStep, payload: Uint8Array): StoreOp {
     return { op: 'put', key: `sign/${padded(height)}/${padded(round)}/${STEPS[step]}`, value: payload };
   }
@@ -72,8 +77,8 @@ export class Journal {
   }
 
   /**
-   * The height is decided: its votes are forgotten, and so are the blocks that lost, by their keys. Its proofs of lock stay
-   * for a while: should another half have decided something else, they are what convicts.
+   * Records a decided height, and deletes its statements and the competing blocks `lost`. Its proofs of lock are kept
+   * for `EVIDENCE_DEPTH` heights, because they are needed as evidence after a fork.
    */
   decided({ block, commit }: Decided, lost: readonly string[]): StoreOp[] {
     const height = padded(block.header.height);
@@ -86,7 +91,7 @@ export class Journal {
     ];
   }
 
-  /** A checkpoint takes the place of everything up to `height`. */
+  /** Stores a snapshot and deletes everything up to `height`. */
   checkpoint(height: number, bytes: Uint8Array): StoreOp[] {
     const to = padded(height + 1);
     const ranges = ['block/', 'commit/', 'pol/', 'sign/'];
@@ -96,13 +101,16 @@ export class Journal {
     ];
   }
 
-  /** How often this node was started before; 0 for a fresh one. */
+  /** Returns the number of previous starts. */
   incarnationOf(image: DurableImage): number {
     const counter = image.get(INCARNATION);
     return counter === undefined ? 0 : decode(counter, INCARNATION, (reader) => reader.varint());
   }
 
-  /** Throws RangeError when the image is damaged: a node must not guess what it may have signed. */
+  /**
+   * Decodes the persistent state.
+   * @throws RangeError if it is corrupt. A node that forgot its votes could equivocate.
+   */
   restore(image: DurableImage): Restored {
     const of = <T>(prefix: string, read: (bytes: Uint8Array, key: string) => T): T[] =>
       [...image].filter(([key]) => key.startsWith(prefix)).map(([key, bytes]) => read(bytes, key));

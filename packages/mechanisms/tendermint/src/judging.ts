@@ -8,7 +8,7 @@ import type { State } from './state.ts';
 import { timeoutPropose } from './timeouts.ts';
 import { proposalStatement } from './vote.ts';
 
-/** A proposal whose signatures are all known to be good: kept, whether we shall like it or not, and looked at for what it proves. */
+/** Handles a proposal with verified signatures: stores it, valid or not, and checks it for misbehavior. */
 export function onProposal(s: State, message: Extract<Message, { t: 'proposal' }>): void {
   const { outline, round, polRound, signature, pol } = message;
   const { instance: i } = s;
@@ -35,7 +35,7 @@ export function onProposal(s: State, message: Extract<Message, { t: 'proposal' }
   if (s.chain.headerProblem(outline.header) !== null) accuseOfLunacy(s, proposer, encodeHeader(outline.header), signed);
 }
 
-/** Puts together the value proposed in this round, as soon as all of its bundles are there. */
+/** Assembles this round's proposed block once all its bundles are available. */
 export function assemble(s: State): void {
   const { instance: i } = s;
   const proposal = i.proposals.get(i.round);
@@ -44,7 +44,10 @@ export function assemble(s: State): void {
   if (block !== null) i.values.set(block.key, block);
 }
 
-/** Only where the header contradicts our tip, which it names as its parent: a correct node may have another tip, but never that. */
+/**
+ * Reports a lunatic proposer if its header names our tip as parent and is inconsistent with it. A different parent
+ * proves nothing.
+ */
 function accuseOfLunacy(s: State, proposer: NodeId, header: Uint8Array, signed: SignedPayload): void {
   const tip = s.log.at(s.chain.height);
   const parent = tip === undefined ? null : encodeHeader(tip.block.header);

@@ -1,6 +1,7 @@
 /**
- * @file Light client (CometBFT, "Light client specification"): follows the chain by headers and commits alone, with skipping
- * and bisection. Pure: blocks and signature checks come in by parameter, nothing is fetched and no clock is read here.
+ * @file A light client that follows a Tendermint chain using only headers and commits, with skipping and bisection
+ * (CometBFT, "Light client specification"). It performs no I/O: the caller supplies blocks, the time and signature
+ * verification.
  */
 import type { Epoch, Member, Micros, Misbehaviour, NodeId } from '@hypersync/interface';
 import {
@@ -19,14 +20,14 @@ import type { Decided } from './messages.ts';
 import { decodeMembers, encodeMembers, ValidatorSet } from './validators.ts';
 import { certificateStatements, readCertificate, signersOf, writeCertificate, type Certificate } from './vote.ts';
 
-/** A decided header, its commit, and who votes at its height. */
+/** A decided header with its commit and the validator set of its height. */
 export interface LightBlock {
   readonly header: Header;
   readonly commit: Certificate;
   readonly validators: readonly Member[];
 }
 
-/** The chain that is followed: what its genesis binds. */
+/** Identifies a chain by the values that its genesis ID commits to. */
 export interface ChainIdentity {
   readonly epoch: Epoch;
   /** All members of the epoch. */
@@ -34,21 +35,36 @@ export interface ChainIdentity {
   readonly rules: ChainRules;
 }
 
-/** Checks one signature; `message` is the whole of what was signed. */
+/** Verifies one signature. `message` is the complete signed byte string. */
 export type SignatureCheck = (signer: NodeId, message: Uint8Array, signature: Uint8Array) => boolean;
 
+/** Options of a {@link LightClient}. */
 export interface LightClientOptions {
   readonly chain: ChainIdentity;
   readonly verify: SignatureCheck;
-  /** A header is skipped to when more than this share of a trusted set signed it. From 1/3 to below 1; default 1/3. */
+  /**
+   * The client skips to a header if more than this fraction of a trusted validator set signed it. It must be at least
+   * 1/3 and less than 1.
+   * @default 1/3
+   */
   readonly trustLevel?: { readonly numerator: number; readonly denominator: number };
-  /** A header is trusted for so long: while its signers could still be held to account. Default: for ever. */
+  /**
+   * How long a header stays trusted, in microseconds. It should not exceed the time for which its signers can be held
+   * accountable.
+   * @default unlimited
+   */
   readonly trustingPeriod?: Micros;
-  /** Where to start: a header that was obtained safely. Default: the genesis. */
+  /**
+   * The starting header, obtained from a trusted source.
+   * @default the genesis
+   */
   readonly trusted?: LightBlock;
 }
 
-/** `not-enough-trust`: too few of those that are trusted have signed; headers between are needed. */
+/**
+ * The result of verifying a light block. `not-enough-trust` means that too few trusted validators signed it, so an
+ * intermediate header is needed. `refused` explains why the block is invalid.
+ */
 export type LightVerdict = 'trusted' | 'not-enough-trust' | { readonly refused: string };
 
 const MAX_MEMBER_BYTES = 1 << 20;
@@ -62,8 +78,9 @@ interface Anchor {
 }
 
 /**
- * Brings trust from one header to another. Ask `wanted` which height is needed next, `offer` that block, until the target
- * is trusted. Sound while less than a third of each trusted set is faulty for the trusting period.
+ * Extends trust from one header to a later one. Call `aim` with the target height, then `offer` the block of each
+ * height that `wanted` returns, until it returns null. The result is sound if less than 1/3 of each trusted validator
+ * set is faulty during the trusting period.
  */
 export class LightClient {
   readonly #options: LightClientOptions;
@@ -71,15 +88,17 @@ export class LightClient {
   readonly #domain: string;
   readonly #blocks = new Map<number, LightBlock>();
   #anchor: Anchor;
-  /** Heights still to be trusted, the nearest last; each with its block once it was offered. */
+  /** Stack of heights still to be verified, lowest on top. Each has its block once that was offered. */
   #targets: { readonly height: number; block: LightBlock | null }[] = [];
 
-  /** Throws RangeError where the options make no sense: a trust level below a third, a header without its validators. */
+  /** @throws RangeError if the trust level is out of range or the trusted block is inconsistent. */
   constructor(options: LightClientOptions) {
     const { numerator, denominator } = options.trustLevel ?? { numerator: 1, denominator: 3 };
     const sane = [numerator, denominator].every((n) => Number.isInteger(n) && n > 0 && n < 8192);
     if (!sane || 3 * numerator < denominator || numerator >= denominator)
-      throw new RangeError('trust level: 1/3 to below 1');
+      throw new RangeError(
+        'The trust level must be at least 1/3 and less than 1, as a fraction of integers below 8192.',
+      );
     this.#options = options;
     const { epoch, members, rules } = options.chain;
     this.#table = new WeightTable(members);
@@ -89,34 +108,38 @@ export class LightClient {
     this.#anchor = { height: 0, id: genesis, time: 0, validators, nextHash: validators.hash };
     if (options.trusted === undefined) return;
     const problem = shapeProblem(options.trusted);
-    if (problem !== null) throw new RangeError(`trusted header: ${problem}`);
+    if (problem !== null) throw new RangeError(`The trusted header is invalid: ${problem}.`);
     this.#settle(options.trusted);
   }
 
-  /** The height trusted last. */
+  /** The height of the latest trusted header. */
   get height(): number {
     return this.#anchor.height;
   }
 
-  /** A trusted header; undefined where it was skipped. */
+  /** Returns the trusted block at a height, or undefined if that height was not verified. */
   trusted(height: number): LightBlock | undefined {
     return this.#blocks.get(height);
   }
 
-  /** Sets out for a height above the trusted one. */
+  /** Sets the target height. A height at or below the trusted one clears the target. */
   aim(height: number): void {
     this.#targets = height > this.#anchor.height ? [{ height, block: null }] : [];
   }
 
-  /** The height whose block is needed next; null when the target is trusted. */
+  /** Returns the height whose block is needed next, or null once the target is trusted. */
   wanted(): number | null {
     return this.#targets.at(-1)?.height ?? null;
   }
 
-  /** The block of the height wanted. `now`, microseconds since 1970, bounds trust in time where a period was set. */
+  /**
+   * Verifies the block of the `wanted` height and advances the trusted header as far as possible.
+   * @param now The current time in microseconds since the Unix epoch. Needed only with a `trustingPeriod`.
+   */
   offer(block: LightBlock, now: Micros = 0): LightVerdict {
     const target = this.#targets.at(-1);
-    if (target === undefined || block.header.height !== target.height) return { refused: 'another height was wanted' };
+    if (target === undefined || block.header.height !== target.height)
+      return { refused: 'the block is not of the wanted height' };
     target.block = block;
     for (let next = this.#targets.at(-1); next?.block; next = this.#targets.at(-1)) {
       const verdict = this.check(next.block, now);
@@ -148,7 +171,7 @@ export class LightClient {
     };
   }
 
-  /** Does trust reach from the last trusted header to this one? Changes nothing. */
+  /** Verifies a block against the latest trusted header without changing the client's state. */
   check(block: LightBlock, now: Micros = 0): LightVerdict {
     const anchor = this.#anchor;
     const { header, commit } = block;
@@ -156,10 +179,12 @@ export class LightClient {
     if (problem !== null) return { refused: problem };
     const validators = new ValidatorSet(block.validators);
     const signers = signersOf(commit);
-    if (!validators.table.hasByzantineQuorum(signers)) return { refused: 'not signed by more than two thirds' };
+    if (!validators.table.hasByzantineQuorum(signers))
+      return { refused: 'the commit is not signed by more than two thirds of the voting weight' };
     if (header.height === anchor.height + 1) {
-      if (!bytesSame(header.parent, anchor.id)) return { refused: 'another parent' };
-      if (!bytesSame(header.validatorsHash, anchor.nextHash)) return { refused: 'other validators than announced' };
+      if (!bytesSame(header.parent, anchor.id)) return { refused: 'the parent ID does not match the trusted header' };
+      if (!bytesSame(header.validatorsHash, anchor.nextHash))
+        return { refused: 'the validator set differs from the one that the trusted header announced' };
     } else {
       const { numerator, denominator } = this.#options.trustLevel ?? { numerator: 1, denominator: 3 };
       const { table } = anchor.validators;
@@ -167,13 +192,13 @@ export class LightClient {
     }
     return certificateStatements(commit).every((statement) => this.#isSigned(statement))
       ? 'trusted'
-      : { refused: 'a signature does not hold' };
+      : { refused: 'a signature in the commit is invalid' };
   }
 
   #orderProblem(header: Header, now: Micros): string | null {
     const { height, time } = this.#anchor;
-    if (header.height <= height) return `height ${header.height} is not above ${height}`;
-    if (header.time <= time) return 'time does not move on';
+    if (header.height <= height) return `height ${header.height} is not above the trusted height ${height}`;
+    if (header.time <= time) return 'the block time does not increase';
     const { trustingPeriod } = this.#options;
     const expired = trustingPeriod !== undefined && height > 0 && now > time + trustingPeriod;
     return expired ? 'the trusted header is older than the trusting period' : null;
@@ -187,16 +212,17 @@ export class LightClient {
 
 function shapeProblem({ header, commit, validators }: LightBlock): string | null {
   const set = decodeMembers(encodeMembers(validators));
-  if (set === null || !bytesSame(set.hash, header.validatorsHash)) return 'these are not its validators';
+  if (set === null || !bytesSame(set.hash, header.validatorsHash)) return 'the validator set does not match the header';
   const fits = commit.type === 'precommit' && commit.height === header.height;
-  return fits && commit.key === hashKey(sha256(encodeHeader(header))) ? null : 'the commit is for something else';
+  return fits && commit.key === hashKey(sha256(encodeHeader(header))) ? null : 'the commit does not match the header';
 }
 
 /**
- * Two commits of one height for different blocks, from a primary and a witness: who is proven guilty by them, and who else
- * signed the second (in another round, which needs the prevotes that full nodes keep: send them both blocks). `parent`
- * is the trusted header before, where known: whoever signed a header that contradicts its own parent is a lunatic.
- * The signatures must have been checked.
+ * Derives evidence from conflicting blocks of one height, received from a primary and a witness. Their signatures must
+ * already be verified.
+ * @param parent The trusted previous block, if known. It exposes lunatic signers, whose header is inconsistent with it.
+ * @returns `proven`, the evidence found, and `suspects`, the other signers of `theirs`. Evidence against those needs
+ * the prevotes that full nodes keep, so send both blocks to a full node.
  */
 export function divergence(
   ours: LightBlock,
@@ -216,18 +242,22 @@ export function divergence(
   return { proven, suspects: signersOf(theirs.commit).filter((signer) => !guilty.has(signer)) };
 }
 
+/** Builds a light block from a decided block and the validator set of its height. */
 export function lightBlockOf({ block, commit }: Decided, validators: readonly Member[]): LightBlock {
   return { header: block.header, commit, validators };
 }
 
-/** `members` are all members of the epoch. */
+/**
+ * Encodes a light block.
+ * @param members All members of the epoch.
+ */
 export function encodeLightBlock({ header, commit, validators }: LightBlock, members: readonly Member[]): Uint8Array {
   const writer = new ByteWriter(1024).bytes(encodeHeader(header));
   writeCertificate(writer, commit, new WeightTable(members));
   return writer.bytes(encodeMembers(validators)).finish();
 }
 
-/** Null for anything but one light block; nothing about it is checked yet. */
+/** Decodes a light block without verifying it. Returns null if the bytes are malformed. */
 export function decodeLightBlock(bytes: Uint8Array, members: readonly Member[]): LightBlock | null {
   const reader = new ByteReader(bytes);
   const header = decodeHeader(reader.bytes(MAX_HEADER));

@@ -38,13 +38,13 @@ export interface SignedVote {
   readonly signature: Uint8Array;
 }
 
-/** A decided block and what decided it. */
+/** A decided block and its commit. */
 export interface Decided {
   readonly block: Block;
   readonly commit: Certificate;
 }
 
-/** What travels between replicas. Everything but `status` and `fetch` carries signatures of its own. */
+/** A Tendermint message. All but `status` and `fetch` carry their own signatures. */
 export type Message =
   | { readonly t: 'bundles'; readonly bundles: readonly Bundle[] }
   | {
@@ -59,7 +59,7 @@ export type Message =
     }
   | { readonly t: 'votes'; readonly votes: readonly SignedVote[] }
   | { readonly t: 'certificates'; readonly certificates: readonly Certificate[] }
-  /** `height` was decided last, with this block; in `round` of the next one the sender has these votes. */
+  /** The sender last decided block `id` at `height`. It has these validators' votes for `round` of the next height. */
   | {
       readonly t: 'status';
       readonly height: number;
@@ -67,13 +67,13 @@ export type Message =
       readonly round: number;
       readonly prevotes: ReadonlySet<NodeId>;
       readonly precommits: ReadonlySet<NodeId>;
-      /** Sent to one peer, which shall answer. */
+      /** Set if the status was sent to one peer, which must reply. */
       readonly asks: boolean;
     }
-  /** Wants a block that is proposed or certified at a height. */
+  /** Requests a block that was proposed or certified at a height. */
   | { readonly t: 'fetch'; readonly height: number; readonly id: Uint8Array }
   | { readonly t: 'block'; readonly block: Block }
-  /** Decided blocks in a row, lowest first. */
+  /** Consecutive decided blocks, lowest first. */
   | { readonly t: 'decided'; readonly blocks: readonly Decided[] }
   | { readonly t: 'evidence'; readonly proofs: readonly Uint8Array[] }
   | { readonly t: 'compaction'; readonly message: CompactionMessage };
@@ -88,7 +88,7 @@ export const MAX_VOTES = 512;
 export const MAX_CERTIFICATES = 64;
 export const MAX_DECIDED = 1024;
 
-/** By tag, the first byte of a message. */
+/** Message names, indexed by the tag in a message's first byte. */
 export const MESSAGE_NAMES = [
   'bundles',
   'proposal',
@@ -151,7 +151,7 @@ export function encodeMessage(message: Message, table: WeightTable): Uint8Array 
   return writer.finish();
 }
 
-/** Null for anything but one well-formed message within the limits. */
+/** Returns null unless the bytes are exactly one well-formed message within the limits. */
 export function decodeMessage(bytes: Uint8Array, shape: Shape): Message | null {
   const reader = new ByteReader(bytes);
   const tag = MESSAGE_NAMES[reader.u8()];
@@ -211,7 +211,7 @@ function readSignedVote(reader: ByteReader, table: WeightTable): SignedVote {
   return { voter, vote: readVote(reader), signature: reader.bytes(MAX_SIGNATURE) };
 }
 
-/** One bit per member, in the order of the list. */
+/** Encodes a set of members as a bitmap, in member list order. */
 function bitmapOf(ids: ReadonlySet<NodeId>, table: WeightTable): Uint8Array {
   const bytes = new Uint8Array(Math.ceil(table.size / 8));
   table.ids.forEach((id, place) => {

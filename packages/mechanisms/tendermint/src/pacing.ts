@@ -8,10 +8,12 @@ import type { State } from './state.ts';
 import { timeoutPropose, timeoutVote } from './timeouts.ts';
 
 /**
- * When things happen. A replica rests while everything it knows of is decided: no blocks, no votes, only heartbeats. Work
- * (an undecided bundle, evidence, or somebody's message for this height) starts round 0. A proposer with nothing to propose
- * waits half of timeoutPropose, after a quarter of which the others pass on to it what they know: so an operation shown
- * to a few only, by a faulty origin, is decided all the same.
+ * Runs the rules and timers of the current height. An idle replica sends only heartbeats. Round 0 starts when there is
+ * an undecided bundle, pending evidence or a message for this height.
+ *
+ * A proposer with nothing to propose waits for half of timeoutPropose. After a quarter of it, the other validators
+ * forward their pending bundles to the proposer. So an operation is decided even if a faulty origin sent it to only a
+ * few validators.
  */
 export function pace(s: State): void {
   begin(s);
@@ -64,8 +66,9 @@ function nudge(s: State): void {
 }
 
 /**
- * What made us lock must reach everybody before the next round ends, also where a faulty voter told it to us alone (the
- * paper's gossip property). Not needed where the round decides, so it waits a little.
+ * Broadcasts this round's proof of lock, which a faulty voter may have completed for us alone. The paper's gossip
+ * property requires all validators to have it before the next round ends. It is delayed briefly, because it is
+ * unnecessary if this round decides.
  */
 function relayPol(s: State): void {
   const { instance: i } = s;
@@ -80,7 +83,7 @@ function sendPol(s: State, round: number): void {
   s.fx.send('all', encodeMessage({ t: 'certificates', certificates: [pol] }, s.setup.table));
 }
 
-/** Says again what may have been lost: our votes of this round, our proposal, the proof of our valid value. */
+/** Retransmits our votes and proposal for this round, and the proof of lock of our valid value. */
 function resend(s: State): void {
   const { instance: i } = s;
   if (i.resendAt === null || s.now < i.resendAt) return;
@@ -88,7 +91,7 @@ function resend(s: State): void {
   const { self, table } = s.setup;
   const own = (['prevote', 'precommit'] as const).map((type) => i.votes.cast(type, i.round, self));
   const votes = own.filter((cast) => cast !== undefined);
-  if (votes.length > 0) sendVotes(s, votes, 0); // they count here, so they are on disk
+  if (votes.length > 0) sendVotes(s, votes, 0); // Counted votes are already durable.
   if (i.valid.round >= 0) sendPol(s, i.valid.round);
   const proposal = i.proposals.get(i.round);
   if (proposal !== undefined && i.proposer(i.round) === self) {
@@ -107,7 +110,7 @@ export function sendStatus(s: State, to: NodeId = 'all'): void {
   if (to === 'all') s.heartbeatAt = s.now + s.setup.config.heartbeatMs * 1000;
 }
 
-/** The earliest time at which `pace` has something to do; null for none. */
+/** Returns the earliest time at which `runTimers` has work to do, or null. */
 export function nextPace(s: State): Micros | null {
   const { instance: i } = s;
   if (s.ledger.sealed !== null || s.broken) return s.lag?.at ?? null;
@@ -116,7 +119,7 @@ export function nextPace(s: State): Micros | null {
   return wanted.length === 0 ? null : Math.min(...wanted);
 }
 
-/** When the bundles that a proposal names will be missed. */
+/** Returns when to fetch this round's proposed block if it is still incomplete, or null. */
 function fetchTime(s: State): Micros | null {
   const { instance: i } = s;
   const proposal = i.proposals.get(i.round);

@@ -8,26 +8,27 @@ import type { State } from './state.ts';
 import { timeoutPropose } from './timeouts.ts';
 import { proposalStatement, readStatement } from './vote.ts';
 
-/** Room for header and counts. */
+/** Bytes reserved in a block for the header and list lengths. */
 const BLOCK_OVERHEAD = 512;
 
-/** Has this node to propose in the current round, and has not yet? */
+/** Returns whether this node is the current round's proposer and can still propose. */
 export function mayPropose(s: State): boolean {
   const { instance: i } = s;
   if (i.step !== 'propose' || i.proposer(i.round) !== s.setup.self || !s.mayVote) return false;
   return s.signState.admits(i.height, i.round, 'propose');
 }
 
-/** Until then a proposer without anything to propose waits for something. */
+/** Returns when a proposer with nothing to propose stops waiting and proposes an empty block. */
 export function emptyAt(s: State): number {
   return s.instance.startedAt + timeoutPropose(s.setup.config, s.instance.round) / 2;
 }
 
-/** Lines 14 to 19: the valid value with its round, else something new. */
+/** Lines 14 to 19: proposes the valid value with its round if there is one, otherwise a new block. */
 export function propose(s: State): void {
   const { instance: i } = s;
   const valid = i.valid.round >= 0 ? i.values.get(i.valid.key) : undefined;
-  if (i.valid.round >= 0 && valid === undefined) return; // on its way: another round will have it
+  // The value has not arrived yet. A later round will propose it.
+  if (i.valid.round >= 0 && valid === undefined) return;
   if (valid === undefined && s.pool.size === 0 && s.evidence.size === 0 && s.now < emptyAt(s)) return;
   const block = valid ?? getValue(s);
   const head = { height: i.height, round: i.round, id: block.id, polRound: i.valid.round };
@@ -50,14 +51,14 @@ function getValue(s: State): Block {
   return makeBlock(s.chain.place(blockTime(s)), bundles, evidence);
 }
 
-/** The middle of what the clock says; where there is none, or it lags, the least that moves on. */
+/** Returns the midpoint of the clock's interval, but at least the previous block's time plus one. */
 function blockTime(s: State): number {
   const wall = s.clock.read(s.now);
   const middle = wall === null ? 0 : Math.floor((wall.earliest + wall.latest) / 2);
   return Math.max(s.chain.time + 1, middle);
 }
 
-/** Our signature under our own proposal arrived. */
+/** Handles the host's signature for our proposal. */
 export function proposalSigned(s: State, { payload, signature }: Signed): void {
   const read = readStatement(payload);
   const casting = s.casting.get(hashKey(payload));

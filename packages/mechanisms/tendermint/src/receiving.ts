@@ -13,11 +13,11 @@ import type { State } from './state.ts';
 import { timeoutVote } from './timeouts.ts';
 import { certificateStatements, proposalStatement, voteStatement, type Certificate } from './vote.ts';
 
-/** Proposals are taken from so many rounds behind the current one to so many ahead: each round has one proposer. */
+/** Proposals are accepted for this many rounds before and after the current one, one per round. */
 const PROPOSALS_BEHIND = 2;
 const PROPOSALS_AHEAD = 8;
 
-/** Bytes from a peer: decoded, sifted, and acted upon once every signature in them is known to be good. */
+/** Decodes and filters a peer's message, and handles it once all its signatures are verified. */
 export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   const message = decodeMessage(bytes, s.setup.shape);
   if (message === null) return refuse(s, from, 'malformed');
@@ -28,7 +28,7 @@ export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   if (tag === null) return refuse(s, from, 'flood');
   const verdict = s.authenticator.verifyGroup(s.fx, from, tag, statementsOf(s, from, useful));
   if (verdict?.kind === 'group' && !verdict.valid) {
-    s.inbox.leave(tag); // not asked at all: too much of this peer is being verified
+    s.inbox.leave(tag); // Verification was refused because this peer's queue is full.
     return refuse(s, from, 'flood');
   }
   settle(s, verdict);
@@ -39,7 +39,10 @@ function refuse(s: State, from: NodeId, why: Suspicion): void {
   s.guard.suspect(s.now, from, why);
 }
 
-/** Messages for later heights wait for them; whoever sends them may have more to show. */
+/**
+ * Buffers a message for a future height and schedules a catch-up request to its sender. Returns false for other
+ * messages.
+ */
 function isEarly(s: State, from: NodeId, message: Message, bytes: Uint8Array): boolean {
   const height = heightOf(message);
   if (height === null || height <= s.instance.height) return false;
@@ -54,7 +57,7 @@ function heightOf(message: Message): number | null {
   return message.t === 'certificates' ? (message.certificates[0]?.height ?? null) : null;
 }
 
-/** What is left of a message once everything known or out of reach is taken away; null for nothing. */
+/** Removes the parts of a message that are already known or out of range. Returns null if nothing is left. */
 function sift(s: State, message: Message): Message | null {
   switch (message.t) {
     case 'bundles': {
@@ -102,7 +105,7 @@ function isProposalWanted(s: State, { outline, round, polRound, pol }: Extract<M
   return known?.key !== outline.key || known.polRound !== polRound;
 }
 
-/** A certificate of this height that we lack, or one of a decided height that contradicts ours. */
+/** Returns whether a certificate is new for this height or conflicts with a decided block. */
 function isNews(s: State, certificate: Certificate): boolean {
   const { type, height, round, key } = certificate;
   if (key === '') return false;
@@ -112,7 +115,7 @@ function isNews(s: State, certificate: Certificate): boolean {
   return decided !== undefined && decided.commit.key !== key;
 }
 
-/** Is the block one that a certificate or a proposal of this height names, and that we lack? */
+/** Returns whether we lack this block and a proposal or certificate of this height refers to it. */
 function isNamed(s: State, block: Block): boolean {
   const { instance: i } = s;
   if (block.header.height !== i.height || i.values.has(block.key)) return false;
@@ -157,7 +160,7 @@ function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
   }
 }
 
-/** What is signed inside a block: we may propose it again, so all of it must hold for everybody. */
+/** Returns the signed statements inside a block. We may propose it again, so all of them must be valid. */
 function contents(s: State, block: Block): Signed[] {
   return [...s.pool.unverified(block.bundles), ...block.evidence.flatMap(accusations)];
 }
@@ -166,7 +169,7 @@ function accusations(proof: Uint8Array): readonly Signed[] {
   return readEvidence(proof)?.statements ?? [];
 }
 
-/** The signatures of a message were checked. */
+/** Handles the result of verifying a message's signatures. */
 export function settle(s: State, verdict: Verdict | null): void {
   if (verdict === null || verdict.kind !== 'group') return;
   const waiting = s.inbox.leave(verdict.tag);

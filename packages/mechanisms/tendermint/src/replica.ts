@@ -26,16 +26,16 @@ import type { Vote } from './vote.ts';
 interface Observation {
   /** The round of the last commit in the log. */
   readonly decidedRound: number;
-  /** Does the proposal of this round carry a proof of lock? */
+  /** Whether this round's proposal carries a proof of lock. */
   readonly isReproposed: boolean;
-  /** `culprit/offence`. */
+  /** Reported offenses, as `culprit/offence`. */
   readonly charges: ReadonlySet<string>;
   readonly skips: number;
-  /** Index and digest of the snapshots that it has made, hex. */
+  /** Index and hex digest of each snapshot that this node has taken. */
   readonly snapshots: readonly { readonly index: number; readonly digest: string }[];
 }
 
-/** One replica of Tendermint (Buchman, Kwon, Milosevic 2018): the border between the contract and the rules. */
+/** A Tendermint replica. Adapts the `ConsensusMechanism` interface to the protocol rules in the other modules. */
 export class Replica implements ConsensusMechanism<'total-order'> {
   readonly descriptor = DESCRIPTOR;
   readonly #s: State;
@@ -66,7 +66,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     return s.fx.take();
   }
 
-  /** Early mail of a height is read when it begins; what it says may decide that height at once, and so on. */
+  /** Runs the current height with its buffered messages, and repeats for as long as that decides a height. */
   #decideOn(): void {
     const s = this.#s;
     let height = -1;
@@ -118,7 +118,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     proposalSigned(s, statement);
   }
 
-  /** Our clients' operations go to everybody, since everybody will propose. */
+  /** Broadcasts a bundle of local clients' operations, because any validator may be the next proposer. */
   #spread(bundle: Bundle): void {
     const s = this.#s;
     if (!s.pool.add(bundle, s.ledger)) return;
@@ -170,7 +170,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     };
   }
 
-  /** For what searches look out for: where the last block was decided, what is proposed, who is accused of what, its snapshots. */
+  /** Returns internal state for the simulator's coverage counters and invariant checks. */
   observe(): Observation {
     const { instance: i, log, reported, skips, compaction } = this.#s;
     return {
@@ -182,12 +182,12 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     };
   }
 
-  /** What this node's guard saw and did, oldest first; convictions with their proof. */
+  /** Returns the guard's audit trail, oldest first. Convictions include their proof. */
   auditTrail(): readonly AuditEntry[] {
     return this.#s.guard.auditTrail();
   }
 
-  /** What this node has signed and made durable for the height being decided, for invariant checks. */
+  /** Returns this node's durable votes at the current height. Used by invariant checks. */
   ownVotes(): readonly Vote[] {
     const { instance: i, setup } = this.#s;
     return [...i.votes.all()].filter(({ voter }) => voter === setup.self).map(({ vote }) => vote);

@@ -11,7 +11,9 @@ import type { State } from './state.ts';
 import { timeoutPropose, timeoutVote } from './timeouts.ts';
 import { keyOf, proposalStatement, voteStatement, type Certificate, type Statement } from './vote.ts';
 
-/** The first step of an incarnation: takes up what the image holds, and says again what it may not have said. */
+/**
+ * Restores the persistent state in the first step after a start, and resends statements that may not have been sent.
+ */
 export function restore(s: State): void {
   s.started = true;
   const { journal, image, incarnation } = s.setup;
@@ -20,7 +22,10 @@ export function restore(s: State): void {
   if (stored.checkpoint !== null) restoreStable(s, stored.checkpoint);
   const recent = (stored.decided.at(-1)?.block.header.height ?? 0) - EVIDENCE_DEPTH;
   for (const decided of stored.decided) {
-    const problem = decided.commit.key === decided.block.key ? s.chain.blockProblem(decided.block) : 'another block';
+    const problem =
+      decided.commit.key === decided.block.key
+        ? s.chain.blockProblem(decided.block)
+        : 'the commit is for another block';
     if (problem !== null) throw corrupt(`block ${decided.block.header.height}: ${problem}`);
     if (decided.block.header.height > recent) recall(s, decided, stored.pols);
     deliver(s, decided);
@@ -33,7 +38,7 @@ export function restore(s: State): void {
   sendStatus(s);
 }
 
-/** What was certified in a height decided lately: it may still convict somebody. */
+/** Restores the certificates of a recently decided height, which may still be needed as evidence. */
 function recall(s: State, { commit }: Decided, pols: readonly Certificate[]): void {
   const { votes } = s.instance;
   for (const certificate of [...pols.filter(({ height }) => height === votes.height), commit])
@@ -45,7 +50,7 @@ function corrupt(what: string): RangeError {
   return new RangeError(`tendermint: the stored chain is damaged: ${what}`);
 }
 
-/** The height being decided: what was signed, locked and valid. */
+/** Restores the current height: the signed statements, the locked value and the valid value. */
 function restoreInstance(s: State, { signed, blocks, pols }: Restored): void {
   const { instance: i } = s;
   for (const block of blocks) if (block.header.height === i.height) keep(s, block);
@@ -68,7 +73,7 @@ function restoreInstance(s: State, { signed, blocks, pols }: Restored): void {
 function keep(s: State, block: Block): void {
   s.instance.values.set(block.key, block);
   s.instance.stored.add(block.key);
-  for (const bundle of block.bundles) s.pool.add(bundle, s.ledger); // we have checked these signatures
+  for (const bundle of block.bundles) s.pool.add(bundle, s.ledger); // verified before the block was stored
 }
 
 const ORDER = { propose: 1, prevote: 2, precommit: 3 } as const;
@@ -85,17 +90,18 @@ function placeOf(statement: Statement): Said {
   return { height, round, step: statement.kind === 'vote' ? statement.vote.type : 'propose', statement };
 }
 
-/** Whoever precommitted a value has locked it (lines 38 to 40). */
+/** Restores the lock implied by a precommit (lines 38 to 40). */
 function lockAgain(s: State, statement: Statement): void {
   const { instance: i } = s;
   if (statement.kind !== 'vote' || statement.vote.type !== 'precommit' || statement.vote.id.length === 0) return;
   const { round, id } = statement.vote;
   const locked = { round, key: keyOf(id) };
-  if (!i.values.has(locked.key) || i.votes.pol(round)?.key !== locked.key) throw corrupt(`lock of round ${round}`);
+  if (!i.values.has(locked.key) || i.votes.pol(round)?.key !== locked.key)
+    throw corrupt(`the block or proof for the lock of round ${round} is missing`);
   i.lock(locked);
 }
 
-/** Goes on in the round that was signed for last. */
+/** Resumes at the round and step of the last signed statement. */
 function resume(s: State, last: Said): void {
   const { instance: i, setup } = s;
   i.enter(last.round, s.now);
@@ -104,7 +110,7 @@ function resume(s: State, last: Said): void {
   i.step = last.step;
 }
 
-/** The same statement as before, so nothing new is said. Who is a round behind us may still wait for it. */
+/** Signs a stored statement again, for peers that may still need it. It is identical, so this cannot equivocate. */
 function signAgain(s: State, statement: Statement): void {
   if (statement.kind === 'vote') signStatement(s, voteStatement(statement.vote), 0);
   else if (s.instance.values.has(hashKey(statement.head.id))) signStatement(s, proposalStatement(statement.head), 0);

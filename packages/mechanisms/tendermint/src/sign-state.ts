@@ -1,14 +1,14 @@
 import type { StateWriter } from '@hypersync/consensus-kit';
 
-/** The order in which a correct node signs within a round. */
+/** The steps in which a correct node signs, in their order within a round. */
 export type SignedStep = 'propose' | 'prevote' | 'precommit';
 
 const ORDER: Readonly<Record<SignedStep, number>> = { propose: 1, prevote: 2, precommit: 3 };
 
 /**
- * The last sign state of CometBFT's validator key: the latest (height, round, step) that this node has signed for. Nothing
- * is signed at or below it, whatever the rest of the state believes after a restart. Rebuilt from the journal, where each
- * statement is flushed before its signature leaves.
+ * The last sign state, as in CometBFT's private validator: the highest (height, round, step) that this node has signed.
+ * Nothing is signed at or below it, whatever the rest of the state says. It is rebuilt from the journal, where each
+ * statement is fsynced before its signature is sent.
  */
 export class SignState {
   #height = 0;
@@ -21,15 +21,19 @@ export class SignState {
     return ORDER[step] > this.#order;
   }
 
-  /** Throws where `admits` says no: better to stop than to sign. */
+  /**
+   * Advances the last sign state.
+   * @throws RangeError if `admits` forbids it. Stopping is safer than signing.
+   */
   mark(height: number, round: number, step: SignedStep): void {
-    if (!this.admits(height, round, step)) throw new RangeError(`${step} ${height}/${round} would regress`);
+    if (!this.admits(height, round, step))
+      throw new RangeError(`tendermint: signing ${step} at ${height}/${round} would regress the last sign state`);
     this.#height = height;
     this.#round = round;
     this.#order = ORDER[step];
   }
 
-  /** What the journal says was signed; in any order. */
+  /** Applies a statement from the journal. Statements may be applied in any order. */
   restore(height: number, round: number, step: SignedStep): void {
     if (this.admits(height, round, step)) this.mark(height, round, step);
   }

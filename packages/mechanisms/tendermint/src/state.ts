@@ -30,24 +30,24 @@ import { SignState } from './sign-state.ts';
 import { MAX_STATEMENT, readStatement } from './vote.ts';
 import { WallClock } from './wall-clock.ts';
 
-/** One of our own statements on its way: it counts once it is signed and what it says is on disk. */
+/** One of our own statements. It counts once it is signed and durable. */
 export interface Casting {
   readonly payload: Uint8Array;
-  /** 0 when it was durable before this start. */
+  /** The write that must be durable first; 0 if it was persisted before this start. */
   readonly token: Token;
   signature: Uint8Array | null;
 }
 
-/** What never changes during an incarnation. */
+/** The part of a replica's state that is constant until it restarts. */
 export interface Setup {
   readonly self: NodeId;
   readonly epoch: Epoch;
-  /** All members, with or without a vote. */
+  /** All members, including those removed from the validator set. */
   readonly table: WeightTable;
   readonly config: Config;
   readonly shape: Shape;
   readonly journal: Journal;
-  /** Last decision that the application holds already. */
+  /** Index of the last decision that the application had applied at startup. */
   readonly applied: number;
   readonly incarnation: number;
   readonly image: DurableImage;
@@ -56,7 +56,7 @@ export interface Setup {
 }
 
 const MIB = 1024 * 1024;
-/** Unverified bytes held for one peer, and bytes served to it at a time. */
+/** Per-peer limit on bytes awaiting verification, and on bytes served per interval. */
 const MAX_PEER_BYTES = 8 * MIB;
 
 /** The ledger after the last block of `chain`. */
@@ -65,7 +65,7 @@ interface Savepoint {
   readonly chain: ChainState;
 }
 
-/** The whole state of a replica, as parts that copy and describe themselves. The rules are in the modules beside it. */
+/** The complete state of a replica. The other modules of this package are functions that update it. */
 export class State {
   readonly setup: Setup;
   now: Micros;
@@ -79,45 +79,50 @@ export class State {
   chain: ChainState;
   log: DecidedLog;
   instance: Instance;
-  /** Votes of heights decided lately, for the evidence in them; oldest first. */
+  /** Votes of recently decided heights, oldest first, kept as potential evidence. */
   past = new Map<number, HeightVotes>();
   signState = new SignState();
   casting = new Map<string, Casting>();
-  /** Verified proofs of misbehaviour that the chain does not hold yet, by culprit. */
+  /** Verified evidence that is not committed yet, by culprit. */
   evidence = new Map<NodeId, Uint8Array>();
-  /** What was reported to the driver: culprit, offence. */
+  /** Offenses reported to the driver, as `culprit/offence`. */
   reported = new Set<string>();
   clock = new WallClock();
-  /** This node's own view of its peers: slows and de-prioritises, takes no vote away. That is the chain's business. */
+  /** Local suspicion of peers. It throttles and deprioritizes them; only committed evidence removes a vote. */
   guard: ByzantineGuard;
   started = false;
-  /** The next height does not begin before. */
+  /** The earliest time at which the next height may start. */
   restUntil: Micros;
   heartbeatAt: Micros;
   served: ServingBudget;
-  /** When each peer was last told where we stand, in answer to something that showed us behind or ahead. */
+  /** When we last sent our status to each peer that is ahead. */
   answered = new Map<NodeId, Micros>();
-  /** A peer spoke of heights above the one that we were in: should we still be there then, we ask. */
+  /**
+   * Set when peer `from` sent a message for a future height. If we are still at `height` at time `at`, we ask it for
+   * blocks.
+   */
   lag: { readonly height: number; readonly from: NodeId; readonly at: Micros } | null = null;
-  /** Answers given to peers that lacked votes. */
+  /** Counter that rotates which nodes answer a broadcast status. */
   turn = 0;
   fetch: { readonly key: string; readonly attempt: number; readonly until: Micros } | null = null;
-  /** Decisions up to here are in the application's state and are not delivered again. */
+  /** Decisions up to this index are already in the application's state and are not delivered again. */
   floor: number;
-  /** True once this step has delivered something. */
+  /** Whether this step has delivered a decision. */
   delivered = false;
   compaction: Compaction;
   savepoints: Savepoints<Savepoint>;
-  /** Names the batch that makes this incarnation's number durable; no bundle leaves before it. */
+  /** Identifies the write of this incarnation's number. No bundle is sent until it is durable. */
   bootToken: Token = 0;
   sealedTold = false;
-  /** A third or more of the weight is provably faulty, or two blocks were decided at one height: this node stops signing. */
+  /**
+   * Whether this node has stopped signing, because it saw a fork or proof that at least 1/3 of the weight is faulty.
+   */
   broken = false;
-  /** In this incarnation we have shown everybody what we know of a height that was decided twice. */
+  /** Whether this incarnation has broadcast its certificates and votes for a forked height. */
   forkShown = false;
-  /** Rounds left because more than a third of the weight was further (line 55). */
+  /** Number of round skips (line 55). */
   skips = 0;
-  /** Messages dropped: malformed, badly signed, too many, or of a peer in quarantine. */
+  /** Number of messages dropped as malformed, badly signed, flooding or from a quarantined peer. */
   dropped = 0;
 
   constructor(setup: Setup, now: Micros) {
@@ -167,17 +172,17 @@ export class State {
     });
   }
 
-  /** May this node sign anything for the current height? */
+  /** Whether this node may sign at the current height. */
   get mayVote(): boolean {
     return !this.broken && this.ledger.sealed === null && this.chain.validators.has(this.setup.self);
   }
 
-  /** The present, to replay the log from. */
+  /** Captures the current state as a starting point for log replay. */
   savepoint(): Savepoint {
     return { ledger: this.ledger.clone(), chain: this.chain };
   }
 
-  /** The promise of this node is contradicted: it signs nothing any more, also after a restart. */
+  /** Stops signing permanently, even across restarts. Called when a safety violation is detected. */
   stopSigning(): void {
     if (this.broken) return;
     this.broken = true;

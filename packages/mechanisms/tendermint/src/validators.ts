@@ -3,7 +3,7 @@ import { ByteReader, ByteWriter, hashKey, sha256, type StateWriter, WeightTable 
 
 const MAX_MEMBERS = 4096;
 
-/** Who votes at a height, with what weight. */
+/** The validators of a height and their weights. */
 export class ValidatorSet {
   readonly table: WeightTable;
   readonly hash: Uint8Array;
@@ -26,7 +26,7 @@ export function encodeMembers(members: readonly Member[]): Uint8Array {
   return writer.finish();
 }
 
-/** Null for anything that no validator set looks like. */
+/** Decodes a validator set, or returns null if it is malformed. */
 export function decodeMembers(bytes: Uint8Array): ValidatorSet | null {
   const reader = new ByteReader(bytes);
   const members = reader.list(MAX_MEMBERS, (r) => ({ id: r.string(64), weight: r.varint() }));
@@ -34,17 +34,18 @@ export function decodeMembers(bytes: Uint8Array): ValidatorSet | null {
   try {
     return new ValidatorSet(members);
   } catch {
-    return null; // a repeated id, or weights out of range
+    return null; // duplicate ID or weight out of range
   }
 }
 
-/** Spread of priorities, in multiples of the total weight (CometBFT's PriorityWindowSizeFactor). */
+/** Maximum spread of priorities, in multiples of the total weight (CometBFT's PriorityWindowSizeFactor). */
 const WINDOW = 2;
 
 /**
- * Weighted round robin by accumulated priority (CometBFT, "Proposer selection procedure"): in each turn everybody gains its
- * weight, and whoever then has most proposes and pays the total weight. In any stretch of turns each validator proposes in
- * proportion to its weight, and never long apart. Priorities sum to (nearly) zero, so they stay small.
+ * Weighted round-robin proposer selection (CometBFT, "Proposer selection procedure"). In each turn, every validator's
+ * priority grows by its weight. The one with the highest priority proposes, and its priority drops by the total weight.
+ * Each validator therefore proposes regularly and in proportion to its weight. Priorities sum to about zero, so they
+ * stay small.
  */
 export class ProposerRotation {
   readonly #priorities: Map<NodeId, number>;
@@ -53,7 +54,10 @@ export class ProposerRotation {
     this.#priorities = new Map(priorities);
   }
 
-  /** Takes in a set of validators: newcomers start at zero, who left is forgotten, the rest is centred again. */
+  /**
+   * Switches to a validator set: new validators start at zero, removed ones are dropped, and priorities are rescaled
+   * and centered.
+   */
   follow({ members, total }: WeightTable): void {
     const kept = new Map(members.map(({ id }) => [id, this.#priorities.get(id) ?? 0]));
     const values = [...kept.values()];
@@ -64,20 +68,20 @@ export class ProposerRotation {
     for (const [id, value] of kept) this.#priorities.set(id, Math.trunc(value / divisor) - average);
   }
 
-  /** The next turn's proposer. `table` is the one followed last. */
+  /** Advances one turn and returns its proposer. Pass the table that was last given to `follow`. */
   next({ members, total }: WeightTable): NodeId {
     let chosen = members[0]!.id;
     let most = -Infinity;
     for (const { id, weight } of members) {
       const priority = this.#priorities.get(id)! + weight;
       this.#priorities.set(id, priority);
-      if (priority > most) [chosen, most] = [id, priority]; // members are sorted: the smaller id wins a tie
+      if (priority > most) [chosen, most] = [id, priority]; // Members are sorted, so the smaller ID wins a tie.
     }
     this.#priorities.set(chosen, most - total);
     return chosen;
   }
 
-  /** Sorted, for encoding. */
+  /** The priorities sorted by ID, for encoding. */
   get priorities(): readonly (readonly [NodeId, number])[] {
     return [...this.#priorities].sort(([a], [b]) => (a < b ? -1 : 1));
   }
@@ -91,10 +95,10 @@ export class ProposerRotation {
   }
 }
 
-/** Rounds behind the latest asked for that are remembered. */
+/** Number of rounds cached below the highest one requested. */
 const WINDOW_BEHIND = 64;
 
-/** Who proposes in each round of one height: computed as far as it was asked for, remembered for the latest rounds. */
+/** The proposer of each round at one height, computed on demand and cached for recent rounds. */
 export class Proposers {
   readonly #table: WeightTable;
   readonly #start: ProposerRotation;

@@ -8,11 +8,11 @@ export interface Vote {
   readonly type: VoteType;
   readonly height: number;
   readonly round: number;
-  /** The paper's id(v), the hash of a block's header; empty for nil. */
+  /** The paper's id(v): the hash of the block header, or empty for nil. */
   readonly id: Uint8Array;
   /**
-   * Prevotes name the proposal's validRound (POLRound), -1 for none: so two signed messages are enough to show that
-   * somebody forgot a lock (accountability by justification; Sheng et al. 2021). -1 in precommits and in votes for nil.
+   * In a prevote, the proposal's validRound (POLRound). Including it lets two signed messages prove amnesia (Sheng et
+   * al., "BFT Protocol Forensics", 2021). It is -1 if there is none, and in precommits and nil votes.
    */
   readonly polRound: number;
 }
@@ -26,18 +26,17 @@ export interface ProposalHead {
 }
 
 /**
- * Equal votes of more than two thirds of the weight: a proof of lock (POL) of prevotes, or a commit of precommits. Convinces
- * anybody who knows the validators of that height. Prevotes must agree in their polRound too, so that a correct one among
- * them has seen the proof that they all name.
+ * Identical votes from over 2/3 of the weight: a proof of lock (POL) if they are prevotes, or a commit if they are
+ * precommits. Prevotes must also agree on `polRound`, which ensures that a correct signer has seen the POL they cite.
  */
 export interface Certificate extends Vote {
-  /** `keyOf(id)`. */
+  /** The block ID as a hex string; empty for nil. */
   readonly key: string;
-  /** In the order of the member list. */
+  /** The signatures, in member list order. */
   readonly votes: readonly { readonly signer: NodeId; readonly signature: Uint8Array }[];
 }
 
-/** A payload that somebody signed, decoded. */
+/** A decoded signed payload. */
 export type Statement =
   | { readonly kind: 'vote'; readonly vote: Vote }
   | { readonly kind: 'proposal'; readonly head: ProposalHead };
@@ -46,11 +45,11 @@ const VOTE_TAG = 0x76;
 const PROPOSAL_TAG = 0x70;
 const TYPES: readonly VoteType[] = ['prevote', 'precommit'];
 export const MAX_SIGNATURE = 8192;
-/** The largest payload that is signed here, bytes. */
+/** Maximum size of a signed payload, in bytes. */
 export const MAX_STATEMENT = 96;
 export const NIL = new Uint8Array(0);
 export const NIL_KEY = '';
-/** Above every round that timeouts let a cluster reach within a century. */
+/** Upper bound on rounds. The timeouts keep a cluster below it for more than a century. */
 export const MAX_ROUND = 2 ** 32;
 
 export function writeVote(writer: ByteWriter, { type, height, round, id, polRound }: Vote): void {
@@ -74,14 +73,14 @@ function readPlace(reader: ByteReader): { height: number; round: number } {
   return place;
 }
 
-/** Of a block, or nil. */
+/** Reads a block ID, which is empty for nil. */
 function readId(reader: ByteReader): Uint8Array {
   const id = reader.bytes(32);
   if (id.length !== 0 && id.length !== 32) reader.fail();
   return id;
 }
 
-/** What a voter signs. Domain and epoch are added by the authenticator. */
+/** Returns the payload that a voter signs. The authenticator adds the domain and the epoch. */
 export function voteStatement(vote: Vote): Uint8Array {
   const writer = new ByteWriter(64).u8(VOTE_TAG);
   writeVote(writer, vote);
@@ -102,14 +101,14 @@ export function readHead(reader: ByteReader): ProposalHead {
   return { height, round, polRound, id: reader.raw(32) };
 }
 
-/** What a proposer signs. */
+/** Returns the payload that a proposer signs. */
 export function proposalStatement(head: ProposalHead): Uint8Array {
   const writer = new ByteWriter(64).u8(PROPOSAL_TAG);
   writeHead(writer, head);
   return writer.finish();
 }
 
-/** The inverse of the two statements; null for any other payload. */
+/** Decodes a vote or proposal statement, or returns null if the payload is neither. */
 export function readStatement(payload: Uint8Array): Statement | null {
   const reader = new ByteReader(payload);
   const tag = reader.u8();
@@ -126,7 +125,7 @@ export function keyOf(id: Uint8Array): string {
   return id.length === 0 ? NIL_KEY : hashKey(id);
 }
 
-/** What a vote counts for: votes with the same choice add up. */
+/** Returns the key under which a vote is tallied. */
 export function choiceOf({ type, id, polRound }: Vote): string {
   if (id.length === 0) return NIL_KEY;
   return type === 'prevote' ? `${hashKey(id)}/${polRound}` : hashKey(id);
@@ -148,7 +147,7 @@ export function signersOf({ votes }: Certificate): NodeId[] {
   return votes.map(({ signer }) => signer);
 }
 
-/** Signers by their place in the list of all members, strictly rising, so that nobody counts twice. */
+/** Writes a certificate. Signers are encoded as strictly ascending member indexes, so none can count twice. */
 export function writeCertificate(writer: ByteWriter, certificate: Certificate, table: WeightTable): void {
   writeVote(writer, certificate);
   writer.list(certificate.votes, (w, { signer, signature }) => {
@@ -156,7 +155,10 @@ export function writeCertificate(writer: ByteWriter, certificate: Certificate, t
   });
 }
 
-/** Refuses unknown and repeated signers. Neither signatures nor weight are checked here: weights depend on the height. */
+/**
+ * Reads a certificate. Fails on unknown or repeated signers. Signatures and weight, which depends on the height, are
+ * not checked.
+ */
 export function readCertificate(reader: ByteReader, table: WeightTable): Certificate {
   const vote = readVote(reader);
   let last = -1;

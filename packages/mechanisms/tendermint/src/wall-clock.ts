@@ -7,8 +7,8 @@ export interface Interval {
 }
 
 /**
- * The true time as far as the driver tells it: the last interval, carried forward by the monotonic clock. Nothing here is
- * needed for safety; see `isTimely`.
+ * Wall-clock time: the last interval that the driver reported, advanced by the monotonic clock. Safety does not depend
+ * on it; see `isTimely`.
  */
 export class WallClock {
   #last: (Interval & { readonly at: Micros }) | null = null;
@@ -17,7 +17,7 @@ export class WallClock {
     if (Number.isSafeInteger(earliest) && latest >= earliest) this.#last = { earliest, latest, at };
   }
 
-  /** Null while no driver has told the time. */
+  /** Returns the current interval, or null if the driver has not reported the time. */
   read(now: Micros): Interval | null {
     if (this.#last === null) return null;
     const passed = now - this.#last.at;
@@ -40,12 +40,12 @@ export interface Synchrony {
   readonly messageDelay: Micros;
 }
 
-/** The message delay grows by a tenth per round, in case it is set too small, up to this factor. */
+/** In case the message delay is set too low, it grows by 10% of its base per round, up to this factor. */
 const MOST_GROWTH = 100;
 
 /**
- * Proposer-based timestamps (CometBFT v1): was the proposal's time right when it arrived? Only a time that is certainly
- * wrong is refused; without a clock everything is timely, and block time is then no more than a growing number.
+ * Returns whether a proposal's timestamp was timely on arrival (proposer-based timestamps, CometBFT v1). Only a
+ * definitely wrong timestamp is rejected. Without a clock, every proposal is timely.
  */
 export function isTimely(time: Micros, round: number, arrival: Interval | null, limits: Synchrony): boolean {
   if (arrival === null) return true;

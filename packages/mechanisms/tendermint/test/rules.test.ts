@@ -300,7 +300,11 @@ describe('configuration', () => {
 
   it('names the key, the range and the reason', () => {
     expect(checkConfig({ timeoutVoteMs: 0 })).toEqual([
-      { key: 'timeoutVoteMs', allowed: 'an integer from 1 to 3600000', reason: 'how long late votes are waited for' },
+      {
+        key: 'timeoutVoteMs',
+        allowed: 'an integer from 1 to 3600000',
+        reason: 'a validator waits this long for late votes',
+      },
     ]);
     expect(checkConfig({ maxBlockBytes: 100_000 })[0]).toMatchObject({ key: 'maxBlockBytes' });
     expect(checkConfig({ timeoutMaxMs: 10 })[0]).toMatchObject({ key: 'timeoutMaxMs' });
