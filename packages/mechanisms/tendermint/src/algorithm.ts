@@ -1,7 +1,7 @@
 import type { Block } from './block.ts';
-import { cast } from './casting.ts';
+import { castVote } from './voting.ts';
 import { decide } from './deciding.ts';
-import { assemble } from './judging.ts';
+import { assemble } from './proposal-handling.ts';
 import type { State } from './state.ts';
 import { timeoutPropose, timeoutVote } from './timeouts.ts';
 import { NIL } from './vote.ts';
@@ -19,11 +19,11 @@ const RULES: readonly ((s: State) => boolean)[] = [
   lockOrFollow,
   precommitNil,
   scheduleTimeouts,
-  endHopelessRound,
+  endUndecidableRound,
 ];
 
 /** Maximum number of rounds skipped at one instant, which bounds the work that a claimed round number can cause. */
-const LONGEST_SKIP = 10_000;
+const MAX_ROUND_SKIP = 10_000;
 
 /** Fires rules until none applies. */
 export function progress(s: State): void {
@@ -60,9 +60,9 @@ function decideCommitted(s: State): boolean {
 function skipRound(s: State): boolean {
   const { instance: i } = s;
   const round = i.votes.skipTo(i.round);
-  if (round === null || (round > i.round + LONGEST_SKIP && i.startedAt === s.now)) return false;
+  if (round === null || (round > i.round + MAX_ROUND_SKIP && i.startedAt === s.now)) return false;
   s.skips++;
-  startRound(s, Math.min(round, i.round + LONGEST_SKIP));
+  startRound(s, Math.min(round, i.round + MAX_ROUND_SKIP));
   return true;
 }
 
@@ -85,8 +85,8 @@ function prevoteProposal(s: State): boolean {
   if (polRound >= 0 && i.votes.pol(polRound)?.key !== head.key) return false; // line 28 waits for 2f+1 prevotes
   const needed = i.locked.key === head.key ? i.leftRound : i.locked.round;
   const accepts = polRound >= needed && isAcceptable(s, value, polRound);
-  if (accepts) cast(s, 'prevote', value.id, polRound);
-  else cast(s, 'prevote', NIL, -1);
+  if (accepts) castVote(s, 'prevote', value.id, polRound);
+  else castVote(s, 'prevote', NIL, -1);
   return true;
 }
 
@@ -118,7 +118,7 @@ function lockOrFollow(s: State): boolean {
   i.relayPolAt = s.now + timeoutVote(setup.config, i.round) / 4;
   if (i.step === 'prevote') {
     i.lock(chosen);
-    cast(s, 'precommit', pol.id, -1, writes);
+    castVote(s, 'precommit', pol.id, -1, writes);
   } else s.fx.persist(writes, false);
   return true;
 }
@@ -128,7 +128,7 @@ function precommitNil(s: State): boolean {
   const { instance: i } = s;
   if (i.step !== 'prevote') return false;
   if (!i.votes.hasNil('prevote', i.round) && i.votes.isOpen('prevote', i.round)) return false;
-  cast(s, 'precommit', NIL, -1);
+  castVote(s, 'precommit', NIL, -1);
   return true;
 }
 
@@ -148,7 +148,7 @@ function scheduleTimeouts(s: State): boolean {
  * Starts the next round without waiting for the timeout of line 65, if this round can no longer decide. If any
  * validator precommitted a value, its POL must reach us first, as Lemma 7 of the paper requires.
  */
-function endHopelessRound(s: State): boolean {
+function endUndecidableRound(s: State): boolean {
   const { instance: i } = s;
   if (i.step === 'new-height' || i.votes.isOpen('precommit', i.round)) return false;
   const pol = i.votes.pol(i.round);
@@ -161,8 +161,8 @@ function endHopelessRound(s: State): boolean {
 export function expireTimeouts(s: State): void {
   const { instance: i } = s;
   if (s.ledger.sealed !== null || s.broken) return;
-  if (i.step === 'propose' && due(s, i.timeoutPropose)) cast(s, 'prevote', NIL, -1);
-  if (i.step === 'prevote' && due(s, i.timeoutPrevote)) cast(s, 'precommit', NIL, -1);
+  if (i.step === 'propose' && due(s, i.timeoutPropose)) castVote(s, 'prevote', NIL, -1);
+  if (i.step === 'prevote' && due(s, i.timeoutPrevote)) castVote(s, 'precommit', NIL, -1);
   if (i.step !== 'new-height' && due(s, i.timeoutPrecommit)) startRound(s, i.round + 1);
 }
 

@@ -55,11 +55,15 @@ export const MAX_EVIDENCE = 16;
 export const MAX_EVIDENCE_BYTES = 65_536;
 export const MAX_HEADER = 256;
 
-type Place = Pick<Header, 'height' | 'parent' | 'time' | 'validatorsHash' | 'nextValidatorsHash'>;
+type HeaderBase = Pick<Header, 'height' | 'parent' | 'time' | 'validatorsHash' | 'nextValidatorsHash'>;
 
-export function makeOutline(place: Place, bundleIds: readonly Uint8Array[], evidence: readonly Uint8Array[]): Outline {
+export function makeOutline(
+  base: HeaderBase,
+  bundleIds: readonly Uint8Array[],
+  evidence: readonly Uint8Array[],
+): Outline {
   const header: Header = {
-    ...place,
+    ...base,
     payloadHash: payloadHash(bundleIds),
     evidenceHash: hashList(EVIDENCE_TAG, evidence.map(sha256)),
   };
@@ -67,9 +71,9 @@ export function makeOutline(place: Place, bundleIds: readonly Uint8Array[], evid
   return { header, id, key: hashKey(id), bundleIds, evidence };
 }
 
-export function makeBlock(place: Place, bundles: readonly Bundle[], evidence: readonly Uint8Array[]): Block {
+export function makeBlock(base: HeaderBase, bundles: readonly Bundle[], evidence: readonly Uint8Array[]): Block {
   const ids = bundles.map(({ id }) => id);
-  return withBundles(makeOutline(place, ids, evidence), bundles);
+  return withBundles(makeOutline(base, ids, evidence), bundles);
 }
 
 function withBundles(outline: Outline, bundles: readonly Bundle[]): Block {
@@ -89,12 +93,12 @@ export function payloadHash(bundleIds: readonly Uint8Array[]): Uint8Array {
   return hashList(PAYLOAD_TAG, bundleIds);
 }
 
-function writePlace(writer: ByteWriter, header: Place): void {
+function writeHeaderBase(writer: ByteWriter, header: HeaderBase): void {
   const { height, parent, time, validatorsHash, nextValidatorsHash } = header;
   writer.varint(height).raw(parent).varint(time).raw(validatorsHash).raw(nextValidatorsHash);
 }
 
-function readPlace(reader: ByteReader): Place {
+function readHeaderBase(reader: ByteReader): HeaderBase {
   const height = reader.varint();
   if (height < 1) reader.fail();
   const parent = reader.raw(32);
@@ -104,41 +108,41 @@ function readPlace(reader: ByteReader): Place {
 
 export function encodeHeader(header: Header): Uint8Array {
   const writer = new ByteWriter(200);
-  writePlace(writer, header);
+  writeHeaderBase(writer, header);
   return writer.raw(header.payloadHash).raw(header.evidenceHash).finish();
 }
 
 /** Returns null unless the bytes are exactly one header. */
 export function decodeHeader(bytes: Uint8Array): Header | null {
   const reader = new ByteReader(bytes);
-  const header = { ...readPlace(reader), payloadHash: reader.raw(32), evidenceHash: reader.raw(32) };
+  const header = { ...readHeaderBase(reader), payloadHash: reader.raw(32), evidenceHash: reader.raw(32) };
   return reader.done() ? header : null;
 }
 
 export function writeBlock(writer: ByteWriter, block: Block): void {
-  writePlace(writer, block.header);
+  writeHeaderBase(writer, block.header);
   writer.list(block.bundles, writeBundle).list(block.evidence, (w, proof) => void w.bytes(proof));
 }
 
 export function writeOutline(writer: ByteWriter, { header, bundleIds, evidence }: Outline): void {
-  writePlace(writer, header);
+  writeHeaderBase(writer, header);
   writer.list(bundleIds, (w, id) => void w.raw(id)).list(evidence, (w, proof) => void w.bytes(proof));
 }
 
 /** Reads an outline. Its hashes are recomputed instead of being read from the wire. */
 export function readOutline(reader: ByteReader): Outline {
-  const place = readPlace(reader);
+  const base = readHeaderBase(reader);
   const bundleIds = reader.list(MAX_BUNDLES, (r) => r.raw(32));
   const evidence = reader.list(MAX_EVIDENCE, (r) => r.bytes(MAX_EVIDENCE_BYTES));
-  return reader.ok ? makeOutline(place, bundleIds, evidence) : NOTHING;
+  return reader.ok ? makeOutline(base, bundleIds, evidence) : NOTHING;
 }
 
 /** Reads a block within `limits`. Its hashes are recomputed instead of being read from the wire. */
 export function readBlock(reader: ByteReader, limits: BundleLimits): Block {
-  const place = readPlace(reader);
+  const base = readHeaderBase(reader);
   const bundles = reader.list(MAX_BUNDLES, (r) => readBundle(r, limits));
   const evidence = reader.list(MAX_EVIDENCE, (r) => r.bytes(MAX_EVIDENCE_BYTES));
-  return reader.ok ? makeBlock(place, bundles, evidence) : NOTHING;
+  return reader.ok ? makeBlock(base, bundles, evidence) : NOTHING;
 }
 
 /** Placeholders returned after a read failure, which callers discard. */

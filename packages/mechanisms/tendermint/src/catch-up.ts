@@ -1,12 +1,12 @@
 import type { NodeId } from '@hypersync/interface';
 import { hashKey } from '@hypersync/consensus-kit';
-import { report } from './accusing.ts';
+import { report } from './evidence-pool.ts';
 import type { Block } from './block.ts';
-import { learn } from './casting.ts';
+import { addCertificate } from './voting.ts';
 import { offerSnapshot } from './checkpointing.ts';
 import { decide } from './deciding.ts';
 import { encodeMessage, MAX_CERTIFICATES, MAX_DECIDED, MAX_VOTES, type Decided, type Message } from './messages.ts';
-import { sendStatus } from './pacing.ts';
+import { sendStatus } from './timers.ts';
 import type { State } from './state.ts';
 import { timeoutVote } from './timeouts.ts';
 import { signersOf, type Certificate } from './vote.ts';
@@ -17,7 +17,7 @@ type Of<T extends Message['t']> = Extract<Message, { t: T }>;
 const ANSWER_BYTES = 2.5 * 1024 * 1024;
 const ANSWER_SIGNATURES = 1024;
 /** Approximate number of peers that answer a broadcast status. */
-const SPEAKERS = 8;
+const RESPONDERS = 8;
 
 function reply(s: State, peer: NodeId, message: Message): void {
   s.served.answer(s.fx, peer, s.now, () => encodeMessage(message, s.setup.table));
@@ -28,11 +28,11 @@ export function onStatus(s: State, from: NodeId, status: Of<'status'>): void {
   const { height, id } = status;
   if (contradicts(s, height, id))
     return reply(s, from, { t: 'certificates', certificates: [s.log.at(height)!.commit] });
-  if (height > s.chain.height) return showUs(s, from);
-  if (height === s.chain.height) return fillIn(s, from, status);
+  if (height > s.chain.height) return replyWithStatus(s, from);
+  if (height === s.chain.height) return sendMissingVotes(s, from, status);
   if (!status.asks && !isOurTurn(s)) return;
   if (height < s.log.base) return offerSnapshot(s, from, height);
-  const blocks = stretch(s, height + 1);
+  const blocks = decidedFrom(s, height + 1);
   if (blocks.length > 0) reply(s, from, { t: 'decided', blocks });
 }
 
@@ -40,13 +40,13 @@ export function onStatus(s: State, from: NodeId, status: Of<'status'>): void {
  * Sends a peer at our height the votes of its round that it lacks, including other validators' votes. This provides the
  * paper's gossip property: what one correct node receives, all receive, even if the voter has since failed.
  */
-function fillIn(s: State, from: NodeId, { round, prevotes, precommits, asks }: Of<'status'>): void {
+function sendMissingVotes(s: State, from: NodeId, { round, prevotes, precommits, asks }: Of<'status'>): void {
   const { instance: i } = s;
   if (round > i.round || i.step === 'new-height') return;
-  const speaksForOthers = asks || isOurTurn(s);
+  const relays = asks || isOurTurn(s);
   const votes = [...i.votes.ofRound(round)].filter(({ voter, vote }) => {
     const known = (vote.type === 'prevote' ? prevotes : precommits).has(voter);
-    return !known && voter !== from && (speaksForOthers || voter === s.setup.self);
+    return !known && voter !== from && (relays || voter === s.setup.self);
   });
   if (votes.length > 0) reply(s, from, { t: 'votes', votes: votes.slice(0, MAX_VOTES) });
 }
@@ -58,7 +58,7 @@ function fillIn(s: State, from: NodeId, { round, prevotes, precommits, asks }: O
 function isOurTurn(s: State): boolean {
   const { ids } = s.setup.table;
   s.turn++;
-  return (ids.indexOf(s.setup.self) + s.turn) % Math.ceil(ids.length / SPEAKERS) === 0;
+  return (ids.indexOf(s.setup.self) + s.turn) % Math.ceil(ids.length / RESPONDERS) === 0;
 }
 
 function contradicts(s: State, height: number, id: Uint8Array): boolean {
@@ -67,13 +67,13 @@ function contradicts(s: State, height: number, id: Uint8Array): boolean {
 }
 
 /** Sends our status to a peer that is ahead, subject to a rate limit. */
-function showUs(s: State, peer: NodeId): void {
-  if (s.now - (s.answered.get(peer) ?? -Infinity) < timeoutVote(s.setup.config, 0) / 2) return;
-  s.answered.set(peer, s.now);
+function replyWithStatus(s: State, peer: NodeId): void {
+  if (s.now - (s.statusRepliedAt.get(peer) ?? -Infinity) < timeoutVote(s.setup.config, 0) / 2) return;
+  s.statusRepliedAt.set(peer, s.now);
   sendStatus(s, peer);
 }
 
-function stretch(s: State, first: number): Decided[] {
+function decidedFrom(s: State, first: number): Decided[] {
   const blocks: Decided[] = [];
   let [bytes, signatures] = [0, 0];
   for (let height = first; blocks.length < MAX_DECIDED; height++) {
@@ -96,7 +96,7 @@ export function onDecided(s: State, from: NodeId, { blocks }: Of<'decided'>): vo
     const fits = block.header.height === i.height && commit.height === i.height && commit.key === block.key;
     if (!fits || commit.type !== 'precommit' || !i.votes.isCertified(commit)) continue;
     if (s.ledger.sealed !== null || s.broken || s.chain.blockProblem(block) !== null) return;
-    learn(s, commit);
+    addCertificate(s, commit);
     decide(s, { block, commit });
   }
   // The peer may have more blocks than fit in one reply.
@@ -146,14 +146,14 @@ function missing(s: State): Missing | null {
 export function onFetch(s: State, from: NodeId, { height, id }: Of<'fetch'>): void {
   const key = hashKey(id);
   const decided = s.log.at(height);
-  if (decided !== undefined) return reply(s, from, { t: 'decided', blocks: stretch(s, height) });
+  if (decided !== undefined) return reply(s, from, { t: 'decided', blocks: decidedFrom(s, height) });
   const block: Block | undefined = height === s.instance.height ? s.instance.values.get(key) : undefined;
   if (block !== undefined) reply(s, from, { t: 'block', block });
 }
 
 /** Handles a verified certificate for the current height, or one that conflicts with a decided height. */
 export function onCertificate(s: State, certificate: Certificate): void {
-  if (certificate.height === s.instance.height) return learn(s, certificate);
+  if (certificate.height === s.instance.height) return addCertificate(s, certificate);
   const votes = s.past.get(certificate.height);
   for (const found of votes?.learn(certificate, certificate.round) ?? []) report(s, found);
   const decided = s.log.at(certificate.height);

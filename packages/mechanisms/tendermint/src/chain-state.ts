@@ -5,7 +5,7 @@ import { bytesSame } from './bytes-same.ts';
 import { OFFENCES, readEvidence, type Offence } from './evidence.ts';
 import { decodeMembers, encodeMembers, ProposerRotation, Proposers, ValidatorSet } from './validators.ts';
 
-interface Parts {
+interface Fields {
   readonly height: number;
   readonly id: Uint8Array;
   readonly time: number;
@@ -46,17 +46,17 @@ export class ChainState {
   readonly verdicts: readonly Verdict[];
   readonly #rotation: ProposerRotation;
 
-  private constructor(members: WeightTable, rules: ChainRules, parts: Parts) {
+  private constructor(members: WeightTable, rules: ChainRules, fields: Fields) {
     this.members = members;
     this.rules = rules;
-    this.height = parts.height;
-    this.id = parts.id;
-    this.key = hashKey(parts.id);
-    this.time = parts.time;
-    this.validators = parts.validators;
-    this.nextValidators = parts.nextValidators;
-    this.verdicts = parts.verdicts;
-    this.#rotation = parts.rotation;
+    this.height = fields.height;
+    this.id = fields.id;
+    this.key = hashKey(fields.id);
+    this.time = fields.time;
+    this.validators = fields.validators;
+    this.nextValidators = fields.nextValidators;
+    this.verdicts = fields.verdicts;
+    this.#rotation = fields.rotation;
   }
 
   static genesis(epoch: Epoch, members: WeightTable, rules: ChainRules): ChainState {
@@ -64,8 +64,8 @@ export class ChainState {
     const rotation = new ProposerRotation();
     rotation.follow(members);
     const id = genesisId(epoch, members.members, rules);
-    const parts = { height: 0, id, time: 0, validators, nextValidators: validators, rotation, verdicts: [] };
-    return new ChainState(members, rules, parts);
+    const fields = { height: 0, id, time: 0, validators, nextValidators: validators, rotation, verdicts: [] };
+    return new ChainState(members, rules, fields);
   }
 
   get convicted(): readonly NodeId[] {
@@ -78,7 +78,7 @@ export class ChainState {
   }
 
   /** Returns the header fields of the next block that do not depend on its contents. */
-  place(time: number): Omit<Header, 'payloadHash' | 'evidenceHash'> {
+  nextHeaderBase(time: number): Omit<Header, 'payloadHash' | 'evidenceHash'> {
     return {
       height: this.height + 1,
       parent: this.id,
@@ -99,7 +99,7 @@ export class ChainState {
   }
 
   /** Returns whether evidence is well-formed and against a member with no verdict yet. Does not verify signatures. */
-  isNews(proof: Uint8Array): boolean {
+  isNewEvidence(proof: Uint8Array): boolean {
     const read = readEvidence(proof);
     return read !== null && this.members.has(read.culprit) && !this.convicted.includes(read.culprit);
   }
@@ -108,7 +108,7 @@ export class ChainState {
   blockProblem({ header, evidence }: Block): string | null {
     const problem = this.headerProblem(header);
     if (problem !== null) return problem;
-    const culprits = evidence.map((proof) => (this.isNews(proof) ? readEvidence(proof)!.culprit : null));
+    const culprits = evidence.map((proof) => (this.isNewEvidence(proof) ? readEvidence(proof)!.culprit : null));
     if (culprits.includes(null) || new Set(culprits).size < culprits.length)
       return 'the evidence is invalid or duplicate';
     return null;
@@ -129,8 +129,8 @@ export class ChainState {
     const rotation = this.#rotation.clone();
     rotation.next(this.validators.table);
     if (validators !== this.validators) rotation.follow(validators.table);
-    const parts = { height, id, time, validators, nextValidators, rotation, verdicts };
-    return new ChainState(this.members, this.rules, parts);
+    const fields = { height, id, time, validators, nextValidators, rotation, verdicts };
+    return new ChainState(this.members, this.rules, fields);
   }
 
   /**
@@ -139,12 +139,12 @@ export class ChainState {
    */
   #without(convicted: readonly NodeId[], current: ValidatorSet): ValidatorSet {
     const kept = this.members.members.filter(({ id }) => !convicted.includes(id));
-    if (kept.length === current.table.size || this.isOverwhelmed(convicted)) return current;
+    if (kept.length === current.table.size || this.exceedsFaultBound(convicted)) return current;
     return new ValidatorSet(kept);
   }
 
   /** Returns whether `culprits` hold at least 1/3 of the weight. */
-  isOverwhelmed(culprits: Iterable<NodeId> = this.convicted): boolean {
+  exceedsFaultBound(culprits: Iterable<NodeId> = this.convicted): boolean {
     return 3 * this.members.tally(culprits) >= this.members.total;
   }
 

@@ -56,7 +56,7 @@ export function onCompaction(s: State, from: NodeId, message: CompactionMessage)
     const snapshot = s.compaction.claim(from, message);
     const chain = snapshot === null ? null : chainOf(s, snapshot);
     if (snapshot !== null && chain !== null) rebase(s, snapshot, chain);
-  } else if (message.t === 'fetch') sendPiece(s, from, s.compaction.answer(message));
+  } else if (message.t === 'fetch') sendSnapshotMessage(s, from, s.compaction.answer(message));
   else {
     const next = s.compaction.chunk(from, message, s.now);
     if (next !== null) s.fx.send(from, encodeMessage({ t: 'compaction', message: next }, s.setup.table));
@@ -73,10 +73,10 @@ function rebase(s: State, snapshot: Snapshot, chain: ChainState): void {
 }
 
 export function offerSnapshot(s: State, peer: NodeId, height: number): void {
-  sendPiece(s, peer, s.compaction.offer(height));
+  sendSnapshotMessage(s, peer, s.compaction.offer(height));
 }
 
-function sendPiece(s: State, peer: NodeId, message: CompactionMessage | null): void {
+function sendSnapshotMessage(s: State, peer: NodeId, message: CompactionMessage | null): void {
   if (message === null) return;
   s.served.answer(s.fx, peer, s.now, () => encodeMessage({ t: 'compaction', message }, s.setup.table));
 }

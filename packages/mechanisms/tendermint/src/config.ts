@@ -98,7 +98,7 @@ const RULES: { readonly [K in keyof Config]: Rule } = {
 };
 
 /** Bytes that a block needs in addition to one value, for headers, a signature and one piece of evidence. */
-const BLOCK_ROOM = 10_240;
+const BLOCK_OVERHEAD = 10_240;
 
 export function checkConfig(config: Readonly<Record<string, unknown>>): ConfigProblem[] {
   const problems: ConfigProblem[] = [];
@@ -115,9 +115,9 @@ export function checkConfig(config: Readonly<Record<string, unknown>>): ConfigPr
 
 function relations(merged: Config): ConfigProblem[] {
   const problems: ConfigProblem[] = [];
-  const least = merged.maxValueBytes + BLOCK_ROOM;
+  const least = merged.maxValueBytes + BLOCK_OVERHEAD;
   if (merged.maxBlockBytes < least) {
-    const allowed = `at least maxValueBytes + ${BLOCK_ROOM} = ${least}`;
+    const allowed = `at least maxValueBytes + ${BLOCK_OVERHEAD} = ${least}`;
     problems.push({ key: 'maxBlockBytes', allowed, reason: 'the largest value must fit in a block' });
   }
   const longest = Math.max(merged.timeoutProposeMs, merged.timeoutVoteMs);

@@ -1,6 +1,6 @@
 import { certifierOf } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
-import { noteProof } from './accusing.ts';
+import { recordProof } from './evidence-pool.ts';
 import { encodeDecisionProof } from './decision-proof.ts';
 import { Instance } from './instance.ts';
 import type { Decided } from './messages.ts';
@@ -15,7 +15,7 @@ export function decide(s: State, decided: Decided): void {
   const lost = [...i.stored].filter((key) => key !== block.key);
   const writes = i.stored.has(block.key) ? [] : [s.setup.journal.block(block)];
   writes.push(...s.setup.journal.decided(decided, lost));
-  for (const proof of block.evidence) noteProof(s, proof);
+  for (const proof of block.evidence) recordProof(s, proof);
   deliver(s, decided);
   s.fx.persist(writes, false);
   s.log.push({ ...decided, endIndex: s.ledger.index });
@@ -34,7 +34,7 @@ export function moveTo(s: State, chain: State['chain']): void {
   s.fetch = null;
   const isOver = s.ledger.sealed !== null;
   for (const { member } of chain.verdicts) if (isOver || !chain.validators.has(member)) convict(s, member);
-  for (const [culprit, proof] of s.evidence) if (!chain.isNews(proof)) s.evidence.delete(culprit);
+  for (const [culprit, proof] of s.evidence) if (!chain.isNewEvidence(proof)) s.evidence.delete(culprit);
 }
 
 /** Delivers each operation of a decided block to the application once, and resolves local clients' tickets. */

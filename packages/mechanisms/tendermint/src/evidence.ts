@@ -36,15 +36,15 @@ export function offenceOf(
 ): 'double-proposal' | 'double-vote' | 'amnesia' | null {
   if (first === null || second === null) return null;
   if (first.kind === 'proposal' && second.kind === 'proposal') {
-    return isSamePlace(first.head, second.head) && !isSameHead(first.head, second.head) ? 'double-proposal' : null;
+    return isSameRound(first.head, second.head) && !isSameHead(first.head, second.head) ? 'double-proposal' : null;
   }
   if (first.kind === 'vote' && second.kind === 'vote' && first.vote.type === second.vote.type) {
-    return isSamePlace(first.vote, second.vote) && !isSameHead(first.vote, second.vote) ? 'double-vote' : null;
+    return isSameRound(first.vote, second.vote) && !isSameHead(first.vote, second.vote) ? 'double-vote' : null;
   }
-  return forgets(first, second) || forgets(second, first) ? 'amnesia' : null;
+  return violatesLock(first, second) || violatesLock(second, first) ? 'amnesia' : null;
 }
 
-function isSamePlace(a: ProposalHead, b: ProposalHead): boolean {
+function isSameRound(a: ProposalHead, b: ProposalHead): boolean {
   return a.height === b.height && a.round === b.round;
 }
 
@@ -56,7 +56,7 @@ function isSameHead(a: ProposalHead, b: ProposalHead): boolean {
  * Detects amnesia (lines 29 and 40). A validator that precommits a value in round r locks it, and may later prevote or
  * propose another value only with a proof of lock from round r or later.
  */
-function forgets(locking: Statement, later: Statement): boolean {
+function violatesLock(locking: Statement, later: Statement): boolean {
   if (locking.kind !== 'vote' || locking.vote.type !== 'precommit') return false;
   if (later.kind === 'vote' && later.vote.type !== 'prevote') return false;
   const lock = locking.vote;
@@ -87,7 +87,7 @@ export function contradiction(culprit: NodeId, first: SignedPayload, second: Sig
  * Returns evidence that a validator signed a header which is inconsistent with its own parent or height, otherwise
  * null.
  */
-export function lunacy(
+export function lunatic(
   culprit: NodeId,
   statement: SignedPayload,
   header: Uint8Array,

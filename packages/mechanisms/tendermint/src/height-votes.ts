@@ -13,14 +13,14 @@ import {
   type VoteType,
 } from './vote.ts';
 
-export interface Cast {
+export interface StoredVote {
   readonly vote: Vote;
   readonly signature: Uint8Array;
 }
 
 /** The votes of one type in one round: each validator's first vote, and the weight totals. */
 class Tally {
-  readonly casts = new Map<NodeId, Cast>();
+  readonly casts = new Map<NodeId, StoredVote>();
   /** Total weight by `choiceOf` the vote. */
   readonly weights = new Map<string, number>();
   any = 0;
@@ -82,7 +82,7 @@ export class HeightVotes {
     return found;
   }
 
-  #count(voter: NodeId, cast: Cast): void {
+  #count(voter: NodeId, cast: StoredVote): void {
     const { type, round } = cast.vote;
     let votes = this.#rounds.get(round);
     if (votes === undefined) this.#rounds.set(round, (votes = { prevote: new Tally(), precommit: new Tally() }));
@@ -136,14 +136,14 @@ export class HeightVotes {
   /** Bounds memory by dropping all but the voter's highest future rounds, and all votes of old rounds. */
   #bound(voter: NodeId, round: number, current: number): void {
     if (round > current) {
-      const ahead = [...this.#rounds.keys()].filter((at) => at > current && this.#spoke(voter, at));
+      const ahead = [...this.#rounds.keys()].filter((at) => at > current && this.#hasVoted(voter, at));
       for (const at of ahead.sort((a, b) => b - a).slice(ROUNDS_AHEAD)) this.#withdraw(voter, at);
     }
     if (this.#rounds.size <= ROUNDS_BEHIND) return;
     for (const at of this.#rounds.keys()) if (at < current - ROUNDS_BEHIND) this.#rounds.delete(at);
   }
 
-  #spoke(voter: NodeId, round: number): boolean {
+  #hasVoted(voter: NodeId, round: number): boolean {
     const votes = this.#rounds.get(round);
     return votes !== undefined && (votes.prevote.casts.has(voter) || votes.precommit.casts.has(voter));
   }
@@ -213,7 +213,7 @@ export class HeightVotes {
     return null;
   }
 
-  cast(type: VoteType, round: number, voter: NodeId): Cast | undefined {
+  cast(type: VoteType, round: number, voter: NodeId): StoredVote | undefined {
     return this.#tally(type, round)?.casts.get(voter);
   }
 
@@ -227,7 +227,7 @@ export class HeightVotes {
     return cast !== undefined && choiceOf(cast.vote) === choiceOf(vote);
   }
 
-  *ofRound(round: number): Generator<{ readonly voter: NodeId } & Cast> {
+  *ofRound(round: number): Generator<{ readonly voter: NodeId } & StoredVote> {
     const votes = this.#rounds.get(round);
     if (votes === undefined) return;
     for (const { casts } of [votes.prevote, votes.precommit])
@@ -235,7 +235,7 @@ export class HeightVotes {
   }
 
   /** Yields all stored votes, lowest round first. */
-  *all(): Generator<{ readonly voter: NodeId } & Cast> {
+  *all(): Generator<{ readonly voter: NodeId } & StoredVote> {
     for (const round of [...this.#rounds.keys()].sort((a, b) => a - b)) yield* this.ofRound(round);
   }
 
@@ -245,10 +245,10 @@ export class HeightVotes {
   }
 
   /** Returns the offenses that a new vote proves together with the voter's earlier votes. */
-  #offences(voter: NodeId, { vote, signature }: Cast): Misbehaviour[] {
+  #offences(voter: NodeId, { vote, signature }: StoredVote): Misbehaviour[] {
     const found: Misbehaviour[] = [];
     const fresh = { payload: voteStatement(vote), signature };
-    for (const other of this.#rivals(voter, vote)) {
+    for (const other of this.#conflictCandidates(voter, vote)) {
       const charge = this.#charge(voter, { payload: voteStatement(other.vote), signature: other.signature }, fresh);
       if (charge !== null) found.push(charge);
     }
@@ -259,7 +259,7 @@ export class HeightVotes {
    * Yields the voter's potentially conflicting votes: that of the same type and round and, for a non-nil vote, all
    * non-nil votes of the other type.
    */
-  *#rivals(voter: NodeId, { type, round, id }: Vote): Generator<Cast> {
+  *#conflictCandidates(voter: NodeId, { type, round, id }: Vote): Generator<StoredVote> {
     const same = this.cast(type, round, voter);
     if (same !== undefined) yield same;
     if (id.length === 0) return;

@@ -59,7 +59,7 @@ export class Instance {
   /** When to broadcast this round's proof of lock, unless the round ends first. */
   relayPolAt: Micros | null = null;
   /** Whether pending operations have been forwarded to this round's proposer. */
-  nudged = false;
+  forwarded = false;
   resendAt: Micros | null = null;
   /** The write that must be durable before our latest proposal is sent. */
   proposalToken: Token = 0;
@@ -75,7 +75,7 @@ export class Instance {
   }
 
   /** Whether any vote or proposal has been seen at this height. */
-  get isStirred(): boolean {
+  get hasMessages(): boolean {
     return !this.votes.isEmpty || this.proposals.size > 0;
   }
 
@@ -91,7 +91,7 @@ export class Instance {
     this.timeoutPrevote = null;
     this.timeoutPrecommit = null;
     this.relayPolAt = null;
-    this.nudged = false;
+    this.forwarded = false;
     this.#forgetValues();
   }
 
@@ -128,7 +128,7 @@ export class Instance {
       timeoutPrevote: this.timeoutPrevote,
       timeoutPrecommit: this.timeoutPrecommit,
       relayPolAt: this.relayPolAt,
-      nudged: this.nudged,
+      forwarded: this.forwarded,
       resendAt: this.resendAt,
       proposalToken: this.proposalToken,
     });
@@ -141,7 +141,7 @@ export class Instance {
     state.data([
       this.leftRound,
       this.relayPolAt,
-      this.nudged,
+      this.forwarded,
       this.resendAt,
       this.proposalToken,
       new Set(this.values.keys()),

@@ -15,7 +15,7 @@ import {
 } from '@hypersync/consensus-kit';
 import { decodeHeader, domainOf, encodeHeader, genesisId, MAX_HEADER, type ChainRules, type Header } from './block.ts';
 import { bytesSame } from './bytes-same.ts';
-import { contradiction, lunacy } from './evidence.ts';
+import { contradiction, lunatic } from './evidence.ts';
 import type { Decided } from './messages.ts';
 import { decodeMembers, encodeMembers, ValidatorSet } from './validators.ts';
 import { certificateStatements, readCertificate, signersOf, writeCertificate, type Certificate } from './vote.ts';
@@ -236,7 +236,7 @@ export function divergence(
   const proven = certificateStatements(theirs.commit).flatMap((statement) => {
     const first = before.get(statement.signer);
     const double = first === undefined ? null : contradiction(statement.signer, first, statement);
-    return double ?? lunacy(statement.signer, statement, encodeHeader(theirs.header), parentHeader) ?? [];
+    return double ?? lunatic(statement.signer, statement, encodeHeader(theirs.header), parentHeader) ?? [];
   });
   const guilty = new Set(proven.map(({ culprit }) => culprit));
   return { proven, suspects: signersOf(theirs.commit).filter((signer) => !guilty.has(signer)) };

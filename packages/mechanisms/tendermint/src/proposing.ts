@@ -1,7 +1,7 @@
 import type { NodeId, Token } from '@hypersync/interface';
 import { hashKey, type Signed } from '@hypersync/consensus-kit';
 import { makeBlock, MAX_BUNDLES, MAX_EVIDENCE, type Block } from './block.ts';
-import { signOnce } from './casting.ts';
+import { signOnce } from './voting.ts';
 import type { Proposal } from './instance.ts';
 import { encodeMessage } from './messages.ts';
 import type { State } from './state.ts';
@@ -40,15 +40,15 @@ export function propose(s: State): void {
 
 /** The paper's getValue(). */
 function getValue(s: State): Block {
-  let room = s.setup.config.maxBlockBytes - BLOCK_OVERHEAD;
+  let remaining = s.setup.config.maxBlockBytes - BLOCK_OVERHEAD;
   const evidence: Uint8Array[] = [];
   for (const proof of s.evidence.values()) {
-    if (evidence.length >= MAX_EVIDENCE || proof.length > room / 2) break;
+    if (evidence.length >= MAX_EVIDENCE || proof.length > remaining / 2) break;
     evidence.push(proof);
-    room -= proof.length + 4;
+    remaining -= proof.length + 4;
   }
-  const bundles = s.pool.select({ bytes: room, count: MAX_BUNDLES }, new Set(), s.instance.height);
-  return makeBlock(s.chain.place(blockTime(s)), bundles, evidence);
+  const bundles = s.pool.select({ bytes: remaining, count: MAX_BUNDLES }, new Set(), s.instance.height);
+  return makeBlock(s.chain.nextHeaderBase(blockTime(s)), bundles, evidence);
 }
 
 /** Returns the midpoint of the clock's interval, but at least the previous block's time plus one. */
@@ -61,9 +61,9 @@ function blockTime(s: State): number {
 /** Handles the host's signature for our proposal. */
 export function proposalSigned(s: State, { payload, signature }: Signed): void {
   const read = readStatement(payload);
-  const casting = s.casting.get(hashKey(payload));
-  if (read?.kind !== 'proposal' || casting === undefined) return;
-  s.casting.delete(hashKey(payload));
+  const pending = s.pendingStatements.get(hashKey(payload));
+  if (read?.kind !== 'proposal' || pending === undefined) return;
+  s.pendingStatements.delete(hashKey(payload));
   const { height, round, id, polRound } = read.head;
   const { instance: i } = s;
   if (height !== i.height || round < i.round || i.proposals.has(round)) return;
@@ -73,8 +73,8 @@ export function proposalSigned(s: State, { payload, signature }: Signed): void {
   const { key } = outline;
   const proposal = { proposer: s.setup.self, outline, id, key, polRound, signature, fetchAt: s.now, arrival };
   i.proposals.set(round, proposal);
-  i.proposalToken = casting.token;
-  sendProposal(s, round, proposal, casting.token);
+  i.proposalToken = pending.token;
+  sendProposal(s, round, proposal, pending.token);
 }
 
 export function sendProposal(s: State, round: number, proposal: Proposal, after: Token, to: NodeId = 'all'): void {

@@ -1,14 +1,14 @@
 import type { NodeId } from '@hypersync/interface';
 import { bundleSigned, type Signed, type Verdict } from '@hypersync/consensus-kit';
 import type { Suspicion } from '@hypersync/governance';
-import { isWanted, noteProof } from './accusing.ts';
+import { isWanted, recordProof } from './evidence-pool.ts';
 import type { Block } from './block.ts';
-import { recordVote } from './casting.ts';
+import { recordVote } from './voting.ts';
 import { onCertificate, onDecided, onFetch, onStatus } from './catch-up.ts';
 import { onCompaction } from './checkpointing.ts';
 import { readEvidence } from './evidence.ts';
 import { decodeMessage, type Message } from './messages.ts';
-import { onProposal } from './judging.ts';
+import { onProposal } from './proposal-handling.ts';
 import type { State } from './state.ts';
 import { timeoutVote } from './timeouts.ts';
 import { certificateStatements, proposalStatement, voteStatement, type Certificate } from './vote.ts';
@@ -22,7 +22,7 @@ export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   const message = decodeMessage(bytes, s.setup.shape);
   if (message === null) return refuse(s, from, 'malformed');
   if (isEarly(s, from, message, bytes)) return;
-  const useful = sift(s, message);
+  const useful = filterMessage(s, message);
   if (useful === null) return;
   const tag = s.inbox.enter(from, useful, bytes.length);
   if (tag === null) return refuse(s, from, 'flood');
@@ -31,7 +31,7 @@ export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
     s.inbox.leave(tag); // Verification was refused because this peer's queue is full.
     return refuse(s, from, 'flood');
   }
-  settle(s, verdict);
+  onVerdict(s, verdict);
 }
 
 function refuse(s: State, from: NodeId, why: Suspicion): void {
@@ -58,7 +58,7 @@ function heightOf(message: Message): number | null {
 }
 
 /** Removes the parts of a message that are already known or out of range. Returns null if nothing is left. */
-function sift(s: State, message: Message): Message | null {
+function filterMessage(s: State, message: Message): Message | null {
   switch (message.t) {
     case 'bundles': {
       const bundles = message.bundles.filter((bundle) => !s.pool.has(bundle.key) && !s.ledger.isDecided(bundle));
@@ -71,11 +71,11 @@ function sift(s: State, message: Message): Message | null {
       return votes.length === 0 ? null : { ...message, votes };
     }
     case 'certificates': {
-      const certificates = message.certificates.filter((certificate) => isNews(s, certificate));
+      const certificates = message.certificates.filter((certificate) => isNewCertificate(s, certificate));
       return certificates.length === 0 ? null : { ...message, certificates };
     }
     case 'block':
-      return isNamed(s, message.block) ? message : null;
+      return isReferenced(s, message.block) ? message : null;
     case 'decided': {
       const blocks = message.blocks.filter(({ block }) => block.header.height > s.chain.height);
       return blocks[0]?.block.header.height === s.instance.height ? { ...message, blocks } : null;
@@ -106,7 +106,7 @@ function isProposalWanted(s: State, { outline, round, polRound, pol }: Extract<M
 }
 
 /** Returns whether a certificate is new for this height or conflicts with a decided block. */
-function isNews(s: State, certificate: Certificate): boolean {
+function isNewCertificate(s: State, certificate: Certificate): boolean {
   const { type, height, round, key } = certificate;
   if (key === '') return false;
   const { votes } = s.instance;
@@ -116,7 +116,7 @@ function isNews(s: State, certificate: Certificate): boolean {
 }
 
 /** Returns whether we lack this block and a proposal or certificate of this height refers to it. */
-function isNamed(s: State, block: Block): boolean {
+function isReferenced(s: State, block: Block): boolean {
   const { instance: i } = s;
   if (block.header.height !== i.height || i.values.has(block.key)) return false;
   if (i.proposals.get(i.round)?.key === block.key) return true;
@@ -170,21 +170,21 @@ function accusations(proof: Uint8Array): readonly Signed[] {
 }
 
 /** Handles the result of verifying a message's signatures. */
-export function settle(s: State, verdict: Verdict | null): void {
+export function onVerdict(s: State, verdict: Verdict | null): void {
   if (verdict === null || verdict.kind !== 'group') return;
   const waiting = s.inbox.leave(verdict.tag);
   if (waiting === null) return;
-  if (verdict.valid) act(s, waiting.from, waiting.message);
+  if (verdict.valid) dispatch(s, waiting.from, waiting.message);
   else refuse(s, waiting.from, 'bad-signature');
 }
 
 function onBlock(s: State, block: Block): void {
-  if (!isNamed(s, block)) return;
+  if (!isReferenced(s, block)) return;
   s.instance.values.set(block.key, block);
   for (const bundle of block.bundles) s.pool.add(bundle, s.ledger);
 }
 
-function act(s: State, from: NodeId, message: Message): void {
+function dispatch(s: State, from: NodeId, message: Message): void {
   switch (message.t) {
     case 'bundles':
       for (const bundle of message.bundles) s.pool.add(bundle, s.ledger);
@@ -206,7 +206,7 @@ function act(s: State, from: NodeId, message: Message): void {
     case 'fetch':
       return onFetch(s, from, message);
     case 'evidence':
-      for (const proof of message.proofs) noteProof(s, proof);
+      for (const proof of message.proofs) recordProof(s, proof);
       return;
     case 'compaction':
       return onCompaction(s, from, message.message);

@@ -11,14 +11,14 @@ import type {
 } from '@hypersync/interface';
 import { hashKey, type Bundle } from '@hypersync/consensus-kit';
 import { tellSealed, type AuditEntry } from '@hypersync/governance';
-import { countOwnVotes, voteSigned } from './casting.ts';
+import { countOwnVotes, voteSigned } from './voting.ts';
 import { fetchMissing } from './catch-up.ts';
 import { compact, installDownload, snapshotSigned } from './checkpointing.ts';
 import { DESCRIPTOR } from './descriptor.ts';
 import { encodeMessage } from './messages.ts';
-import { nextPace, pace, sendStatus } from './pacing.ts';
+import { nextTimerDeadline, runTimers, sendStatus } from './timers.ts';
 import { proposalSigned } from './proposing.ts';
-import { receive, settle } from './receiving.ts';
+import { receive, onVerdict } from './receiving.ts';
 import { restore } from './restoring.ts';
 import { makeSetup, State } from './state.ts';
 import type { Vote } from './vote.ts';
@@ -73,7 +73,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     while (height !== s.instance.height) {
       ({ height } = s.instance);
       for (const { from, bytes } of s.early.take(height)) receive(s, from, bytes);
-      pace(s);
+      runTimers(s);
     }
   }
 
@@ -90,7 +90,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
         s.fx.noteDurable(input.token);
         return countOwnVotes(s);
       case 'verified':
-        return settle(s, s.authenticator.verified(input.token, input.valid));
+        return onVerdict(s, s.authenticator.verified(input.token, input.valid));
       case 'signed':
         return this.#signed(input.token, input.signature);
       case 'transfer':
@@ -112,14 +112,14 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     const statement = s.authenticator.signed(s.fx, token, signature);
     if (statement === null) return;
     const bundle = s.desk.signed(statement);
-    if (bundle !== null) return this.#spread(bundle);
+    if (bundle !== null) return this.#broadcastBundle(bundle);
     if (snapshotSigned(s, statement)) return;
     voteSigned(s, statement);
     proposalSigned(s, statement);
   }
 
   /** Broadcasts a bundle of local clients' operations, because any validator may be the next proposer. */
-  #spread(bundle: Bundle): void {
+  #broadcastBundle(bundle: Bundle): void {
     const s = this.#s;
     if (!s.pool.add(bundle, s.ledger)) return;
     s.fx.send('all', encodeMessage({ t: 'bundles', bundles: [bundle] }, s.setup.table), {
@@ -131,7 +131,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
   nextDeadline(): Micros | null {
     const s = this.#s;
     if (!s.started) return s.now;
-    const times = [nextPace(s), s.desk.nextDeadline(), s.fetch?.until ?? null, s.heartbeatAt];
+    const times = [nextTimerDeadline(s), s.desk.nextDeadline(), s.fetch?.until ?? null, s.heartbeatAt];
     if (s.compaction.isComplete) times.push(s.now);
     return Math.min(...times.filter((time) => time !== null));
   }

@@ -1,12 +1,12 @@
 import { hashKey } from '@hypersync/consensus-kit';
 import type { Block } from './block.ts';
-import { signStatement } from './casting.ts';
+import { signStatement } from './voting.ts';
 import { restoreStable } from './checkpointing.ts';
 import { deliver, moveTo } from './deciding.ts';
 import type { Restored } from './journal.ts';
 import { EVIDENCE_DEPTH, remember } from './past-heights.ts';
 import type { Decided } from './messages.ts';
-import { sendStatus } from './pacing.ts';
+import { sendStatus } from './timers.ts';
 import type { State } from './state.ts';
 import { timeoutPropose, timeoutVote } from './timeouts.ts';
 import { keyOf, proposalStatement, voteStatement, type Certificate, type Statement } from './vote.ts';
@@ -27,7 +27,7 @@ export function restore(s: State): void {
         ? s.chain.blockProblem(decided.block)
         : 'the commit is for another block';
     if (problem !== null) throw corrupt(`block ${decided.block.header.height}: ${problem}`);
-    if (decided.block.header.height > recent) recall(s, decided, stored.pols);
+    if (decided.block.header.height > recent) restorePastHeight(s, decided, stored.pols);
     deliver(s, decided);
     s.log.push({ ...decided, endIndex: s.ledger.index });
     moveTo(s, s.chain.apply(decided.block));
@@ -39,7 +39,7 @@ export function restore(s: State): void {
 }
 
 /** Restores the certificates of a recently decided height, which may still be needed as evidence. */
-function recall(s: State, { commit }: Decided, pols: readonly Certificate[]): void {
+function restorePastHeight(s: State, { commit }: Decided, pols: readonly Certificate[]): void {
   const { votes } = s.instance;
   for (const certificate of [...pols.filter(({ height }) => height === votes.height), commit])
     votes.learn(certificate, certificate.round);
@@ -59,9 +59,9 @@ function restoreInstance(s: State, { signed, blocks, pols }: Restored): void {
     i.votes.learn(pol, pol.round);
     if (pol.round > i.valid.round && i.values.has(pol.key)) i.valid = { round: pol.round, key: pol.key };
   }
-  const said = signed.map(placeOf).sort((a, b) => a.round - b.round || ORDER[a.step] - ORDER[b.step]);
-  for (const { height, round, step } of said) s.signState.restore(height, round, step);
-  const here = said.filter(({ height }) => height === i.height);
+  const statements = signed.map(positionOf).sort((a, b) => a.round - b.round || ORDER[a.step] - ORDER[b.step]);
+  for (const { height, round, step } of statements) s.signState.restore(height, round, step);
+  const here = statements.filter(({ height }) => height === i.height);
   for (const { statement } of here) lockAgain(s, statement);
   const last = here.at(-1);
   if (last === undefined) return;
@@ -78,14 +78,14 @@ function keep(s: State, block: Block): void {
 
 const ORDER = { propose: 1, prevote: 2, precommit: 3 } as const;
 
-interface Said {
+interface StoredStatement {
   readonly height: number;
   readonly round: number;
   readonly step: keyof typeof ORDER;
   readonly statement: Statement;
 }
 
-function placeOf(statement: Statement): Said {
+function positionOf(statement: Statement): StoredStatement {
   const { height, round } = statement.kind === 'vote' ? statement.vote : statement.head;
   return { height, round, step: statement.kind === 'vote' ? statement.vote.type : 'propose', statement };
 }
@@ -102,7 +102,7 @@ function lockAgain(s: State, statement: Statement): void {
 }
 
 /** Resumes at the round and step of the last signed statement. */
-function resume(s: State, last: Said): void {
+function resume(s: State, last: StoredStatement): void {
   const { instance: i, setup } = s;
   i.enter(last.round, s.now);
   i.timeoutPropose = s.now + timeoutPropose(setup.config, last.round);

@@ -20,7 +20,7 @@ import { domainOf } from './block.ts';
 import { ChainState } from './chain-state.ts';
 import { mergeConfig, type Config } from './config.ts';
 import { DecidedLog } from './decided-log.ts';
-import { EarlyMail } from './early-mail.ts';
+import { FutureMessages } from './future-messages.ts';
 import { offenceOf } from './evidence.ts';
 import type { HeightVotes } from './height-votes.ts';
 import { Instance } from './instance.ts';
@@ -31,7 +31,7 @@ import { MAX_STATEMENT, readStatement } from './vote.ts';
 import { WallClock } from './wall-clock.ts';
 
 /** One of our own statements. It counts once it is signed and durable. */
-export interface Casting {
+export interface PendingStatement {
   readonly payload: Uint8Array;
   /** The write that must be durable first; 0 if it was persisted before this start. */
   readonly token: Token;
@@ -72,7 +72,7 @@ export class State {
   fx = new EffectsBuilder<'total-order'>();
   authenticator: Authenticator<'total-order'>;
   inbox = new Inbox<Message>(MAX_PEER_BYTES);
-  early: EarlyMail;
+  early: FutureMessages;
   desk: ClientDesk;
   pool = new BundlePool();
   ledger: Ledger;
@@ -82,7 +82,7 @@ export class State {
   /** Votes of recently decided heights, oldest first, kept as potential evidence. */
   past = new Map<number, HeightVotes>();
   signState = new SignState();
-  casting = new Map<string, Casting>();
+  pendingStatements = new Map<string, PendingStatement>();
   /** Verified evidence that is not committed yet, by culprit. */
   evidence = new Map<NodeId, Uint8Array>();
   /** Offenses reported to the driver, as `culprit/offence`. */
@@ -96,7 +96,7 @@ export class State {
   heartbeatAt: Micros;
   served: ServingBudget;
   /** When we last sent our status to each peer that is ahead. */
-  answered = new Map<NodeId, Micros>();
+  statusRepliedAt = new Map<NodeId, Micros>();
   /**
    * Set when peer `from` sent a message for a future height. If we are still at `height` at time `at`, we ask it for
    * blocks.
@@ -133,7 +133,7 @@ export class State {
     this.log = new DecidedLog(0);
     this.ledger = new Ledger(setup.ledger);
     this.instance = new Instance(genesis);
-    this.early = new EarlyMail();
+    this.early = new FutureMessages();
     this.guard = new ByzantineGuard({
       self,
       members: table,
@@ -204,7 +204,7 @@ export class State {
       instance: this.instance.clone(this.chain),
       past: new Map([...this.past].map(([height, votes]) => [height, votes.clone()])),
       signState: this.signState.clone(),
-      casting: new Map([...this.casting].map(([key, casting]) => [key, { ...casting }])),
+      pendingStatements: new Map([...this.pendingStatements].map(([key, pending]) => [key, { ...pending }])),
       evidence: new Map(this.evidence),
       reported: new Set(this.reported),
       clock: this.clock.clone(),
@@ -213,7 +213,7 @@ export class State {
       restUntil: this.restUntil,
       heartbeatAt: this.heartbeatAt,
       served: this.served.clone(),
-      answered: new Map(this.answered),
+      statusRepliedAt: new Map(this.statusRepliedAt),
       lag: this.lag,
       turn: this.turn,
       fetch: this.fetch,
@@ -252,10 +252,10 @@ export class State {
       part.writeTo(writer);
     }
     writer.bytes(this.chain.encode()).map(this.past, (w, votes) => votes.writeTo(w));
-    writer.data([this.now, this.started, this.restUntil, this.heartbeatAt, this.answered, this.fetch]);
+    writer.data([this.now, this.started, this.restUntil, this.heartbeatAt, this.statusRepliedAt, this.fetch]);
     writer.data([this.lag, this.turn, this.evidence, this.reported, this.floor, this.delivered, this.bootToken]);
     writer.data([this.sealedTold, this.broken, this.forkShown, this.dropped]);
-    writer.map(this.casting, (w, { token, signature }) => void w.data([token, signature]));
+    writer.map(this.pendingStatements, (w, { token, signature }) => void w.data([token, signature]));
     return writer.digest();
   }
 }

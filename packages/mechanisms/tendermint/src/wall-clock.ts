@@ -41,7 +41,7 @@ export interface Synchrony {
 }
 
 /** In case the message delay is set too low, it grows by 10% of its base per round, up to this factor. */
-const MOST_GROWTH = 100;
+const MAX_GROWTH = 100;
 
 /**
  * Returns whether a proposal's timestamp was timely on arrival (proposer-based timestamps, CometBFT v1). Only a
@@ -49,6 +49,6 @@ const MOST_GROWTH = 100;
  */
 export function isTimely(time: Micros, round: number, arrival: Interval | null, limits: Synchrony): boolean {
   if (arrival === null) return true;
-  const delay = limits.messageDelay * Math.min(MOST_GROWTH, 1 + round / 10);
+  const delay = limits.messageDelay * Math.min(MAX_GROWTH, 1 + round / 10);
   return time - limits.precision <= arrival.latest && arrival.earliest <= time + limits.precision + delay;
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { decodeConvictions } from '@hypersync/governance';
 import { encodeHeader, makeBlock, type Block } from '../src/block.ts';
-import { contradiction, lunacy, offenceOf, phantom, readEvidence } from '../src/evidence.ts';
+import { contradiction, lunatic, offenceOf, phantom, readEvidence } from '../src/evidence.ts';
 import { encodeMembers, ValidatorSet } from '../src/validators.ts';
 import { NIL, proposalStatement, readStatement, voteStatement, type Vote } from '../src/vote.ts';
 import { Cluster, decidedBy, EPOCH, names } from './cluster.ts';
@@ -78,7 +78,7 @@ describe('lunatics and phantoms', () => {
   const after = cluster.genesis.apply(parent);
   const headerOf = (block: Block) => encodeHeader(block.header);
   const voteFor = (block: Block, height = block.header.height) => signed(vote({ height, id: block.id }));
-  const place = after.place(after.time + 1);
+  const place = after.nextHeaderBase(after.time + 1);
 
   it('a header that contradicts the parent it names condemns whoever votes for it', () => {
     const wrongs = [
@@ -87,17 +87,17 @@ describe('lunatics and phantoms', () => {
       { ...place, validatorsHash: id(9) },
     ].map((wrong) => makeBlock(wrong, [], []));
     for (const block of wrongs)
-      expect(lunacy('n2', voteFor(block), headerOf(block), headerOf(parent))).toMatchObject({ kind: 'lunatic' });
+      expect(lunatic('n2', voteFor(block), headerOf(block), headerOf(parent))).toMatchObject({ kind: 'lunatic' });
   });
 
   it('but not one that could follow, nor one of another branch', () => {
     const good = makeBlock(place, [], []);
-    expect(lunacy('n2', voteFor(good), headerOf(good), headerOf(parent))).toBeNull();
+    expect(lunatic('n2', voteFor(good), headerOf(good), headerOf(parent))).toBeNull();
     const elsewhere = makeBlock({ ...place, parent: id(8), validatorsHash: id(9) }, [], []);
-    expect(lunacy('n2', voteFor(elsewhere), headerOf(elsewhere), headerOf(parent))).toBeNull();
-    expect(lunacy('n2', voteFor(good, 3), headerOf(good), null)).toMatchObject({ kind: 'lunatic' }); // another height
+    expect(lunatic('n2', voteFor(elsewhere), headerOf(elsewhere), headerOf(parent))).toBeNull();
+    expect(lunatic('n2', voteFor(good, 3), headerOf(good), null)).toMatchObject({ kind: 'lunatic' }); // another height
     const wrong = makeBlock({ ...place, time: after.time }, [], []);
-    expect(lunacy('n2', voteFor(good), headerOf(wrong), headerOf(parent))).toBeNull(); // voted for another header
+    expect(lunatic('n2', voteFor(good), headerOf(wrong), headerOf(parent))).toBeNull(); // voted for another header
   });
 
   it('a phantom votes for a header whose validators do not include it', () => {
@@ -117,7 +117,7 @@ describe('lunatics and phantoms', () => {
     expect(live.detail('n1', 'decidedHeight')).toBe(1);
     const [first] = decidedBy(live, 'n1');
     const chain = live.genesis.apply(first!.block);
-    const bad = makeBlock({ ...chain.place(chain.time), time: chain.time }, [], []);
+    const bad = makeBlock({ ...chain.nextHeaderBase(chain.time), time: chain.time }, [], []);
     live.say('n2', live.proposal('n2', 0, bad)); // n2 proposes at height 2
     live.settle();
     for (const node of ['n1', 'n3', 'n4']) {
@@ -186,7 +186,7 @@ describe('conviction', () => {
     const cluster = new Cluster(4, { puppets: ['n4'] });
     const [a, b] = [cluster.block('n4', 'a'), cluster.block('n4', 'b')];
     const proof = cluster.doubleVote('n4', 5, a, b);
-    const chain = cluster.genesis.apply(makeBlock(cluster.genesis.place(1), [], [proof]));
+    const chain = cluster.genesis.apply(makeBlock(cluster.genesis.nextHeaderBase(1), [], [proof]));
     expect(chain.verdicts).toEqual([{ member: 'n4', offence: 'double-vote', height: 1 }]);
     expect(cluster.genesis.decode(chain.encode())!.verdicts).toEqual(chain.verdicts);
   });
@@ -209,7 +209,7 @@ describe('conviction', () => {
       expect(cluster.detail(node, 'quarantined')).toBe('n4');
       expect(cluster.values(node)).toEqual(['a']);
     }
-    const bad = makeBlock(cluster.genesis.place(1), [], [proof]);
+    const bad = makeBlock(cluster.genesis.nextHeaderBase(1), [], [proof]);
     cluster.say('n1', cluster.proposal('n1', 0, bad), ['n2']);
     cluster.settle();
     expect(cluster.detail('n2', 'convicted')).toBe('');

@@ -132,7 +132,7 @@ export class Cluster extends testkit.SignedCluster<Message, Replica> {
 
   /** A valid block on top of `chain`. */
   block(origin: NodeId, text: string, chain = this.genesis, evidence: readonly Uint8Array[] = []): Block {
-    return makeBlock(chain.place(chain.time + 1), [this.bundle(origin, text, chain.height + 1)], evidence);
+    return makeBlock(chain.nextHeaderBase(chain.time + 1), [this.bundle(origin, text, chain.height + 1)], evidence);
   }
 
   /** What the node has said in votes so far, as the wire showed it: `prevote 0 A`, with names for blocks. */

@@ -47,10 +47,10 @@ const block = fc
     time: fc.integer({ min: 1, max: 2 ** 50 }),
     evidence: fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 3 }),
   })
-  .map(({ time, evidence }) => makeBlock(genesis.place(time), [], evidence));
+  .map(({ time, evidence }) => makeBlock(genesis.nextHeaderBase(time), [], evidence));
 const outline = fc
   .record({ time: fc.nat(), bundleIds: fc.array(bytes32, { maxLength: 4 }) })
-  .map(({ time, bundleIds }) => makeOutline(genesis.place(time), bundleIds, []));
+  .map(({ time, bundleIds }) => makeOutline(genesis.nextHeaderBase(time), bundleIds, []));
 const ids = fc.uniqueArray(fc.constantFrom(...table.ids)).map((list) => new Set(list));
 const message: fc.Arbitrary<Message> = fc.oneof(
   fc.record({

@@ -8,8 +8,8 @@
     then be decided in two rounds.
 - id: prevote-forgets-its-proof
   file: src/algorithm.ts
-  anchor: "cast(s, 'prevote', value.id, polRound)"
-  replacement: "cast(s, 'prevote', value.id, -1)"
+  anchor: "castVote(s, 'prevote', value.id, polRound)"
+  replacement: "castVote(s, 'prevote', value.id, -1)"
   story: >-
     The prevote ignores validRound and does not name the proof of lock it relies on. Votes stay safe, but a correct
     node that unlocks looks like one that forgot its lock: accountability frames the innocent.
@@ -32,18 +32,18 @@
   run: { nodes: 7, attackers: [equivocating, equivocating] }
 - id: sign-state-not-replayed
   file: src/restoring.ts
-  anchor: "const said = signed.map(placeOf)"
-  replacement: "const said = signed.slice(0, 0).map(placeOf)"
+  anchor: "const statements = signed.map(positionOf)"
+  replacement: "const statements = signed.slice(0, 0).map(positionOf)"
   story: >-
     The last sign state is not read after a restart (tendermint#5804, round regression): the node starts its height over
     and signs other votes for rounds in which it has voted.
 - id: vote-leaves-before-its-entry
-  file: src/casting.ts
-  anchor: "sendVotes(s, [{ vote: read.vote, signature: statement.signature }], casting.token);"
+  file: src/voting.ts
+  anchor: "sendVotes(s, [{ vote: read.vote, signature: statement.signature }], pending.token);"
   replacement: "sendVotes(s, [{ vote: read.vote, signature: statement.signature }], 0);"
   story: "A vote is sent before the log entry under it is flushed: after a crash the node has never said it, and says something else."
 - id: vote-counts-before-its-entry
-  file: src/casting.ts
+  file: src/voting.ts
   anchor: "if (signature === null || token > s.fx.durable || read?.kind !== 'vote') continue;"
   replacement: "if (signature === null || read?.kind !== 'vote') continue;"
   story: >-
@@ -67,8 +67,8 @@
     faults: { loss: 0.3, crash: 20 }
 - id: lock-not-written
   file: src/algorithm.ts
-  anchor: "cast(s, 'precommit', pol.id, -1, writes);"
-  replacement: "cast(s, 'precommit', pol.id, -1);"
+  anchor: "castVote(s, 'precommit', pol.id, -1, writes);"
+  replacement: "castVote(s, 'precommit', pol.id, -1);"
   story: "The precommit is written without the block and the proof of lock that it stands on: a restarted node has locked a value that it does not have."
 - id: decide-on-prevotes
   file: src/height-votes.ts
@@ -96,7 +96,7 @@
   run: { nodes: 4, attackers: [silent] }
 - id: votes-not-passed-on
   file: src/catch-up.ts
-  anchor: "if (height === s.chain.height) return fillIn(s, from, status);"
+  anchor: "if (height === s.chain.height) return sendMissingVotes(s, from, status);"
   replacement: "if (height === s.chain.height) return;"
   story: >-
     The gossip property of the paper's model is missing: votes of a node that has moved on or was restarted never reach
@@ -108,7 +108,7 @@
   story: "The early exit of cometbft#1430 done wrong: votes still to come are left out, so every round is given up after its first vote."
 - id: evidence-proposed-twice
   file: src/deciding.ts
-  anchor: "if (!chain.isNews(proof)) s.evidence.delete(culprit);"
+  anchor: "if (!chain.isNewEvidence(proof)) s.evidence.delete(culprit);"
   replacement: "if (proof.length < 0) s.evidence.delete(culprit);"
   story: >-
     Evidence stays in the pool after the block that holds it (tendermint had this more than once): every later block
@@ -130,8 +130,8 @@
     faults: { loss: 0.3 }
 - id: laggards-get-the-wrong-blocks
   file: src/catch-up.ts
-  anchor: "const blocks = stretch(s, height + 1);"
-  replacement: "const blocks = stretch(s, height + 2);"
+  anchor: "const blocks = decidedFrom(s, height + 1);"
+  replacement: "const blocks = decidedFrom(s, height + 2);"
   story: "Off by one in catching up: whoever lags is shown the block after the one it needs, and never gets any further."
 - id: rotation-not-in-the-snapshot
   file: src/chain-state.ts

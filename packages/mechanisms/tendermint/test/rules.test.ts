@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { WeightTable } from '@hypersync/consensus-kit';
 import { ChainState } from '../src/chain-state.ts';
 import { makeBlock } from '../src/block.ts';
-import { learn, recordVote } from '../src/casting.ts';
+import { addCertificate, recordVote } from '../src/voting.ts';
 import { checkConfig, mergeConfig } from '../src/config.ts';
 import { decide } from '../src/deciding.ts';
-import { EarlyMail } from '../src/early-mail.ts';
+import { FutureMessages } from '../src/future-messages.ts';
 import { contradiction } from '../src/evidence.ts';
 import { HeightVotes } from '../src/height-votes.ts';
 import { State } from '../src/state.ts';
@@ -152,7 +152,7 @@ describe('votes of a height', () => {
     const s = new State(cluster.setup, 0);
     const block = cluster.block('n1', 'a');
     const commit = cluster.certificate(['n1', 'n2', 'n3'], 'precommit', 0, block);
-    learn(s, commit);
+    addCertificate(s, commit);
     decide(s, { block, commit });
     for (let round = 1000; round > 0; round--) recordVote(s, 'n4', vote('prevote', round, 0), SIGNATURE);
     expect([...s.past.get(1)!.all()].map((cast) => cast.vote.round)).toEqual([0, 0, 0, 999, 1000]);
@@ -171,7 +171,7 @@ describe('the chain', () => {
     return contradiction(culprit, first!, second!)!.proof;
   };
   const grow = (chain: ChainState, evidence: Uint8Array[] = []) =>
-    chain.apply(makeBlock(chain.place(chain.time + 1), [], evidence));
+    chain.apply(makeBlock(chain.nextHeaderBase(chain.time + 1), [], evidence));
 
   it('is bound to epoch, members and rules', () => {
     const others = [
@@ -198,11 +198,11 @@ describe('the chain', () => {
     let chain = grow(genesis, [guilty('d'), guilty('c', 2)]);
     for (let height = 2; height <= 9; height++) chain = grow(chain);
     expect(chain.validators.table.size).toBe(4);
-    expect(chain.isOverwhelmed()).toBe(true);
+    expect(chain.exceedsFaultBound()).toBe(true);
   });
 
   it('refuses blocks that do not follow, and evidence that is none or old', () => {
-    const place = genesis.place(1);
+    const place = genesis.nextHeaderBase(1);
     const wrong = [
       makeBlock({ ...place, height: 2 }, [], []),
       makeBlock({ ...place, parent: id(3) }, [], []),
@@ -216,7 +216,7 @@ describe('the chain', () => {
     expect(wrong.map((block) => genesis.blockProblem(block)).filter((problem) => problem === null)).toEqual([]);
     expect(genesis.blockProblem(makeBlock(place, [], [guilty('d')]))).toBeNull();
     const after = grow(genesis, [guilty('d')]);
-    expect(after.blockProblem(makeBlock(after.place(2), [], [guilty('d', 3)]))).not.toBeNull();
+    expect(after.blockProblem(makeBlock(after.nextHeaderBase(2), [], [guilty('d', 3)]))).not.toBeNull();
   });
 
   it('is the same after encoding, rotation and all', () => {
@@ -259,7 +259,11 @@ describe('proposer-based timestamps', () => {
     cluster.wall = () => ({ earliest: now + cluster.now - 1000, latest: now + cluster.now + 1000 });
     for (const node of ['n2', 'n3', 'n4']) cluster.input(node, { t: 'time' });
     cluster.settle();
-    const future = makeBlock(cluster.genesis.place(now + cluster.now + 20_000), [cluster.bundle('n1', 'a')], []);
+    const future = makeBlock(
+      cluster.genesis.nextHeaderBase(now + cluster.now + 20_000),
+      [cluster.bundle('n1', 'a')],
+      [],
+    );
     cluster.say('n1', cluster.proposal('n1', 0, future));
     cluster.settle();
     expect(cluster.said('n2', names({ future }))).toContain('prevote 0 nil');
@@ -272,7 +276,7 @@ describe('proposer-based timestamps', () => {
 
 describe('early mail', () => {
   it('is bounded per peer, and given out for its height alone', () => {
-    const mail = new EarlyMail();
+    const mail = new FutureMessages();
     for (let k = 0; k < 100; k++) mail.keep('a', 2, new Uint8Array([k]), 1);
     mail.keep('b', 3, new Uint8Array([1]), 1);
     mail.keep('b', 4, new Uint8Array([1]), 1); // too far ahead

@@ -3,7 +3,7 @@ import { hashKey, type Signed } from '@hypersync/consensus-kit';
 import { encodeHeader } from './block.ts';
 import { phantom } from './evidence.ts';
 import { encodeMessage } from './messages.ts';
-import { report } from './accusing.ts';
+import { report } from './evidence-pool.ts';
 import type { SignedStep } from './sign-state.ts';
 import type { State } from './state.ts';
 import { encodeMembers } from './validators.ts';
@@ -13,7 +13,7 @@ import { keyOf, readStatement, voteStatement, type Certificate, type Vote, type 
  * Persists a vote for the current round and requests its signature. It is sent and counted once both are done. The step
  * advances even if this node may not sign, so that it still follows the round.
  */
-export function cast(
+export function castVote(
   s: State,
   type: VoteType,
   id: Uint8Array,
@@ -46,17 +46,17 @@ export function signOnce(
 }
 
 export function signStatement(s: State, payload: Uint8Array, token: Token): void {
-  s.casting.set(hashKey(payload), { payload, token, signature: null });
+  s.pendingStatements.set(hashKey(payload), { payload, token, signature: null });
   s.authenticator.sign(s.fx, payload);
 }
 
 /** Handles the host's signature for our vote, which is sent once it is durable. */
 export function voteSigned(s: State, statement: Signed): void {
   const read = readStatement(statement.payload);
-  const casting = s.casting.get(hashKey(statement.payload));
-  if (read?.kind !== 'vote' || casting === undefined) return;
-  casting.signature = statement.signature;
-  sendVotes(s, [{ vote: read.vote, signature: statement.signature }], casting.token);
+  const pending = s.pendingStatements.get(hashKey(statement.payload));
+  if (read?.kind !== 'vote' || pending === undefined) return;
+  pending.signature = statement.signature;
+  sendVotes(s, [{ vote: read.vote, signature: statement.signature }], pending.token);
   countOwnVotes(s);
 }
 
@@ -68,10 +68,10 @@ export function sendVotes(s: State, votes: readonly { vote: Vote; signature: Uin
 
 /** Counts our own votes that are durable. Otherwise a certificate could contain a vote that we forget in a crash. */
 export function countOwnVotes(s: State): void {
-  for (const [key, { payload, token, signature }] of s.casting) {
+  for (const [key, { payload, token, signature }] of s.pendingStatements) {
     const read = readStatement(payload);
     if (signature === null || token > s.fx.durable || read?.kind !== 'vote') continue;
-    s.casting.delete(key);
+    s.pendingStatements.delete(key);
     recordVote(s, s.setup.self, read.vote, signature);
   }
 }
@@ -96,6 +96,6 @@ export function recordVote(s: State, voter: NodeId, vote: Vote, signature: Uint8
 }
 
 /** Adds a verified certificate for the current height. */
-export function learn(s: State, certificate: Certificate): void {
+export function addCertificate(s: State, certificate: Certificate): void {
   for (const found of s.instance.votes.learn(certificate, s.instance.round)) report(s, found);
 }

@@ -1,7 +1,7 @@
 import type { Micros, NodeId } from '@hypersync/interface';
 import { MAX_BUNDLES } from './block.ts';
 import { expireTimeouts, progress, startRound } from './algorithm.ts';
-import { sendVotes } from './casting.ts';
+import { sendVotes } from './voting.ts';
 import { encodeMessage } from './messages.ts';
 import { emptyAt, mayPropose, propose, sendProposal } from './proposing.ts';
 import type { State } from './state.ts';
@@ -15,13 +15,13 @@ import { timeoutPropose, timeoutVote } from './timeouts.ts';
  * forward their pending bundles to the proposer. So an operation is decided even if a faulty origin sent it to only a
  * few validators.
  */
-export function pace(s: State): void {
+export function runTimers(s: State): void {
   begin(s);
   progress(s);
   expireTimeouts(s);
   if (mayPropose(s)) propose(s);
   progress(s);
-  nudge(s);
+  forwardToProposer(s);
   relayPol(s);
   resend(s);
   catchUp(s);
@@ -34,7 +34,7 @@ function catchUp(s: State): void {
 }
 
 function hasWork(s: State): boolean {
-  return s.pool.size > 0 || s.evidence.size > 0 || s.instance.isStirred;
+  return s.pool.size > 0 || s.evidence.size > 0 || s.instance.hasMessages;
 }
 
 function begin(s: State): void {
@@ -46,19 +46,20 @@ function mayBegin(s: State): boolean {
   return s.ledger.sealed === null && !s.broken && hasWork(s);
 }
 
-function nudgeAt(s: State): Micros | null {
+function forwardAt(s: State): Micros | null {
   const { instance: i } = s;
-  if (i.step !== 'propose' || i.nudged || i.proposer(i.round) === s.setup.self || i.proposals.has(i.round)) return null;
+  if (i.step !== 'propose' || i.forwarded || i.proposer(i.round) === s.setup.self || i.proposals.has(i.round))
+    return null;
   return i.startedAt + timeoutPropose(s.setup.config, i.round) / 4;
 }
 
-function nudge(s: State): void {
-  const at = nudgeAt(s);
+function forwardToProposer(s: State): void {
+  const at = forwardAt(s);
   if (at === null || s.now < at) return;
-  s.instance.nudged = true;
+  s.instance.forwarded = true;
   const proposer = s.instance.proposer(s.instance.round);
-  const room = { bytes: s.setup.config.maxBlockBytes, count: MAX_BUNDLES };
-  const bundles = s.pool.select(room, new Set(), s.instance.height);
+  const limits = { bytes: s.setup.config.maxBlockBytes, count: MAX_BUNDLES };
+  const bundles = s.pool.select(limits, new Set(), s.instance.height);
   const { table } = s.setup;
   if (bundles.length > 0) s.fx.send(proposer, encodeMessage({ t: 'bundles', bundles }, table), { lane: 'bulk' });
   if (s.evidence.size === 0) return;
@@ -111,7 +112,7 @@ export function sendStatus(s: State, to: NodeId = 'all'): void {
 }
 
 /** Returns the earliest time at which `runTimers` has work to do, or null. */
-export function nextPace(s: State): Micros | null {
+export function nextTimerDeadline(s: State): Micros | null {
   const { instance: i } = s;
   if (s.ledger.sealed !== null || s.broken) return s.lag?.at ?? null;
   const times = i.step === 'new-height' ? [mayBegin(s) ? Math.max(s.now, s.restUntil) : null] : roundTimes(s);
@@ -135,7 +136,7 @@ function roundTimes(s: State): (Micros | null)[] {
     i.timeoutPrecommit,
     i.relayPolAt,
     i.resendAt,
-    nudgeAt(s),
+    forwardAt(s),
     mayPropose(s) && s.now < emptyAt(s) ? emptyAt(s) : null,
     fetchTime(s),
   ];

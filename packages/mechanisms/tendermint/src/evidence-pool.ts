@@ -8,25 +8,25 @@ import type { State } from './state.ts';
  * Reports misbehavior that this node detected to the driver and its peers, and queues the evidence for the next block.
  */
 export function report(s: State, found: Misbehaviour): void {
-  if (!note(s, found)) return;
+  if (!recordEvidence(s, found)) return;
   s.fx.send('all', encodeMessage({ t: 'evidence', proofs: [found.proof] }, s.setup.table));
 }
 
 /** Records evidence from a peer or a block. Its signatures must already be verified. */
-export function noteProof(s: State, proof: Uint8Array): void {
+export function recordProof(s: State, proof: Uint8Array): void {
   const evidence = readEvidence(proof);
-  if (evidence !== null) note(s, { culprit: evidence.culprit, kind: evidence.kind, provable: true, proof });
+  if (evidence !== null) recordEvidence(s, { culprit: evidence.culprit, kind: evidence.kind, provable: true, proof });
 }
 
 /** Records evidence. Returns false if it is a duplicate or too large. */
-function note(s: State, found: Misbehaviour): boolean {
+function recordEvidence(s: State, found: Misbehaviour): boolean {
   const charge = `${found.culprit}/${found.kind}`;
   if (s.reported.has(charge) || found.proof.length > MAX_EVIDENCE_BYTES) return false;
   s.reported.add(charge);
   s.fx.evidence(found);
   s.guard.suspect(s.now, found.culprit, 'equivocation');
-  if (s.chain.isNews(found.proof) && !s.evidence.has(found.culprit)) s.evidence.set(found.culprit, found.proof);
-  if (s.chain.isOverwhelmed(suspects(s))) s.stopSigning();
+  if (s.chain.isNewEvidence(found.proof) && !s.evidence.has(found.culprit)) s.evidence.set(found.culprit, found.proof);
+  if (s.chain.exceedsFaultBound(suspects(s))) s.stopSigning();
   return true;
 }
 

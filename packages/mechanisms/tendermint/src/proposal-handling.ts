@@ -1,8 +1,8 @@
 import type { NodeId } from '@hypersync/interface';
-import { report } from './accusing.ts';
+import { report } from './evidence-pool.ts';
 import { encodeHeader, fillIn } from './block.ts';
-import { learn } from './casting.ts';
-import { contradiction, lunacy, type SignedPayload } from './evidence.ts';
+import { addCertificate } from './voting.ts';
+import { contradiction, lunatic, type SignedPayload } from './evidence.ts';
 import type { Message } from './messages.ts';
 import type { State } from './state.ts';
 import { timeoutPropose } from './timeouts.ts';
@@ -16,7 +16,7 @@ export function onProposal(s: State, message: Extract<Message, { t: 'proposal' }
   if (outline.header.height !== i.height) return;
   const proposer = i.proposer(round);
   const payload = proposalStatement({ height: i.height, round, id, polRound });
-  if (pol !== null) learn(s, pol);
+  if (pol !== null) addCertificate(s, pol);
   i.votes.heard(proposer, round);
   s.guard.heard(proposer);
   const known = i.proposals.get(round);
@@ -32,7 +32,7 @@ export function onProposal(s: State, message: Extract<Message, { t: 'proposal' }
     if (double !== null) report(s, double);
   }
   for (const found of i.votes.offencesOfProposal(proposer, signed)) report(s, found);
-  if (s.chain.headerProblem(outline.header) !== null) accuseOfLunacy(s, proposer, encodeHeader(outline.header), signed);
+  if (s.chain.headerProblem(outline.header) !== null) checkLunatic(s, proposer, encodeHeader(outline.header), signed);
 }
 
 /** Assembles this round's proposed block once all its bundles are available. */
@@ -48,9 +48,9 @@ export function assemble(s: State): void {
  * Reports a lunatic proposer if its header names our tip as parent and is inconsistent with it. A different parent
  * proves nothing.
  */
-function accuseOfLunacy(s: State, proposer: NodeId, header: Uint8Array, signed: SignedPayload): void {
+function checkLunatic(s: State, proposer: NodeId, header: Uint8Array, signed: SignedPayload): void {
   const tip = s.log.at(s.chain.height);
   const parent = tip === undefined ? null : encodeHeader(tip.block.header);
-  const found = lunacy(proposer, signed, header, parent);
+  const found = lunatic(proposer, signed, header, parent);
   if (found !== null) report(s, found);
 }
