@@ -9,8 +9,8 @@ import type { SignedVote } from './messages.ts';
 import type { Proposal, Setup, State } from './state.ts';
 
 /**
- * Compares what members sign with what they signed before. A contradiction is proof, which the guard keeps, reports and
- * hands to the next block; what is merely suspicious it only holds against the peer here.
+ * Records a vote and checks it against the voter's earlier statements. A conflict is evidence, which the guard stores
+ * and reports, and which goes into this node's next block.
  */
 export function witnessVote(s: State, voter: NodeId, signed: SignedVote): void {
   const earlier = s.ballots.vote(voter, signed);
@@ -46,24 +46,26 @@ function unlocks(vote: Vote, later: Vote): boolean {
   return vote.round < later.round && vote.lockRound > later.parentRound;
 }
 
-/** Is more than a third of the weight proven guilty? Then nothing is promised any more. */
+/** Returns whether over 1/3 of the weight is proven faulty, in which case no guarantee holds. */
 export function isOverwhelmed(s: State): boolean {
   return s.setup.table.hasOneThird(s.guard.provenEvidence().map(({ culprit }) => culprit));
 }
 
-/** Largest payload of a statement that members sign, bytes. */
+/** Maximum size of a signed statement, in bytes. */
 export const MAX_PAYLOAD = 64;
 
 export function makeGuard({ self, table, epoch }: Pick<Setup, 'self' | 'table' | 'epoch'>): ByzantineGuard {
   return new ByzantineGuard({ self, members: table, epoch, conflict: offenceOf, maxPayload: MAX_PAYLOAD });
 }
 
-/** Whom a piece of evidence is about; null when it proves nothing. Signatures are not looked at. */
+/** Returns the member that evidence accuses, or null if it proves nothing. Signatures are not verified here. */
 export function culpritOf(proof: Uint8Array): NodeId | null {
   return decodeEvidence(proof, offenceOf, MAX_PAYLOAD)?.culprit ?? null;
 }
 
-/** What must be verified before a block with this evidence is voted for; null when a piece proves nothing. */
+/**
+ * Returns the statements to verify before voting for a block with this evidence, or null if any of it proves nothing.
+ */
 export function evidenceStatements(s: State, evidence: readonly Uint8Array[]): Signed[] | null {
   const found: Signed[] = [];
   for (const proof of evidence) {
@@ -74,7 +76,9 @@ export function evidenceStatements(s: State, evidence: readonly Uint8Array[]): S
   return found;
 }
 
-/** Evidence for a block on this parent: one piece for each culprit that the chain does not convict yet. */
+/**
+ * Returns the evidence for a block on this parent: one piece per culprit that the chain has no evidence against yet.
+ */
 export function evidenceFor(s: State, parentKey: string): Uint8Array[] {
   const known = new Set(s.tree.evidenceBelow(parentKey).map(culpritOf));
   const found: Uint8Array[] = [];
@@ -92,7 +96,7 @@ interface SignedStatement {
   readonly signature: Uint8Array;
 }
 
-/** Two verified statements of one member, in any order: proof, if they contradict each other. */
+/** Reports two verified statements of one member, in any order, as evidence if they conflict. */
 export function accuse(s: State, culprit: NodeId, first: SignedStatement, second: SignedStatement): void {
   if (culprit !== s.setup.self) s.guard.contradiction(s.now, culprit, first, second);
 }

@@ -15,14 +15,14 @@ export interface GivenUp extends TimeoutShare {
   readonly round: number;
 }
 
-/** Votes this far ahead of our round are kept; whoever is further behind catches up by certificates. */
+/** Votes are kept up to this many rounds ahead. A node that is further behind catches up from certificates. */
 export const VOTE_HORIZON = 64;
-/** Votes this far behind are still looked at, for the evidence in them. */
+/** Votes are still checked for equivocation this many rounds back. */
 export const EVIDENCE_DEPTH = 16;
 
 /**
- * Verified votes and time-outs. A member takes one place per round for votes, and one in all for time-outs (its highest:
- * whoever needs an older one is behind, and gets a certificate instead).
+ * Verified votes and timeouts. It stores one vote per member and round, and only each member's highest timeout. A node
+ * that needs an older timeout is behind and receives a certificate instead.
  */
 export class BallotBox {
   readonly #table: WeightTable;
@@ -42,7 +42,10 @@ export class BallotBox {
     return this.#rounds.get(round)?.get(voter) ?? null;
   }
 
-  /** Records a verified vote; only a member's first of a round counts. Returns the first where this is another. */
+  /**
+   * Records a verified vote. Only a member's first vote in a round counts. Returns that first vote if this one
+   * conflicts with it.
+   */
   vote(voter: NodeId, signed: SignedVote): SignedVote | null {
     const { round } = signed.vote;
     let votes = this.#rounds.get(round);
@@ -52,7 +55,7 @@ export class BallotBox {
     return known === undefined || isSameVote(known.vote, signed.vote) ? null : known;
   }
 
-  /** A QC for exactly this vote once more than two thirds of the weight stand under it; null until then. */
+  /** Returns a QC once over 2/3 of the weight has cast this vote, otherwise null. */
   certificate(vote: Vote): QuorumCertificate | null {
     const signatures = new Map<NodeId, Uint8Array>();
     for (const [voter, cast] of this.#rounds.get(vote.round) ?? []) {
@@ -61,7 +64,7 @@ export class BallotBox {
     return this.#table.hasByzantineQuorum(signatures.keys()) ? makeQc(vote, signatures) : null;
   }
 
-  /** The votes of a member, as far as they are remembered. */
+  /** Returns a member's stored votes. */
   votesOf(voter: NodeId): SignedVote[] {
     return [...this.#rounds.values()].flatMap((votes) => votes.get(voter) ?? []);
   }
@@ -70,7 +73,7 @@ export class BallotBox {
     return this.#timeouts.get(signer) ?? null;
   }
 
-  /** Records a verified time-out, if it is the signer's highest. */
+  /** Records a verified timeout, if it is the signer's highest. */
   timeout(given: GivenUp): void {
     const known = this.#timeouts.get(given.signer);
     const isNew = known === undefined || known.round < given.round;
@@ -79,13 +82,13 @@ export class BallotBox {
     }
   }
 
-  /** A TC of exactly this round, once more than two thirds of the weight gave up on it. */
+  /** Returns a TC once over 2/3 of the weight has timed out in exactly this round, otherwise null. */
   timeoutCertificate(round: number): TimeoutCertificate | null {
     const shares = [...this.#timeouts.values()].filter((given) => given.round === round);
     return this.#table.hasByzantineQuorum(shares.map(({ signer }) => signer)) ? makeTc(round, shares) : null;
   }
 
-  /** Has somebody honest given up on this round, or a later one? */
+  /** Returns whether over 1/3 of the weight, and therefore an honest member, timed out in this round or a later one. */
   isDoubted(round: number): boolean {
     const given = [...this.#timeouts.values()].filter((one) => one.round >= round);
     return this.#table.hasOneThird(given.map(({ signer }) => signer));

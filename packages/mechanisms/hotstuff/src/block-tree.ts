@@ -5,35 +5,38 @@ import { isCommitChain, type ChainLength } from './safety.ts';
 
 /** A committed block. */
 export interface LogEntry extends FullBlock {
-  /** Index of the last decision in it or below it. */
+  /** Index of the last decision in or before this block. */
   readonly endIndex: number;
 }
 
-/** `path`: the blocks to commit, oldest first. `above`: the rest of the commit chain; `qc` certifies the last of it. */
+/**
+ * The result of the commit rule. `path` holds the blocks to commit, oldest first. `above` holds the rest of the commit
+ * chain, whose last block `qc` certifies.
+ */
 export interface Committed {
   readonly path: readonly FullBlock[];
   readonly above: readonly FullBlock[];
   readonly qc: QuorumCertificate;
 }
 
-/** Is the block at place `top` of a certified path the last of a chain that commits the first of it? */
+/** Returns whether the block at index `top` of a certified path ends a chain that satisfies the commit rule. */
 export function endsCommitChain(path: readonly FullBlock[], top: number, chainLength: ChainLength): boolean {
   const chain = path.slice(Math.max(0, top + 1 - chainLength), top + 1);
   return isCommitChain(chain.map(({ block }) => block.round).reverse(), chainLength);
 }
 
 /**
- * The block tree above the committed tip, and the committed chain below it. A block enters only with its payload, and
- * only when we vote for it or a QC names it, itself or through its descendants: nobody else can make the tree grow.
+ * The committed chain and the block tree above its tip. A block is added only with its payload, and only if we vote for
+ * it or a QC certifies it or a descendant. So no peer can grow the tree by itself.
  */
 export class BlockTree {
   /** The last committed block. */
   tip: Tip;
   #log: LogEntry[] = [];
   readonly #blocks = new Map<string, FullBlock>();
-  /** Ids above the tip that have a QC, with their rounds; their blocks may be missing. */
+  /** Rounds of the certified blocks above the tip, by key. The blocks themselves may be missing. */
   readonly #certified = new Map<string, number>();
-  /** Blocks above the tip that carry a payload. */
+  /** Number of blocks above the tip that have a payload. */
   #loaded = 0;
 
   constructor(tip: Tip) {
@@ -45,12 +48,12 @@ export class BlockTree {
     return this.#log;
   }
 
-  /** Is there a payload that is not committed? */
+  /** Whether any uncommitted block has a payload. */
   get hasPayload(): boolean {
     return this.#loaded > 0;
   }
 
-  /** Above the tip. */
+  /** The blocks above the tip. */
   get blocks(): Iterable<FullBlock> {
     return this.#blocks.values();
   }
@@ -59,18 +62,18 @@ export class BlockTree {
     return this.#blocks.size;
   }
 
-  /** Place in the log of the first block above `height`; the log's length for none. */
+  /** Returns the position in `log` of the first block above `height`, or the log's length if there is none. */
   firstAbove(height: number): number {
     const first = this.#log[0]?.block.height ?? 0;
     return Math.min(this.#log.length, Math.max(0, height + 1 - first));
   }
 
-  /** Above the tip only. */
+  /** Returns a block above the tip. */
   get(key: string): FullBlock | undefined {
     return this.#blocks.get(key);
   }
 
-  /** False when it was there, or is not above the tip. */
+  /** Adds a block. Returns false if it is already present or not above the tip. */
   add(full: FullBlock): boolean {
     const { key, round, height, bundleIds } = full.block;
     if (round <= this.tip.round || height <= this.tip.height || this.#blocks.has(key)) return false;
@@ -87,19 +90,19 @@ export class BlockTree {
     return [full];
   }
 
-  /** Is the block with this id certified, as far as we know? Everything committed is. */
+  /** Returns whether a block is the tip or a block above it that is known to be certified. */
   isCertified(qc: Pick<QuorumCertificate, 'round' | 'key'>): boolean {
     return qc.round <= this.tip.round ? qc.key === this.tip.key : this.#certified.has(qc.key);
   }
 
-  /** Takes note of a verified QC. */
+  /** Records a verified QC. */
   certify({ round, key }: Pick<QuorumCertificate, 'round' | 'key'>): void {
     if (round > this.tip.round) this.#certified.set(key, round);
   }
 
   /**
-   * The blocks from above the tip up to `key`, oldest first. `missing` names the first that lacks on the way down;
-   * `conflict` means that the way does not lead to the tip.
+   * Returns the blocks from above the tip up to the one that `qc` certifies, oldest first, or the highest one that is
+   * `missing`. `conflict` means that the block does not descend from the tip.
    */
   pathTo(qc: Pick<QuorumCertificate, 'round' | 'key'>): { path: FullBlock[] } | { missing: string } | 'conflict' {
     const path: FullBlock[] = [];
@@ -115,8 +118,8 @@ export class BlockTree {
   }
 
   /**
-   * What this QC commits: the highest place on the way down where certified blocks are of consecutive rounds. Null when
-   * there is none above the tip, or a block lacks.
+   * Returns what a QC commits, using the highest chain of certified blocks in consecutive rounds below it. Returns null
+   * if there is no such chain above the tip or a block is missing.
    */
   committedBy(qc: QuorumCertificate, chainLength: ChainLength): Committed | 'conflict' | null {
     const way = this.pathTo(qc);
@@ -130,7 +133,7 @@ export class BlockTree {
     return null;
   }
 
-  /** Keys of the bundles between the tip and this block, as far as the blocks are known. */
+  /** Returns the keys of the bundles in the known blocks between the tip and this block. */
   bundlesBelow(key: string): Set<string> {
     const keys = new Set<string>();
     for (let full = this.#blocks.get(key); full !== undefined; full = this.#blocks.get(full.block.qc.key)) {
@@ -139,7 +142,7 @@ export class BlockTree {
     return keys;
   }
 
-  /** Evidence in the blocks between the tip and this block. */
+  /** Returns the evidence in the blocks between the tip and this block. */
   evidenceBelow(key: string): Uint8Array[] {
     const found: Uint8Array[] = [];
     for (let full = this.#blocks.get(key); full !== undefined; full = this.#blocks.get(full.block.qc.key)) {
@@ -148,7 +151,7 @@ export class BlockTree {
     return found;
   }
 
-  /** Moves the tip over the next block of the chain. Returns the blocks that lost, and are forgotten. */
+  /** Advances the tip by one block and prunes the tree. Returns the discarded competing blocks. */
   commit(full: FullBlock, endIndex: number): FullBlock[] {
     this.#log.push({ ...full, endIndex });
     this.#remove(full.block.key);
@@ -168,14 +171,14 @@ export class BlockTree {
     return [...dead].flatMap((key) => this.#remove(key));
   }
 
-  /** Starts over at a snapshot's tip. Returns the blocks that are forgotten. */
+  /** Restarts the chain at a snapshot's tip. Returns the discarded blocks. */
   reset(tip: Tip): FullBlock[] {
     this.tip = tip;
     this.#log = [];
     return this.#forget();
   }
 
-  /** Drops log entries up to and with `height`. */
+  /** Discards the log entries up to and including `height`. */
   trim(height: number): void {
     this.#log.splice(0, this.firstAbove(height));
   }

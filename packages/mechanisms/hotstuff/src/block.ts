@@ -14,34 +14,34 @@ import {
 import { makeQc, readQc, writeQc, type QuorumCertificate } from './certificate.ts';
 
 /**
- * A block of one round. It extends the block that its QC certifies (the paper's `justify`), and names its payload by the
- * ids of bundles: these travel by themselves, as soon as a node has them, and not with the block.
+ * A round's block. It extends the block that its QC certifies (the paper's `justify`). It lists its payload by bundle
+ * ID, because bundles are broadcast separately as soon as they are created.
  */
 export interface Block {
   readonly round: number;
-  /** Blocks below it, genesis included. */
+  /** Number of ancestors, including the genesis block. */
   readonly height: number;
   readonly author: NodeId;
-  /** Certifies the parent. */
+  /** The QC of the parent. */
   readonly qc: QuorumCertificate;
   readonly bundleIds: readonly Uint8Array[];
-  /** The same as keys. */
+  /** `bundleIds` as hex strings. */
   readonly bundleKeys: readonly string[];
-  /** Proofs of misbehaviour, each of two signed statements: once committed, their culprits lead no more. */
+  /** Proofs of misbehavior, each a pair of signed statements. Once they are committed, the culprits no longer lead. */
   readonly evidence: readonly Uint8Array[];
-  /** Everything that `id` covers: of the QC only what it certifies, since many sets of votes can do that. */
+  /** The bytes that `id` covers. They include the QC's round and block but not its signatures, which can vary. */
   readonly header: Uint8Array;
   readonly id: Uint8Array;
   readonly key: string;
 }
 
-/** A block with its payload at hand, in the order of `bundleIds`. */
+/** A block with its bundles, in the order of `bundleIds`. */
 export interface FullBlock {
   readonly block: Block;
   readonly bundles: readonly Bundle[];
 }
 
-/** Where a chain stands. */
+/** Identifies the last block of a chain. */
 export interface Tip {
   readonly round: number;
   readonly height: number;
@@ -49,7 +49,7 @@ export interface Tip {
   readonly key: string;
 }
 
-/** What readers of blocks must know. */
+/** The context needed to decode blocks. */
 export interface Shape {
   readonly table: WeightTable;
   readonly genesis: Tip;
@@ -58,10 +58,10 @@ export interface Shape {
 
 const PAYLOAD_TAG = 0x50;
 const EVIDENCE_TAG = 0x45;
-/** Pieces of evidence in a block, and the size of one: two statements with signatures of any scheme in use. */
+/** Maximum number of proofs in a block, and maximum size of one, which fits two signatures of any supported scheme. */
 export const MAX_EVIDENCE = 4;
 const MAX_EVIDENCE_BYTES = 17 * 1024;
-/** Bundles in a block; each holds up to `MAX_OPERATIONS`. */
+/** Maximum number of bundles in a block. Each holds up to `MAX_OPERATIONS` operations. */
 export const MAX_BUNDLES = 1024;
 
 export interface BlockParts {
@@ -83,7 +83,7 @@ export function makeBlock(parts: BlockParts): Block {
   return { round, height, author, qc, bundleIds, bundleKeys, evidence, header: bytes, id, key: hashKey(id) };
 }
 
-/** What a header says, for proofs; null when it is none. */
+/** Decodes the header fields that commit proofs need, or returns null if the header is malformed. */
 export function readHeader(reader: ByteReader): {
   readonly round: number;
   readonly parentKey: string;
@@ -100,7 +100,7 @@ export function readHeader(reader: ByteReader): {
   return { round, parentKey, covers: (ids) => hashKey(hashList(PAYLOAD_TAG, ids)) === payload };
 }
 
-/** The block before all blocks: it binds the chain to this epoch, these members and this commit rule. */
+/** Returns the genesis block, which binds the chain to this epoch, member list and commit rule. */
 export function genesisTip(epoch: Epoch, members: readonly Member[], chainLength: number): Tip {
   const writer = new ByteWriter(256).string('hotstuff-genesis').varint(epoch).varint(chainLength);
   writer.list(members, (w, { id, weight }) => void w.string(id).varint(weight));
@@ -108,7 +108,7 @@ export function genesisTip(epoch: Epoch, members: readonly Member[], chainLength
   return { round: 0, height: 0, id, key: hashKey(id) };
 }
 
-/** Separates the signatures of this chain from all others. */
+/** Returns the domain-separation string for signatures on this chain. */
 export const domainOf = (genesis: Tip): string => `hotstuff/1/${genesis.key.slice(0, 32)}`;
 
 export function genesisQc(genesis: Tip): QuorumCertificate {
@@ -129,7 +129,7 @@ export function writeBlock(writer: ByteWriter, block: Block, table: WeightTable)
   writer.list(block.bundleIds, (w, id) => void w.raw(id)).list(block.evidence, (w, proof) => void w.bytes(proof));
 }
 
-/** Bounded; the id is computed, never taken from the wire. Signatures are not checked here. */
+/** Reads a block. Its ID is recomputed instead of being read from the wire. Signatures are not verified here. */
 export function readBlock(reader: ByteReader, { table, genesis }: Shape): Block {
   const [round, height, place] = [reader.varint(), reader.varint(), reader.varint()];
   const qc = readQc(reader, table, genesis.id);
@@ -148,7 +148,7 @@ export function writeFullBlock(writer: ByteWriter, { block, bundles }: FullBlock
   writer.list(bundles, writeBundle);
 }
 
-/** The bundles must be those that the block names. */
+/** Reads a block and its bundles. Fails unless the bundles are those that the block lists. */
 export function readFullBlock(reader: ByteReader, shape: Shape): FullBlock {
   const block = readBlock(reader, shape);
   const bundles = reader.list(MAX_BUNDLES, (r) => readBundle(r, shape.limits));

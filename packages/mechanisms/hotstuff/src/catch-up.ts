@@ -14,16 +14,16 @@ import { consider } from './voting.ts';
 type Of<T extends Message['t']> = Extract<Message, { t: T }>;
 
 const MIB = 1024 * 1024;
-/** Blocks in one answer; a block of the largest payload must fit, and all into the largest message. */
+/** Size limit for the blocks in a reply. It fits a block of maximum size and stays below the maximum message size. */
 const ANSWER_BYTES = 2.5 * MIB;
-/** Votes in the QCs of one answer; the other side checks each. */
+/** Limit on the QC signatures in a reply, each of which the receiver verifies. */
 const ANSWER_VOTES = 2048;
 
 function reply(s: State, peer: NodeId, message: Message): void {
   s.served.answer(s.fx, peer, s.now, () => encodeMessage(message, s.setup.table));
 }
 
-/** The first block that lacks on the way down from what we should build on, or vote for. */
+/** Returns the highest missing ancestor of our highest QC or of this round's proposal, or null. */
 function missingBlock(s: State): { readonly key: string; readonly qc: QuorumCertificate } | null {
   const proposal = s.proposals.get(s.round);
   for (const qc of [s.highQc, ...(proposal === undefined ? [] : [proposal.block.qc])]) {
@@ -34,14 +34,14 @@ function missingBlock(s: State): { readonly key: string; readonly qc: QuorumCert
   return null;
 }
 
-/** Others than us; those that the guard holds something against come last. */
+/** Returns the peers other than this node, with suspected ones last. */
 function trustedFirst(s: State, peers: readonly NodeId[]): NodeId[] {
   const isTrusted = (id: NodeId): boolean => s.guard.standingOf(s.now, id) === 'trusted';
   const others = peers.filter((id) => id !== s.setup.self);
   return [...others.filter(isTrusted), ...others.filter((id) => !isTrusted(id))];
 }
 
-/** Asks for missing ancestors: those first who voted for what stands on them, one after another. */
+/** Fetches missing ancestors from one peer at a time, preferring the voters of the QC that depends on them. */
 export function fetchMissing(s: State): void {
   const wanted = missingBlock(s);
   if (wanted === null) {
@@ -62,8 +62,8 @@ export function fetchMissing(s: State): void {
 }
 
 /**
- * Answers with a stretch of our chain above the height, oldest first, as much as fits; else with the block alone: one beside
- * our chain, or one no higher than the peer's tip, which then follows another history.
+ * Replies with as much of our chain above `height` as fits, oldest first. It sends only the requested block if that is
+ * off our chain, or is no higher than the peer's tip, which means that the peer is on a fork.
  */
 export function onFetch(s: State, from: NodeId, { height, id }: Of<'fetch'>): void {
   if (s.served.isSpent(from, s.now) || serveSnapshot(s, from, height)) return;
@@ -78,7 +78,9 @@ export function onFetch(s: State, from: NodeId, { height, id }: Of<'fetch'>): vo
   showChain(s, from, [...committedAbove(s, height), ...open.filter(({ block }) => block.height > height)], s.highQc);
 }
 
-/** Shows a peer what we have committed above its height, and why: its own highest QC may not tell. */
+/**
+ * Sends a peer our committed blocks above its height with the QC that commits them, which its highest QC may not do.
+ */
 export function showCommitted(s: State, peer: NodeId, height: number): void {
   if (s.commitment === null || serveSnapshot(s, peer, height)) return;
   const { above, qc } = s.commitment;
@@ -98,14 +100,14 @@ function committedAbove(s: State, height: number): readonly FullBlock[] {
   return s.tree.log.slice(start, start + MAX_BLOCKS);
 }
 
-/** The blocks above the tip on the way to our highest QC. */
+/** Returns the uncommitted blocks leading to our highest QC. */
 function openChain(s: State): readonly FullBlock[] {
   if (s.highQc.round <= s.tree.tip.round) return [];
   const way = s.tree.pathTo(s.highQc);
   return way === 'conflict' || 'missing' in way ? [] : way.path;
 }
 
-/** As much as fits into one answer, at least one block. */
+/** Returns the longest prefix that fits in a reply, and at least one block. */
 function prefixOf(chain: readonly FullBlock[]): readonly FullBlock[] {
   let [bytes, votes] = [0, 0];
   const end = chain.findIndex(({ block, bundles }, i) => {
@@ -117,7 +119,9 @@ function prefixOf(chain: readonly FullBlock[]): readonly FullBlock[] {
   return chain.slice(0, end < 0 ? chain.length : end);
 }
 
-/** Keeps only what a QC names, itself or through its descendants: a peer cannot make us store anything else. */
+/**
+ * Stores only blocks that a QC certifies directly or through a descendant, so that a peer cannot make us store others.
+ */
 export function onBlocks(s: State, { blocks, qc }: Of<'blocks'>): void {
   if (qc !== null) learnQc(s, qc);
   const offered = new Map(blocks.map((full) => [full.block.key, full]));
@@ -126,7 +130,7 @@ export function onBlocks(s: State, { blocks, qc }: Of<'blocks'>): void {
       const known = s.tree.get(at.key);
       const full = known ?? offered.get(at.key);
       if (full === undefined || full.block.round !== at.round) return;
-      // certified later than our tip, and yet no higher: it stands on another history
+      // A block certified in a later round than our tip, but no higher than it, is on a fork.
       if (full.block.height <= s.tree.tip.height) return breakOff(s, Math.min(full.block.qc.round, s.tree.tip.round));
       if (known === undefined && s.tree.add(full)) s.fx.persist([s.setup.journal.block(full)], false);
       at = full.block.qc;

@@ -1,38 +1,41 @@
 import type { NodeId } from '@hypersync/interface';
 import { ByteReader, ByteWriter, hashKey, type Signed, type WeightTable } from '@hypersync/consensus-kit';
 
-/** "I accept this block in this round, and hold it with all its ancestors." */
+/** A vote for a block in a round. It also attests that the voter has the block and all its ancestors. */
 export interface Vote {
   readonly round: number;
-  /** Id of the block. */
+  /** The block's ID. */
   readonly id: Uint8Array;
-  /** Round of the QC that the block carries: whoever signs this has seen that QC, and may not forget it. */
+  /** Round of the block's QC. Signing it proves that the voter has seen that QC. */
   readonly parentRound: number;
   /**
-   * Three-chain: the voter accepts no block on a QC below this round from now on. What it signs here it cannot forget without
-   * leaving proof (the view in the votes of "HotStuff-view"; Sheng et al., CCS 2021). 0 in two-chain, where time-outs say it.
+   * Three-chain only: the voter's lock. It will vote for no block whose QC is from a lower round. Signing the lock
+   * makes a violation provable ("HotStuff-view" in Sheng et al., CCS 2021). It is 0 in two-chain, where timeouts serve
+   * this purpose.
    */
   readonly lockRound: number;
 }
 
-/** QC: votes of more than two thirds of the weight for one block. The genesis block's has no votes. */
+/** A quorum certificate (QC): votes for one block from over 2/3 of the weight. The genesis QC has no votes. */
 export interface QuorumCertificate extends Vote {
   readonly key: string;
   readonly signatures: readonly { readonly signer: NodeId; readonly signature: Uint8Array }[];
 }
 
-/** One member's part of a timeout certificate: it gave up on the round, and its highest QC is of `highRound`. */
+/** One member's signed timeout within a timeout certificate. `highRound` is the round of its highest QC. */
 export interface TimeoutShare {
   readonly signer: NodeId;
   readonly highRound: number;
   readonly signature: Uint8Array;
 }
 
-/** TC: more than two thirds of the weight gave up on the round; none of them knew a QC above `highRound`. */
+/**
+ * A timeout certificate (TC): over 2/3 of the weight timed out in a round, and none reported a QC above `highRound`.
+ */
 export interface TimeoutCertificate {
   readonly round: number;
   readonly shares: readonly TimeoutShare[];
-  /** The highest of all shares. */
+  /** The maximum `highRound` of the shares. */
   readonly highRound: number;
 }
 
@@ -46,7 +49,7 @@ const VOTE_TAG = 0x56;
 const PROPOSAL_TAG = 0x50;
 const TIMEOUT_TAG = 0x54;
 
-/** What is signed. Domain and epoch are added by the authenticator. */
+/** Returns the payload to sign. The authenticator adds the domain and the epoch. */
 export function encodeStatement(statement: Statement): Uint8Array {
   const writer = new ByteWriter(48);
   if (statement.kind === 'timeout') {
@@ -79,7 +82,7 @@ export function isSameId(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && a.every((byte, i) => byte === b[i]);
 }
 
-/** The inverse; null for any other payload. */
+/** Decodes a statement, or returns null if the payload is not one. */
 export function decodeStatement(payload: Uint8Array): Statement | null {
   const reader = new ByteReader(payload);
   const tag = reader.u8();
@@ -121,7 +124,7 @@ export function tcStatements({ round, shares }: TimeoutCertificate): Signed[] {
   }));
 }
 
-/** Signers by their place in the member list, strictly rising, so that nobody counts twice. */
+/** Writes a QC. Signers are encoded as strictly ascending member indexes, so none can count twice. */
 export function writeQc(writer: ByteWriter, qc: QuorumCertificate, table: WeightTable): void {
   writeVote(writer, qc);
   writer.list(qc.signatures, (w, { signer, signature }) => {
@@ -130,8 +133,8 @@ export function writeQc(writer: ByteWriter, qc: QuorumCertificate, table: Weight
 }
 
 /**
- * Refuses unknown or repeated signers and too little weight; signatures are not checked here. Round 0 is the genesis
- * block's: it has this id and no votes.
+ * Reads a QC. Fails on unknown or repeated signers or insufficient weight, but does not verify signatures. A QC of
+ * round 0 must have the `genesis` ID and no votes.
  */
 export function readQc(reader: ByteReader, table: WeightTable, genesis: Uint8Array): QuorumCertificate {
   const vote = readVote(reader);
@@ -149,7 +152,9 @@ export function writeTc(writer: ByteWriter, { round, shares }: TimeoutCertificat
   });
 }
 
-/** As `readQc`; a share that claims a QC of the round it gave up on, or of a later one, is refused. */
+/**
+ * Reads a TC with the same signer checks as `readQc`. Also fails if a share's `highRound` is not below the TC's round.
+ */
 export function readTc(reader: ByteReader, table: WeightTable): TimeoutCertificate {
   const round = reader.varint();
   const shares: TimeoutShare[] = [];

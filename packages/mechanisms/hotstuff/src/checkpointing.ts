@@ -18,14 +18,17 @@ import { LeaderSchedule } from './leaders.ts';
 import { encodeMessage } from './messages.ts';
 import type { State } from './state.ts';
 
-/** The application's state after `index` is `state`: proposes to forget the log up to there. */
+/**
+ * Proposes a snapshot of `state`, the application state at decision `index`. The log is truncated once a quorum signs
+ * it.
+ */
 export function compact(s: State, index: number, state: Uint8Array): void {
   if (index <= s.compaction.stableIndex || index > s.ledger.index) return;
   const statement = s.compaction.propose(snapshotAt(s, index, state));
   if (statement !== null) s.authenticator.sign(s.fx, statement);
 }
 
-/** The chain where the snapshot of `index` ends, by replaying the log from the savepoint before. */
+/** Builds the snapshot for decision `index` by replaying the log from the preceding savepoint. */
 function snapshotAt(s: State, index: number, state: Uint8Array): Snapshot {
   const start = s.savepoints.before(index);
   const ledger = start.ledger.clone();
@@ -44,10 +47,10 @@ function snapshotAt(s: State, index: number, state: Uint8Array): Snapshot {
   return { index, place: tip.height, chain, ledger, state };
 }
 
-/** More than blocks of a whole epoch can hold of what is open, and all members convicted. */
+/** Size limit for the encoded accusations. It exceeds what an epoch's open accusations and convictions can take. */
 const MAX_DECIDED = 16 * 1024 * 1024;
 
-/** The mechanism's own part of a snapshot: the tip, what leaders are chosen by, and what was decided of misbehaviour. */
+/** Encodes the protocol state in a snapshot: the tip, the leader schedule and the committed accusations. */
 function encodeChain({ tip, schedule, decided }: ChainAt): Uint8Array {
   return new ByteWriter(256).varint(tip.round).raw(tip.id).raw(schedule.encode()).bytes(decided).finish();
 }
@@ -61,7 +64,10 @@ function decodeChain(s: State, { place, chain }: Snapshot): ChainAt | null {
   return reader.done() ? { tip: { round, height: place, id, key: hashKey(id) }, schedule, decided } : null;
 }
 
-/** Members that collect the claims about a snapshot: a few, so that compaction stays linear, and others the next time. */
+/**
+ * Number of members that collect the signatures for a snapshot. A constant keeps the message count linear. The
+ * collectors rotate with the snapshot index.
+ */
 const COLLECTORS = 3;
 
 function collectorsOf(s: State, index: number): NodeId[] {
@@ -69,7 +75,7 @@ function collectorsOf(s: State, index: number): NodeId[] {
   return Array.from({ length: Math.min(COLLECTORS, ids.length) }, (_, i) => ids[(index + i) % ids.length]!);
 }
 
-/** Our signature under one of our own snapshots arrived. True when the statement was one. */
+/** Handles the host's signature for one of our snapshots. Returns false if the statement is of another kind. */
 export function snapshotSigned(s: State, statement: Signed): boolean {
   const message = s.compaction.signed(statement);
   if (message === null) return false;
@@ -79,7 +85,7 @@ export function snapshotSigned(s: State, statement: Signed): boolean {
   return true;
 }
 
-/** What a collector tells the others: a piece without bytes is only the signatures under a snapshot, each of them a claim. */
+/** Returns whether a message is a collector's snapshot certificate: an empty chunk that carries only the signatures. */
 function isCertificate(message: CompactionMessage): message is Extract<CompactionMessage, { t: 'chunk' }> {
   return message.t === 'chunk' && message.bytes.length === 0;
 }
@@ -89,7 +95,7 @@ export function isCompactionWanted(s: State, message: CompactionMessage): boolea
   return s.compaction.wants(message, s.ledger.index);
 }
 
-/** A message whose signatures are good. */
+/** Handles a compaction message with verified signatures. */
 export function onCompaction(s: State, from: NodeId, message: CompactionMessage): void {
   if (message.t === 'claim') claim(s, from, message);
   else if (message.t === 'fetch') sendPiece(s, from, s.compaction.answer(message));
@@ -104,7 +110,10 @@ export function onCompaction(s: State, from: NodeId, message: CompactionMessage)
   }
 }
 
-/** Once more than two thirds claim the snapshot that we have, the log before it may go; a collector tells everybody. */
+/**
+ * Counts a signature for a snapshot. At over 2/3 of the weight, the log is truncated and collectors broadcast the
+ * certificate.
+ */
 function claim(s: State, signer: NodeId, message: Extract<CompactionMessage, { t: 'claim' }>): void {
   const snapshot = s.compaction.claim(signer, message);
   if (snapshot === null) return;
@@ -114,7 +123,7 @@ function claim(s: State, signer: NodeId, message: Extract<CompactionMessage, { t
   s.fx.send('all', encodeMessage({ t: 'compaction', message: certificate }, s.setup.table));
 }
 
-/** The log starts at the snapshot from now on, in memory and on disk. False when its chain cannot be read. */
+/** Truncates the log at a stable snapshot, in memory and on disk. Does nothing if its protocol state is malformed. */
 function rebase(s: State, snapshot: Snapshot): void {
   const chain = decodeChain(s, snapshot);
   if (chain === null) return;
@@ -126,7 +135,7 @@ function rebase(s: State, snapshot: Snapshot): void {
     s.fx.persist(s.setup.journal.checkpoint(stable.place, chain.tip.round, encodeStable(stable)), false);
 }
 
-/** True when the peer is so far behind that our log no longer helps it, and we have a snapshot for it. */
+/** Starts sending the snapshot to a peer that is behind the start of our log. Returns whether it did. */
 export function serveSnapshot(s: State, peer: NodeId, height: number): boolean {
   const piece = s.compaction.serve(height);
   sendPiece(s, peer, piece);
@@ -138,7 +147,7 @@ function sendPiece(s: State, peer: NodeId, message: CompactionMessage | null): v
   s.served.answer(s.fx, peer, s.now, () => encodeMessage({ t: 'compaction', message }, s.setup.table));
 }
 
-/** Replaces our state by a complete download. Waits for the next step when this one has delivered decisions already. */
+/** Installs a fully downloaded snapshot. If this step has already delivered decisions, it waits for the next step. */
 export function installDownload(s: State): void {
   if (!s.compaction.isComplete || s.delivered) return;
   const download = s.compaction.takeDownload();
@@ -165,8 +174,8 @@ interface ChainAt {
 }
 
 /**
- * The snapshot takes the place of what we had; the application gets its state where it is behind. Returns the blocks that
- * lost.
+ * Replaces the chain and ledger with the snapshot, and passes its state to the application if that is behind. Returns
+ * the discarded blocks.
  */
 function adopt(s: State, snapshot: Snapshot, { tip, schedule }: ChainAt): FullBlock[] {
   const lost = s.tree.reset(tip);
@@ -180,7 +189,10 @@ function adopt(s: State, snapshot: Snapshot, { tip, schedule }: ChainAt): FullBl
   return lost;
 }
 
-/** From our own disk, hence trusted; throws RangeError when damaged. */
+/**
+ * Restores the snapshot from local storage, without verifying its signatures.
+ * @throws RangeError if it is corrupt.
+ */
 export function restoreStable(s: State, encoded: Uint8Array): void {
   const restored = decodeStable(encoded, s.setup.ledger);
   const chain = restored === null ? null : decodeChain(s, restored.snapshot);

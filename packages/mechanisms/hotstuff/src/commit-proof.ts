@@ -5,13 +5,13 @@ import { qcStatements, readQc, writeQc, type QuorumCertificate } from './certifi
 import { isCommitChain, type ChainLength } from './safety.ts';
 
 /**
- * What convinces somebody who knows the members that a block is committed, without having followed the chain: the ids of
- * its bundles, the headers from it up to the last block of the commit chain, and the QC of that one. A QC on the top is
- * enough: whoever voted for the top had checked the QCs below.
+ * Proof that a block is committed, which anyone with the member list can verify. It contains the block's bundle IDs,
+ * the headers from that block to the end of the commit chain, and the last header's QC. One QC suffices, because its
+ * voters verified the earlier ones.
  */
 export interface CommitProof {
   readonly bundleIds: readonly Uint8Array[];
-  /** Oldest first; the last `chainLength` are of consecutive rounds. */
+  /** Oldest first. The last `chainLength` headers are from consecutive rounds. */
   readonly headers: readonly Uint8Array[];
   readonly qc: QuorumCertificate;
 }
@@ -20,13 +20,13 @@ const MAX_BUNDLES = 1024;
 const MAX_HEADERS = 4096;
 const MAX_HEADER = 256;
 
-/** The shortest proof of each block of the path. */
+/** Returns the shortest proof for each block of the path. */
 export function proofsOf({ path, above, qc }: Committed, chainLength: ChainLength): CommitProof[] {
   const chain: readonly FullBlock[] = [...path, ...above];
   const proofs: CommitProof[] = [];
   let top = chain.length - 1;
   for (let i = path.length - 1; i >= 0; i--) {
-    // the lowest commit chain that starts at or above this block
+    // Find the lowest commit chain that starts at or above this block.
     for (let t = i + chainLength - 1; t < top; t++) if (endsCommitChain(chain, t, chainLength)) top = t;
     const headers = chain.slice(i, top + 1).map(({ block }) => block.header);
     proofs.push({ bundleIds: path[i]!.block.bundleIds, headers, qc: chain[top + 1]?.block.qc ?? qc });
@@ -42,8 +42,8 @@ export function encodeCommitProof({ bundleIds, headers, qc }: CommitProof, table
 }
 
 /**
- * Checks everything but signatures and returns the statements whose signatures are left to check; null when the proof
- * does not hold. The bundle ids are committed, in this order, once all signatures are found good.
+ * Decodes a proof and checks everything except its signatures. Returns the statements that remain to be verified, or
+ * null if the proof is invalid. If they verify, the proof's bundles are committed in the order given.
  */
 export function readCommitProof(
   bytes: Uint8Array,

@@ -10,7 +10,7 @@ import { breakOff, partingOf } from './forensics.ts';
 import type { LeaderSchedule } from './leaders.ts';
 import type { State } from './state.ts';
 
-/** Commits what this QC commits, as far as the blocks are at hand. */
+/** Applies the commit rule to a QC, provided that the blocks below it are available. */
 export function commitBy(s: State, qc: QuorumCertificate): void {
   if (s.isSilent || qc.round <= s.tree.tip.round) return;
   const found = s.tree.committedBy(qc, s.setup.config.chainLength);
@@ -23,7 +23,7 @@ function commit(s: State, committed: Committed): void {
   const writes: StoreOp[] = [];
   for (const [i, certificate] of certificatesOf(s, committed).entries()) {
     const full = committed.path[i]!;
-    const isOpen = s.ledger.sealed === null; // what stands above the end of the epoch decides nothing
+    const isOpen = s.ledger.sealed === null; // Blocks after the end of the epoch decide nothing.
     deliver(s, full, certificate);
     writes.push(...journal.forget(enter(s, full, isOpen)));
   }
@@ -34,7 +34,7 @@ function commit(s: State, committed: Committed): void {
   s.pool.prune(s.ledger);
 }
 
-/** Moves tip, log and leader schedule over a block, whose evidence is then decided. Returns the blocks that lost. */
+/** Advances the tip, log and leader schedule by one block, and commits its evidence. Returns the discarded blocks. */
 function enter(s: State, full: FullBlock, isOpen: boolean): FullBlock[] {
   advance(s.schedule, full.block);
   if (isOpen) for (const proof of full.block.evidence) decideAccusation(s, full.block.author, proof);
@@ -43,7 +43,10 @@ function enter(s: State, full: FullBlock, isOpen: boolean): FullBlock[] {
   return lost;
 }
 
-/** What a committed block means for leaders: success for its author, and the end for those it holds proof against. */
+/**
+ * Updates the leader schedule for a committed block: a success for its author, and exclusion for those it has evidence
+ * against.
+ */
 export function advance(schedule: LeaderSchedule, { round, author, evidence }: Block): void {
   schedule.committed(round, author);
   for (const proof of evidence) {
@@ -52,13 +55,13 @@ export function advance(schedule: LeaderSchedule, { round, author, evidence }: B
   }
 }
 
-/** For each block of the path, what proves to a third party that it is committed. */
+/** Returns the encoded commit proof of each block of the path. */
 function certificatesOf(s: State, committed: Committed): Uint8Array[] {
   const { table, config } = s.setup;
   return proofsOf(committed, config.chainLength).map((proof) => encodeCommitProof(proof, table));
 }
 
-/** Hands the operations of a committed block to the application, each once, and answers our clients. */
+/** Delivers each operation of a committed block to the application once, and resolves local clients' tickets. */
 function deliver(s: State, { bundles }: FullBlock, certificate: Uint8Array): void {
   for (const bundle of bundles) {
     const results = s.ledger.apply(bundle);

@@ -1,17 +1,19 @@
 import type { ConfigProblem } from '@hypersync/interface';
 
-/** All times in milliseconds, sizes in bytes. */
+/** HotStuff settings. Durations are in milliseconds and sizes in bytes. */
 export interface Config {
-  /** Blocks of consecutive rounds, each certified, that commit the first of them: 2 is Jolteon, 3 is chained HotStuff. */
+  /**
+   * Number of certified blocks in consecutive rounds that commit the first one: 2 for Jolteon, 3 for chained HotStuff.
+   */
   readonly chainLength: 2 | 3;
-  /** How long a round with work may last at first. */
+  /** Initial round timeout. */
   readonly baseTimeoutMs: number;
-  /** What it may grow to while nothing is committed. */
+  /** Upper bound on the round timeout, which grows while nothing is committed. */
   readonly maxTimeoutMs: number;
-  /** How often a node tells a peer where it stands. */
+  /** Interval between status messages. */
   readonly heartbeatMs: number;
   readonly maxValueBytes: number;
-  /** Payload of one block. */
+  /** Maximum size of a block's payload. */
   readonly maxBlockBytes: number;
   readonly maxPending: number;
   readonly ticketTimeoutMs: number;
@@ -29,33 +31,48 @@ const RULES: { readonly [K in keyof Config]: Rule } = {
     byDefault: 2,
     min: 2,
     max: 3,
-    reason: '2 is Jolteon (one round less to a decision), 3 is chained HotStuff; one certified block decides nothing',
+    reason: '2 selects Jolteon, which commits one round sooner, and 3 selects chained HotStuff; 1 would be unsafe',
   },
   baseTimeoutMs: {
     byDefault: 1000,
     min: 1,
     max: 60_000,
-    reason: 'too small gives up on honest leaders, too large waits long for dead ones',
+    reason: 'a short timeout skips correct leaders, and a long one delays skipping a failed leader',
   },
-  maxTimeoutMs: { byDefault: 60_000, min: 1, max: 3_600_000, reason: 'time-outs double while nothing is committed' },
-  heartbeatMs: { byDefault: 2000, min: 10, max: 600_000, reason: 'resting nodes must find out that they lag behind' },
-  maxValueBytes: { byDefault: 1_048_576, min: 1, max: 1_048_576, reason: 'the limit of one proposal' },
+  maxTimeoutMs: {
+    byDefault: 60_000,
+    min: 1,
+    max: 3_600_000,
+    reason: 'this caps the round timeout, which doubles while nothing is committed',
+  },
+  heartbeatMs: {
+    byDefault: 2000,
+    min: 10,
+    max: 600_000,
+    reason: 'idle nodes exchange their status at this interval to detect that they are behind',
+  },
+  maxValueBytes: { byDefault: 1_048_576, min: 1, max: 1_048_576, reason: 'this limits the size of a proposed value' },
   maxBlockBytes: {
     byDefault: 2_097_152,
     min: 16_384,
     max: 2_097_152,
-    reason: 'a block with its payload must fit into one message of 4 MiB when a node catches up',
+    reason: 'a block and its payload must fit in a 4 MiB message when a node catches up',
   },
-  maxPending: { byDefault: 4096, min: 1, max: 100_000, reason: 'operations of own clients held in memory' },
+  maxPending: {
+    byDefault: 4096,
+    min: 1,
+    max: 100_000,
+    reason: 'this limits the pending client operations that a node holds in memory',
+  },
   ticketTimeoutMs: {
     byDefault: 30_000,
     min: 10,
     max: 3_600_000,
-    reason: 'when an operation without a decision is answered "unknown"',
+    reason: 'after this time, an undecided operation ends as "unknown"',
   },
 };
 
-/** Bytes that a payload needs beside one value. */
+/** Bytes that a payload needs in addition to one value. */
 const PAYLOAD_ROOM = 1024;
 
 export function checkConfig(config: Readonly<Record<string, unknown>>): ConfigProblem[] {
@@ -63,7 +80,7 @@ export function checkConfig(config: Readonly<Record<string, unknown>>): ConfigPr
   for (const [key, value] of Object.entries(config)) {
     const rule = Object.hasOwn(RULES, key) ? RULES[key as keyof Config] : undefined;
     if (rule === undefined) {
-      problems.push({ key, allowed: Object.keys(RULES).join(', '), reason: 'hotstuff has no such key' });
+      problems.push({ key, allowed: Object.keys(RULES).join(', '), reason: 'HotStuff has no such setting' });
     } else if (!(Number.isInteger(value) && (value as number) >= rule.min && (value as number) <= rule.max)) {
       problems.push({ key, allowed: `an integer from ${rule.min} to ${rule.max}`, reason: rule.reason });
     }
@@ -75,16 +92,16 @@ function checkTogether(merged: Config): ConfigProblem[] {
   const problems: ConfigProblem[] = [];
   if (merged.maxBlockBytes < merged.maxValueBytes + PAYLOAD_ROOM) {
     const allowed = `at least maxValueBytes + ${PAYLOAD_ROOM} = ${merged.maxValueBytes + PAYLOAD_ROOM}`;
-    problems.push({ key: 'maxBlockBytes', allowed, reason: 'the largest value must fit into a block' });
+    problems.push({ key: 'maxBlockBytes', allowed, reason: 'the largest value must fit in a block' });
   }
   if (merged.maxTimeoutMs < merged.baseTimeoutMs) {
     const allowed = `at least baseTimeoutMs = ${merged.baseTimeoutMs}`;
-    problems.push({ key: 'maxTimeoutMs', allowed, reason: 'time-outs only grow' });
+    problems.push({ key: 'maxTimeoutMs', allowed, reason: 'the cap must not be below the initial timeout' });
   }
   return problems;
 }
 
-/** Defaults filled in; `config` has passed `checkConfig`. */
+/** Applies defaults. `config` must have passed `checkConfig`. */
 export function mergeConfig(config: Readonly<Record<string, unknown>>): Config {
   const value = (key: keyof Config): number => (config[key] as number | undefined) ?? RULES[key].byDefault;
   return {

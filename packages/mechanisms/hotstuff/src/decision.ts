@@ -1,4 +1,4 @@
-/** @file `@hypersync/mechanism-hotstuff/decision`: whether somebody who knows the members is to believe that they decided something. */
+/** @file `@hypersync/mechanism-hotstuff/decision`: verifies a decision's certificate outside the cluster. */
 import { isProven, type DecisionClaim } from '@hypersync/consensus-kit';
 import { domainOf, genesisTip } from './block.ts';
 import { readCommitProof } from './commit-proof.ts';
@@ -6,7 +6,11 @@ import { mergeConfig } from './config.ts';
 
 export type { DecisionClaim };
 
-/** `config`: as the cluster's, over the defaults. */
+/**
+ * Resolves to true if `claim.certificate` proves that the members decided `claim.value` in `claim.epoch`. It needs only
+ * the member list and a way to verify the members' signatures.
+ * @param config The cluster's mechanism settings, of which `chainLength` matters. Omitted keys take their defaults.
+ */
 export function isDecided(claim: DecisionClaim, config: Readonly<Record<string, unknown>> = {}): Promise<boolean> {
   const { chainLength } = mergeConfig(config);
   return isProven(

@@ -1,7 +1,9 @@
 import { ByteReader } from '@hypersync/consensus-kit';
 import { MESSAGE_NAMES } from './messages.ts';
 
-/** One line for people. Reads only the head of the message, so that it needs no member list and never fails. */
+/**
+ * Describes a message in one human-readable line. Reads only its header, so it needs no member list and never throws.
+ */
 export function describeMessage(bytes: Uint8Array): string {
   const reader = new ByteReader(bytes);
   const name = MESSAGE_NAMES[reader.u8()];
@@ -15,7 +17,7 @@ function headOf(reader: ByteReader, name: (typeof MESSAGE_NAMES)[number]): strin
   switch (name) {
     case 'proposal': {
       const [round, height] = [reader.varint(), reader.varint()];
-      reader.varint(); // the author's place
+      reader.varint(); // the author's member index
       return `proposal of round ${round}, height ${height}, on round ${reader.varint()}`;
     }
     case 'vote':

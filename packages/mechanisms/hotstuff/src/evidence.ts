@@ -1,10 +1,13 @@
 import { decodeStatement, isSameId, isSameVote, type Statement } from './certificate.ts';
 
 /**
- * What no honest member signs both: two proposals or two votes in one round; or a vote, and in the same or a later round
- * a time-out that claims a highest QC below the one that the block voted for carries (the lie by which a fork could pass
- * a view change); or a vote, and in a later round another one below the lock that the first one set. Symmetric; needs
- * nothing but the two payloads. Epoch and members are part of what is signed.
+ * The kinds of provable misbehavior. Each is a pair of statements that no honest member signs:
+ * - `double-proposal` and `double-vote`: two different proposals or votes in one round.
+ * - `forgotten-lock`: a vote, and a timeout in the same or a later round that reports a highest QC below the voted
+ *   block's QC. This is how a fork could pass a view change. It also covers a vote that violates the lock set by an
+ *   earlier vote.
+ *
+ * The two payloads suffice as proof, in either order, because their signatures cover the epoch and the member list.
  */
 export type Offence = 'double-proposal' | 'double-vote' | 'forgotten-lock';
 

@@ -5,25 +5,29 @@ import { encodeMessage, MAX_SHOWN, type Message } from './messages.ts';
 import type { State } from './state.ts';
 
 /**
- * Who lied, when two histories are certified ("BFT Protocol Forensics", Sheng et al., CCS 2021). Let the one history commit
- * a block of round r, and let the lowest certified block of the other one above r be of round s. In three-chain, more than a
- * third of the weight voted for the commit chain, and so locked r, and then for the other block, whose vote shows a parent
- * below. In two-chain a vote for the other block alone is no crime: its leader showed a TC of round s - 1. But then more than
- * a third voted on a QC of round r and later claimed, in that TC, to know none. So members keep the TCs that they voted
- * after, and show each other their certificates from the parting on; as long as less than two thirds lie, somebody
- * honest voted for each block, and has what convicts.
+ * @file Identifies the faulty members after a fork (Sheng et al., "BFT Protocol Forensics", CCS 2021).
+ *
+ * Suppose that one branch commits a block of round r, and that the other branch's lowest certified block above r is of
+ * round s. In three-chain, over 1/3 of the weight voted for the commit chain, which locked r, and then voted for that
+ * block although its parent is below r. In two-chain, such a vote is legal if the leader presented a TC of round s - 1.
+ * But then over 1/3 of the weight voted for a block with a QC of round r and later reported a lower highest QC in that
+ * TC.
+ *
+ * Members therefore keep the TCs that justified their votes, and after a fork they exchange their certificates from the
+ * fork point on, in `testimony` messages. If less than 2/3 of the weight is Byzantine, an honest member voted for each
+ * block and holds the evidence.
  */
 type Testimony = Extract<Message, { t: 'testimony' }>;
 
-/** What the certificates of one testimony may weigh; the other side checks each signature. */
+/** Limits for one testimony. The receiver verifies every signature in it. */
 const SHOWN_SIGNATURES = 2048;
 const SHOWN_BYTES = 1024 * 1024;
-/** Certificates of others that are kept, to be compared with what comes later. */
+/** Maximum number of peers' QCs, and of their TCs, kept for comparison with later certificates. */
 const KEPT_FOREIGN = 1024;
-/** Times that each peer is shown the testimony, should messages be lost. */
+/** Number of times that the testimony is resent to each peer, in case of message loss. */
 const REPETITIONS = 4;
 
-/** What others have shown. */
+/** Certificates received in peers' testimonies. */
 export class CaseFile {
   readonly qcs = new Map<string, QuorumCertificate>();
   readonly tcs = new Map<string, TimeoutCertificate>();
@@ -40,12 +44,12 @@ export class CaseFile {
   }
 }
 
-/** TCs of one round that claim the same are as good as each other: more than two thirds of the weight signed each. */
+/** Returns a TC's deduplication key. TCs with the same round and `highRound` are equivalent as evidence. */
 function nameOf({ round, highRound }: TimeoutCertificate): string {
   return `${round}/${highRound}`;
 }
 
-/** The QCs of our history, and those beside it that we remember: by key. */
+/** Returns the QCs of our chain and the recent ones off it, by key. */
 function knownQcs(s: State): Map<string, QuorumCertificate> {
   const known = new Map<string, QuorumCertificate>();
   const keep = (qc: QuorumCertificate): void => {
@@ -59,14 +63,17 @@ function knownQcs(s: State): Map<string, QuorumCertificate> {
   return known;
 }
 
-/** The QCs that committed our tip. */
+/** Returns the QCs that committed our tip. */
 function commitChain(s: State): QuorumCertificate[] {
   if (s.commitment === null) return [];
   const { above, qc } = s.commitment;
   return [...above.map(({ block }) => block.qc), qc];
 }
 
-/** What convicts those who voted for both: the commit of our tip, and all that we have from round `from` on, oldest first. */
+/**
+ * Builds our testimony: the QCs that committed our tip, then as many certificates from round `from` on as fit, oldest
+ * first.
+ */
 function testimonyFrom(s: State, from: number): Testimony {
   let [signatures, bytes] = [0, 0];
   const fits = ({ length }: readonly unknown[], size: number): boolean => {
@@ -90,8 +97,8 @@ function testimonyFrom(s: State, from: number): Testimony {
 }
 
 /**
- * Two histories are certified, and part above round `from`: this member stops signing, also after a restart, and shows the others
- * what certified its own, so that whoever followed the other one can compare.
+ * Handles a fork that starts above round `from`. Stops signing, even across restarts, and broadcasts our certificates
+ * so that members on the other branch can compare them with theirs.
  */
 export function breakOff(s: State, from: number): void {
   if (s.disputedFrom !== null && s.disputedFrom <= from) return;
@@ -101,26 +108,27 @@ export function breakOff(s: State, from: number): void {
   s.broken = true;
   const testimony = testimonyFrom(s, from);
   s.fx.send('all', encodeMessage(testimony, s.setup.table), { lane: 'bulk' });
-  for (const qc of testimony.qcs) for (const other of testimony.qcs) compareQcs(s, qc, other); // it may hold both sides already
+  // We may already hold certificates of both branches.
+  for (const qc of testimony.qcs) for (const other of testimony.qcs) compareQcs(s, qc, other);
 }
 
-/** The round of the last QC that may be common to our history and the one that this QC stands on. */
+/** Returns the last round that our chain may share with the branch of `qc`. */
 export function partingOf(s: State, qc: QuorumCertificate): number {
   let at = qc;
   for (let full = s.tree.get(at.key); full !== undefined; full = s.tree.get(at.key)) at = full.block.qc;
   return Math.min(at.round, s.tree.tip.round);
 }
 
-/** In place of what was lost on the way; a few times, to each in turn. */
+/** Resends our testimony to a peer, a limited number of times. */
 export function testifyAgain(s: State, peer: string): void {
   if (!s.broken || s.disputedFrom === null || s.testified >= REPETITIONS * (s.setup.table.size - 1)) return;
   s.testified++;
   s.fx.send(peer, encodeMessage(testimonyFrom(s, s.disputedFrom), s.setup.table), { lane: 'bulk' });
 }
 
-/** What of a testimony is new; null for nothing. */
+/** Returns the certificates of a testimony that are new to us, or null if there are none. */
 export function newIn(s: State, { qcs, tcs }: Testimony): Testimony | null {
-  if (s.broken && isOverwhelmed(s)) return null; // there is nothing left to find out
+  if (s.broken && isOverwhelmed(s)) return null; // Over 1/3 of the weight is already proven faulty.
   const known = knownQcs(s);
   const fresh = qcs.filter(({ key, round }) => round > 0 && !known.has(key) && !s.shown.qcs.has(key));
   const claims = tcs.filter((tc) => !s.shown.tcs.has(nameOf(tc)) && !isOwn(s, tc));
@@ -132,7 +140,10 @@ function isOwn(s: State, tc: TimeoutCertificate): boolean {
   return own !== undefined && nameOf(own) === nameOf(tc);
 }
 
-/** A testimony whose signatures are good. With more than a third of the weight convicted, all shall know why. */
+/**
+ * Compares a verified testimony with our certificates. If over 1/3 of the weight is then proven faulty, broadcasts our
+ * own.
+ */
 export function onTestimony(s: State, { qcs, tcs }: Testimony): void {
   const own = [...knownQcs(s).values()];
   for (const qc of qcs) {
@@ -148,19 +159,22 @@ export function onTestimony(s: State, { qcs, tcs }: Testimony): void {
   if (isOverwhelmed(s)) breakOff(s, Math.min(...[...qcs, ...tcs].map(({ round }) => round)));
 }
 
-/** The TC that a block was voted for after: it may have to be shown one day. */
+/** Keeps a TC that justified one of our votes, as potential evidence. */
 export function keepJustification(s: State, tc: TimeoutCertificate): void {
   s.justifications.set(tc.round, tc);
   for (const qc of s.shown.qcs.values()) compareWithTc(s, qc, tc);
 }
 
-/** A QC that is new here, and what others have shown. */
+/** Compares a new QC with the certificates from peers' testimonies. */
 export function compareWithShown(s: State, qc: QuorumCertificate): void {
   for (const other of s.shown.qcs.values()) compareQcs(s, qc, other);
   for (const tc of s.shown.tcs.values()) compareWithTc(s, qc, tc);
 }
 
-/** Two blocks certified in one round, or one below the lock that the votes for the other had set. */
+/**
+ * Accuses the common signers of two QCs that certify different blocks in one round, or of which the later violates the
+ * earlier's lock.
+ */
 export function compareQcs(s: State, one: QuorumCertificate, other: QuorumCertificate): void {
   const [first, later] = one.round <= other.round ? [one, other] : [other, one];
   const isRival = first.round === later.round && first.key !== later.key;
@@ -172,7 +186,7 @@ export function compareQcs(s: State, one: QuorumCertificate, other: QuorumCertif
   }
 }
 
-/** Who voted on a QC, and claimed in the same round or a later one that it knew none as high. */
+/** Accuses members that voted in `qc` and, in that round or a later one, reported a highest QC below its block's QC. */
 function compareWithTc(s: State, qc: QuorumCertificate, { round, shares }: TimeoutCertificate): void {
   if (qc.round > round) return;
   for (const share of shares) {

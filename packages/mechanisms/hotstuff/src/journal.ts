@@ -5,9 +5,15 @@ import { readQc, readTc, writeQc, writeTc, type QuorumCertificate, type TimeoutC
 import { decodeSafety, encodeSafety, type SafetyRecord } from './safety.ts';
 
 /**
- * The durable image: `safety` what binds our votes, `high-qc` and `high-tc` what we entered our round by,
- * `block/<height>/<id>` blocks with payload, `committed-by` the QC that committed the last one, `tc/<round>` the TCs that we voted
- * after, `checkpoint` where the chain starts, `incarnation` how often we started, `disputed` from which round two histories are certified.
+ * A replica's persistent state, by key:
+ * - `safety`: the safety record.
+ * - `high-qc`, `high-tc`: the certificates that justify the current round.
+ * - `block/<height>/<id>`: blocks with their payload.
+ * - `committed-by`: the QC that committed the last block.
+ * - `tc/<round>`: the TCs that justified our votes.
+ * - `checkpoint`: the snapshot at which the chain starts.
+ * - `incarnation`: the number of starts.
+ * - `disputed`: the round at which a detected fork starts.
  */
 const KEYS = {
   incarnation: 'incarnation',
@@ -21,17 +27,17 @@ const KEYS = {
 
 export interface Restored {
   readonly incarnation: number;
-  /** The round from which two histories are certified; null where there is one. */
+  /** The round at which a detected fork starts; null if there is none. */
   readonly disputedFrom: number | null;
   readonly checkpoint: Uint8Array | null;
   readonly safety: SafetyRecord | null;
   readonly highQc: QuorumCertificate | null;
   readonly highTc: TimeoutCertificate | null;
-  /** The QC by which the last block was committed; null before the first. */
+  /** The QC that committed the last block; null before the first commit. */
   readonly committedBy: QuorumCertificate | null;
-  /** By rising height. */
+  /** Sorted by height. */
   readonly blocks: readonly FullBlock[];
-  /** By rising round. */
+  /** Sorted by round. */
   readonly justifications: readonly TimeoutCertificate[];
 }
 
@@ -94,7 +100,7 @@ export class Journal {
     return { op: 'put', key: KEYS.committedBy, value: this.#qc(qc) };
   }
 
-  /** Blocks of the chain by which the last one was committed may be gone: a snapshot takes their place. */
+  /** Deletes the `committed-by` QC when a snapshot is installed, because its blocks may no longer be stored. */
   forgetCommit(): StoreOp {
     return { op: 'delete', key: KEYS.committedBy };
   }
@@ -105,7 +111,7 @@ export class Journal {
     return writer.finish();
   }
 
-  /** A snapshot takes the place of everything up to `height`, whose block is of `round`. */
+  /** Stores a snapshot and deletes everything up to the block at `height` and `round`. */
   checkpoint(height: number, round: number, bytes: Uint8Array): StoreOp[] {
     return [
       { op: 'put', key: KEYS.checkpoint, value: bytes },
@@ -114,7 +120,10 @@ export class Journal {
     ];
   }
 
-  /** Throws RangeError when the image is not ours: a member must not guess what it may have signed. */
+  /**
+   * Decodes the persistent state.
+   * @throws RangeError if it is corrupt or from another cluster. A member that forgot its votes could equivocate.
+   */
   restore(image: DurableImage): Restored {
     const one = <T>(key: string, read: (reader: ByteReader) => T): T | null => {
       const bytes = image.get(key);

@@ -1,48 +1,54 @@
 import type { Epoch, NodeId } from '@hypersync/interface';
 import { type ByteReader, ByteWriter, type StateWriter, type WeightTable } from '@hypersync/consensus-kit';
 
-/** What the committed chain says about a member as a leader. */
+/** A member's record as a leader, derived from the committed chain. */
 interface Standing {
-  /** Windows in which it failed since it last succeeded, at most `MAX_STRIKES`. */
+  /** Number of windows in which it failed since its last success, up to `MAX_STRIKES`. */
   readonly strikes: number;
   readonly lastStrike: number;
-  /** It does not lead in windows up to this one. */
+  /** The last window in which it is excluded from leading. */
   readonly outUntil: number;
 }
 
 const GOOD: Standing = { strikes: 0, lastStrike: -1, outUntil: -1 };
 const MAX_STRIKES = 5;
-/** So many rounds before a window its leaders are settled: enough for every healthy member to have committed up to there. */
+/**
+ * A window's leaders are fixed this many rounds ahead, so that every healthy member has committed the blocks they
+ * depend on.
+ */
 const SETTLED_BEFORE = 6;
-/** Windows whose leaders are remembered. */
+/** Number of windows whose leaders are kept. */
 const KEPT_WINDOWS = 8;
-/** Certified rounds in a row that the longer commit rule needs. */
+/** Number of consecutive certified rounds that the three-chain commit rule needs. */
 const LONGEST_CHAIN = 3;
 
 /**
- * Who leads which round: in turn, without those that recently failed or are proven to have lied. Everything is derived from the committed chain, so
- * that all members that have committed the same agree: a round that the chain skips is a failure of its leader, a
- * committed block a success. Rounds come in windows; a failing leader stays out for 1, 2, 4, ... windows, and never are
- * as many out as could stop the others. Members that lag behind in committing may name other leaders for a while: that
- * costs rounds, never safety, and time-outs bring them up to date.
+ * Round-robin leader selection with reputation. It excludes members that recently failed or are proven faulty. It is
+ * derived only from the committed chain, so members with the same chain agree. A round that the chain skips counts as a
+ * failure of its leader, and a committed block as a success.
+ *
+ * Rounds are grouped into windows. A failing leader is excluded for 1, 2, 4 or more windows, but the excluded members
+ * always hold less than 1/3 of the weight. A member that lags in committing may choose different leaders for a while.
+ * That wastes rounds but is safe, and timeouts bring the member up to date.
  */
 export class LeaderSchedule {
   readonly #table: WeightTable;
   readonly #epoch: Epoch;
   readonly #windowRounds: number;
   /**
-   * Rounds that a member leads in a row. Of equal members more than two thirds are live, so three of them follow each other
-   * somewhere; by weight the live ones may be few, each between dead ones, and must be able to commit alone.
+   * Number of consecutive rounds per leader. With equal weights it is 1, because over 2/3 of the members are live, so
+   * three live ones are adjacent somewhere. With unequal weights, each live member may be between failed ones, and must
+   * be able to commit by itself.
    */
   readonly #tenure: number;
   #lastRound = 0;
   readonly #standings = new Map<NodeId, Standing>();
-  /** Those whom the chain holds proof against. */
+  /** Members with committed evidence against them. */
   readonly #convicted = new Set<NodeId>();
-  /** Leaders in turn, of windows that are settled. */
+  /** The leader rotation of each fixed window. */
   readonly #settled = new Map<number, readonly NodeId[]>();
   #nextWindow = 0;
-  /** Of windows that are not: what is known now. */
+  /** Cached provisional rotation of a window that is not fixed yet. */
   #tentative: { readonly window: number; readonly leaders: readonly NodeId[] } | null = null;
 
   constructor(table: WeightTable, epoch: Epoch) {
@@ -67,7 +73,7 @@ export class LeaderSchedule {
     return this.#tentative.leaders;
   }
 
-  /** A block of this round was committed; blocks come in the order of the chain. */
+  /** Records a committed block. Blocks must be recorded in chain order. */
   committed(round: number, author: NodeId): void {
     for (let skipped = this.#lastRound + 1; skipped < round; skipped++) {
       this.#settleUpTo(skipped);
@@ -79,7 +85,7 @@ export class LeaderSchedule {
     this.#tentative = null;
   }
 
-  /** The committed chain holds proof that this member lied: it leads no more in this epoch. */
+  /** Excludes a member with committed evidence against it from leading for the rest of the epoch. */
   convict(id: NodeId): void {
     this.#convicted.add(id);
     this.#tentative = null;
@@ -89,7 +95,7 @@ export class LeaderSchedule {
     return this.#convicted.has(id);
   }
 
-  /** Everything before `round` is known: windows that depend on nothing else are settled. */
+  /** Fixes the leaders of all windows that depend only on rounds before `round`. */
   #settleUpTo(round: number): void {
     while (this.#nextWindow * this.#windowRounds + 1 - SETTLED_BEFORE <= round) {
       this.#settled.set(this.#nextWindow, this.#leadersIn(this.#nextWindow));
@@ -117,14 +123,14 @@ export class LeaderSchedule {
     return this.#table.ids.filter((id) => !out.has(id));
   }
 
-  /** Members that do not lead in the window of this round. */
+  /** Returns the members excluded from leading in this round's window. */
   skippedIn(round: number): NodeId[] {
     const window = this.#windowOf(round);
     const leaders = this.#settled.get(window) ?? this.#leadersIn(window);
     return this.#table.ids.filter((id) => !leaders.includes(id));
   }
 
-  /** Canonical, for snapshots: equal chains give equal bytes. */
+  /** Returns the canonical encoding, for snapshots. */
   encode(): Uint8Array {
     const writer = new ByteWriter(256).varint(this.#lastRound).varint(this.#nextWindow);
     const standings = [...this.#standings].sort(([a], [b]) => (a < b ? -1 : 1));

@@ -37,39 +37,39 @@ export interface SignedVote {
   readonly signature: Uint8Array;
 }
 
-/** What travels between members. Everything but status and requests carries signatures of its own. */
+/** A HotStuff message. All but status messages and fetch requests carry their own signatures. */
 export type Message =
-  /** Payload, on its way apart from the blocks that will name it. */
+  /** Payload, sent separately from the blocks that refer to it. */
   | { readonly t: 'batch'; readonly bundles: readonly Bundle[] }
   | {
       readonly t: 'proposal';
       readonly block: Block;
       readonly signature: Uint8Array;
-      /** What the leader entered the round by, if it was a TC. */
+      /** The TC of the previous round, if the leader entered this round by one. */
       readonly tc: TimeoutCertificate | null;
     }
-  /** To the next leader. */
+  /** Sent to the next round's leader. */
   | { readonly t: 'vote'; readonly vote: Vote; readonly signature: Uint8Array }
   | {
       readonly t: 'timeout';
       readonly round: number;
-      /** The sender's highest; its round is what is signed beside the round given up. */
+      /** The sender's highest QC. The signature covers its round and the round that timed out. */
       readonly highQc: QuorumCertificate;
       readonly signature: Uint8Array;
-      /** The sender's vote in this round, so that a round is not lost because the next leader is dead. */
+      /** The sender's vote in this round, so that a QC can form even if the next leader has failed. */
       readonly vote: SignedVote | null;
     }
-  /** The paper's SyncInfo: what brings another member into the sender's round. */
+  /** DiemBFT's SyncInfo: the certificates that bring the receiver into the sender's round. */
   | { readonly t: 'sync'; readonly highQc: QuorumCertificate; readonly tc: TimeoutCertificate | null }
   | { readonly t: 'status'; readonly round: number; readonly highRound: number; readonly height: number }
-  /** Wants the chain above `height` up to the block `id`. */
+  /** Requests the chain above `height` up to block `id`. */
   | { readonly t: 'fetch'; readonly height: number; readonly id: Uint8Array }
-  /** A stretch of the chain, oldest first, and the QC of its last block. */
+  /** A chain segment, oldest first, and the QC of its last block. */
   | { readonly t: 'blocks'; readonly blocks: readonly FullBlock[]; readonly qc: QuorumCertificate | null }
-  /** Wants bundles that a block names. */
+  /** Requests bundles that a block lists. */
   | { readonly t: 'want'; readonly ids: readonly Uint8Array[] }
   | { readonly t: 'compaction'; readonly message: CompactionMessage }
-  /** After a fork: what certified the sender's history, to be compared with the receiver's. */
+  /** Sent after a fork: the certificates of the sender's branch, for comparison with the receiver's. */
   | {
       readonly t: 'testimony';
       readonly qcs: readonly QuorumCertificate[];
@@ -77,10 +77,10 @@ export type Message =
     };
 
 export const MAX_BLOCKS = 1024;
-/** Certificates of either kind in one testimony. */
+/** Maximum number of QCs, and of TCs, in a testimony. */
 export const MAX_SHOWN = 1024;
 
-/** By tag, the first byte of a message. */
+/** Message names, indexed by the tag in a message's first byte. */
 export const MESSAGE_NAMES = [
   'batch',
   'proposal',
@@ -142,7 +142,7 @@ function writeOptional<T>(writer: ByteWriter, value: T | null, write: (value: T)
   if (value !== null) write(value);
 }
 
-/** Null for anything but one well-formed message within the limits. */
+/** Returns null unless the bytes are exactly one well-formed message within the limits. */
 export function decodeMessage(bytes: Uint8Array, shape: Shape): Message | null {
   const reader = new ByteReader(bytes);
   const tag = MESSAGE_NAMES[reader.u8()];

@@ -13,8 +13,8 @@ import { recordVote, sign } from './voting.ts';
 type Of<T extends Message['t']> = Extract<Message, { t: T }>;
 
 /**
- * The pacemaker (DiemBFT): a round is entered by a QC or a TC of the round before, and given up when it lasts too long.
- * A member rests while everything it knows of is committed: no proposals, no time-outs, only heartbeats.
+ * Runs the DiemBFT pacemaker. A round starts with a QC or TC of the previous round, and times out if it lasts too long.
+ * An idle member neither proposes nor times out, and sends only heartbeats.
  */
 export function pace(s: State): void {
   if (!hasWork(s)) s.workSince = null;
@@ -28,7 +28,10 @@ export function pace(s: State): void {
   } else if (s.repeatAt !== null && s.now >= s.repeatAt) repeat(s);
 }
 
-/** Doubles for every two rounds given up since the last commit, in case the first time-out is set too small. */
+/**
+ * Returns the round timeout. In case the base is too small, it doubles for every two failed rounds since the last
+ * commit.
+ */
 function roundLength(s: State): Micros {
   const doublings = Math.min(30, Math.floor(s.failures / 2));
   return Math.min(s.setup.base * 2 ** doublings, s.setup.config.maxTimeoutMs * 1000);
@@ -38,12 +41,12 @@ function roundEnd(s: State): Micros | null {
   return s.workSince === null ? null : Math.max(s.roundSince, s.workSince) + roundLength(s);
 }
 
-/** Half-way through a round in which nothing was proposed. */
+/** Returns when to forward our bundles to a leader that has not proposed: half a base timeout into the round. */
 function nudgeAt(s: State): Micros | null {
   return s.workSince === null ? null : Math.max(s.roundSince, s.workSince) + Math.ceil(s.setup.base / 2);
 }
 
-/** The leader may not have what our clients want. */
+/** Sends our own pending bundles to the leader, which may have missed them. */
 function nudge(s: State): void {
   s.nudged = true;
   if (!s.proposals.has(s.round)) sendBundles(s, s.leaderOf(s.round), true);
@@ -58,7 +61,7 @@ function sendBundles(s: State, to: NodeId, onlyOwn: boolean): void {
   s.fx.send(to, encodeMessage({ t: 'batch', bundles }, s.setup.table), { lane: 'bulk' });
 }
 
-/** Gives up on the round: no vote in it any more, and everybody shall know, with our highest QC. */
+/** Times out of the current round: stops voting in it and broadcasts a timeout with our highest QC. */
 export function giveUp(s: State): void {
   if (s.isSilent || s.gaveUp >= s.round) return;
   s.gaveUp = s.round;
@@ -71,31 +74,35 @@ export function giveUp(s: State): void {
   sign(s, { kind: 'timeout', round: s.round, highRound: s.highQc.round }, token);
 }
 
-/** Our signature under our time-out arrived. */
+/** Handles the host's signature for our timeout. */
 export function timeoutSigned(s: State, round: number, { signature }: Casting): void {
   if (s.ownTimeout?.round !== round || signature === null) return;
   s.ownTimeout = { ...s.ownTimeout, signature };
   sendTimeout(s, s.ownTimeout);
 }
 
-/** Our vote in the round goes with it: should the next leader be dead, everybody can make the QC. */
+/**
+ * Broadcasts our timeout with our vote in that round, so that any member can form the QC if the next leader has failed.
+ */
 function sendTimeout(s: State, { round, highQc, signature, token }: OwnTimeout): void {
   const vote = s.ballots.voteOf(s.setup.self, round);
   const bytes = encodeMessage({ t: 'timeout', round, highQc, signature, vote }, s.setup.table);
   s.fx.send('all', bytes, { after: token });
 }
 
-/** Says again what may have been lost; and shows the payload that others may not have, or they would not care. */
+/** Retransmits our timeout and pending bundles. Members that lack the bundles are idle and would never time out. */
 function repeat(s: State): void {
   s.repeats++;
   s.repeatAt = s.now + s.setup.base;
   const { ownTimeout: own } = s;
-  // One that waits for the disk, or for its signature, has not left yet.
+  // A timeout that is not yet signed and durable must not be sent.
   if (own?.round === s.round && own.signature.length > 0 && own.token <= s.fx.durable) sendTimeout(s, own);
   sendBundles(s, 'all', s.repeats === 1);
 }
 
-/** Counts a verified time-out. More than two thirds end the round; with more than a third, somebody honest is right. */
+/**
+ * Counts a verified timeout. Over 2/3 of the weight forms a TC. Over 1/3 includes an honest member, so we time out too.
+ */
 export function recordTimeout(s: State, round: number, share: TimeoutShare): void {
   witnessTimeout(s, { ...share, round });
   if (round < s.round) return;
@@ -104,7 +111,7 @@ export function recordTimeout(s: State, round: number, share: TimeoutShare): voi
   else if (s.ballots.isDoubted(s.round)) giveUp(s);
 }
 
-/** A peer's time-out whose signatures are good. */
+/** Handles a peer's timeout with verified signatures. */
 export function onTimeout(s: State, from: NodeId, { round, highQc, signature, vote }: Of<'timeout'>): void {
   learnQc(s, highQc);
   if (vote !== null) recordVote(s, from, vote);
@@ -120,7 +127,7 @@ export function onSync(s: State, from: NodeId, { highQc, tc }: Of<'sync'>): void
   if (highQc.round < s.highQc.round) sendSync(s, from);
 }
 
-/** A peer says where it stands: whoever is ahead helps the other. */
+/** Handles a peer's status, so that the node that is ahead brings the other up to date. */
 export function onStatus(s: State, from: NodeId, { round, highRound, height }: Of<'status'>): void {
   if (round < s.round || highRound < s.highQc.round) sendSync(s, from);
   else if (height < s.tree.tip.height && mayAnswer(s, from)) showCommitted(s, from, height);
@@ -128,7 +135,7 @@ export function onStatus(s: State, from: NodeId, { round, highRound, height }: O
   else if (height > s.tree.tip.height) sendStatus(s, from);
 }
 
-/** At most one answer per peer and quarter of a time-out: what it says costs it more than us. */
+/** Rate-limits replies to one per peer per quarter of the base timeout. */
 function mayAnswer(s: State, peer: NodeId): boolean {
   if (s.now - (s.answered.get(peer) ?? -Infinity) < s.setup.base / 4) return false;
   s.answered.set(peer, s.now);
@@ -150,7 +157,7 @@ function tellStatus(s: State, peer: NodeId): void {
   s.fx.send(peer, encodeMessage(status, s.setup.table));
 }
 
-/** Peers that hear from us at one heartbeat: in turn, so that resting stays linear as well. */
+/** Number of peers contacted per heartbeat, in rotation, so that idle traffic is linear too. */
 const HEARTBEAT_PEERS = 2;
 
 export function heartbeat(s: State): void {
@@ -166,7 +173,7 @@ export function heartbeat(s: State): void {
   }
 }
 
-/** The earliest time at which `pace` has something to do; null for none. */
+/** Returns the earliest time at which `runPacemaker` has work to do, or null. */
 export function nextPace(s: State): Micros | null {
   const end = roundEnd(s);
   if (end === null) return null;

@@ -4,9 +4,9 @@ import { encodeMessage } from './messages.ts';
 import type { State } from './state.ts';
 
 /**
- * Payload travels apart from ordering: the node that accepted operations sends them to everybody as a signed bundle, and
- * blocks only name bundles. A vote acknowledges that the voter holds all of them, on disk, so that a QC is also a proof
- * of availability: more than a third of the weight, hence somebody honest, has what was ordered.
+ * Attaches a block's bundles, or returns null if one is missing. Payload is disseminated separately from ordering: a
+ * node broadcasts its clients' operations as signed bundles, and blocks list only their IDs. A member votes only once
+ * it has all of them on disk, so a QC also proves that an honest member can serve the payload.
  */
 export function fill(s: State, block: Block): FullBlock | null {
   const bundles: Bundle[] = [];
@@ -18,12 +18,12 @@ export function fill(s: State, block: Block): FullBlock | null {
   return { block, bundles };
 }
 
-/** Is there something to agree on? */
+/** Returns whether any bundle is still uncommitted. */
 export function hasWork(s: State): boolean {
   return !s.isSilent && (s.pool.size > 0 || s.tree.hasPayload);
 }
 
-/** What a block may carry and does not repeat from its ancestors. */
+/** Selects a block's payload from the pending bundles that are not in its ancestors. */
 export function selectPayload(s: State, parentKey: string): Bundle[] {
   const most = { bytes: s.setup.config.maxBlockBytes, count: MAX_BUNDLES };
   return s.pool.select(most, s.tree.bundlesBelow(parentKey), s.round);
@@ -33,7 +33,9 @@ export function isWithinSize(s: State, bundles: readonly Bundle[]): boolean {
   return payloadBytes(bundles) <= s.setup.config.maxBlockBytes;
 }
 
-/** A bundle whose signature is good. What a proposal names is kept even where its origin's room in the pool is full. */
+/**
+ * Stores a bundle with a verified signature. One that a proposal lists is kept even if its origin's pool quota is full.
+ */
 export function takeBundle(s: State, bundle: Bundle): void {
   if (!s.pool.add(bundle, s.ledger) && isNamed(s, bundle.key)) s.fetched.set(bundle.key, bundle);
 }
@@ -48,7 +50,7 @@ function isNamed(s: State, key: string): boolean {
   return false;
 }
 
-/** Asks for bundles that the current proposal names: its author first, then one member after another. */
+/** Requests the current proposal's missing bundles, first from its author and then from the other members in turn. */
 export function wantMissing(s: State): void {
   const block = s.proposals.get(s.round)?.block;
   const isOpen = block !== undefined && !s.isSilent && s.safety.record.lastVotedRound < s.round;
@@ -57,7 +59,7 @@ export function wantMissing(s: State): void {
     s.want = null;
     return;
   }
-  // most often the origin's own message is still under way
+  // Wait first, because the origin's broadcast is usually still in transit.
   if (s.want?.key !== block.key) s.want = { key: block.key, attempt: 0, until: s.now + patience(s) };
   if (s.now < s.want.until) return;
   const peers = [block.author, ...s.setup.table.ids].filter((id) => id !== s.setup.self);
@@ -74,12 +76,15 @@ function patience(s: State): number {
   return Math.ceil(s.setup.base / 16);
 }
 
-/** What we hold of the bundles asked for. Only what we have verified: in certified blocks, ids vouch for all but signatures. */
+/**
+ * Returns the requested bundles whose signatures we verified. Bundles in certified blocks are excluded, because IDs do
+ * not cover signatures.
+ */
 export function heldBundles(s: State, ids: readonly Uint8Array[]): Bundle[] {
   return ids.flatMap((id) => s.pool.get(hashKey(id)) ?? s.fetched.get(hashKey(id)) ?? []);
 }
 
-/** Forgets what no recent proposal names. */
+/** Discards fetched bundles that no recent proposal lists. */
 export function pruneFetched(s: State): void {
   for (const key of s.fetched.keys()) if (!isNamed(s, key)) s.fetched.delete(key);
 }

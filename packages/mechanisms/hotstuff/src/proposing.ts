@@ -12,7 +12,9 @@ import { hashKey } from '@hypersync/consensus-kit';
 
 type Of<T extends Message['t']> = Extract<Message, { t: T }>;
 
-/** What lets this member propose in its round: undefined for nothing, null for the QC of the round before, or a TC. */
+/**
+ * Returns what justifies a proposal in this round: null for the previous round's QC, a TC, or undefined for nothing.
+ */
 function justification(s: State): TimeoutCertificate | null | undefined {
   if (s.highQc.round === s.round - 1) return null;
   const tc = s.highTc;
@@ -20,8 +22,8 @@ function justification(s: State): TimeoutCertificate | null | undefined {
 }
 
 /**
- * Others have work, even if we have none: they gave up on a round (somebody honest among them), or certified blocks stand
- * on the tip that commit nothing. A leader that rested then would keep them from two rounds in a row.
+ * Returns whether other members may have work even if we have none: the last round timed out, or certified blocks above
+ * the tip have not led to a commit. An idle leader would then prevent the consecutive rounds that a commit needs.
  */
 function isUnsettled(s: State): boolean {
   if (s.highQc.round < s.round - 1) return true;
@@ -30,9 +32,8 @@ function isUnsettled(s: State): boolean {
 }
 
 /**
- * A leader with work proposes, once per round: what is undecided and not in its ancestors, or an empty block as long as
- * a payload below it is not committed. Its own vote is part of the same write, so that a restart cannot make it propose
- * again.
+ * Proposes once per round if this member leads and there is work. The block is empty if it only serves to commit an
+ * ancestor. The leader's own vote is persisted with it, so that a restart cannot cause a second proposal.
  */
 export function propose(s: State): void {
   if (s.leaderOf(s.round) !== s.setup.self || s.isSilent || !(hasWork(s) || isUnsettled(s))) return;
@@ -56,7 +57,7 @@ export function propose(s: State): void {
   sign(s, { kind: 'proposal', round: block.round, id: block.id }, token);
 }
 
-/** Our signature under our own proposal arrived. */
+/** Handles the host's signature for our proposal. */
 export function proposalSigned(
   s: State,
   { round, id }: Pick<Vote, 'round' | 'id'>,
@@ -70,12 +71,12 @@ export function proposalSigned(
   s.fx.send('all', bytes, { after: token });
 }
 
-/** Is a proposal recent, and not the one we have? */
+/** Returns whether a proposal is recent and differs from the one we have. */
 export function isProposalWanted(s: State, { round, key }: Of<'proposal'>['block']): boolean {
   return round > s.tree.tip.round && round >= s.round - KEPT_ROUNDS && s.proposals.get(round)?.block.key !== key;
 }
 
-/** A proposal whose signature and certificates are known to be good. */
+/** Handles a proposal whose signature and certificates are verified. */
 export function onProposal(s: State, { block, tc, signature }: Of<'proposal'>): void {
   learnQc(s, block.qc);
   if (tc !== null) learnTc(s, tc);

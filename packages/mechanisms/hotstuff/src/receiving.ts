@@ -14,7 +14,7 @@ import { isJustified } from './safety.ts';
 import type { State } from './state.ts';
 import { consider, isWithinReach, recordVote } from './voting.ts';
 
-/** Bytes from a peer: decoded, sifted, and acted upon once every signature in them is known to be good. */
+/** Decodes and filters a peer's message, and handles it once all its signatures are verified. */
 export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   const message = s.setup.table.has(from) ? decodeMessage(bytes, s.setup.shape) : null;
   if (message === null) return void drop(s, from);
@@ -24,11 +24,11 @@ export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   if (tag === null) return s.guard.suspect(s.now, from, 'flood');
   const verdict = s.authenticator.verifyGroup(s.fx, from, tag, statementsOf(s, from, useful));
   if (verdict?.kind !== 'group' || verdict.valid) return settle(s, verdict);
-  s.inbox.leave(tag); // too much of this peer is being checked already
+  s.inbox.leave(tag); // Verification was refused because this peer's queue is full.
   s.guard.suspect(s.now, from, 'flood');
 }
 
-/** What is left of a message once everything known or out of reach is taken away; null for nothing. */
+/** Removes the parts of a message that are already known or out of range. Returns null if nothing is left. */
 function sift(s: State, from: NodeId, message: Message): Message | null {
   switch (message.t) {
     case 'batch': {
@@ -62,7 +62,7 @@ function sift(s: State, from: NodeId, message: Message): Message | null {
   }
 }
 
-/** An honest peer sends nothing that is wrong in itself. */
+/** Drops a malformed message and raises suspicion of its sender. */
 function drop(s: State, from: NodeId): null {
   s.malformed++;
   s.guard.suspect(s.now, from, 'malformed');
@@ -107,8 +107,8 @@ function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
 }
 
 /**
- * The votes in the QC of a block that may be kept: an id does not cover them, so also where the QC is no news; we shall show
- * them to others, and convict by them.
+ * Returns the signatures to verify in a block's QC. They are needed even if the parent is known to be certified,
+ * because the block ID does not cover them and we may relay them or use them as evidence.
  */
 function votesIn(s: State, qc: QuorumCertificate): Signed[] {
   const known = s.recentQcs.get(qc.round);
@@ -126,7 +126,7 @@ function voteSigned(signer: NodeId, { vote, signature }: SignedVote): Signed {
   return { signer, payload: encodeStatement({ kind: 'vote', ...vote }), signature };
 }
 
-/** The signatures of a message were checked. */
+/** Handles the result of verifying a message's signatures. */
 export function settle(s: State, verdict: Verdict | null): void {
   if (verdict === null || verdict.kind !== 'group') return;
   const waiting = s.inbox.leave(verdict.tag);

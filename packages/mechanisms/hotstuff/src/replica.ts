@@ -29,15 +29,15 @@ interface Observation {
   readonly votes: readonly SignedVote[];
   readonly safety: SafetyRecord;
   readonly gaveUp: number;
-  /** The last one heard of each peer. */
+  /** Each peer's latest timeout. */
   readonly timeouts: readonly { readonly signer: NodeId; readonly round: number }[];
-  /** Rounds of the committed tip and of the blocks whose QC committed it. */
+  /** Rounds of the committed tip and of the rest of its commit chain. */
   readonly commitment: readonly number[] | null;
   readonly highQc: QuorumCertificate;
   readonly blocks: Iterable<FullBlock>;
 }
 
-/** One member: the border between the contract and the rules. */
+/** A HotStuff replica. Adapts the `ConsensusMechanism` interface to the protocol rules in the other modules. */
 export class Replica implements ConsensusMechanism<'total-order'> {
   readonly descriptor = DESCRIPTOR;
   readonly #s: State;
@@ -46,7 +46,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     this.#s = state;
   }
 
-  /** `leaders` takes the place of the leader schedule in scripted tests. */
+  /** @param leaders Replaces the leader schedule in scripted tests. */
   static create(init: MechanismInit, image: DurableImage, leaders?: (round: number) => NodeId): Replica {
     return new Replica(makeState(init, image, leaders));
   }
@@ -119,7 +119,10 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     this.#countOwn();
   }
 
-  /** What we say counts only once it is durable, or a certificate could carry what a crash makes us forget. */
+  /**
+   * Counts our own votes and timeouts that are durable. Otherwise a certificate could contain one that we forget in a
+   * crash.
+   */
   #countOwn(): void {
     const s = this.#s;
     for (const [key, { statement, token, signature }] of s.casting) {
@@ -133,8 +136,8 @@ export class Replica implements ConsensusMechanism<'total-order'> {
   }
 
   /**
-   * Our clients' operations go to everybody, since everybody will lead: once the number of this incarnation is on disk, or
-   * the next one could give their names to others.
+   * Broadcasts local clients' bundles, because any member may be the next leader. It waits until the incarnation number
+   * is durable, or a restart could reuse their identifiers.
    */
   #spread(): void {
     const s = this.#s;
@@ -190,12 +193,12 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     };
   }
 
-  /** False until the first step, which takes up what the disk holds. */
+  /** False until the first step, which restores the persistent state. */
   get isStarted(): boolean {
     return this.#s.stored === null;
   }
 
-  /** For invariant checks, beside the status: our recent votes that count, our highest QC, the blocks above the tip. */
+  /** Returns internal state for invariant checks. */
   observe(): Observation {
     const { ballots, commitment, gaveUp, highQc, tree, round, safety, setup } = this.#s;
     return {

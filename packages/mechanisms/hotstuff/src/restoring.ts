@@ -6,7 +6,7 @@ import { breakOff } from './forensics.ts';
 import type { State } from './state.ts';
 import { sign } from './voting.ts';
 
-/** The first step of an incarnation: takes up what the disk holds, and says again what it may not have said. */
+/** Restores the persistent state in the first step after a start, and resends a vote that may not have been sent. */
 export function restore(s: State): void {
   const { stored } = s;
   if (stored === null) return;
@@ -14,7 +14,7 @@ export function restore(s: State): void {
   const { journal, incarnation } = s.setup;
   if (stored.checkpoint !== null) restoreStable(s, stored.checkpoint);
   if (stored.safety !== null) s.safety.restore(stored.safety);
-  // the QC of the last commit may be above the last one that a vote rested on
+  // The QC of the last commit can be higher than the one stored with the last vote.
   for (const qc of [stored.highQc, stored.committedBy]) if (qc !== null && qc.round > s.highQc.round) s.highQc = qc;
   s.highTc = stored.highTc;
   s.saved = { qc: stored.highQc?.round ?? 0, tc: s.highTc?.round ?? 0 };
@@ -29,7 +29,7 @@ export function restore(s: State): void {
     commitBy(s, qc);
   }
   s.round = Math.max(s.highQc.round, s.highTc?.round ?? 0, s.tree.tip.round) + 1;
-  // only now: what was committed before belongs to the application
+  // Stop only now, so that the blocks committed before the fork was detected are delivered first.
   if (stored.disputedFrom !== null) breakOff(s, stored.disputedFrom);
   if (!s.broken) keepVote(s);
   s.pool.prune(s.ledger);
@@ -42,12 +42,12 @@ function hasGap(s: State, qc: QuorumCertificate): boolean {
   return way === 'conflict' || 'missing' in way;
 }
 
-/** Signs the last vote again where it may still be needed: the same statement, so nothing new is said. */
+/** Signs the last vote again if it may still be needed. It is identical to the original, so this cannot equivocate. */
 function keepVote(s: State): void {
   const { lastVote } = s.safety.record;
   if (lastVote === null || lastVote.round <= s.highQc.round) return;
   const full = s.tree.get(hashKey(lastVote.id));
   if (full === undefined) return;
-  for (const bundle of full.bundles) s.pool.add(bundle, s.ledger); // we have checked these signatures
+  for (const bundle of full.bundles) s.pool.add(bundle, s.ledger); // verified before we voted
   sign(s, { kind: 'vote', ...lastVote }, 0);
 }

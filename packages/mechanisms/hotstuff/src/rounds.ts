@@ -7,18 +7,18 @@ import { breakOff, compareQcs, compareWithShown } from './forensics.ts';
 import { fill, pruneFetched } from './payload.ts';
 import type { State } from './state.ts';
 
-/** Proposals are kept for so many rounds below ours, and in case a QC names them late. */
+/** Proposals are kept for this many past rounds, in case their QC arrives late. */
 export const KEPT_ROUNDS = 8;
 
-/** QCs remembered to be compared with what others show. */
+/** Number of recent QCs kept to detect conflicting ones. */
 const REMEMBERED_QCS = 512;
 
-/** Would this QC tell us anything? */
+/** Returns whether a QC certifies a new block or conflicts with a known QC. */
 export function isNews(s: State, qc: QuorumCertificate): boolean {
   return (qc.round > s.tree.tip.round && !s.tree.isCertified(qc)) || rivalOf(s, qc) !== null;
 }
 
-/** The QC that we know of another block in its round. */
+/** Returns a known QC for a different block in the same round, or null. */
 function rivalOf(s: State, { round, key }: QuorumCertificate): QuorumCertificate | null {
   const known = s.recentQcs.get(round);
   return known === undefined || known.key === key ? null : known;
@@ -33,7 +33,7 @@ function remember(s: State, qc: QuorumCertificate): void {
   }
 }
 
-/** Takes a QC whose signatures are known to be good. */
+/** Handles a QC with verified signatures. */
 export function learnQc(s: State, qc: QuorumCertificate): void {
   if (!isNews(s, qc)) return;
   const rival = rivalOf(s, qc);
@@ -58,15 +58,15 @@ export function learnQc(s: State, qc: QuorumCertificate): void {
   commitBy(s, qc);
 }
 
-/** A certified block enters the tree once its payload is here. */
+/** Adds a certified block to the tree if its payload is available. */
 export function keepCertified(s: State, block: Block): void {
   const full = fill(s, block);
   if (full !== null && s.tree.add(full)) s.fx.persist([s.setup.journal.block(full)], false);
 }
 
 /**
- * Takes a TC whose signatures are known to be good. One that claims QCs that nobody has shown us would let nobody
- * propose after it, so it moves us on only once we hold a QC as high.
+ * Handles a TC with verified signatures. It advances the round only if we have a QC as high as the TC's highest,
+ * because no valid proposal could follow it otherwise.
  */
 export function learnTc(s: State, tc: TimeoutCertificate): void {
   if (tc.round < s.round || tc.highRound > s.highQc.round) return;

@@ -4,22 +4,23 @@ import { readVote, writeVote, type TimeoutCertificate, type Vote } from './certi
 
 export type ChainLength = 2 | 3;
 
-/** What a member must never forget: on disk before a vote or a time-out leaves. */
+/** The state that must be durable before a vote or timeout is sent. */
 export interface SafetyRecord {
-  /** Highest round voted or given up in; nothing is ever voted for at or below it. */
+  /** The highest round in which we voted or timed out. We never vote in or below it again. */
   readonly lastVotedRound: number;
   readonly lastVote: Vote | null;
-  /** Three-chain: the round of the block locked on, the head of the highest two-chain voted for. */
+  /** Three-chain only: the locked round, which is the head of the highest two-chain that we voted on. */
   readonly preferredRound: number;
 }
 
 /**
- * The safety rules. All of a member's honesty is here; nothing else decides what is signed.
+ * The voting rules on which safety depends. No other code decides which block may be voted for.
  *
- * Two-chain (Jolteon, Gelashvili et al. FC 2022, figure 3): vote in strictly rising rounds, and only for a block that
- * extends the QC of the round before, or that comes after a TC and extends a QC at least as high as any QC the TC's
- * signers knew. Three-chain (HotStuff, Yin et al. PODC 2019; DiemBFT): any QC not below the lock will do, since a third
- * certified block stands between lock and commit.
+ * - Two-chain (Jolteon; Gelashvili et al., FC 2022, figure 3): vote in strictly increasing rounds. The block must
+ *   extend the previous round's QC, or follow a TC and extend a QC at least as high as any that the TC's signers
+ *   reported.
+ * - Three-chain (HotStuff; Yin et al., PODC 2019, and DiemBFT): any QC that is not below the lock suffices, because a
+ *   third certified block separates locking from committing.
  */
 export class SafetyRules {
   readonly #chainLength: ChainLength;
@@ -33,16 +34,23 @@ export class SafetyRules {
     return this.#record;
   }
 
-  /** May this block be voted for? `tc` is what its leader entered the round by, if it was a TC. */
+  /**
+   * Returns whether we may vote for a block.
+   * @param tc The TC by which its leader entered the round, if any.
+   */
   allows(block: Block, tc: TimeoutCertificate | null): boolean {
     if (block.round <= this.#record.lastVotedRound || !isJustified(block, tc)) return false;
     if (this.#chainLength === 3) return block.qc.round >= this.#record.preferredRound;
     return block.round === block.qc.round + 1 || block.qc.round >= tc!.highRound;
   }
 
-  /** Notes a vote. Throws when `allows` says no: better to stop than to sign. */
+  /**
+   * Records a vote and returns the updated safety record.
+   * @throws RangeError if `allows` forbids the vote. Stopping is safer than signing it.
+   */
   vote(block: Block, tc: TimeoutCertificate | null): SafetyRecord {
-    if (!this.allows(block, tc)) throw new RangeError(`no vote is allowed in round ${block.round}`);
+    if (!this.allows(block, tc))
+      throw new RangeError(`hotstuff: the safety rules forbid a vote in round ${block.round}`);
     this.#record = {
       lastVotedRound: block.round,
       lastVote: voteFor(block, this.#chainLength),
@@ -51,7 +59,7 @@ export class SafetyRules {
     return this.#record;
   }
 
-  /** Gives up on a round: from now on no vote in it, nor below. */
+  /** Records a timeout, which forbids further votes in this round and earlier ones. */
   giveUp(round: number): SafetyRecord {
     this.#record = { ...this.#record, lastVotedRound: Math.max(this.#record.lastVotedRound, round) };
     return this.#record;
@@ -76,14 +84,14 @@ export function voteFor({ round, id, qc }: Block, chainLength: ChainLength): Vot
   return { round, id, parentRound: qc.round, lockRound: chainLength === 3 ? qc.parentRound : 0 };
 }
 
-/** A leader enters a round by the QC or by a TC of the round before, and shows which. */
+/** Returns whether a block comes with a QC or TC of the previous round. */
 export function isJustified(block: Block, tc: TimeoutCertificate | null): boolean {
   return block.round === block.qc.round + 1 || tc?.round === block.round - 1;
 }
 
 /**
- * The commit rule: given certified blocks, each the parent of the one before it, does their order commit the last? They
- * must be of consecutive rounds: a gap means that a conflicting block may have been certified in it.
+ * The commit rule: returns whether a chain of certified blocks, given by their rounds from child to ancestor, commits
+ * its oldest block. The rounds must be consecutive, because a conflicting block may have been certified in a gap.
  */
 export function isCommitChain(rounds: readonly number[], chainLength: ChainLength): boolean {
   return rounds.length === chainLength && rounds.every((round, i) => i === 0 || round === rounds[i - 1]! - 1);
@@ -98,7 +106,7 @@ export function encodeSafety({ lastVotedRound, lastVote, preferredRound }: Safet
   return writer.finish();
 }
 
-/** From the node's own disk; null when damaged. */
+/** Decodes a stored safety record, or returns null if it is corrupt. */
 export function decodeSafety(bytes: Uint8Array): SafetyRecord | null {
   const reader = new ByteReader(bytes);
   const [lastVotedRound, preferredRound] = [reader.varint(), reader.varint()];

@@ -32,51 +32,51 @@ import { SafetyRules } from './safety.ts';
 export interface Proposal {
   readonly block: Block;
   readonly tc: TimeoutCertificate | null;
-  /** Empty while our own is being signed. */
+  /** Empty while our own proposal is being signed. */
   readonly signature: Uint8Array;
 }
 
-/** One of our own statements on its way: it counts once it is signed and what it says is on disk. */
+/** One of our own statements. It counts once it is signed and durable. */
 export interface Casting {
   readonly statement: Statement;
-  /** 0 when it was durable before this start. */
+  /** The write that must be durable first; 0 if it was persisted before this start. */
   readonly token: Token;
   signature: Uint8Array | null;
 }
 
-/** That we gave up on a round, as we say it. */
+/** Our own timeout message, kept for retransmission. */
 export interface OwnTimeout {
   readonly round: number;
   readonly highQc: QuorumCertificate;
   /** Empty while it is being signed. */
   readonly signature: Uint8Array;
-  /** It may leave once this is durable. */
+  /** The write that must be durable before it is sent. */
   readonly token: Token;
 }
 
-/** What never changes during an incarnation. */
+/** The part of a replica's state that is constant until it restarts. */
 export interface Setup {
   readonly self: NodeId;
   readonly epoch: Epoch;
   readonly table: WeightTable;
   readonly config: Config;
-  /** The time-out of a first round, in microseconds; all other times are fractions of it. */
+  /** The initial round timeout, in microseconds. Other protocol delays are derived from it. */
   readonly base: Micros;
   readonly shape: Shape;
   readonly journal: Journal;
-  /** Last decision that the application holds already. */
+  /** Index of the last decision that the application had applied at startup. */
   readonly applied: number;
   readonly incarnation: number;
   readonly ledger: LedgerOptions;
-  /** In scripted tests, who leads instead of the schedule. */
+  /** Replaces the leader schedule in scripted tests. */
   readonly leaders: ((round: number) => NodeId) | null;
 }
 
 const MIB = 1024 * 1024;
-/** Unverified bytes held for one peer, and bytes served to it at a time. */
+/** Per-peer limit on bytes awaiting verification, and on bytes served per interval. */
 const MAX_PEER_BYTES = 8 * MIB;
 
-/** After the block `tip`: the ledger, what leaders are chosen by, and what was decided of misbehaviour. */
+/** The state after block `tip`: the ledger, the leader schedule and the committed accusations. */
 interface Savepoint {
   readonly ledger: Ledger;
   readonly tip: Tip;
@@ -84,13 +84,13 @@ interface Savepoint {
   readonly decided: Uint8Array;
 }
 
-/** The whole state of a member, as parts that copy and describe themselves. The rules are in the modules beside it. */
+/** The complete state of a replica. The other modules of this package are functions that update it. */
 export class State {
   readonly setup: Setup;
   now: Micros;
   fx = new EffectsBuilder<'total-order'>();
   authenticator: Authenticator<'total-order'>;
-  /** Messages, and evidence from the chain, whose signatures are being checked. */
+  /** Messages and committed evidence whose signatures are being verified. */
   inbox = new Inbox<Message | OpenInquiry>(MAX_PEER_BYTES);
   guard: ByzantineGuard;
   desk: ClientDesk;
@@ -100,60 +100,62 @@ export class State {
   safety: SafetyRules;
   schedule: LeaderSchedule;
   ballots: BallotBox;
-  /** What the disk held; null once it was taken up, in the first step. */
+  /** The persistent state read at startup; null once the first step has restored it. */
   stored: Restored | null;
   round = 1;
   roundSince: Micros;
-  /** Since when there is something to agree on; null while resting. */
+  /** When the replica last went from idle to having work; null while idle. */
   workSince: Micros | null = null;
   highQc: QuorumCertificate;
-  /** Verified QCs of the last rounds that have one, whatever became of their blocks: a rival of one of them is proof. */
+  /** Verified QCs of recent rounds, including those of abandoned blocks. A conflicting QC proves a fork. */
   recentQcs = new Map<number, QuorumCertificate>();
-  /** The last TC that moved us on. */
+  /** The last TC that advanced our round. */
   highTc: TimeoutCertificate | null = null;
-  /** Rounds of the QC and the TC on disk, or on their way there. */
+  /** Rounds of the last QC and TC that were included in a write. */
   saved = { qc: 0, tc: 0 };
-  /** The last round that we gave up on, in this incarnation. */
+  /** The last round in which this incarnation timed out. */
   gaveUp = 0;
   ownTimeout: OwnTimeout | null = null;
-  /** Rounds that ended by a TC since the last commit. */
+  /** Number of rounds that ended in a TC since the last commit. */
   failures = 0;
-  /** How often we have said again that we gave up on the round, and when we will. */
+  /** Number of times that this round's timeout was retransmitted. `repeatAt` is the next time. */
   repeats = 0;
   repeatAt: Micros | null = null;
   nudged = false;
-  /** The leader's first proposal of each recent round. */
+  /** The leader's first proposal in each recent round. */
   proposals = new Map<number, Proposal>();
-  /** Bundles that a proposal names and the pool does not hold. */
+  /** Bundles that a proposal lists but that the pool did not accept. */
   fetched = new Map<string, Bundle>();
   casting = new Map<string, Casting>();
   heartbeatAt: Micros;
   heartbeats = 0;
   served: ServingBudget;
-  /** When each peer was last told where we stand because of what it said. */
+  /** When we last replied to each peer with a sync or status message. */
   answered = new Map<NodeId, Micros>();
   fetch: { readonly key: string; readonly attempt: number; readonly until: Micros } | null = null;
   want: { readonly key: string; readonly attempt: number; readonly until: Micros } | null = null;
-  /** Decisions up to here are in the application's state and are not delivered again. */
+  /** Decisions up to this index are already in the application's state and are not delivered again. */
   floor: number;
-  /** True once this step has delivered something. */
+  /** Whether this step has delivered a decision. */
   delivered = false;
-  /** What committed the tip: shown to those who lag behind. Null at genesis and after a snapshot. */
+  /**
+   * The chain and QC that committed the tip, kept for lagging peers. Null at genesis and after installing a snapshot.
+   */
   commitment: Pick<Committed, 'above' | 'qc'> | null = null;
   compaction: Compaction;
   savepoints: Savepoints<Savepoint>;
-  /** Names the batch that makes this incarnation's number durable; `early` bundles of ours wait for it. */
+  /** Identifies the write of this incarnation's number. Our bundles wait in `early` until it is durable. */
   bootToken: Token = 0;
   early: readonly Bundle[] = [];
   sealedTold = false;
-  /** TCs that we voted after, by round: what others may ask for after a fork. */
+  /** TCs that justified our votes, by round, kept as evidence in case of a fork. */
   justifications = new Map<number, TimeoutCertificate>();
-  /** Certificates of others that our history does not hold, shown after a fork. */
+  /** Certificates from peers' testimonies that are not in our chain. */
   shown = new CaseFile();
-  /** Two histories are certified: the round from which we show our certificates, and how often we have. */
+  /** After a fork: the first round of our testimony. `testified` counts its retransmissions. */
   disputedFrom: number | null = null;
   testified = 0;
-  /** More than a third of the weight is provably faulty: this member stops signing. */
+  /** Whether this member has stopped signing because it saw a fork or proof that over 1/3 of the weight is faulty. */
   broken = false;
   malformed = 0;
 
@@ -199,7 +201,7 @@ export class State {
     return this.setup.leaders?.(round) ?? this.schedule.leaderOf(round);
   }
 
-  /** The present, to replay the log from. */
+  /** Captures the current state as a starting point for log replay. */
   savepoint(): Savepoint {
     const [ledger, schedule] = [this.ledger.clone(), this.schedule.clone()];
     return { ledger, tip: this.tree.tip, schedule, decided: this.guard.encodeDecided() };
@@ -209,7 +211,10 @@ export class State {
     return this.broken || this.ledger.sealed !== null;
   }
 
-  /** What must be written beside a vote or a time-out: the certificates that it rests on, where the disk has older ones. */
+  /**
+   * Returns the writes for the highest QC and TC, if they are newer than those stored. They must accompany a vote or
+   * timeout.
+   */
   unsavedCertificates(): StoreOp[] {
     const { journal } = this.setup;
     const writes: StoreOp[] = [];
@@ -333,7 +338,7 @@ export class State {
   }
 }
 
-/** The state in which a member starts, before its first step. */
+/** Creates a replica's state before its first step. */
 export function makeState(init: MechanismInit, image: DurableImage, leaders: Setup['leaders'] = null): State {
   const shape = makeShape(init);
   const stored = new Journal(shape).restore(image);

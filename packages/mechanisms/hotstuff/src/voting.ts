@@ -11,14 +11,14 @@ import { learnQc } from './rounds.ts';
 import { voteFor } from './safety.ts';
 import type { Casting, State } from './state.ts';
 
-/** Asks for our signature; the statement leaves and counts once it is signed and `token` is durable. */
+/** Requests a signature for a statement, which is sent and counted once it is signed and `token` is durable. */
 export function sign(s: State, statement: Statement, token: Token): void {
   const payload = encodeStatement(statement);
   s.casting.set(hashKey(payload), { statement, token, signature: null });
   s.authenticator.sign(s.fx, payload);
 }
 
-/** Our signature under one of our statements; null when it is none of these. */
+/** Attaches the host's signature to one of our pending statements. Returns null if no such statement is pending. */
 export function takeSignature(s: State, { payload, signature }: Signed): Casting | null {
   const casting = s.casting.get(hashKey(payload));
   if (casting === undefined) return null;
@@ -26,7 +26,7 @@ export function takeSignature(s: State, { payload, signature }: Signed): Casting
   return casting;
 }
 
-/** Does the block continue a chain that we hold down to the committed tip, in the right height? */
+/** Returns whether a block extends, at the correct height, a chain that we have down to the committed tip. */
 export function hasPlace(s: State, block: Block): boolean {
   const { tip } = s.tree;
   if (block.qc.round < tip.round) return false;
@@ -38,7 +38,7 @@ export function hasPlace(s: State, block: Block): boolean {
   );
 }
 
-/** Votes for the proposal of this round, if the safety rules allow it and everything it names is here. */
+/** Votes for this round's proposal if the safety rules allow it and its payload and ancestors are available. */
 export function consider(s: State): void {
   const proposal = s.proposals.get(s.round);
   if (proposal === undefined || s.isSilent) return;
@@ -48,7 +48,7 @@ export function consider(s: State): void {
   if (full !== null && hasPlace(s, block) && isWithinSize(s, full.bundles)) castVote(s, full, tc);
 }
 
-/** Writes down the vote and the block with its payload, and asks for the signature. Returns what to wait for. */
+/** Persists a vote with its block and payload, and requests its signature. Returns the token of that write. */
 export function castVote(s: State, full: FullBlock, tc: TimeoutCertificate | null): Token {
   const { journal, config } = s.setup;
   const record = s.safety.vote(full.block, tc);
@@ -63,7 +63,7 @@ export function castVote(s: State, full: FullBlock, tc: TimeoutCertificate | nul
   return token;
 }
 
-/** A vote goes to the leader of the next round, who makes a QC of it. */
+/** Sends our vote to the next round's leader, which aggregates the QC. */
 export function sendVote(s: State, vote: Vote, { signature, token }: Casting): void {
   const collector = s.leaderOf(vote.round + 1);
   if (collector === s.setup.self || signature === null) return;
@@ -75,7 +75,7 @@ export function isWithinReach(s: State, round: number): boolean {
   return round >= s.round - EVIDENCE_DEPTH && round <= s.round + VOTE_HORIZON;
 }
 
-/** Counts one verified vote. Whoever completes a QC goes on by it; only the next leader tells the others. */
+/** Counts a verified vote. Any member that completes a QC advances, but only the next leader broadcasts it. */
 export function recordVote(s: State, voter: NodeId, signed: SignedVote): void {
   const { vote } = signed;
   if (!isWithinReach(s, vote.round)) return;
@@ -84,7 +84,7 @@ export function recordVote(s: State, voter: NodeId, signed: SignedVote): void {
   const qc = s.ballots.certificate(vote);
   if (qc === null) return;
   learnQc(s, qc);
-  // with nothing left to propose, no block would carry this QC to those for whom it decides something
+  // With nothing left to propose, no block would carry this QC to the members that need it to commit.
   if (s.leaderOf(vote.round + 1) === s.setup.self && !hasWork(s)) tellQc(s);
 }
 
