@@ -1,7 +1,7 @@
 import type { NodeId } from '@hypersync/interface';
 import type { Signed } from '@hypersync/consensus-kit';
 import { ByzantineGuard, decodeEvidence, encodeEvidence, signedStatements } from '@hypersync/governance';
-import type { GivenUp } from './ballot-box.ts';
+import type { SignedTimeout } from './vote-set.ts';
 import { MAX_EVIDENCE } from './block.ts';
 import { encodeStatement, type Statement, type Vote } from './certificate.ts';
 import { offenceOf } from './evidence.ts';
@@ -13,22 +13,22 @@ import type { Proposal, Setup, State } from './state.ts';
  * and reports, and which goes into this node's next block.
  */
 export function witnessVote(s: State, voter: NodeId, signed: SignedVote): void {
-  const earlier = s.ballots.vote(voter, signed);
+  const earlier = s.votes.vote(voter, signed);
   if (earlier !== null) accuse(s, voter, voteOf(earlier), voteOf(signed));
-  const given = s.ballots.timeoutOf(voter);
-  if (given !== null && forgets(signed, given)) accuse(s, voter, voteOf(signed), timeoutOf(given));
+  const timeout = s.votes.timeoutOf(voter);
+  if (timeout !== null && hidesQc(signed, timeout)) accuse(s, voter, voteOf(signed), timeoutOf(timeout));
   if (s.setup.config.chainLength === 2) return;
-  for (const other of s.ballots.votesOf(voter)) {
-    if (unlocks(other.vote, signed.vote) || unlocks(signed.vote, other.vote)) {
+  for (const other of s.votes.votesOf(voter)) {
+    if (violatesLock(other.vote, signed.vote) || violatesLock(signed.vote, other.vote)) {
       accuse(s, voter, voteOf(other), voteOf(signed));
     }
   }
 }
 
-export function witnessTimeout(s: State, given: GivenUp): void {
-  s.ballots.timeout(given);
-  for (const vote of s.ballots.votesOf(given.signer)) {
-    if (forgets(vote, given)) accuse(s, given.signer, voteOf(vote), timeoutOf(given));
+export function witnessTimeout(s: State, timeout: SignedTimeout): void {
+  s.votes.timeout(timeout);
+  for (const vote of s.votes.votesOf(timeout.signer)) {
+    if (hidesQc(vote, timeout)) accuse(s, timeout.signer, voteOf(vote), timeoutOf(timeout));
   }
 }
 
@@ -38,16 +38,16 @@ export function witnessProposals(s: State, first: Proposal, second: Proposal): v
   }
 }
 
-function forgets({ vote }: SignedVote, { round, highRound }: GivenUp): boolean {
+function hidesQc({ vote }: SignedVote, { round, highRound }: SignedTimeout): boolean {
   return vote.round <= round && vote.parentRound > highRound;
 }
 
-function unlocks(vote: Vote, later: Vote): boolean {
+function violatesLock(vote: Vote, later: Vote): boolean {
   return vote.round < later.round && vote.lockRound > later.parentRound;
 }
 
 /** Returns whether over 1/3 of the weight is proven faulty, in which case no guarantee holds. */
-export function isOverwhelmed(s: State): boolean {
+export function exceedsFaultBound(s: State): boolean {
   return s.setup.table.hasOneThird(s.guard.provenEvidence().map(({ culprit }) => culprit));
 }
 
@@ -109,7 +109,7 @@ export function voteOf({ vote, signature }: SignedVote): SignedStatement {
   return signed({ kind: 'vote', ...vote }, signature);
 }
 
-export function timeoutOf({ round, highRound, signature }: GivenUp): SignedStatement {
+export function timeoutOf({ round, highRound, signature }: SignedTimeout): SignedStatement {
   return signed({ kind: 'timeout', round, highRound }, signature);
 }
 

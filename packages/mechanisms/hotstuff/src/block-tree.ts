@@ -37,7 +37,7 @@ export class BlockTree {
   /** Rounds of the certified blocks above the tip, by key. The blocks themselves may be missing. */
   readonly #certified = new Map<string, number>();
   /** Number of blocks above the tip that have a payload. */
-  #loaded = 0;
+  #payloadBlocks = 0;
 
   constructor(tip: Tip) {
     this.tip = tip;
@@ -50,7 +50,7 @@ export class BlockTree {
 
   /** Whether any uncommitted block has a payload. */
   get hasPayload(): boolean {
-    return this.#loaded > 0;
+    return this.#payloadBlocks > 0;
   }
 
   /** The blocks above the tip. */
@@ -78,7 +78,7 @@ export class BlockTree {
     const { key, round, height, bundleIds } = full.block;
     if (round <= this.tip.round || height <= this.tip.height || this.#blocks.has(key)) return false;
     this.#blocks.set(key, full);
-    if (bundleIds.length > 0) this.#loaded++;
+    if (bundleIds.length > 0) this.#payloadBlocks++;
     return true;
   }
 
@@ -86,7 +86,7 @@ export class BlockTree {
     const full = this.#blocks.get(key);
     if (full === undefined) return [];
     this.#blocks.delete(key);
-    if (full.block.bundleIds.length > 0) this.#loaded--;
+    if (full.block.bundleIds.length > 0) this.#payloadBlocks--;
     return [full];
   }
 
@@ -188,7 +188,7 @@ export class BlockTree {
     copy.#log = [...this.#log];
     for (const [key, full] of this.#blocks) copy.#blocks.set(key, full);
     for (const [key, round] of this.#certified) copy.#certified.set(key, round);
-    copy.#loaded = this.#loaded;
+    copy.#payloadBlocks = this.#payloadBlocks;
     return copy;
   }
 

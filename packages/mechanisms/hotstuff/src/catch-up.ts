@@ -6,10 +6,10 @@ import { serveSnapshot } from './checkpointing.ts';
 import { commitBy } from './committing.ts';
 import { encodeMessage, MAX_BLOCKS, type Message } from './messages.ts';
 import { heldBundles } from './payload.ts';
-import { breakOff } from './forensics.ts';
+import { onFork } from './forensics.ts';
 import { learnQc } from './rounds.ts';
 import type { State } from './state.ts';
-import { consider } from './voting.ts';
+import { voteOnProposal } from './voting.ts';
 
 type Of<T extends Message['t']> = Extract<Message, { t: T }>;
 
@@ -75,19 +75,19 @@ export function onFetch(s: State, from: NodeId, { height, id }: Of<'fetch'>): vo
   const aside = open.some(({ block }) => block.key === key) ? undefined : s.tree.get(key);
   const alone = aside ?? low.find(({ block }) => block.key === key);
   if (alone !== undefined) return reply(s, from, { t: 'blocks', blocks: [alone], qc: null });
-  showChain(s, from, [...committedAbove(s, height), ...open.filter(({ block }) => block.height > height)], s.highQc);
+  sendChain(s, from, [...committedAbove(s, height), ...open.filter(({ block }) => block.height > height)], s.highQc);
 }
 
 /**
  * Sends a peer our committed blocks above its height with the QC that commits them, which its highest QC may not do.
  */
-export function showCommitted(s: State, peer: NodeId, height: number): void {
+export function sendCommitted(s: State, peer: NodeId, height: number): void {
   if (s.commitment === null || serveSnapshot(s, peer, height)) return;
   const { above, qc } = s.commitment;
-  showChain(s, peer, [...committedAbove(s, height), ...above], qc);
+  sendChain(s, peer, [...committedAbove(s, height), ...above], qc);
 }
 
-function showChain(s: State, peer: NodeId, chain: readonly FullBlock[], top: QuorumCertificate): void {
+function sendChain(s: State, peer: NodeId, chain: readonly FullBlock[], top: QuorumCertificate): void {
   const blocks = prefixOf(chain);
   const last = blocks.at(-1)?.block;
   if (last === undefined) return;
@@ -131,7 +131,7 @@ export function onBlocks(s: State, { blocks, qc }: Of<'blocks'>): void {
       const full = known ?? offered.get(at.key);
       if (full === undefined || full.block.round !== at.round) return;
       // A block certified in a later round than our tip, but no higher than it, is on a fork.
-      if (full.block.height <= s.tree.tip.height) return breakOff(s, Math.min(full.block.qc.round, s.tree.tip.round));
+      if (full.block.height <= s.tree.tip.height) return onFork(s, Math.min(full.block.qc.round, s.tree.tip.round));
       if (known === undefined && s.tree.add(full)) s.fx.persist([s.setup.journal.block(full)], false);
       at = full.block.qc;
     }
@@ -144,7 +144,7 @@ export function onBlocks(s: State, { blocks, qc }: Of<'blocks'>): void {
   }
   if (qc !== null) commitBy(s, qc);
   commitBy(s, s.highQc);
-  consider(s);
+  voteOnProposal(s);
 }
 
 export function onWant(s: State, from: NodeId, { ids }: Of<'want'>): void {

@@ -98,7 +98,7 @@ export function isCompactionWanted(s: State, message: CompactionMessage): boolea
 /** Handles a compaction message with verified signatures. */
 export function onCompaction(s: State, from: NodeId, message: CompactionMessage): void {
   if (message.t === 'claim') claim(s, from, message);
-  else if (message.t === 'fetch') sendPiece(s, from, s.compaction.answer(message));
+  else if (message.t === 'fetch') sendSnapshotMessage(s, from, s.compaction.answer(message));
   else if (isCertificate(message)) {
     for (const { signer, signature } of s.compaction.statements(from, message)) {
       claim(s, signer, { ...message, t: 'claim', signature });
@@ -138,11 +138,11 @@ function rebase(s: State, snapshot: Snapshot): void {
 /** Starts sending the snapshot to a peer that is behind the start of our log. Returns whether it did. */
 export function serveSnapshot(s: State, peer: NodeId, height: number): boolean {
   const piece = s.compaction.serve(height);
-  sendPiece(s, peer, piece);
+  sendSnapshotMessage(s, peer, piece);
   return piece !== null;
 }
 
-function sendPiece(s: State, peer: NodeId, message: CompactionMessage | null): void {
+function sendSnapshotMessage(s: State, peer: NodeId, message: CompactionMessage | null): void {
   if (message === null) return;
   s.served.answer(s.fx, peer, s.now, () => encodeMessage({ t: 'compaction', message }, s.setup.table));
 }

@@ -54,11 +54,11 @@ export function readCommitProof(
   const headers = reader.list(MAX_HEADERS, (r) => r.bytes(MAX_HEADER));
   const qc = readQc(reader, table, new Uint8Array(32));
   const proof = { bundleIds, headers, qc };
-  if (!reader.done() || !holds(proof, chainLength)) return null;
+  if (!reader.done() || !isValidProof(proof, chainLength)) return null;
   return { proof, statements: qcStatements(qc) };
 }
 
-function holds({ bundleIds, headers, qc }: CommitProof, chainLength: ChainLength): boolean {
+function isValidProof({ bundleIds, headers, qc }: CommitProof, chainLength: ChainLength): boolean {
   const chain = headers.map((header) => readHeader(new ByteReader(header)));
   const last = headers.at(-1);
   if (last === undefined || hashKey(sha256(last)) !== qc.key || chain.at(-1)?.round !== qc.round) return false;

@@ -6,15 +6,15 @@ import type { Block, FullBlock } from './block.ts';
 import type { Committed } from './block-tree.ts';
 import type { QuorumCertificate } from './certificate.ts';
 import { encodeCommitProof, proofsOf } from './commit-proof.ts';
-import { breakOff, partingOf } from './forensics.ts';
+import { onFork, forkRoundOf } from './forensics.ts';
 import type { LeaderSchedule } from './leaders.ts';
 import type { State } from './state.ts';
 
 /** Applies the commit rule to a QC, provided that the blocks below it are available. */
 export function commitBy(s: State, qc: QuorumCertificate): void {
-  if (s.isSilent || qc.round <= s.tree.tip.round) return;
+  if (s.isHalted || qc.round <= s.tree.tip.round) return;
   const found = s.tree.committedBy(qc, s.setup.config.chainLength);
-  if (found === 'conflict') breakOff(s, partingOf(s, qc));
+  if (found === 'conflict') onFork(s, forkRoundOf(s, qc));
   else if (found !== null) commit(s, found);
 }
 

@@ -73,7 +73,7 @@ const RULES: { readonly [K in keyof Config]: Rule } = {
 };
 
 /** Bytes that a payload needs in addition to one value. */
-const PAYLOAD_ROOM = 1024;
+const PAYLOAD_OVERHEAD = 1024;
 
 export function checkConfig(config: Readonly<Record<string, unknown>>): ConfigProblem[] {
   const problems: ConfigProblem[] = [];
@@ -85,13 +85,13 @@ export function checkConfig(config: Readonly<Record<string, unknown>>): ConfigPr
       problems.push({ key, allowed: `an integer from ${rule.min} to ${rule.max}`, reason: rule.reason });
     }
   }
-  return problems.length > 0 ? problems : checkTogether(mergeConfig(config));
+  return problems.length > 0 ? problems : checkCombination(mergeConfig(config));
 }
 
-function checkTogether(merged: Config): ConfigProblem[] {
+function checkCombination(merged: Config): ConfigProblem[] {
   const problems: ConfigProblem[] = [];
-  if (merged.maxBlockBytes < merged.maxValueBytes + PAYLOAD_ROOM) {
-    const allowed = `at least maxValueBytes + ${PAYLOAD_ROOM} = ${merged.maxValueBytes + PAYLOAD_ROOM}`;
+  if (merged.maxBlockBytes < merged.maxValueBytes + PAYLOAD_OVERHEAD) {
+    const allowed = `at least maxValueBytes + ${PAYLOAD_OVERHEAD} = ${merged.maxValueBytes + PAYLOAD_OVERHEAD}`;
     problems.push({ key: 'maxBlockBytes', allowed, reason: 'the largest value must fit in a block' });
   }
   if (merged.maxTimeoutMs < merged.baseTimeoutMs) {

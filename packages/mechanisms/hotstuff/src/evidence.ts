@@ -18,10 +18,10 @@ export function offenceOf(first: Uint8Array, second: Uint8Array): Offence | null
     return a.round === b.round && !isSameId(a.id, b.id) ? 'double-proposal' : null;
   }
   if (a.kind === 'vote' && b.kind === 'vote' && a.round === b.round) return isSameVote(a, b) ? null : 'double-vote';
-  return forgets(a, b) || forgets(b, a) ? 'forgotten-lock' : null;
+  return violatesLock(a, b) || violatesLock(b, a) ? 'forgotten-lock' : null;
 }
 
-function forgets(vote: Statement, later: Statement): boolean {
+function violatesLock(vote: Statement, later: Statement): boolean {
   if (vote.kind !== 'vote' || later.kind === 'proposal') return false;
   if (later.kind === 'timeout') return vote.round <= later.round && vote.parentRound > later.highRound;
   return vote.round < later.round && vote.lockRound > later.parentRound;

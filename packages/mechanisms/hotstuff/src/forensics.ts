@@ -1,7 +1,7 @@
 import type { StateWriter } from '@hypersync/consensus-kit';
-import { accuse, isOverwhelmed, timeoutOf, voteOf } from './accountability.ts';
+import { accuse, exceedsFaultBound, timeoutOf, voteOf } from './accountability.ts';
 import type { QuorumCertificate, TimeoutCertificate } from './certificate.ts';
-import { encodeMessage, MAX_SHOWN, type Message } from './messages.ts';
+import { encodeMessage, MAX_TESTIMONY_CERTIFICATES, type Message } from './messages.ts';
 import type { State } from './state.ts';
 
 /**
@@ -20,20 +20,20 @@ import type { State } from './state.ts';
 type Testimony = Extract<Message, { t: 'testimony' }>;
 
 /** Limits for one testimony. The receiver verifies every signature in it. */
-const SHOWN_SIGNATURES = 2048;
-const SHOWN_BYTES = 1024 * 1024;
+const MAX_TESTIMONY_SIGNATURES = 2048;
+const MAX_TESTIMONY_BYTES = 1024 * 1024;
 /** Maximum number of peers' QCs, and of their TCs, kept for comparison with later certificates. */
-const KEPT_FOREIGN = 1024;
+const MAX_PEER_CERTIFICATES = 1024;
 /** Number of times that the testimony is resent to each peer, in case of message loss. */
 const REPETITIONS = 4;
 
 /** Certificates received in peers' testimonies. */
-export class CaseFile {
+export class PeerCertificates {
   readonly qcs = new Map<string, QuorumCertificate>();
   readonly tcs = new Map<string, TimeoutCertificate>();
 
-  clone(): CaseFile {
-    const copy = new CaseFile();
+  clone(): PeerCertificates {
+    const copy = new PeerCertificates();
     for (const [key, qc] of this.qcs) copy.qcs.set(key, qc);
     for (const [key, tc] of this.tcs) copy.tcs.set(key, tc);
     return copy;
@@ -45,7 +45,7 @@ export class CaseFile {
 }
 
 /** Returns a TC's deduplication key. TCs with the same round and `highRound` are equivalent as evidence. */
-function nameOf({ round, highRound }: TimeoutCertificate): string {
+function keyOf({ round, highRound }: TimeoutCertificate): string {
   return `${round}/${highRound}`;
 }
 
@@ -79,7 +79,7 @@ function testimonyFrom(s: State, from: number): Testimony {
   const fits = ({ length }: readonly unknown[], size: number): boolean => {
     signatures += length;
     bytes += size;
-    return signatures <= SHOWN_SIGNATURES && bytes <= SHOWN_BYTES;
+    return signatures <= MAX_TESTIMONY_SIGNATURES && bytes <= MAX_TESTIMONY_BYTES;
   };
   const rising = [...knownQcs(s).values()].filter(({ round }) => round >= from).sort((a, b) => a.round - b.round);
   const qcs = new Map<string, QuorumCertificate>();
@@ -88,7 +88,11 @@ function testimonyFrom(s: State, from: number): Testimony {
     list.reduce((sum, { signature }) => sum + signature.length + 16, 64);
   for (const qc of commitChain(s)) if (fits(qc.signatures, weigh(qc.signatures))) qcs.set(qc.key, qc);
   const justified = [...s.justifications.values()].filter(({ round }) => round >= from);
-  for (let i = 0; i < Math.max(rising.length, justified.length) && qcs.size + tcs.length < MAX_SHOWN - 1; i++) {
+  for (
+    let i = 0;
+    i < Math.max(rising.length, justified.length) && qcs.size + tcs.length < MAX_TESTIMONY_CERTIFICATES - 1;
+    i++
+  ) {
     const [qc, tc] = [rising[i], justified[i]];
     if (qc !== undefined && !qcs.has(qc.key) && fits(qc.signatures, weigh(qc.signatures))) qcs.set(qc.key, qc);
     if (tc !== undefined && fits(tc.shares, weigh(tc.shares))) tcs.push(tc);
@@ -100,7 +104,7 @@ function testimonyFrom(s: State, from: number): Testimony {
  * Handles a fork that starts above round `from`. Stops signing, even across restarts, and broadcasts our certificates
  * so that members on the other branch can compare them with theirs.
  */
-export function breakOff(s: State, from: number): void {
+export function onFork(s: State, from: number): void {
   if (s.disputedFrom !== null && s.disputedFrom <= from) return;
   s.disputedFrom = from;
   s.fx.persist([s.setup.journal.disputed(from)]);
@@ -113,14 +117,14 @@ export function breakOff(s: State, from: number): void {
 }
 
 /** Returns the last round that our chain may share with the branch of `qc`. */
-export function partingOf(s: State, qc: QuorumCertificate): number {
+export function forkRoundOf(s: State, qc: QuorumCertificate): number {
   let at = qc;
   for (let full = s.tree.get(at.key); full !== undefined; full = s.tree.get(at.key)) at = full.block.qc;
   return Math.min(at.round, s.tree.tip.round);
 }
 
 /** Resends our testimony to a peer, a limited number of times. */
-export function testifyAgain(s: State, peer: string): void {
+export function resendTestimony(s: State, peer: string): void {
   if (!s.broken || s.disputedFrom === null || s.testified >= REPETITIONS * (s.setup.table.size - 1)) return;
   s.testified++;
   s.fx.send(peer, encodeMessage(testimonyFrom(s, s.disputedFrom), s.setup.table), { lane: 'bulk' });
@@ -128,16 +132,16 @@ export function testifyAgain(s: State, peer: string): void {
 
 /** Returns the certificates of a testimony that are new to us, or null if there are none. */
 export function newIn(s: State, { qcs, tcs }: Testimony): Testimony | null {
-  if (s.broken && isOverwhelmed(s)) return null; // Over 1/3 of the weight is already proven faulty.
+  if (s.broken && exceedsFaultBound(s)) return null; // Over 1/3 of the weight is already proven faulty.
   const known = knownQcs(s);
-  const fresh = qcs.filter(({ key, round }) => round > 0 && !known.has(key) && !s.shown.qcs.has(key));
-  const claims = tcs.filter((tc) => !s.shown.tcs.has(nameOf(tc)) && !isOwn(s, tc));
+  const fresh = qcs.filter(({ key, round }) => round > 0 && !known.has(key) && !s.peerCertificates.qcs.has(key));
+  const claims = tcs.filter((tc) => !s.peerCertificates.tcs.has(keyOf(tc)) && !isOwn(s, tc));
   return fresh.length + claims.length === 0 ? null : { t: 'testimony', qcs: fresh, tcs: claims };
 }
 
 function isOwn(s: State, tc: TimeoutCertificate): boolean {
   const own = s.justifications.get(tc.round);
-  return own !== undefined && nameOf(own) === nameOf(tc);
+  return own !== undefined && keyOf(own) === keyOf(tc);
 }
 
 /**
@@ -149,26 +153,26 @@ export function onTestimony(s: State, { qcs, tcs }: Testimony): void {
   for (const qc of qcs) {
     for (const other of own) compareQcs(s, qc, other);
     for (const tc of s.justifications.values()) compareWithTc(s, qc, tc);
-    compareWithShown(s, qc);
-    if (s.shown.qcs.size < KEPT_FOREIGN) s.shown.qcs.set(qc.key, qc);
+    compareWithPeers(s, qc);
+    if (s.peerCertificates.qcs.size < MAX_PEER_CERTIFICATES) s.peerCertificates.qcs.set(qc.key, qc);
   }
   for (const tc of tcs) {
-    for (const qc of [...own, ...s.shown.qcs.values()]) compareWithTc(s, qc, tc);
-    if (s.shown.tcs.size < KEPT_FOREIGN) s.shown.tcs.set(nameOf(tc), tc);
+    for (const qc of [...own, ...s.peerCertificates.qcs.values()]) compareWithTc(s, qc, tc);
+    if (s.peerCertificates.tcs.size < MAX_PEER_CERTIFICATES) s.peerCertificates.tcs.set(keyOf(tc), tc);
   }
-  if (isOverwhelmed(s)) breakOff(s, Math.min(...[...qcs, ...tcs].map(({ round }) => round)));
+  if (exceedsFaultBound(s)) onFork(s, Math.min(...[...qcs, ...tcs].map(({ round }) => round)));
 }
 
 /** Keeps a TC that justified one of our votes, as potential evidence. */
 export function keepJustification(s: State, tc: TimeoutCertificate): void {
   s.justifications.set(tc.round, tc);
-  for (const qc of s.shown.qcs.values()) compareWithTc(s, qc, tc);
+  for (const qc of s.peerCertificates.qcs.values()) compareWithTc(s, qc, tc);
 }
 
 /** Compares a new QC with the certificates from peers' testimonies. */
-export function compareWithShown(s: State, qc: QuorumCertificate): void {
-  for (const other of s.shown.qcs.values()) compareQcs(s, qc, other);
-  for (const tc of s.shown.tcs.values()) compareWithTc(s, qc, tc);
+export function compareWithPeers(s: State, qc: QuorumCertificate): void {
+  for (const other of s.peerCertificates.qcs.values()) compareQcs(s, qc, other);
+  for (const tc of s.peerCertificates.tcs.values()) compareWithTc(s, qc, tc);
 }
 
 /**

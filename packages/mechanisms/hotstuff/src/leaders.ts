@@ -2,7 +2,7 @@ import type { Epoch, NodeId } from '@hypersync/interface';
 import { type ByteReader, ByteWriter, type StateWriter, type WeightTable } from '@hypersync/consensus-kit';
 
 /** A member's record as a leader, derived from the committed chain. */
-interface Standing {
+interface Reputation {
   /** Number of windows in which it failed since its last success, up to `MAX_STRIKES`. */
   readonly strikes: number;
   readonly lastStrike: number;
@@ -10,7 +10,7 @@ interface Standing {
   readonly outUntil: number;
 }
 
-const GOOD: Standing = { strikes: 0, lastStrike: -1, outUntil: -1 };
+const GOOD: Reputation = { strikes: 0, lastStrike: -1, outUntil: -1 };
 const MAX_STRIKES = 5;
 /**
  * A window's leaders are fixed this many rounds ahead, so that every healthy member has committed the blocks they
@@ -42,7 +42,7 @@ export class LeaderSchedule {
    */
   readonly #tenure: number;
   #lastRound = 0;
-  readonly #standings = new Map<NodeId, Standing>();
+  readonly #reputations = new Map<NodeId, Reputation>();
   /** Members with committed evidence against them. */
   readonly #convicted = new Set<NodeId>();
   /** The leader rotation of each fixed window. */
@@ -80,7 +80,7 @@ export class LeaderSchedule {
       this.#failed(this.leaderOf(skipped), this.#windowOf(skipped));
     }
     this.#settleUpTo(round);
-    this.#standings.delete(author);
+    this.#reputations.delete(author);
     this.#lastRound = round;
     this.#tentative = null;
   }
@@ -105,15 +105,15 @@ export class LeaderSchedule {
   }
 
   #failed(leader: NodeId, window: number): void {
-    const { strikes, lastStrike } = this.#standings.get(leader) ?? GOOD;
+    const { strikes, lastStrike } = this.#reputations.get(leader) ?? GOOD;
     if (lastStrike === window) return;
     const next = Math.min(MAX_STRIKES, strikes + 1);
-    this.#standings.set(leader, { strikes: next, lastStrike: window, outUntil: window + 1 + (1 << (next - 1)) });
+    this.#reputations.set(leader, { strikes: next, lastStrike: window, outUntil: window + 1 + (1 << (next - 1)) });
   }
 
   #leadersIn(window: number): readonly NodeId[] {
     const out = new Set<NodeId>();
-    const failing = [...this.#standings].filter(([, { outUntil }]) => outUntil >= window);
+    const failing = [...this.#reputations].filter(([, { outUntil }]) => outUntil >= window);
     failing.sort(([a, x], [b, y]) => (x.strikes !== y.strikes ? y.strikes - x.strikes : a < b ? -1 : 1));
     for (const id of [...[...this.#convicted].sort(), ...failing.map(([failed]) => failed)]) {
       if (out.has(id)) continue;
@@ -133,7 +133,7 @@ export class LeaderSchedule {
   /** Returns the canonical encoding, for snapshots. */
   encode(): Uint8Array {
     const writer = new ByteWriter(256).varint(this.#lastRound).varint(this.#nextWindow);
-    const standings = [...this.#standings].sort(([a], [b]) => (a < b ? -1 : 1));
+    const standings = [...this.#reputations].sort(([a], [b]) => (a < b ? -1 : 1));
     writer.list(standings, (w, [id, { strikes, lastStrike, outUntil }]) => {
       w.varint(this.#table.ids.indexOf(id)).varint(strikes).varint(lastStrike).varint(outUntil);
     });
@@ -151,7 +151,7 @@ export class LeaderSchedule {
     const member = (): NodeId => table.ids[reader.varint(table.size - 1)]!;
     reader.list(table.size, (r) => {
       const id = member();
-      schedule.#standings.set(id, { strikes: r.varint(), lastStrike: r.varint(), outUntil: r.varint() });
+      schedule.#reputations.set(id, { strikes: r.varint(), lastStrike: r.varint(), outUntil: r.varint() });
     });
     for (const id of reader.list(table.size, member)) schedule.#convicted.add(id);
     const settled = reader.list(KEPT_WINDOWS, (r) => {
@@ -168,7 +168,7 @@ export class LeaderSchedule {
     const copy = new LeaderSchedule(this.#table, this.#epoch);
     copy.#lastRound = this.#lastRound;
     copy.#nextWindow = this.#nextWindow;
-    for (const [id, standing] of this.#standings) copy.#standings.set(id, standing);
+    for (const [id, standing] of this.#reputations) copy.#reputations.set(id, standing);
     for (const id of this.#convicted) copy.#convicted.add(id);
     for (const [window, leaders] of this.#settled) copy.#settled.set(window, leaders);
     return copy;

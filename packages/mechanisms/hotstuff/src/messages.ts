@@ -78,7 +78,7 @@ export type Message =
 
 export const MAX_BLOCKS = 1024;
 /** Maximum number of QCs, and of TCs, in a testimony. */
-export const MAX_SHOWN = 1024;
+export const MAX_TESTIMONY_CERTIFICATES = 1024;
 
 /** Message names, indexed by the tag in a message's first byte. */
 export const MESSAGE_NAMES = [
@@ -180,7 +180,11 @@ function readBody(reader: ByteReader, t: Message['t'], shape: Shape): Message {
     case 'compaction':
       return { t, message: readCompaction(reader, table) };
     case 'testimony':
-      return { t, qcs: reader.list(MAX_SHOWN, qc), tcs: reader.list(MAX_SHOWN, (r) => readTc(r, table)) };
+      return {
+        t,
+        qcs: reader.list(MAX_TESTIMONY_CERTIFICATES, qc),
+        tcs: reader.list(MAX_TESTIMONY_CERTIFICATES, (r) => readTc(r, table)),
+      };
   }
 }
 

@@ -1,13 +1,13 @@
 import type { Micros, NodeId } from '@hypersync/interface';
 import { witnessTimeout } from './accountability.ts';
-import { showCommitted } from './catch-up.ts';
+import { sendCommitted } from './catch-up.ts';
 import type { TimeoutShare } from './certificate.ts';
-import { testifyAgain } from './forensics.ts';
+import { resendTestimony } from './forensics.ts';
 import { encodeMessage, type Message } from './messages.ts';
 import { hasWork } from './payload.ts';
 import { propose } from './proposing.ts';
 import { learnQc, learnTc } from './rounds.ts';
-import type { Casting, OwnTimeout, State } from './state.ts';
+import type { PendingStatement, OwnTimeout, State } from './state.ts';
 import { recordVote, sign } from './voting.ts';
 
 type Of<T extends Message['t']> = Extract<Message, { t: T }>;
@@ -16,16 +16,16 @@ type Of<T extends Message['t']> = Extract<Message, { t: T }>;
  * Runs the DiemBFT pacemaker. A round starts with a QC or TC of the previous round, and times out if it lasts too long.
  * An idle member neither proposes nor times out, and sends only heartbeats.
  */
-export function pace(s: State): void {
+export function runPacemaker(s: State): void {
   if (!hasWork(s)) s.workSince = null;
   else s.workSince ??= s.now;
   propose(s);
   if (s.workSince === null) return;
   const end = roundEnd(s)!;
-  if (s.gaveUp < s.round) {
-    if (s.now >= end) giveUp(s);
-    else if (!s.nudged && s.now >= nudgeAt(s)!) nudge(s);
-  } else if (s.repeatAt !== null && s.now >= s.repeatAt) repeat(s);
+  if (s.timedOutRound < s.round) {
+    if (s.now >= end) timeOutRound(s);
+    else if (!s.forwarded && s.now >= forwardAt(s)!) forwardToLeader(s);
+  } else if (s.repeatAt !== null && s.now >= s.repeatAt) retransmit(s);
 }
 
 /**
@@ -42,13 +42,13 @@ function roundEnd(s: State): Micros | null {
 }
 
 /** Returns when to forward our bundles to a leader that has not proposed: half a base timeout into the round. */
-function nudgeAt(s: State): Micros | null {
+function forwardAt(s: State): Micros | null {
   return s.workSince === null ? null : Math.max(s.roundSince, s.workSince) + Math.ceil(s.setup.base / 2);
 }
 
 /** Sends our own pending bundles to the leader, which may have missed them. */
-function nudge(s: State): void {
-  s.nudged = true;
+function forwardToLeader(s: State): void {
+  s.forwarded = true;
   if (!s.proposals.has(s.round)) sendBundles(s, s.leaderOf(s.round), true);
 }
 
@@ -62,20 +62,20 @@ function sendBundles(s: State, to: NodeId, onlyOwn: boolean): void {
 }
 
 /** Times out of the current round: stops voting in it and broadcasts a timeout with our highest QC. */
-export function giveUp(s: State): void {
-  if (s.isSilent || s.gaveUp >= s.round) return;
-  s.gaveUp = s.round;
+export function timeOutRound(s: State): void {
+  if (s.isHalted || s.timedOutRound >= s.round) return;
+  s.timedOutRound = s.round;
   const leader = s.leaderOf(s.round);
   if (!s.proposals.has(s.round)) s.guard.suspect(s.now, leader, 'silence');
   s.repeatAt = s.now + s.setup.base;
-  const record = s.safety.giveUp(s.round);
+  const record = s.safety.timeOut(s.round);
   const token = s.fx.persist([s.setup.journal.safety(record), ...s.unsavedCertificates()]);
   s.ownTimeout = { round: s.round, highQc: s.highQc, signature: new Uint8Array(0), token };
   sign(s, { kind: 'timeout', round: s.round, highRound: s.highQc.round }, token);
 }
 
 /** Handles the host's signature for our timeout. */
-export function timeoutSigned(s: State, round: number, { signature }: Casting): void {
+export function timeoutSigned(s: State, round: number, { signature }: PendingStatement): void {
   if (s.ownTimeout?.round !== round || signature === null) return;
   s.ownTimeout = { ...s.ownTimeout, signature };
   sendTimeout(s, s.ownTimeout);
@@ -85,13 +85,13 @@ export function timeoutSigned(s: State, round: number, { signature }: Casting): 
  * Broadcasts our timeout with our vote in that round, so that any member can form the QC if the next leader has failed.
  */
 function sendTimeout(s: State, { round, highQc, signature, token }: OwnTimeout): void {
-  const vote = s.ballots.voteOf(s.setup.self, round);
+  const vote = s.votes.voteOf(s.setup.self, round);
   const bytes = encodeMessage({ t: 'timeout', round, highQc, signature, vote }, s.setup.table);
   s.fx.send('all', bytes, { after: token });
 }
 
 /** Retransmits our timeout and pending bundles. Members that lack the bundles are idle and would never time out. */
-function repeat(s: State): void {
+function retransmit(s: State): void {
   s.repeats++;
   s.repeatAt = s.now + s.setup.base;
   const { ownTimeout: own } = s;
@@ -106,9 +106,9 @@ function repeat(s: State): void {
 export function recordTimeout(s: State, round: number, share: TimeoutShare): void {
   witnessTimeout(s, { ...share, round });
   if (round < s.round) return;
-  const tc = s.ballots.timeoutCertificate(s.round);
+  const tc = s.votes.timeoutCertificate(s.round);
   if (tc !== null) learnTc(s, tc);
-  else if (s.ballots.isDoubted(s.round)) giveUp(s);
+  else if (s.votes.hasHonestTimeout(s.round)) timeOutRound(s);
 }
 
 /** Handles a peer's timeout with verified signatures. */
@@ -118,7 +118,7 @@ export function onTimeout(s: State, from: NodeId, { round, highQc, signature, vo
   recordTimeout(s, round, { signer: from, highRound: highQc.round, signature });
   const isLate = round < s.round && (round < s.round - 1 || s.now - s.roundSince >= s.setup.base / 2);
   if (isLate || highQc.round < s.highQc.round - 1) sendSync(s, from);
-  else if (round > s.round) sendStatus(s, from);
+  else if (round > s.round) replyWithStatus(s, from);
 }
 
 export function onSync(s: State, from: NodeId, { highQc, tc }: Of<'sync'>): void {
@@ -130,15 +130,15 @@ export function onSync(s: State, from: NodeId, { highQc, tc }: Of<'sync'>): void
 /** Handles a peer's status, so that the node that is ahead brings the other up to date. */
 export function onStatus(s: State, from: NodeId, { round, highRound, height }: Of<'status'>): void {
   if (round < s.round || highRound < s.highQc.round) sendSync(s, from);
-  else if (height < s.tree.tip.height && mayAnswer(s, from)) showCommitted(s, from, height);
+  else if (height < s.tree.tip.height && mayAnswer(s, from)) sendCommitted(s, from, height);
   else if (round > s.round || highRound > s.highQc.round) sendSync(s, from);
-  else if (height > s.tree.tip.height) sendStatus(s, from);
+  else if (height > s.tree.tip.height) replyWithStatus(s, from);
 }
 
 /** Rate-limits replies to one per peer per quarter of the base timeout. */
 function mayAnswer(s: State, peer: NodeId): boolean {
-  if (s.now - (s.answered.get(peer) ?? -Infinity) < s.setup.base / 4) return false;
-  s.answered.set(peer, s.now);
+  if (s.now - (s.repliedAt.get(peer) ?? -Infinity) < s.setup.base / 4) return false;
+  s.repliedAt.set(peer, s.now);
   return true;
 }
 
@@ -148,11 +148,11 @@ function sendSync(s: State, peer: NodeId): void {
   s.fx.send(peer, encodeMessage({ t: 'sync', highQc: s.highQc, tc }, s.setup.table));
 }
 
-function sendStatus(s: State, peer: NodeId): void {
-  if (mayAnswer(s, peer)) tellStatus(s, peer);
+function replyWithStatus(s: State, peer: NodeId): void {
+  if (mayAnswer(s, peer)) sendStatus(s, peer);
 }
 
-function tellStatus(s: State, peer: NodeId): void {
+function sendStatus(s: State, peer: NodeId): void {
   const status = { t: 'status', round: s.round, highRound: s.highQc.round, height: s.tree.tip.height } as const;
   s.fx.send(peer, encodeMessage(status, s.setup.table));
 }
@@ -168,15 +168,15 @@ export function heartbeat(s: State): void {
   const peers = Array.from({ length: ids.length - 1 }, (_, i) => ids[(own + 1 + i) % ids.length]!);
   for (let i = 0; i < Math.min(HEARTBEAT_PEERS, peers.length); i++) {
     const peer = peers[s.heartbeats++ % peers.length]!;
-    tellStatus(s, peer);
-    testifyAgain(s, peer);
+    sendStatus(s, peer);
+    resendTestimony(s, peer);
   }
 }
 
 /** Returns the earliest time at which `runPacemaker` has work to do, or null. */
-export function nextPace(s: State): Micros | null {
+export function nextPacemakerDeadline(s: State): Micros | null {
   const end = roundEnd(s);
   if (end === null) return null;
-  if (s.gaveUp >= s.round) return s.repeatAt;
-  return s.nudged ? end : Math.min(end, nudgeAt(s)!);
+  if (s.timedOutRound >= s.round) return s.repeatAt;
+  return s.forwarded ? end : Math.min(end, forwardAt(s)!);
 }

@@ -20,7 +20,7 @@ export function fill(s: State, block: Block): FullBlock | null {
 
 /** Returns whether any bundle is still uncommitted. */
 export function hasWork(s: State): boolean {
-  return !s.isSilent && (s.pool.size > 0 || s.tree.hasPayload);
+  return !s.isHalted && (s.pool.size > 0 || s.tree.hasPayload);
 }
 
 /** Selects a block's payload from the pending bundles that are not in its ancestors. */
@@ -37,15 +37,15 @@ export function isWithinSize(s: State, bundles: readonly Bundle[]): boolean {
  * Stores a bundle with a verified signature. One that a proposal lists is kept even if its origin's pool quota is full.
  */
 export function takeBundle(s: State, bundle: Bundle): void {
-  if (!s.pool.add(bundle, s.ledger) && isNamed(s, bundle.key)) s.fetched.set(bundle.key, bundle);
+  if (!s.pool.add(bundle, s.ledger) && isReferenced(s, bundle.key)) s.fetched.set(bundle.key, bundle);
 }
 
 export function isBundleWanted(s: State, bundle: Bundle): boolean {
   if (s.pool.has(bundle.key) || s.fetched.has(bundle.key)) return false;
-  return !s.ledger.isDecided(bundle) || isNamed(s, bundle.key);
+  return !s.ledger.isDecided(bundle) || isReferenced(s, bundle.key);
 }
 
-function isNamed(s: State, key: string): boolean {
+function isReferenced(s: State, key: string): boolean {
   for (const { block } of s.proposals.values()) if (block.bundleKeys.includes(key)) return true;
   return false;
 }
@@ -53,18 +53,18 @@ function isNamed(s: State, key: string): boolean {
 /** Requests the current proposal's missing bundles, first from its author and then from the other members in turn. */
 export function wantMissing(s: State): void {
   const block = s.proposals.get(s.round)?.block;
-  const isOpen = block !== undefined && !s.isSilent && s.safety.record.lastVotedRound < s.round;
+  const isOpen = block !== undefined && !s.isHalted && s.safety.record.lastVotedRound < s.round;
   const missing = isOpen ? block.bundleIds.filter((_, i) => !isHeld(s, block.bundleKeys[i]!)) : [];
   if (block === undefined || missing.length === 0) {
     s.want = null;
     return;
   }
   // Wait first, because the origin's broadcast is usually still in transit.
-  if (s.want?.key !== block.key) s.want = { key: block.key, attempt: 0, until: s.now + patience(s) };
+  if (s.want?.key !== block.key) s.want = { key: block.key, attempt: 0, until: s.now + fetchDelay(s) };
   if (s.now < s.want.until) return;
   const peers = [block.author, ...s.setup.table.ids].filter((id) => id !== s.setup.self);
   const peer = peers[s.want.attempt % peers.length];
-  s.want = { key: block.key, attempt: s.want.attempt + 1, until: s.now + 2 * patience(s) };
+  s.want = { key: block.key, attempt: s.want.attempt + 1, until: s.now + 2 * fetchDelay(s) };
   if (peer !== undefined) s.fx.send(peer, encodeMessage({ t: 'want', ids: missing }, s.setup.table));
 }
 
@@ -72,7 +72,7 @@ function isHeld(s: State, key: string): boolean {
   return s.pool.has(key) || s.fetched.has(key);
 }
 
-function patience(s: State): number {
+function fetchDelay(s: State): number {
   return Math.ceil(s.setup.base / 16);
 }
 
@@ -86,5 +86,5 @@ export function heldBundles(s: State, ids: readonly Uint8Array[]): Bundle[] {
 
 /** Discards fetched bundles that no recent proposal lists. */
 export function pruneFetched(s: State): void {
-  for (const key of s.fetched.keys()) if (!isNamed(s, key)) s.fetched.delete(key);
+  for (const key of s.fetched.keys()) if (!isReferenced(s, key)) s.fetched.delete(key);
 }

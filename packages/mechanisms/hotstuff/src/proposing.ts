@@ -5,8 +5,8 @@ import type { Message } from './messages.ts';
 import { encodeMessage } from './messages.ts';
 import { hasWork, selectPayload } from './payload.ts';
 import { KEPT_ROUNDS, keepCertified, learnQc, learnTc } from './rounds.ts';
-import type { Casting, State } from './state.ts';
-import { castVote, consider, hasPlace, sign } from './voting.ts';
+import type { PendingStatement, State } from './state.ts';
+import { castVote, voteOnProposal, extendsChain, sign } from './voting.ts';
 import type { TimeoutCertificate, Vote } from './certificate.ts';
 import { hashKey } from '@hypersync/consensus-kit';
 
@@ -36,7 +36,7 @@ function isUnsettled(s: State): boolean {
  * ancestor. The leader's own vote is persisted with it, so that a restart cannot cause a second proposal.
  */
 export function propose(s: State): void {
-  if (s.leaderOf(s.round) !== s.setup.self || s.isSilent || !(hasWork(s) || isUnsettled(s))) return;
+  if (s.leaderOf(s.round) !== s.setup.self || s.isHalted || !(hasWork(s) || isUnsettled(s))) return;
   if (s.safety.record.lastVotedRound >= s.round || s.proposals.has(s.round)) return;
   const tc = justification(s);
   if (tc === undefined || s.highQc.round < s.tree.tip.round) return;
@@ -51,7 +51,7 @@ export function propose(s: State): void {
     bundleIds: bundles.map(({ id }) => id),
     evidence: evidenceFor(s, parent.key),
   });
-  if (!hasPlace(s, block) || !s.safety.allows(block, tc)) return;
+  if (!extendsChain(s, block) || !s.safety.allows(block, tc)) return;
   s.proposals.set(block.round, { block, tc, signature: new Uint8Array(0) });
   const token = castVote(s, { block, bundles }, tc);
   sign(s, { kind: 'proposal', round: block.round, id: block.id }, token);
@@ -61,7 +61,7 @@ export function propose(s: State): void {
 export function proposalSigned(
   s: State,
   { round, id }: Pick<Vote, 'round' | 'id'>,
-  { signature, token }: Casting,
+  { signature, token }: PendingStatement,
 ): void {
   const proposal = s.proposals.get(round);
   if (proposal?.block.key !== hashKey(id) || signature === null) return;
@@ -89,5 +89,5 @@ export function onProposal(s: State, { block, tc, signature }: Of<'proposal'>): 
     keepCertified(s, block);
     commitBy(s, s.highQc);
   }
-  consider(s);
+  voteOnProposal(s);
 }

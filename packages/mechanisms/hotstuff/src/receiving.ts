@@ -9,27 +9,27 @@ import { decodeMessage, type Message, type SignedVote } from './messages.ts';
 import { onStatus, onSync, onTimeout } from './pacemaker.ts';
 import { isBundleWanted, takeBundle } from './payload.ts';
 import { isProposalWanted, onProposal } from './proposing.ts';
-import { isNews } from './rounds.ts';
+import { isNewQc } from './rounds.ts';
 import { isJustified } from './safety.ts';
 import type { State } from './state.ts';
-import { consider, isWithinReach, recordVote } from './voting.ts';
+import { voteOnProposal, isWithinReach, recordVote } from './voting.ts';
 
 /** Decodes and filters a peer's message, and handles it once all its signatures are verified. */
 export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   const message = s.setup.table.has(from) ? decodeMessage(bytes, s.setup.shape) : null;
   if (message === null) return void drop(s, from);
-  const useful = sift(s, from, message);
+  const useful = filterMessage(s, from, message);
   if (useful === null) return;
   const tag = s.inbox.enter(from, useful, bytes.length);
   if (tag === null) return s.guard.suspect(s.now, from, 'flood');
   const verdict = s.authenticator.verifyGroup(s.fx, from, tag, statementsOf(s, from, useful));
-  if (verdict?.kind !== 'group' || verdict.valid) return settle(s, verdict);
+  if (verdict?.kind !== 'group' || verdict.valid) return onVerdict(s, verdict);
   s.inbox.leave(tag); // Verification was refused because this peer's queue is full.
   s.guard.suspect(s.now, from, 'flood');
 }
 
 /** Removes the parts of a message that are already known or out of range. Returns null if nothing is left. */
-function sift(s: State, from: NodeId, message: Message): Message | null {
+function filterMessage(s: State, from: NodeId, message: Message): Message | null {
   switch (message.t) {
     case 'batch': {
       const bundles = message.bundles.filter((bundle) => isBundleWanted(s, bundle));
@@ -37,17 +37,17 @@ function sift(s: State, from: NodeId, message: Message): Message | null {
     }
     case 'proposal': {
       const { block, tc } = message;
-      if (!isProposalWanted(s, block)) return isNews(s, block.qc) ? { t: 'sync', highQc: block.qc, tc: null } : null;
+      if (!isProposalWanted(s, block)) return isNewQc(s, block.qc) ? { t: 'sync', highQc: block.qc, tc: null } : null;
       if (!isJustified(block, tc) || evidenceStatements(s, block.evidence) === null) return drop(s, from);
       return block.round === block.qc.round + 1 ? { ...message, tc: null } : message;
     }
     case 'vote':
-      return isWithinReach(s, message.vote.round) && !s.ballots.has(from, message.vote) ? message : null;
+      return isWithinReach(s, message.vote.round) && !s.votes.has(from, message.vote) ? message : null;
     case 'timeout':
       return message;
     case 'sync': {
       const tc = message.tc !== null && message.tc.round >= s.round ? message.tc : null;
-      const saysNothing = tc === null && message.highQc.round === s.highQc.round && !isNews(s, message.highQc);
+      const saysNothing = tc === null && message.highQc.round === s.highQc.round && !isNewQc(s, message.highQc);
       return saysNothing ? null : { ...message, tc };
     }
     case 'compaction':
@@ -70,7 +70,7 @@ function drop(s: State, from: NodeId): null {
 }
 
 function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
-  const newQc = (qc: QuorumCertificate | null): Signed[] => (qc !== null && isNews(s, qc) ? qcStatements(qc) : []);
+  const newQc = (qc: QuorumCertificate | null): Signed[] => (qc !== null && isNewQc(s, qc) ? qcStatements(qc) : []);
   switch (message.t) {
     case 'batch':
       return message.bundles.map(bundleSigned);
@@ -127,21 +127,21 @@ function voteSigned(signer: NodeId, { vote, signature }: SignedVote): Signed {
 }
 
 /** Handles the result of verifying a message's signatures. */
-export function settle(s: State, verdict: Verdict | null): void {
+export function onVerdict(s: State, verdict: Verdict | null): void {
   if (verdict === null || verdict.kind !== 'group') return;
   const waiting = s.inbox.leave(verdict.tag);
   if (waiting === null) return;
   const { from, message } = waiting;
   if (message.t === 'inquiry') s.guard.answer(s.now, message.id, verdict.valid);
-  else if (verdict.valid) act(s, from, message);
+  else if (verdict.valid) dispatch(s, from, message);
   else s.guard.suspect(s.now, from, 'bad-signature');
 }
 
-function act(s: State, from: NodeId, message: Message): void {
+function dispatch(s: State, from: NodeId, message: Message): void {
   switch (message.t) {
     case 'batch':
       for (const bundle of message.bundles) takeBundle(s, bundle);
-      return consider(s);
+      return voteOnProposal(s);
     case 'proposal':
       return onProposal(s, message);
     case 'vote':

@@ -16,19 +16,19 @@ import { fetchMissing } from './catch-up.ts';
 import { compact, installDownload, snapshotSigned } from './checkpointing.ts';
 import { DESCRIPTOR } from './descriptor.ts';
 import { encodeMessage, type SignedVote } from './messages.ts';
-import { heartbeat, nextPace, pace, recordTimeout, timeoutSigned } from './pacemaker.ts';
+import { heartbeat, nextPacemakerDeadline, runPacemaker, recordTimeout, timeoutSigned } from './pacemaker.ts';
 import { takeBundle, wantMissing } from './payload.ts';
 import { proposalSigned } from './proposing.ts';
-import { receive, settle } from './receiving.ts';
+import { receive, onVerdict } from './receiving.ts';
 import { restore } from './restoring.ts';
 import type { SafetyRecord } from './safety.ts';
 import { makeState, type State } from './state.ts';
-import { consider, recordVote, sendVote, takeSignature } from './voting.ts';
+import { voteOnProposal, recordVote, sendVote, takeSignature } from './voting.ts';
 
 interface Observation {
   readonly votes: readonly SignedVote[];
   readonly safety: SafetyRecord;
-  readonly gaveUp: number;
+  readonly timedOutRound: number;
   /** Each peer's latest timeout. */
   readonly timeouts: readonly { readonly signer: NodeId; readonly round: number }[];
   /** Rounds of the committed tip and of the rest of its commit chain. */
@@ -59,8 +59,8 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     installDownload(s);
     for (const input of s.guard.inTurn(s.now, inputs, () => s.malformed++)) this.#take(input);
     s.desk.expire(s.fx, s.now);
-    consider(s);
-    pace(s);
+    voteOnProposal(s);
+    runPacemaker(s);
     wantMissing(s);
     fetchMissing(s);
     heartbeat(s);
@@ -81,10 +81,10 @@ export class Replica implements ConsensusMechanism<'total-order'> {
         return s.desk.accept(s.fx, s.now, input, s.ledger);
       case 'durable':
         s.fx.noteDurable(input.token);
-        this.#spread();
+        this.#broadcastBundles();
         return this.#countOwn();
       case 'verified':
-        return settle(s, s.authenticator.verified(input.token, input.valid));
+        return onVerdict(s, s.authenticator.verified(input.token, input.valid));
       case 'signed':
         return this.#signed(input.token, input.signature);
       case 'compact':
@@ -107,15 +107,15 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     const bundle = s.desk.signed(signed);
     if (bundle !== null) {
       s.early = [...s.early, bundle];
-      return this.#spread();
+      return this.#broadcastBundles();
     }
     if (snapshotSigned(s, signed)) return;
-    const casting = takeSignature(s, signed);
-    if (casting === null) return;
-    const { statement } = casting;
-    if (statement.kind === 'proposal') proposalSigned(s, statement, casting);
-    else if (statement.kind === 'vote') sendVote(s, statement, casting);
-    else timeoutSigned(s, statement.round, casting);
+    const pending = takeSignature(s, signed);
+    if (pending === null) return;
+    const { statement } = pending;
+    if (statement.kind === 'proposal') proposalSigned(s, statement, pending);
+    else if (statement.kind === 'vote') sendVote(s, statement, pending);
+    else timeoutSigned(s, statement.round, pending);
     this.#countOwn();
   }
 
@@ -125,9 +125,9 @@ export class Replica implements ConsensusMechanism<'total-order'> {
    */
   #countOwn(): void {
     const s = this.#s;
-    for (const [key, { statement, token, signature }] of s.casting) {
+    for (const [key, { statement, token, signature }] of s.pendingStatements) {
       if (signature === null || token > s.fx.durable) continue;
-      s.casting.delete(key);
+      s.pendingStatements.delete(key);
       if (statement.kind === 'vote') recordVote(s, s.setup.self, { vote: statement, signature });
       else if (statement.kind === 'timeout') {
         recordTimeout(s, statement.round, { signer: s.setup.self, highRound: statement.highRound, signature });
@@ -139,7 +139,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
    * Broadcasts local clients' bundles, because any member may be the next leader. It waits until the incarnation number
    * is durable, or a restart could reuse their identifiers.
    */
-  #spread(): void {
+  #broadcastBundles(): void {
     const s = this.#s;
     if (s.bootToken > s.fx.durable) return;
     for (const bundle of s.early) {
@@ -152,7 +152,13 @@ export class Replica implements ConsensusMechanism<'total-order'> {
   nextDeadline(): Micros | null {
     const s = this.#s;
     if (s.stored !== null) return s.now;
-    const times = [nextPace(s), s.desk.nextDeadline(), s.fetch?.until ?? null, s.want?.until ?? null, s.heartbeatAt];
+    const times = [
+      nextPacemakerDeadline(s),
+      s.desk.nextDeadline(),
+      s.fetch?.until ?? null,
+      s.want?.until ?? null,
+      s.heartbeatAt,
+    ];
     if (s.compaction.isComplete) times.push(s.now);
     return Math.min(...times.filter((time) => time !== null));
   }
@@ -166,7 +172,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
       leader,
       term: s.round,
       position: ledger.index === 0 ? null : { class: 'total-order', epoch: setup.epoch, index: ledger.index },
-      ready: s.stored === null && !s.isSilent,
+      ready: s.stored === null && !s.isHalted,
       detail: {
         round: s.round,
         chainLength: setup.config.chainLength,
@@ -200,12 +206,12 @@ export class Replica implements ConsensusMechanism<'total-order'> {
 
   /** Returns internal state for invariant checks. */
   observe(): Observation {
-    const { ballots, commitment, gaveUp, highQc, tree, round, safety, setup } = this.#s;
+    const { votes, commitment, timedOutRound, highQc, tree, round, safety, setup } = this.#s;
     return {
-      votes: [round - 2, round - 1, round].flatMap((r) => ballots.voteOf(setup.self, r) ?? []),
+      votes: [round - 2, round - 1, round].flatMap((r) => votes.voteOf(setup.self, r) ?? []),
       safety: safety.record,
-      gaveUp,
-      timeouts: setup.table.ids.flatMap((id) => (id === setup.self ? [] : (ballots.timeoutOf(id) ?? []))),
+      timedOutRound,
+      timeouts: setup.table.ids.flatMap((id) => (id === setup.self ? [] : (votes.timeoutOf(id) ?? []))),
       commitment: commitment === null ? null : [tree.tip.round, ...commitment.above.map(({ block }) => block.round)],
       highQc,
       blocks: tree.blocks,

@@ -2,7 +2,7 @@ import { hashKey } from '@hypersync/consensus-kit';
 import type { QuorumCertificate } from './certificate.ts';
 import { restoreStable } from './checkpointing.ts';
 import { commitBy } from './committing.ts';
-import { breakOff } from './forensics.ts';
+import { onFork } from './forensics.ts';
 import type { State } from './state.ts';
 import { sign } from './voting.ts';
 
@@ -30,8 +30,8 @@ export function restore(s: State): void {
   }
   s.round = Math.max(s.highQc.round, s.highTc?.round ?? 0, s.tree.tip.round) + 1;
   // Stop only now, so that the blocks committed before the fork was detected are delivered first.
-  if (stored.disputedFrom !== null) breakOff(s, stored.disputedFrom);
-  if (!s.broken) keepVote(s);
+  if (stored.disputedFrom !== null) onFork(s, stored.disputedFrom);
+  if (!s.broken) resendVote(s);
   s.pool.prune(s.ledger);
   s.bootToken = s.fx.persist([journal.incarnation(incarnation)]);
 }
@@ -43,7 +43,7 @@ function hasGap(s: State, qc: QuorumCertificate): boolean {
 }
 
 /** Signs the last vote again if it may still be needed. It is identical to the original, so this cannot equivocate. */
-function keepVote(s: State): void {
+function resendVote(s: State): void {
   const { lastVote } = s.safety.record;
   if (lastVote === null || lastVote.round <= s.highQc.round) return;
   const full = s.tree.get(hashKey(lastVote.id));

@@ -1,9 +1,9 @@
 import { witnessTimeout, witnessVote } from './accountability.ts';
-import { EVIDENCE_DEPTH } from './ballot-box.ts';
+import { EVIDENCE_DEPTH } from './vote-set.ts';
 import type { Block } from './block.ts';
 import type { QuorumCertificate, TimeoutCertificate } from './certificate.ts';
 import { commitBy } from './committing.ts';
-import { breakOff, compareQcs, compareWithShown } from './forensics.ts';
+import { onFork, compareQcs, compareWithPeers } from './forensics.ts';
 import { fill, pruneFetched } from './payload.ts';
 import type { State } from './state.ts';
 
@@ -14,7 +14,7 @@ export const KEPT_ROUNDS = 8;
 const REMEMBERED_QCS = 512;
 
 /** Returns whether a QC certifies a new block or conflicts with a known QC. */
-export function isNews(s: State, qc: QuorumCertificate): boolean {
+export function isNewQc(s: State, qc: QuorumCertificate): boolean {
   return (qc.round > s.tree.tip.round && !s.tree.isCertified(qc)) || rivalOf(s, qc) !== null;
 }
 
@@ -35,20 +35,19 @@ function remember(s: State, qc: QuorumCertificate): void {
 
 /** Handles a QC with verified signatures. */
 export function learnQc(s: State, qc: QuorumCertificate): void {
-  if (!isNews(s, qc)) return;
+  if (!isNewQc(s, qc)) return;
   const rival = rivalOf(s, qc);
   if (rival !== null) {
     compareQcs(s, rival, qc);
-    return breakOff(s, qc.round);
+    return onFork(s, qc.round);
   }
-  compareWithShown(s, qc);
+  compareWithPeers(s, qc);
   remember(s, qc);
   s.tree.certify(qc);
   if (qc.round >= s.round - EVIDENCE_DEPTH) {
     const { round, id, parentRound, lockRound } = qc;
     for (const { signer, signature } of qc.signatures) {
-      if (!s.ballots.has(signer, qc))
-        witnessVote(s, signer, { vote: { round, id, parentRound, lockRound }, signature });
+      if (!s.votes.has(signer, qc)) witnessVote(s, signer, { vote: { round, id, parentRound, lockRound }, signature });
     }
   }
   if (qc.round > s.highQc.round) s.highQc = qc;
@@ -81,8 +80,8 @@ function enterRound(s: State, round: number): void {
   s.roundSince = s.now;
   s.repeats = 0;
   s.repeatAt = null;
-  s.nudged = false;
-  s.ballots.forgetBelow(round - EVIDENCE_DEPTH);
+  s.forwarded = false;
+  s.votes.forgetBelow(round - EVIDENCE_DEPTH);
   for (const known of s.proposals.keys()) if (known < round - KEPT_ROUNDS) s.proposals.delete(known);
   if (s.fetched.size > 0) pruneFetched(s);
 }

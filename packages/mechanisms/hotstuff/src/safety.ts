@@ -60,7 +60,7 @@ export class SafetyRules {
   }
 
   /** Records a timeout, which forbids further votes in this round and earlier ones. */
-  giveUp(round: number): SafetyRecord {
+  timeOut(round: number): SafetyRecord {
     this.#record = { ...this.#record, lastVotedRound: Math.max(this.#record.lastVotedRound, round) };
     return this.#record;
   }

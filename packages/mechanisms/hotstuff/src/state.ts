@@ -18,12 +18,12 @@ import {
 } from '@hypersync/consensus-kit';
 import type { ByzantineGuard, OpenInquiry } from '@hypersync/governance';
 import { makeGuard, MAX_PAYLOAD } from './accountability.ts';
-import { BallotBox } from './ballot-box.ts';
+import { VoteSet } from './vote-set.ts';
 import { domainOf, genesisQc, genesisTip, type Block, type Shape, type Tip } from './block.ts';
 import { BlockTree, type Committed } from './block-tree.ts';
 import type { QuorumCertificate, Statement, TimeoutCertificate } from './certificate.ts';
 import { mergeConfig, type Config } from './config.ts';
-import { CaseFile } from './forensics.ts';
+import { PeerCertificates } from './forensics.ts';
 import { Journal, type Restored } from './journal.ts';
 import { LeaderSchedule } from './leaders.ts';
 import type { Message } from './messages.ts';
@@ -37,7 +37,7 @@ export interface Proposal {
 }
 
 /** One of our own statements. It counts once it is signed and durable. */
-export interface Casting {
+export interface PendingStatement {
   readonly statement: Statement;
   /** The write that must be durable first; 0 if it was persisted before this start. */
   readonly token: Token;
@@ -99,7 +99,7 @@ export class State {
   tree: BlockTree;
   safety: SafetyRules;
   schedule: LeaderSchedule;
-  ballots: BallotBox;
+  votes: VoteSet;
   /** The persistent state read at startup; null once the first step has restored it. */
   stored: Restored | null;
   round = 1;
@@ -114,24 +114,24 @@ export class State {
   /** Rounds of the last QC and TC that were included in a write. */
   saved = { qc: 0, tc: 0 };
   /** The last round in which this incarnation timed out. */
-  gaveUp = 0;
+  timedOutRound = 0;
   ownTimeout: OwnTimeout | null = null;
   /** Number of rounds that ended in a TC since the last commit. */
   failures = 0;
   /** Number of times that this round's timeout was retransmitted. `repeatAt` is the next time. */
   repeats = 0;
   repeatAt: Micros | null = null;
-  nudged = false;
+  forwarded = false;
   /** The leader's first proposal in each recent round. */
   proposals = new Map<number, Proposal>();
   /** Bundles that a proposal lists but that the pool did not accept. */
   fetched = new Map<string, Bundle>();
-  casting = new Map<string, Casting>();
+  pendingStatements = new Map<string, PendingStatement>();
   heartbeatAt: Micros;
   heartbeats = 0;
   served: ServingBudget;
   /** When we last replied to each peer with a sync or status message. */
-  answered = new Map<NodeId, Micros>();
+  repliedAt = new Map<NodeId, Micros>();
   fetch: { readonly key: string; readonly attempt: number; readonly until: Micros } | null = null;
   want: { readonly key: string; readonly attempt: number; readonly until: Micros } | null = null;
   /** Decisions up to this index are already in the application's state and are not delivered again. */
@@ -151,7 +151,7 @@ export class State {
   /** TCs that justified our votes, by round, kept as evidence in case of a fork. */
   justifications = new Map<number, TimeoutCertificate>();
   /** Certificates from peers' testimonies that are not in our chain. */
-  shown = new CaseFile();
+  peerCertificates = new PeerCertificates();
   /** After a fork: the first round of our testimony. `testified` counts its retransmissions. */
   disputedFrom: number | null = null;
   testified = 0;
@@ -170,7 +170,7 @@ export class State {
     this.safety = new SafetyRules(config.chainLength);
     this.schedule = new LeaderSchedule(table, epoch);
     this.ledger = new Ledger(setup.ledger);
-    this.ballots = new BallotBox(table);
+    this.votes = new VoteSet(table);
     this.guard = makeGuard(setup);
     this.roundSince = now;
     this.heartbeatAt = now;
@@ -207,7 +207,7 @@ export class State {
     return { ledger, tip: this.tree.tip, schedule, decided: this.guard.encodeDecided() };
   }
 
-  get isSilent(): boolean {
+  get isHalted(): boolean {
     return this.broken || this.ledger.sealed !== null;
   }
 
@@ -236,7 +236,7 @@ export class State {
     copy.tree = this.tree.clone();
     copy.safety = this.safety.clone();
     copy.schedule = this.schedule.clone();
-    copy.ballots = this.ballots.clone();
+    copy.votes = this.votes.clone();
     copy.round = this.round;
     copy.roundSince = this.roundSince;
     copy.workSince = this.workSince;
@@ -244,19 +244,19 @@ export class State {
     copy.recentQcs = new Map(this.recentQcs);
     copy.highTc = this.highTc;
     copy.saved = this.saved;
-    copy.gaveUp = this.gaveUp;
+    copy.timedOutRound = this.timedOutRound;
     copy.ownTimeout = this.ownTimeout;
     copy.failures = this.failures;
     copy.repeats = this.repeats;
     copy.repeatAt = this.repeatAt;
-    copy.nudged = this.nudged;
+    copy.forwarded = this.forwarded;
     copy.proposals = new Map(this.proposals);
     copy.fetched = new Map(this.fetched);
-    copy.casting = new Map([...this.casting].map(([key, casting]) => [key, { ...casting }]));
+    copy.pendingStatements = new Map([...this.pendingStatements].map(([key, pending]) => [key, { ...pending }]));
     copy.heartbeatAt = this.heartbeatAt;
     copy.heartbeats = this.heartbeats;
     copy.served = this.served.clone();
-    copy.answered = new Map(this.answered);
+    copy.repliedAt = new Map(this.repliedAt);
     copy.fetch = this.fetch;
     copy.want = this.want;
     copy.floor = this.floor;
@@ -268,7 +268,7 @@ export class State {
     copy.early = this.early;
     copy.sealedTold = this.sealedTold;
     copy.justifications = new Map(this.justifications);
-    copy.shown = this.shown.clone();
+    copy.peerCertificates = this.peerCertificates.clone();
     copy.disputedFrom = this.disputedFrom;
     copy.testified = this.testified;
     copy.broken = this.broken;
@@ -289,11 +289,11 @@ export class State {
       this.tree,
       this.safety,
       this.schedule,
-      this.ballots,
+      this.votes,
       this.compaction,
       this.savepoints.base.ledger,
       this.served,
-      this.shown,
+      this.peerCertificates,
     ]) {
       part.writeTo(writer);
     }
@@ -302,7 +302,7 @@ export class State {
       this.highQc.id,
       this.highTc?.round,
       this.saved,
-      this.gaveUp,
+      this.timedOutRound,
       this.ownTimeout?.round,
       this.ownTimeout?.token,
       this.repeats,
@@ -310,11 +310,11 @@ export class State {
     ]);
     writer.data([
       this.repeatAt,
-      this.nudged,
+      this.forwarded,
       this.commitment?.qc.id,
       this.heartbeatAt,
       this.heartbeats,
-      this.answered,
+      this.repliedAt,
       this.fetch,
       this.want,
     ]);
@@ -333,7 +333,7 @@ export class State {
     writer.map(this.proposals, (w, { block, tc }) => void w.raw(block.id).data(tc?.highRound));
     writer.set(new Set(this.fetched.keys()));
     writer.map(this.recentQcs, (w, { key }) => void w.string(key));
-    writer.map(this.casting, (w, { token, signature }) => void w.data([token, signature]));
+    writer.map(this.pendingStatements, (w, { token, signature }) => void w.data([token, signature]));
     return writer.digest();
   }
 }

@@ -1,7 +1,7 @@
 import type { NodeId, Token } from '@hypersync/interface';
 import { hashKey, type Signed } from '@hypersync/consensus-kit';
 import { witnessVote } from './accountability.ts';
-import { EVIDENCE_DEPTH, VOTE_HORIZON } from './ballot-box.ts';
+import { EVIDENCE_DEPTH, VOTE_HORIZON } from './vote-set.ts';
 import type { Block, FullBlock } from './block.ts';
 import { encodeStatement, type Statement, type TimeoutCertificate, type Vote } from './certificate.ts';
 import { keepJustification } from './forensics.ts';
@@ -9,25 +9,25 @@ import { encodeMessage, type SignedVote } from './messages.ts';
 import { fill, hasWork, isWithinSize } from './payload.ts';
 import { learnQc } from './rounds.ts';
 import { voteFor } from './safety.ts';
-import type { Casting, State } from './state.ts';
+import type { PendingStatement, State } from './state.ts';
 
 /** Requests a signature for a statement, which is sent and counted once it is signed and `token` is durable. */
 export function sign(s: State, statement: Statement, token: Token): void {
   const payload = encodeStatement(statement);
-  s.casting.set(hashKey(payload), { statement, token, signature: null });
+  s.pendingStatements.set(hashKey(payload), { statement, token, signature: null });
   s.authenticator.sign(s.fx, payload);
 }
 
 /** Attaches the host's signature to one of our pending statements. Returns null if no such statement is pending. */
-export function takeSignature(s: State, { payload, signature }: Signed): Casting | null {
-  const casting = s.casting.get(hashKey(payload));
-  if (casting === undefined) return null;
-  casting.signature = signature;
-  return casting;
+export function takeSignature(s: State, { payload, signature }: Signed): PendingStatement | null {
+  const pending = s.pendingStatements.get(hashKey(payload));
+  if (pending === undefined) return null;
+  pending.signature = signature;
+  return pending;
 }
 
 /** Returns whether a block extends, at the correct height, a chain that we have down to the committed tip. */
-export function hasPlace(s: State, block: Block): boolean {
+export function extendsChain(s: State, block: Block): boolean {
   const { tip } = s.tree;
   if (block.qc.round < tip.round) return false;
   const way = s.tree.pathTo(block.qc);
@@ -39,13 +39,13 @@ export function hasPlace(s: State, block: Block): boolean {
 }
 
 /** Votes for this round's proposal if the safety rules allow it and its payload and ancestors are available. */
-export function consider(s: State): void {
+export function voteOnProposal(s: State): void {
   const proposal = s.proposals.get(s.round);
-  if (proposal === undefined || s.isSilent) return;
+  if (proposal === undefined || s.isHalted) return;
   const { block, tc } = proposal;
   if (!s.safety.allows(block, tc) || block.author !== s.leaderOf(block.round)) return;
   const full = fill(s, block);
-  if (full !== null && hasPlace(s, block) && isWithinSize(s, full.bundles)) castVote(s, full, tc);
+  if (full !== null && extendsChain(s, block) && isWithinSize(s, full.bundles)) castVote(s, full, tc);
 }
 
 /** Persists a vote with its block and payload, and requests its signature. Returns the token of that write. */
@@ -64,7 +64,7 @@ export function castVote(s: State, full: FullBlock, tc: TimeoutCertificate | nul
 }
 
 /** Sends our vote to the next round's leader, which aggregates the QC. */
-export function sendVote(s: State, vote: Vote, { signature, token }: Casting): void {
+export function sendVote(s: State, vote: Vote, { signature, token }: PendingStatement): void {
   const collector = s.leaderOf(vote.round + 1);
   if (collector === s.setup.self || signature === null) return;
   const bytes = encodeMessage({ t: 'vote', vote, signature }, s.setup.table);
@@ -81,13 +81,13 @@ export function recordVote(s: State, voter: NodeId, signed: SignedVote): void {
   if (!isWithinReach(s, vote.round)) return;
   witnessVote(s, voter, signed);
   if (vote.round <= s.tree.tip.round || s.tree.isCertified({ round: vote.round, key: hashKey(vote.id) })) return;
-  const qc = s.ballots.certificate(vote);
+  const qc = s.votes.certificate(vote);
   if (qc === null) return;
   learnQc(s, qc);
   // With nothing left to propose, no block would carry this QC to the members that need it to commit.
-  if (s.leaderOf(vote.round + 1) === s.setup.self && !hasWork(s)) tellQc(s);
+  if (s.leaderOf(vote.round + 1) === s.setup.self && !hasWork(s)) broadcastQc(s);
 }
 
-function tellQc(s: State): void {
+function broadcastQc(s: State): void {
   s.fx.send('all', encodeMessage({ t: 'sync', highQc: s.highQc, tc: null }, s.setup.table));
 }

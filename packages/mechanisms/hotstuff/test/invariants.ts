@@ -68,12 +68,12 @@ export function votesStrictlyIncrease(): Invariant {
       const cast = new Map<string, string>();
       const looked = new WeakSet<object>();
       const highest = new Map<string, number>();
-      const records = new Map<string, { incarnation: number; voted: number; passed: number; gaveUp: number }>();
+      const records = new Map<string, { incarnation: number; voted: number; passed: number; timedOutRound: number }>();
       /** The last round that others have heard a member give up. */
       const told = new Map<string, number>();
       return (_nodes, { id, incarnation, mechanism }) => {
         if (!(mechanism instanceof Replica) || !mechanism.isStarted) return null;
-        const { votes, safety, gaveUp, timeouts } = mechanism.observe();
+        const { votes, safety, timedOutRound, timeouts } = mechanism.observe();
         for (const { signer, round } of timeouts) told.set(signer, Math.max(round, told.get(signer) ?? 0));
         for (const signed of votes) {
           if (looked.has(signed)) continue;
@@ -85,12 +85,12 @@ export function votesStrictlyIncrease(): Invariant {
           cast.set(`${id}/${round}`, key);
           highest.set(id, Math.max(round, highest.get(id) ?? 0));
         }
-        const now = { incarnation, voted: safety.lastVote?.round ?? 0, passed: safety.lastVotedRound, gaveUp };
+        const now = { incarnation, voted: safety.lastVote?.round ?? 0, passed: safety.lastVotedRound, timedOutRound };
         const before = records.get(id);
         records.set(id, now);
         if (now.passed < (highest.get(id) ?? 0)) return `${id} forgot that it had voted in round ${highest.get(id)}`;
         if (before?.incarnation !== incarnation || now.voted === before.voted) return null;
-        const passed = Math.max(before.passed, before.gaveUp, told.get(id) ?? 0);
+        const passed = Math.max(before.passed, before.timedOutRound, told.get(id) ?? 0);
         return now.voted > passed ? null : `${id} voted in round ${now.voted}, past ${passed}`;
       };
     },

@@ -79,7 +79,7 @@
   story: The QC that a vote rests on is not on disk with it, so that after a restart time-outs claim a lower one.
   run: { faults: { power-cut: 8, slow-disk: 6 } }
 - id: majority-certifies
-  file: src/ballot-box.ts
+  file: src/vote-set.ts
   anchor: 'return this.#table.hasByzantineQuorum(signatures.keys()) ? makeQc(vote, signatures) : null;'
   replacement: 'return this.#table.hasMajority(signatures.keys()) ? makeQc(vote, signatures) : null;'
   story: >-
@@ -87,15 +87,15 @@
     and everybody else refuses the certificate.
   run: { nodes: 6 }
 - id: votes-for-different-blocks-counted-together
-  file: src/ballot-box.ts
+  file: src/vote-set.ts
   anchor: 'if (isSameVote(cast.vote, vote)) signatures.set(voter, cast.signature);'
   replacement: 'signatures.set(voter, cast.signature);'
   story: The tally looks at the round and not at what was voted for, so that an equivocating leader gets a QC of mixed votes.
   run: { attackers: [equivocating] }
 - id: certificates-not-checked
   file: src/receiving.ts
-  anchor: '(qc !== null && isNews(s, qc) ? qcStatements(qc) : []);'
-  replacement: '(qc !== null && isNews(s, qc) ? [] : []);'
+  anchor: '(qc !== null && isNewQc(s, qc) ? qcStatements(qc) : []);'
+  replacement: '(qc !== null && isNewQc(s, qc) ? [] : []);'
   story: The signatures in a QC are not verified, so that one liar can certify what nobody voted for.
   run: { attackers: [mutating] }
 - id: batches-not-checked

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ByteReader, hashKey, WeightTable } from '@hypersync/consensus-kit';
-import { BallotBox } from '../src/ballot-box.ts';
+import { VoteSet } from '../src/vote-set.ts';
 import { genesisQc, genesisTip, makeBlock, type Block, type FullBlock } from '../src/block.ts';
 import { BlockTree } from '../src/block-tree.ts';
 import { encodeStatement, makeQc, makeTc, type TimeoutCertificate } from '../src/certificate.ts';
@@ -42,10 +42,10 @@ describe('safety rules', () => {
     rules.vote(first, null);
     expect(rules.allows(first, null)).toBe(false);
     expect(() => rules.vote(first, null)).toThrow(RangeError);
-    rules.giveUp(2);
+    rules.timeOut(2);
     expect(rules.allows(child(first, 2), null)).toBe(false);
     expect(rules.record).toMatchObject({ lastVotedRound: 2, lastVote: { round: 1 } });
-    rules.giveUp(1);
+    rules.timeOut(1);
     expect(rules.record.lastVotedRound).toBe(2);
   });
 
@@ -78,7 +78,7 @@ describe('safety rules', () => {
   it('survive the disk', () => {
     const rules = new SafetyRules(3);
     for (const block of chainOf([1, 2, 3])) rules.vote(block, null);
-    rules.giveUp(7);
+    rules.timeOut(7);
     expect(decodeSafety(encodeSafety(rules.record))).toEqual(rules.record);
     expect(decodeSafety(encodeSafety(new SafetyRules(2).record))).toEqual(new SafetyRules(2).record);
     expect(decodeSafety(encodeSafety(rules.record).subarray(1))).toBeNull();
@@ -278,7 +278,7 @@ describe('the ballot box', () => {
   const signature = new Uint8Array([1]);
 
   it('makes a QC of more than two thirds, and counts a member once', () => {
-    const box = new BallotBox(table);
+    const box = new VoteSet(table);
     box.vote('n1', { vote: vote(1), signature });
     box.vote('n2', { vote: vote(1), signature });
     box.vote('n2', { vote: vote(1), signature });
@@ -292,14 +292,14 @@ describe('the ballot box', () => {
   });
 
   it('votes that name another QC below the same block are other votes', () => {
-    const box = new BallotBox(table);
+    const box = new VoteSet(table);
     for (const id of ['n1', 'n2']) box.vote(id, { vote: { ...vote(1), round: 3, parentRound: 2 }, signature });
     box.vote('n3', { vote: { ...vote(1), round: 3, parentRound: 1 }, signature });
     expect(box.certificate({ ...vote(1), round: 3, parentRound: 2 })).toBeNull();
   });
 
   it('makes a TC of exactly one round, with the highest QC round of its signers', () => {
-    const box = new BallotBox(table);
+    const box = new VoteSet(table);
     for (const [signer, round, highRound] of [
       ['n1', 4, 2],
       ['n2', 4, 3],
@@ -308,8 +308,8 @@ describe('the ballot box', () => {
       box.timeout({ signer, round, highRound, signature });
     }
     expect(box.timeoutCertificate(4)).toBeNull();
-    expect(box.isDoubted(4)).toBe(true);
-    expect(box.isDoubted(5)).toBe(false);
+    expect(box.hasHonestTimeout(4)).toBe(true);
+    expect(box.hasHonestTimeout(5)).toBe(false);
     box.timeout({ signer: 'n4', round: 4, highRound: 0, signature });
     expect(box.timeoutCertificate(4)).toMatchObject({ round: 4, highRound: 3, shares: { length: 3 } });
   });

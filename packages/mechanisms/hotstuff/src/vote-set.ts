@@ -11,7 +11,7 @@ import {
 } from './certificate.ts';
 import type { SignedVote } from './messages.ts';
 
-export interface GivenUp extends TimeoutShare {
+export interface SignedTimeout extends TimeoutShare {
   readonly round: number;
 }
 
@@ -24,10 +24,10 @@ export const EVIDENCE_DEPTH = 16;
  * Verified votes and timeouts. It stores one vote per member and round, and only each member's highest timeout. A node
  * that needs an older timeout is behind and receives a certificate instead.
  */
-export class BallotBox {
+export class VoteSet {
   readonly #table: WeightTable;
   readonly #rounds = new Map<number, Map<NodeId, SignedVote>>();
-  readonly #timeouts = new Map<NodeId, GivenUp>();
+  readonly #timeouts = new Map<NodeId, SignedTimeout>();
 
   constructor(table: WeightTable) {
     this.#table = table;
@@ -69,39 +69,39 @@ export class BallotBox {
     return [...this.#rounds.values()].flatMap((votes) => votes.get(voter) ?? []);
   }
 
-  timeoutOf(signer: NodeId): GivenUp | null {
+  timeoutOf(signer: NodeId): SignedTimeout | null {
     return this.#timeouts.get(signer) ?? null;
   }
 
   /** Records a verified timeout, if it is the signer's highest. */
-  timeout(given: GivenUp): void {
-    const known = this.#timeouts.get(given.signer);
-    const isNew = known === undefined || known.round < given.round;
-    if (isNew || (known.round === given.round && known.highRound < given.highRound)) {
-      this.#timeouts.set(given.signer, given);
+  timeout(timeout: SignedTimeout): void {
+    const known = this.#timeouts.get(timeout.signer);
+    const isNew = known === undefined || known.round < timeout.round;
+    if (isNew || (known.round === timeout.round && known.highRound < timeout.highRound)) {
+      this.#timeouts.set(timeout.signer, timeout);
     }
   }
 
   /** Returns a TC once over 2/3 of the weight has timed out in exactly this round, otherwise null. */
   timeoutCertificate(round: number): TimeoutCertificate | null {
-    const shares = [...this.#timeouts.values()].filter((given) => given.round === round);
+    const shares = [...this.#timeouts.values()].filter((timeout) => timeout.round === round);
     return this.#table.hasByzantineQuorum(shares.map(({ signer }) => signer)) ? makeTc(round, shares) : null;
   }
 
   /** Returns whether over 1/3 of the weight, and therefore an honest member, timed out in this round or a later one. */
-  isDoubted(round: number): boolean {
-    const given = [...this.#timeouts.values()].filter((one) => one.round >= round);
-    return this.#table.hasOneThird(given.map(({ signer }) => signer));
+  hasHonestTimeout(round: number): boolean {
+    const timeout = [...this.#timeouts.values()].filter((one) => one.round >= round);
+    return this.#table.hasOneThird(timeout.map(({ signer }) => signer));
   }
 
   forgetBelow(round: number): void {
     for (const known of this.#rounds.keys()) if (known < round) this.#rounds.delete(known);
   }
 
-  clone(): BallotBox {
-    const copy = new BallotBox(this.#table);
+  clone(): VoteSet {
+    const copy = new VoteSet(this.#table);
     for (const [round, votes] of this.#rounds) copy.#rounds.set(round, new Map(votes));
-    for (const [signer, given] of this.#timeouts) copy.#timeouts.set(signer, given);
+    for (const [signer, timeout] of this.#timeouts) copy.#timeouts.set(signer, timeout);
     return copy;
   }
 
