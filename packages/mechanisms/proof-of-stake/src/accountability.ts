@@ -3,13 +3,15 @@ import { encodeMessage } from './messages.ts';
 import { makeEvidence, type SignedStatement } from './offences.ts';
 import type { State } from './state.ts';
 
-/** What a testimony may weigh, bytes; the newest attestations come first. */
+/** Limits for one testimony, in bytes and attestations. The newest attestations are included first. */
 const TESTIMONY_BYTES = 1_000_000;
 const TESTIMONY_VOTES = 2000;
-/** Between two testimonies for one peer, slots. */
+/** Minimum number of slots between two testimonies to one peer. */
 const PAUSE_SLOTS = 8;
 
-/** Two statements of one member, both verified: proof, if they contradict each other. One per offence is kept and reported. */
+/**
+ * Reports two verified statements of one member as evidence if they conflict. One proof is kept per member and offense.
+ */
 export function accuse(s: State, culprit: NodeId, pair: readonly [SignedStatement, SignedStatement] | null): void {
   if (pair === null || culprit === s.setup.self) return;
   const offence = makeEvidence(culprit, ...pair)?.offence;
@@ -19,12 +21,12 @@ export function accuse(s: State, culprit: NodeId, pair: readonly [SignedStatemen
 }
 
 /**
- * A peer holds another block final than we do. By Casper FFG (theorem 1) more than a third of the stake has then signed
- * what contradicts itself, but the two halves lie with two groups of nodes: each shows the other the votes it knows.
+ * Sends our known attestations to a peer that finalized a conflicting block. By theorem 1 of Casper FFG, over 1/3 of
+ * the stake has then violated a slashing condition, but each side of the fork holds only half of the evidence.
  */
 export function testify(s: State, to: NodeId, wantsAnswer: boolean): void {
   const culprits = s.guard.provenEvidence().map(({ culprit }) => culprit);
-  if (wantsAnswer && s.setup.table.hasOneThird(culprits)) return; // the fork is explained
+  if (wantsAnswer && s.setup.table.hasOneThird(culprits)) return; // Over 1/3 is already proven faulty.
   if (s.now - (s.testified.get(to) ?? -Infinity) < PAUSE_SLOTS * s.setup.slotMicros) return;
   s.testified.set(to, s.now);
   const attestations = s.watch.newest(TESTIMONY_VOTES);
@@ -33,9 +35,9 @@ export function testify(s: State, to: NodeId, wantsAnswer: boolean): void {
     s.fx.send(to, bytes, { lane: 'bulk' });
 }
 
-/** Their finalized block is not on our finalized chain, though ours reaches as far. */
+/** Returns whether a peer's finalized block is missing from our finalized chain, although ours covers its slot. */
 export function contradictsOurs(s: State, slot: number, key: string): boolean {
   if (slot > s.tree.root.slot || key === s.tree.root.key || s.logKeys.has(key)) return false;
-  // what lies below the log we no longer know
+  // Blocks before the start of our log cannot be checked.
   return slot > s.savepoints.base.state.slot;
 }

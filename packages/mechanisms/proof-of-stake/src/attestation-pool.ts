@@ -4,10 +4,10 @@ import type { Attestation } from './attestation.ts';
 import type { ChainState } from './chain-state.ts';
 import { isIncludable, type Rules } from './transition.ts';
 
-/** Different attestations kept per validator and epoch; an honest one makes one. */
+/** Number of distinct attestations kept per validator and epoch. An honest validator makes one. */
 const VERSIONS = 2;
 
-/** Verified attestations of the current and the last epoch, waiting for a block. Bounded per validator. */
+/** Verified attestations of the current and previous epochs that await inclusion in a block. Bounded per validator. */
 export class AttestationPool {
   readonly #byValidator = new Map<NodeId, readonly Attestation[]>();
 
@@ -18,7 +18,7 @@ export class AttestationPool {
     if (sameEpoch.length < VERSIONS) this.#byValidator.set(validator, [...known, attestation]);
   }
 
-  /** Forgets targets below `epoch`. */
+  /** Discards attestations whose target is before `epoch`. */
   prune(epoch: number): void {
     for (const [validator, known] of this.#byValidator) {
       const kept = known.filter(({ data }) => data.target.epoch >= epoch);
@@ -27,7 +27,7 @@ export class AttestationPool {
     }
   }
 
-  /** What counts in a block at `slot` on this branch, one per validator and epoch. */
+  /** Selects the attestations that a block at `slot` on this branch may include, one per validator and epoch. */
   select(state: ChainState, slot: number, rules: Rules): Attestation[] {
     const chosen: Attestation[] = [];
     for (const id of rules.table.ids) {

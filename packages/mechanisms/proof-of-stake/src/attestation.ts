@@ -1,14 +1,17 @@
 import type { NodeId } from '@hypersync/interface';
 import { ByteReader, ByteWriter, hashKey, type Signed, type WeightTable } from '@hypersync/consensus-kit';
 
-/** A block at the border of an epoch (Casper FFG): the last block at or before the epoch's first slot. */
+/** A Casper FFG checkpoint: the last block at or before an epoch's first slot. */
 export interface Checkpoint {
   readonly epoch: number;
   readonly root: Uint8Array;
   readonly key: string;
 }
 
-/** One member's vote of an epoch: LMD GHOST for the head, Casper FFG for the link from source to target. */
+/**
+ * A validator's vote for an epoch: an LMD GHOST vote for `head`, and a Casper FFG vote for the link from `source` to
+ * `target`.
+ */
 export interface AttestationData {
   readonly slot: number;
   readonly head: Uint8Array;
@@ -48,14 +51,14 @@ function readData(reader: ByteReader): AttestationData {
   return data;
 }
 
-/** What a validator signs. Domain and epoch of the cluster are added by the authenticator. */
+/** Returns the payload that an attester signs. The authenticator adds the domain and the cluster's epoch. */
 export function attestationStatement(data: AttestationData): Uint8Array {
   const writer = new ByteWriter(160).u8(ATTESTATION_TAG);
   writeData(writer, data);
   return writer.finish();
 }
 
-/** What a proposer signs. */
+/** Returns the payload that a proposer signs. */
 export function proposalStatement(slot: number, root: Uint8Array): Uint8Array {
   return new ByteWriter(48).u8(PROPOSAL_TAG).varint(slot).raw(root).finish();
 }
@@ -64,7 +67,7 @@ export type Statement =
   | { readonly t: 'attestation'; readonly data: AttestationData }
   | { readonly t: 'proposal'; readonly slot: number; readonly root: Uint8Array };
 
-/** The inverse of the two functions above; null for any other payload. */
+/** Decodes an attestation or proposal statement, or returns null if the payload is neither. */
 export function readStatement(payload: Uint8Array): Statement | null {
   const reader = new ByteReader(payload);
   const tag = reader.u8();
@@ -80,7 +83,7 @@ export function attestationSigned({ data, validator, signature }: Attestation): 
   return { signer: validator, payload: attestationStatement(data), signature };
 }
 
-/** Validators travel as their place in the member list. */
+/** Writes an attestation. The validator is encoded as its member index. */
 export function writeAttestation(writer: ByteWriter, attestation: Attestation, table: WeightTable): void {
   writer.varint(table.ids.indexOf(attestation.validator));
   writeData(writer, attestation.data);

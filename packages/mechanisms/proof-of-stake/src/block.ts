@@ -27,9 +27,9 @@ export interface Block {
   readonly bundles: readonly Bundle[];
   readonly attestations: readonly Attestation[];
   readonly evidence: readonly Evidence[];
-  /** Exits and activations. */
+  /** Exit and activation requests. */
   readonly requests: readonly Request[];
-  /** Everything that `root` covers; bundles, votes, evidence and requests by their hashes. */
+  /** The bytes that `root` covers. They commit to the bundles, attestations, evidence and requests by hash. */
   readonly header: Uint8Array;
   readonly root: Uint8Array;
   readonly key: string;
@@ -45,11 +45,11 @@ export interface SignedBlock {
 type Body = Pick<Block, 'slot' | 'proposer' | 'parentRoot' | 'bundles' | 'attestations' | 'evidence' | 'requests'>;
 
 const PAYLOAD_TAG = 0x50;
-/** Bundles in a block; each holds up to `MAX_OPERATIONS`. */
+/** Maximum number of bundles in a block. Each holds up to `MAX_OPERATIONS` operations. */
 export const MAX_BUNDLES = 1024;
 export const MAX_EVIDENCE = 16;
 
-/** Attestations in one block: those of two epochs. */
+/** Returns the maximum number of attestations in a block: two epochs' worth. */
 export function maxAttestations(table: WeightTable): number {
   return 2 * table.size;
 }
@@ -82,7 +82,7 @@ export function makeBlock(body: Body, table: WeightTable): Block {
   };
 }
 
-/** What a header says; null when it is none. */
+/** Decodes a block header, or returns null if it is malformed. */
 export function readHeader(bytes: Uint8Array): {
   readonly slot: number;
   readonly parentKey: string;
@@ -98,14 +98,14 @@ export function readHeader(bytes: Uint8Array): {
   return { slot, parentKey, covers: (ids) => hashKey(hashList(PAYLOAD_TAG, ids)) === payload };
 }
 
-/** The root of the chain: binds it to this epoch and to exactly these members and stakes. */
+/** Returns the genesis root, which binds the chain to the cluster's epoch, members and stakes. */
 export function genesisRoot(epoch: Epoch, members: readonly Member[]): Uint8Array {
   const writer = new ByteWriter(256).string('gasper-genesis').varint(epoch);
   writer.list(members, (w, { id, weight }) => void w.string(id).varint(weight));
   return sha256(writer.finish());
 }
 
-/** Separates the signatures of this chain from all others. */
+/** Returns the domain-separation string for signatures on this chain. */
 export const domainOf = (root: Uint8Array): string => `gasper/1/${hashKey(root).slice(0, 32)}`;
 
 export function writeSignedBlock(writer: ByteWriter, { block, signature }: SignedBlock, table: WeightTable): void {
@@ -114,7 +114,10 @@ export function writeSignedBlock(writer: ByteWriter, { block, signature }: Signe
   writer.list(block.evidence, writeEvidence).list(block.requests, writeRequest).bytes(signature);
 }
 
-/** Bounded; hashes are computed, never taken from the wire; signatures are not checked here. */
+/**
+ * Reads a block within `limits`. Its hashes are recomputed instead of being read from the wire. Signatures are not
+ * verified here.
+ */
 export function readSignedBlock(reader: ByteReader, { table, limits }: Shape): SignedBlock {
   const slot = reader.varint();
   const proposer = reader.string(64);

@@ -6,64 +6,70 @@ import { seedOf, type Stakes } from './schedule.ts';
 import { genesisStanding, readStanding, writeStanding, type Standing } from './standing.ts';
 import { stakesInForce, type Rules } from './transition.ts';
 
-/** Stake units per unit of weight; a leak takes them one by one. */
+/** Stake units per unit of weight. The inactivity leak removes one per epoch. */
 export const STAKE_UNITS = 16;
 
-/** A checkpoint of this branch, with the slot of its block and what the branch up to there says about the members. */
+/** A checkpoint of this branch, with its block's slot and the validators' standing at that block. */
 export interface Anchor extends Checkpoint {
   readonly slot: number;
   readonly standing: Standing;
 }
 
-/** A checkpoint that became final on this branch. */
+/** A checkpoint that was finalized on this branch. */
 export interface Milestone extends Checkpoint {
   readonly slot: number;
 }
 
-/** What a member is guilty of, and the slot of the block that proves it. */
+/** A member's offense, and the slot of the block that contains the evidence. */
 export interface Verdict {
   readonly offence: string;
   readonly slot: number;
 }
 
-/** Milestones remembered; a trusted checkpoint that a snapshot is to be held against must be among them. */
+/**
+ * Number of finalized checkpoints remembered. A snapshot can be checked against a trusted checkpoint only if it is
+ * among them.
+ */
 export const TRAIL = 32;
 
-/** What one branch of the chain says after one of its blocks, brought forward to some epoch. Immutable. */
+/** The immutable state of one branch after a block, possibly advanced to a later epoch. */
 export interface ChainState {
-  /** Of the newest block. */
+  /** Slot of the latest block. */
   readonly slot: number;
   readonly root: Uint8Array;
   readonly key: string;
   readonly epoch: number;
-  /** True when the current epoch has a block on this branch; epochs of rest do not count as absence. */
+  /** Whether the current epoch has a block on this branch. Idle epochs do not count as inactivity. */
   readonly active: boolean;
   readonly previousActive: boolean;
   readonly seed: Uint8Array;
-  /** Checkpoints of the current and the previous epoch. */
+  /** The current epoch's checkpoint. `previous` is that of the previous epoch. */
   readonly current: Anchor;
   readonly previous: Anchor;
-  /** Who has a vote on chain for the current (previous) checkpoint with the right source. */
+  /**
+   * Validators with an included attestation for the current checkpoint and the correct source. Likewise
+   * `previousVotes`.
+   */
   readonly currentVotes: ReadonlySet<NodeId>;
   readonly previousVotes: ReadonlySet<NodeId>;
   readonly justified: Anchor;
   readonly previousJustified: Anchor;
   readonly finalized: Anchor;
-  /** Was the checkpoint of this epoch, the last, the one before, ... justified? Newest first, four of them. */
+  /** Whether the checkpoints of the last four epochs are justified, newest first. */
   readonly justifiedBits: readonly [boolean, boolean, boolean, boolean];
-  /** Whom the chain holds evidence against. */
+  /** Members that the chain has evidence against. */
   readonly slashed: ReadonlyMap<NodeId, Verdict>;
-  /** In force during this epoch: from what was finalized when it began. */
+  /** The stakes in effect during this epoch, derived from what was finalized when it began. */
   readonly stakes: Stakes;
-  /** Active epochs in a row without progress of finality. */
+  /** Number of consecutive active epochs in which finality did not advance. */
   readonly stalled: number;
-  /** Leaked stake units per weight, 0 to `STAKE_UNITS`. */
+  /** Leaked stake units per unit of weight, from 0 to `STAKE_UNITS`. */
   readonly leaked: ReadonlyMap<NodeId, number>;
-  /** Who voted how well, up to the last epoch that is judged. Weighs only once it is final. */
+  /** The validators' participation record up to the last scored epoch. It affects weights only once it is finalized. */
   readonly standing: Standing;
-  /** Exits and activations. */
+  /** Exit and activation requests. */
   readonly registry: Registry;
-  /** The last finalized checkpoints, oldest first. */
+  /** The most recent finalized checkpoints, oldest first. */
   readonly trail: readonly Milestone[];
 }
 
@@ -114,7 +120,7 @@ export function stakeOf(stakes: Stakes, ids: Iterable<NodeId>): number {
   return sum;
 }
 
-/** Strictly more than two thirds of the stake in force. Sums stay below 2^44, so the products are exact. */
+/** Returns whether `ids` hold strictly more than 2/3 of the stake. Sums stay below 2^44, so the products are exact. */
 export function isSupermajority(stakes: Stakes, ids: Iterable<NodeId>): boolean {
   return 3 * stakeOf(stakes, ids) > 2 * totalStake(stakes);
 }
@@ -123,7 +129,7 @@ const MAX_OFFENCE = 64;
 
 const byId = <V>([a]: readonly [NodeId, V], [b]: readonly [NodeId, V]): number => (a < b ? -1 : 1);
 
-/** Canonical: equal states give equal bytes, so that a digest of them can be certified. */
+/** Returns the canonical encoding, whose digest validators sign as part of a snapshot. */
 export function encodeChainState(state: ChainState, table: WeightTable): Uint8Array {
   const writer = new ByteWriter(1024);
   writer
@@ -168,7 +174,7 @@ function readMilestone(reader: ByteReader): Milestone {
   return { ...makeCheckpoint(reader.varint(), reader.raw(32)), slot: reader.varint() - 1 };
 }
 
-/** The inverse, bounded by the members; null for anything else. */
+/** Decodes a chain state, or returns null if the bytes are malformed. Its size is bounded by the member count. */
 export function decodeChainState(bytes: Uint8Array, table: WeightTable): ChainState | null {
   const reader = new ByteReader(bytes);
   const slot = reader.varint() - 1;

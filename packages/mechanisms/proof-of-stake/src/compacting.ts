@@ -16,14 +16,17 @@ import { advance, applyBlock } from './transition.ts';
 import { BlockTree } from './tree.ts';
 import { mayInstall, noteInstalled } from './weak-subjectivity.ts';
 
-/** The application's state after `index` is `state`: proposes to forget the log up to there. */
+/**
+ * Proposes a snapshot of `state`, the application state at decision `index`. The log is truncated once a quorum signs
+ * it.
+ */
 export function compact(s: State, index: number, state: Uint8Array): void {
   if (index <= s.compaction.stableIndex || index > s.ledger.index) return;
   const statement = s.compaction.propose(snapshotAt(s, index, state));
   if (statement !== null) s.authenticator.sign(s.fx, statement);
 }
 
-/** The chain where the snapshot of `index` ends, by replaying the log from the savepoint before. */
+/** Builds the snapshot for decision `index` by replaying the log from the preceding savepoint. */
 function snapshotAt(s: State, index: number, state: Uint8Array): Snapshot {
   const start = s.savepoints.before(index);
   const ledger = start.ledger.clone();
@@ -32,13 +35,13 @@ function snapshotAt(s: State, index: number, state: Uint8Array): Snapshot {
   for (const { signed } of coveredBy(index, ledger, log)) {
     for (const bundle of signed.block.bundles) ledger.apply(bundle);
     const next = applyBlock(chain, signed.block, s.rules);
-    if (typeof next === 'string') throw new RangeError(`the finalized chain does not replay: ${next}`);
+    if (typeof next === 'string') throw new RangeError(`proof-of-stake: cannot replay the finalized chain: ${next}`);
     chain = next;
   }
   return { index, place: chain.slot + 1, chain: encodeChainState(chain, s.setup.table), ledger, state };
 }
 
-/** Our signature under one of our own snapshots arrived. True when the statement was one. */
+/** Handles the host's signature for one of our snapshots. Returns false if the statement is of another kind. */
 export function snapshotSigned(s: State, statement: Signed): boolean {
   const message = s.compaction.signed(statement);
   if (message === null) return false;
@@ -47,7 +50,7 @@ export function snapshotSigned(s: State, statement: Signed): boolean {
   return true;
 }
 
-/** A message whose signatures are good. */
+/** Handles a compaction message with verified signatures. */
 export function onCompaction(s: State, from: NodeId, message: CompactionMessage): void {
   if (message.t === 'claim') {
     const snapshot = s.compaction.claim(from, message);
@@ -66,7 +69,7 @@ function stateOf(s: State, snapshot: Snapshot): ChainState | null {
   return state !== null && state.slot + 1 === snapshot.place ? state : null;
 }
 
-/** The log starts at the snapshot from now on, in memory and on disk. */
+/** Truncates the log at a stable snapshot, in memory and on disk. */
 function rebase(s: State, snapshot: Snapshot, state: ChainState): void {
   s.savepoints.rebase({ ledger: snapshot.ledger.clone(), state });
   s.log = s.log.filter(({ signed }) => signed.block.slot > state.slot);
@@ -75,7 +78,7 @@ function rebase(s: State, snapshot: Snapshot, state: ChainState): void {
   if (stable !== null) s.fx.persist(s.setup.journal.checkpoint(state.slot, encodeStable(stable)), false);
 }
 
-/** True when the peer is so far behind that our log no longer helps it, and we have a snapshot for it. */
+/** Starts sending the snapshot to a peer that is behind the start of our log. Returns whether it did. */
 export function serveSnapshot(s: State, peer: NodeId, finalizedSlot: number): boolean {
   const piece = s.compaction.serve(finalizedSlot + 1);
   sendPiece(s, peer, piece);
@@ -91,7 +94,7 @@ function sendPiece(s: State, peer: NodeId, message: CompactionMessage | null): v
   s.served.answer(s.fx, peer, s.now, () => encodeMessage({ t: 'compaction', message }, s.setup.shape));
 }
 
-/** Replaces our state by a complete download. Waits for the next step when this one has delivered decisions already. */
+/** Installs a fully downloaded snapshot. If this step has already delivered decisions, it waits for the next step. */
 export function installDownload(s: State): void {
   if (!s.compaction.isComplete || s.delivered) return;
   const download = s.compaction.takeDownload();
@@ -114,7 +117,7 @@ export function installDownload(s: State): void {
   advanceFinality(s);
 }
 
-/** The snapshot takes the place of what we had; the application gets its state where it is behind. */
+/** Replaces the chain and ledger with the snapshot, and passes its state to the application if that is behind. */
 function adopt(s: State, snapshot: Snapshot, state: ChainState): void {
   startAt(s, state);
   for (const [member, verdict] of state.slashed) convict(s, member, verdict, new Uint8Array(0));
@@ -124,7 +127,7 @@ function adopt(s: State, snapshot: Snapshot, state: ChainState): void {
   s.fx.install({ index: snapshot.index, state: snapshot.state });
 }
 
-/** The tree and the fork choice begin at a block that is known to be final. */
+/** Restarts the block tree and the fork choice at a finalized block. */
 export function startAt(s: State, state: ChainState): void {
   const { slotsPerEpoch } = s.setup.config;
   const epoch = Math.ceil(Math.max(0, state.slot) / slotsPerEpoch);
@@ -133,7 +136,10 @@ export function startAt(s: State, state: ChainState): void {
   s.fork.restart(checkpoint, advance(state, epoch * slotsPerEpoch, s.rules).stakes);
 }
 
-/** From our own disk, hence trusted; throws RangeError when damaged. */
+/**
+ * Restores the snapshot from local storage, without verifying its signatures.
+ * @throws RangeError if it is corrupt.
+ */
 export function restoreStable(s: State, encoded: Uint8Array): void {
   const restored = decodeStable(encoded, s.setup.ledger);
   const state = restored === null ? null : stateOf(s, restored.snapshot);

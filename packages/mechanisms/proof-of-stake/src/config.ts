@@ -2,26 +2,34 @@ import type { ConfigProblem } from '@hypersync/interface';
 import { isRoot } from './weak-subjectivity.ts';
 
 export interface Config {
-  /** Length of a slot, milliseconds. A block must reach all members within a third of it. */
+  /** Length of a slot, in milliseconds. A block must reach all members within a third of it. */
   readonly slotMs: number;
   readonly slotsPerEpoch: number;
-  /** Wall-clock time of slot 0, milliseconds since 1970. The same on all members. */
+  /** Start of slot 0, in milliseconds since the Unix epoch. Must be the same on all members. */
   readonly genesisTimeMs: number;
-  /** Weight lent to a timely block for one slot, percent of a slot's committee. */
+  /** Fork-choice weight given to a timely block during its slot, as a percentage of one slot's committee weight. */
   readonly proposerBoostPercent: number;
-  /** After so many active epochs without finality absent stake shrinks; 0 means never. Trades safety in a partition. */
+  /**
+   * Number of active epochs without finality after which inactive validators lose stake; 0 disables the leak. The leak
+   * gives up safety in a long partition.
+   */
   readonly leakAfterEpochs: number;
-  /** Weights by stake, reputation and uptime, `capped`; or by `stake` alone. */
+  /** `capped` derives weights from stake, reputation and uptime, with a cap. `stake` uses stake alone. */
   readonly weighting: 'capped' | 'stake';
-  /** Members that shall not validate, separated by commas: each asks to leave, or to come back, when it finds out. */
+  /**
+   * Comma-separated IDs of members that should not validate. Each member requests its own exit or activation to match.
+   */
   readonly standby: string;
-  /** From a final request to its effect. */
+  /** Epochs from the finalization of an activation request until it takes effect. Likewise `exitDelayEpochs`. */
   readonly activationDelayEpochs: number;
   readonly exitDelayEpochs: number;
-  /** A finalized checkpoint that the operator vouches for: an epoch, and the root in hex, '' for none. */
+  /** Epoch of the operator's weak subjectivity checkpoint. `checkpointRoot` is its root in hex, or empty for none. */
   readonly checkpointEpoch: number;
   readonly checkpointRoot: string;
-  /** A node that starts refuses finality when what it trusts is older than so many epochs; 0 means never. */
+  /**
+   * A starting node refuses to finalize if its newest trusted checkpoint is older than this many epochs; 0 disables the
+   * check.
+   */
   readonly weakSubjectivityEpochs: number;
   readonly heartbeatMs: number;
   readonly maxValueBytes: number;
@@ -51,64 +59,75 @@ const RULES: { readonly [K in NumberKey]: Rule } = {
     byDefault: 4,
     min: 2,
     max: 64,
-    reason: 'every member attests once per epoch; fewer slots finalize sooner, more spread the load',
+    reason: 'every validator attests once per epoch; fewer slots finalize sooner, and more slots spread the load',
   },
   genesisTimeMs: {
     byDefault: 0,
     min: 0,
     max: 4_102_444_800_000,
-    reason: 'milliseconds since 1970, up to the year 2100; must be in the past and equal on all members',
+    reason:
+      'this is the start of slot 0 in milliseconds since 1970; it must be in the past and the same on all members',
   },
   proposerBoostPercent: {
     byDefault: 40,
     min: 0,
     max: 100,
-    reason: 'below a committee, so that a late majority still outweighs the boost',
+    reason: 'the boost must not exceed the weight of a committee, so that a late majority can still outweigh it',
   },
   leakAfterEpochs: {
     byDefault: 0,
     min: 0,
     max: 1_000_000,
-    reason: '0 never leaks; otherwise both sides of a partition that lasts longer may finalize',
+    reason: 'both sides of a partition that lasts longer than this may finalize; 0 disables the inactivity leak',
   },
   activationDelayEpochs: {
     byDefault: 4,
     min: 1,
     max: 1_000_000,
-    reason: 'everybody must know the new validator before its votes count',
+    reason: 'all members must learn of a new validator before its votes count',
   },
   exitDelayEpochs: {
     byDefault: 16,
     min: 1,
     max: 1_000_000,
-    reason: 'who leaves must stay punishable for what it signed last; the same on all members',
+    reason: 'an exiting validator must remain slashable for its last votes; the value must be the same on all members',
   },
   checkpointEpoch: {
     byDefault: 0,
     min: 0,
     max: 2_000_000_000_000,
-    reason: 'with checkpointRoot: a finalized checkpoint as a running node shows it',
+    reason: 'this is the epoch of the trusted checkpoint, which a running node reports as finalizedEpoch',
   },
   weakSubjectivityEpochs: {
     byDefault: 0,
     min: 0,
     max: 2_000_000_000_000,
-    reason: '0 never refuses; otherwise a node away for longer starts only with a newer checkpoint',
+    reason: 'a node that was offline for longer than this needs a newer trusted checkpoint; 0 disables the check',
   },
-  heartbeatMs: { byDefault: 2000, min: 10, max: 600_000, reason: 'resting nodes must find out that they lag behind' },
-  maxValueBytes: { byDefault: 1_048_576, min: 1, max: 1_048_576, reason: 'the limit of one proposal' },
+  heartbeatMs: {
+    byDefault: 2000,
+    min: 10,
+    max: 600_000,
+    reason: 'idle nodes exchange their status at this interval to detect that they are behind',
+  },
+  maxValueBytes: { byDefault: 1_048_576, min: 1, max: 1_048_576, reason: 'this limits the size of a proposed value' },
   maxBlockBytes: {
     byDefault: 2_097_152,
     min: 16_384,
     max: 2_097_152,
-    reason: 'a block and its attestations must fit into one message of 4 MiB',
+    reason: 'a block and its attestations must fit in a 4 MiB message',
   },
-  maxPending: { byDefault: 4096, min: 1, max: 100_000, reason: 'operations of own clients held in memory' },
+  maxPending: {
+    byDefault: 4096,
+    min: 1,
+    max: 100_000,
+    reason: 'this limits the pending client operations that a node holds in memory',
+  },
   ticketTimeoutMs: {
     byDefault: 60_000,
     min: 10,
     max: 3_600_000,
-    reason: 'when an operation without a decision is answered "unknown"; finality alone takes about three epochs',
+    reason: 'after this time, an undecided operation ends as "unknown"; finality alone takes about three epochs',
   },
 };
 
@@ -128,23 +147,24 @@ const oneOf = (...words: string[]): Pick<TextRule, 'byDefault' | 'allowed' | 'ac
 const TEXT_RULES: { readonly [K in TextKey]: TextRule } = {
   weighting: {
     ...oneOf('capped', 'stake'),
-    reason: 'capped: stake, reputation and uptime with a cap per member; stake: as in the paper; equal on all members',
+    reason:
+      '"capped" uses stake, reputation and uptime with a cap, and "stake" uses stake alone; all members must use the same',
   },
   standby: {
     byDefault: '',
-    allowed: 'ids of members, separated by commas',
-    reason: 'a member that is named asks to leave, one that is no longer named asks to come back',
+    allowed: 'a comma-separated list of member IDs',
+    reason: 'a listed member requests its exit, and requests activation when it is no longer listed',
     accepts: (text) => text === '' || text.split(',').every((id) => /^[a-z0-9._-]{1,64}$/.test(id)),
   },
   checkpointRoot: {
     byDefault: '',
-    allowed: '64 lower-case hexadecimal digits, or nothing',
-    reason: 'with checkpointEpoch: finality that does not lead through this block is refused',
+    allowed: '64 lowercase hexadecimal digits, or an empty string',
+    reason: 'this is the root of the trusted checkpoint; the node finalizes only chains that contain it',
     accepts: (text) => text === '' || isRoot(text),
   },
 };
 
-/** Bytes that a block needs beside one value: header, bundle, signature. */
+/** Bytes that a block needs in addition to one value, for its header and the bundle's header and signature. */
 const BLOCK_ROOM = 10_240;
 
 export function checkConfig(config: Readonly<Record<string, unknown>>): ConfigProblem[] {
@@ -157,7 +177,7 @@ export function checkConfig(config: Readonly<Record<string, unknown>>): ConfigPr
       if (typeof value !== 'string' || !text.accepts(value)) problems.push({ key, allowed, reason });
     } else if (rule === undefined) {
       const allowed = [...Object.keys(RULES), ...Object.keys(TEXT_RULES)].join(', ');
-      problems.push({ key, allowed, reason: 'proof-of-stake has no such key' });
+      problems.push({ key, allowed, reason: 'Proof of Stake has no such setting' });
     } else if (!(Number.isInteger(value) && (value as number) >= rule.min && (value as number) <= rule.max)) {
       problems.push({ key, allowed: `an integer from ${rule.min} to ${rule.max}`, reason: rule.reason });
     }
@@ -166,12 +186,12 @@ export function checkConfig(config: Readonly<Record<string, unknown>>): ConfigPr
   const merged = mergeConfig(config);
   if (merged.maxBlockBytes < merged.maxValueBytes + BLOCK_ROOM) {
     const allowed = `at least maxValueBytes + ${BLOCK_ROOM} = ${merged.maxValueBytes + BLOCK_ROOM}`;
-    problems.push({ key: 'maxBlockBytes', allowed, reason: 'the largest value must fit into a block' });
+    problems.push({ key: 'maxBlockBytes', allowed, reason: 'the largest value must fit in a block' });
   }
   return problems;
 }
 
-/** Defaults filled in; `config` has passed `checkConfig`. */
+/** Applies defaults. `config` must have passed `checkConfig`. */
 export function mergeConfig(config: Readonly<Record<string, unknown>>): Config {
   const rules = [...Object.entries(RULES), ...Object.entries(TEXT_RULES)];
   return Object.fromEntries(rules.map(([key, { byDefault }]) => [key, config[key] ?? byDefault])) as unknown as Config;

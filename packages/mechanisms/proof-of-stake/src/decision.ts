@@ -1,4 +1,4 @@
-/** @file `@hypersync/mechanism-proof-of-stake/decision`: whether somebody who knows the members is to believe that they decided something. */
+/** @file `@hypersync/mechanism-proof-of-stake/decision`: verifies a decision's certificate outside the cluster. */
 import { isProven, type DecisionClaim, type ProofRules } from '@hypersync/consensus-kit';
 import { domainOf, genesisRoot } from './block.ts';
 import { readFinalityProof } from './finality-proof.ts';
@@ -10,6 +10,10 @@ const RULES = {
 
 export type { DecisionClaim };
 
+/**
+ * Resolves to true if `claim.certificate` proves that the members decided `claim.value` in `claim.epoch`. Votes are
+ * weighed by the initial stakes, so a valid certificate may be rejected after slashing, exits or reputation changes.
+ */
 export function isDecided(claim: DecisionClaim): Promise<boolean> {
   return isProven(RULES, claim);
 }

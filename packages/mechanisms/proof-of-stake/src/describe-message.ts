@@ -1,7 +1,9 @@
 import { ByteReader } from '@hypersync/consensus-kit';
 import { MESSAGE_NAMES } from './messages.ts';
 
-/** One line for people. Reads only the head of the message, so that it needs no member list and never fails. */
+/**
+ * Describes a message in one human-readable line. Reads only its header, so it needs no member list and never throws.
+ */
 export function describeMessage(bytes: Uint8Array): string {
   const reader = new ByteReader(bytes);
   const name = MESSAGE_NAMES[reader.u8()];
@@ -17,7 +19,7 @@ export function describeMessage(bytes: Uint8Array): string {
   if (name === 'attestations') {
     const count = reader.varint();
     if (count === 0) return 'no attestation';
-    reader.varint(); // the place of the member in a list that we do not have
+    reader.varint(); // the validator's member index
     const [slot, , source, , target] = [
       reader.varint(),
       reader.raw(32),

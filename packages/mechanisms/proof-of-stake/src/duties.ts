@@ -19,7 +19,7 @@ import { advance, attestingSlot, proposerOf } from './transition.ts';
 import type { TreeNode } from './tree.ts';
 import { checkAge } from './weak-subjectivity.ts';
 
-/** Follows the clock: new slots and epochs, then whatever is due in the current one. */
+/** Advances to the current slot and epoch, then proposes or attests if that duty is due. */
 export function tick(s: State): void {
   const slot = s.clock.slotAt(s.now);
   if (slot > s.slot) openSlot(s, slot);
@@ -41,7 +41,7 @@ function openSlot(s: State, slot: number): void {
   if (isNewEpoch) openEpoch(s);
 }
 
-/** Nobody has seen a block where one was due: the guard notes it, for our own view of its proposer. */
+/** Raises local suspicion of a proposer whose block was due but did not arrive. */
 function missProposer(s: State, slot: number): void {
   if (!s.isActive || s.proposerChecked < slot) return;
   const head = s.fork.head(s.tree, slot);
@@ -97,7 +97,7 @@ function proposeIfDue(s: State): void {
   s.authenticator.sign(s.fx, statement);
 }
 
-/** Proofs for a block on this branch: one for each culprit that the branch does not convict yet. */
+/** Returns the evidence for a block on this branch: one piece per culprit that is not slashed on it yet. */
 function evidenceFor(s: State, state: ChainState): Evidence[] {
   const found = new Map<string, Evidence>();
   for (const evidence of s.guard.provenEvidence()) {
@@ -106,7 +106,7 @@ function evidenceFor(s: State, state: ChainState): Evidence[] {
   return [...found.values()].slice(0, MAX_EVIDENCE);
 }
 
-/** Our operator wants us to leave, or to come back. */
+/** Requests our own exit or activation if the `standby` setting calls for it. */
 function askForOurself(s: State): void {
   const sequence = s.ownRequest;
   const known = s.requests.get(s.setup.self);
@@ -144,7 +144,9 @@ function attestIfDue(s: State): void {
   s.authenticator.sign(s.fx, statement);
 }
 
-/** Our signature arrived: the statement leaves, gated on the protection's record of it. */
+/**
+ * Handles the host's signature for one of our statements, which is sent once its slashing protection record is durable.
+ */
 export function dutySigned(s: State, { payload, signature }: Signed): void {
   const request = readRequestStatement(payload);
   if (request !== null) spreadRequest(s, { validator: s.setup.self, sequence: request, signature });
@@ -165,7 +167,7 @@ export function dutySigned(s: State, { payload, signature }: Signed): void {
   countOwn(s);
 }
 
-/** Our own statements count here only once they are durable: from then on peers may have them, whoever asks. */
+/** Imports our own blocks and attestations once they are durable. Only then may they be served to peers. */
 export function countOwn(s: State): void {
   const { self } = s.setup;
   for (const [key, { token, block, data, signature }] of s.casting) {

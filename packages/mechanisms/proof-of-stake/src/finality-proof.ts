@@ -10,10 +10,10 @@ import {
 } from './attestation.ts';
 import { readHeader, type Block } from './block.ts';
 
-/** A supermajority link of Casper FFG from a checkpoint onwards: it makes the checkpoint final. */
+/** A Casper FFG supermajority link that finalizes its source checkpoint. */
 export interface Link {
   readonly checkpoint: Checkpoint;
-  /** Attestations with the checkpoint as source and one target, not more than two epochs later. */
+  /** Attestations from that source to one target, which is at most two epochs later. */
   readonly votes: readonly Attestation[];
 }
 
@@ -32,8 +32,8 @@ export function readLink(reader: ByteReader, table: WeightTable): Link {
 }
 
 /**
- * What convinces somebody who knows the members that the first block of `path` is final: the bundle ids that its header
- * covers, the headers up to the checkpoint, and the link that made the checkpoint final.
+ * Encodes proof that the first block of `path` is final, which anyone with the member list can verify. It contains the
+ * block's bundle IDs, the headers up to the checkpoint, and the link that finalized the checkpoint.
  */
 export function encodeFinalityProof(link: Link, path: readonly Block[], table: WeightTable): Uint8Array {
   const writer = new ByteWriter(1024);
@@ -44,8 +44,9 @@ export function encodeFinalityProof(link: Link, path: readonly Block[], table: W
 }
 
 /**
- * Checks everything but signatures and returns the statements whose signatures are left to check; null when the proof
- * does not hold. Stakes are taken as at the start (`table`): after slashing or a leak the proof needs the chain.
+ * Decodes a proof and checks everything except its signatures. Returns the statements that remain to be verified, or
+ * null if the proof is invalid. It uses the initial stakes in `table`, so after slashing or a leak, verification needs
+ * the chain.
  */
 export function readFinalityProof(
   bytes: Uint8Array,

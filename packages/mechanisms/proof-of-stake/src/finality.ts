@@ -9,7 +9,7 @@ import type { State } from './state.ts';
 import type { TreeNode } from './tree.ts';
 import { mayFinalize, noteFinal } from './weak-subjectivity.ts';
 
-/** Delivers what the finalized checkpoint covers, and drops the branches that lost. */
+/** Delivers the blocks up to the finalized checkpoint and prunes the competing branches. */
 export function advanceFinality(s: State): void {
   const checkpoint = s.fork.finalized;
   const node = s.tree.get(checkpoint.key);
@@ -29,15 +29,16 @@ export function advanceFinality(s: State): void {
   s.pruneRequests();
 }
 
-/** A delivered block goes into the log. */
+/** Appends a delivered block to the log. */
 export function keep(s: State, signed: SignedBlock): void {
   s.log.push({ signed, endIndex: s.ledger.index });
   s.logKeys.add(signed.block.key);
 }
 
 /**
- * Hands the operations of a finalized block to the application, each once, and answers our clients. Whom it holds evidence
- * against has no vote in the next epoch of the host either, unless the present one was over before.
+ * Delivers each operation of a finalized block to the application once, and resolves local clients' tickets. Members
+ * that the block has evidence against are also excluded from the cluster's next epoch, unless the current one has
+ * already ended.
  */
 export function deliver(s: State, block: Block, certificate: Uint8Array): void {
   if (s.ledger.sealed === null) {
@@ -70,7 +71,7 @@ export function convict(s: State, member: NodeId, { offence, slot }: Verdict, pr
   s.guard.convict(s.now, { member, offence, epoch: s.setup.epoch, index: slot }, proof);
 }
 
-/** The supermajority link from the checkpoint: the votes that made it final, as they stand on chain. */
+/** Returns the on-chain attestations of the supermajority link that finalized a checkpoint. */
 function finalizingVotes(s: State, checkpoint: Checkpoint): Attestation[] {
   for (const node of s.tree.nodes) {
     const says = node.unrealized.finalized;

@@ -19,21 +19,21 @@ export interface ForkChoiceRules {
 }
 
 /**
- * LMD GHOST from the justified checkpoint (Gasper, section 4.2), with proposer boost and with equivocators' votes
- * discounted, as in the Ethereum specification.
+ * LMD GHOST from the justified checkpoint (Gasper, section 4.2), with proposer boost and equivocation discounting as in
+ * the Ethereum specification.
  */
 export class ForkChoice {
   readonly #rules: ForkChoiceRules;
   justified: Checkpoint;
   finalized: Checkpoint;
-  /** The stakes of the justified checkpoint's state: what votes weigh. */
+  /** The stakes in the justified checkpoint's state, by which votes are weighed. */
   stakes: Stakes;
-  /** A block that came in time in the current slot. */
+  /** The timely block of the current slot, if any. */
   #boosted: string | null = null;
   readonly #latest = new Map<NodeId, LatestMessage>();
-  /** Provably two-faced: what they say about the head no longer counts. */
+  /** Proven equivocators, whose head votes are ignored. */
   readonly #equivocators = new Set<NodeId>();
-  /** The last answer of `head`, until something changes. */
+  /** Cached result of `head`. */
   #cached: { readonly version: number; readonly epoch: number; readonly head: TreeNode } | null = null;
 
   constructor(rules: ForkChoiceRules, checkpoint: Checkpoint, stakes: Stakes) {
@@ -52,7 +52,7 @@ export class ForkChoice {
     this.#cached = null;
   }
 
-  /** Takes a verified attestation of a past slot; only a validator's newest counts. */
+  /** Records a verified attestation from a past slot. Only each validator's latest one counts. */
   attest({ validator, data }: Attestation): void {
     const known = this.#latest.get(validator);
     if (known !== undefined && known.epoch >= data.target.epoch) return;
@@ -65,7 +65,7 @@ export class ForkChoice {
     this.#cached = null;
   }
 
-  /** Begins anew at a checkpoint that is known to be final; votes stay. */
+  /** Restarts at a finalized checkpoint, keeping the latest messages. */
   restart(checkpoint: Checkpoint, stakes: Stakes): void {
     this.justified = checkpoint;
     this.finalized = checkpoint;
@@ -73,7 +73,7 @@ export class ForkChoice {
     this.boosted = null;
   }
 
-  /** Raises the checkpoints; `stakesOf` is asked only when the justified one changes. */
+  /** Advances the checkpoints. `stakesOf` is called only if the justified checkpoint changes. */
   raise(justified: Checkpoint, finalized: Checkpoint, stakesOf: (checkpoint: Checkpoint) => Stakes | null): void {
     this.#cached = null;
     if (finalized.epoch > this.finalized.epoch) this.finalized = finalized;
@@ -84,7 +84,7 @@ export class ForkChoice {
     this.stakes = stakes;
   }
 
-  /** The head of the chain as of the current slot. */
+  /** Returns the head of the chain in the current slot. */
   head(tree: BlockTree, currentSlot: number): TreeNode {
     const epoch = epochOf(currentSlot, this.#rules.slotsPerEpoch);
     const { version } = tree;
@@ -110,7 +110,7 @@ export class ForkChoice {
     }
   }
 
-  /** Votes and boost for every block or a descendant of it. */
+  /** Returns each block's weight: the votes and the boost for it and its descendants. */
   #weights(tree: BlockTree): Map<string, number> {
     const weights = new Map<string, number>();
     const support = (head: string, weight: number): void => {
@@ -125,12 +125,12 @@ export class ForkChoice {
     return weights;
   }
 
-  /** In hundredths of a stake unit, so that the percentage stays exact. */
+  /** The boost in hundredths of a stake unit, so that the percentage is exact. */
   get boostWeight(): number {
     return Math.floor((this.#rules.boostPercent * totalStake(this.stakes)) / this.#rules.slotsPerEpoch);
   }
 
-  /** Blocks with a leaf below them that agrees with our justified and finalized checkpoints. */
+  /** Returns the blocks that lead to a leaf consistent with our justified and finalized checkpoints. */
   #viable(tree: BlockTree, start: TreeNode, currentEpoch: number): Set<string> {
     const viable = new Set<string>();
     for (const leaf of tree.nodes) {

@@ -11,15 +11,20 @@ import { advance, applyBlock } from './transition.ts';
 import { conflictsWithTrusted } from './weak-subjectivity.ts';
 import type { TreeNode } from './tree.ts';
 
-/** Different blocks of one proposer for one slot that gossip may bring; more only come as part of a chain we ask for. */
+/**
+ * Number of distinct blocks per proposer and slot accepted by gossip. Others are accepted only in a chain we requested.
+ */
 const MAX_VERSIONS = 2;
-/** Older blocks come only as part of a chain we ask for, epochs. */
+/** Blocks older than this many epochs are accepted only in a chain we requested. */
 const GOSSIP_EPOCHS = 2;
-/** Unfinalized blocks, and bytes of them, beyond which stale branches go and only the chain itself may grow. */
+/**
+ * Limits on the number and size of unfinalized blocks. Beyond them, stale branches are evicted and only the head may be
+ * extended.
+ */
 const MAX_TREE = 4096;
 const MAX_TREE_BYTES = 64 * 1024 * 1024;
 
-/** A block whose signatures are good. False when it found no place. */
+/** Imports a block with verified signatures. Returns false if it is rejected or its parent is unknown. */
 export function importBlock(s: State, signed: SignedBlock, from: NodeId, isGossip: boolean): boolean {
   const { block, signature } = signed;
   accuse(s, block.proposer, s.watch.proposal(block.proposer, block.slot, block.root, signature));
@@ -60,7 +65,10 @@ function isFitForGossip(s: State, { block }: SignedBlock): boolean {
   return s.tree.countAt(block.slot, block.proposer) < MAX_VERSIONS;
 }
 
-/** A member may propose for every slot in which it was its turn, also long ago: that must not fill our memory. */
+/**
+ * Returns whether a child of `parent` fits in the tree, evicting stale branches if necessary. A Byzantine member could
+ * otherwise exhaust memory with blocks for all its past slots.
+ */
 function hasRoom(s: State, parent: TreeNode): boolean {
   const isFull = (): boolean => s.tree.size >= MAX_TREE || s.tree.bytes >= MAX_TREE_BYTES;
   if (!isFull()) return true;
@@ -70,14 +78,14 @@ function hasRoom(s: State, parent: TreeNode): boolean {
   return s.tree.get(parent.key) !== undefined && (!isFull() || s.tree.isAncestor(head.key, parent.key));
 }
 
-/** In its own slot, before the first third is over. */
+/** Returns whether we are in the first third of `slot`. */
 function isTimely(s: State, slot: number): boolean {
   return slot === s.slot && s.now < s.clock.timeOf(slot, 1);
 }
 
 /**
- * What a block proves about checkpoints. What it says for the end of its epoch counts once that epoch is over, as in the
- * Ethereum specification; finality counts at once, since votes on chain can only grow.
+ * Updates the fork choice's checkpoints from a block. Its unrealized justification counts once its epoch has ended, as
+ * in the Ethereum specification. Unrealized finalization counts immediately, because included votes are never removed.
  */
 export function raiseCheckpoints(s: State, node: TreeNode): void {
   const raise = (justified: Checkpoint, finalized: Checkpoint): void =>
@@ -95,7 +103,7 @@ function stakesAt(s: State, checkpoint: Checkpoint): Stakes | null {
   return advance(node.state, checkpoint.epoch * s.setup.config.slotsPerEpoch, s.rules).stakes;
 }
 
-/** A verified attestation, alone or out of a block. */
+/** Records a verified attestation, received directly or in a block. */
 export function takeAttestation(s: State, attestation: Attestation): void {
   accuse(s, attestation.validator, s.watch.attestation(attestation));
   const { target, slot } = attestation.data;
@@ -105,7 +113,7 @@ export function takeAttestation(s: State, attestation: Attestation): void {
   else if (s.waitingVotes.length < 4 * s.setup.table.size) s.waitingVotes.push(attestation);
 }
 
-/** A verified request of a member: it is not over before it has got its date. */
+/** Keeps a verified exit or activation request until the finalized chain has scheduled it. */
 export function takeRequest(s: State, request: Request): void {
   const known = s.requests.get(request.validator);
   if (request.sequence > (known?.sequence ?? 0) && s.wantsRequest(request)) s.requests.set(request.validator, request);

@@ -1,4 +1,7 @@
-/** @file Proof of Stake: Gasper (LMD GHOST and Casper FFG) sized for a permissioned cluster, as a HyperSync mechanism. */
+/**
+ * @file Proof of Stake: Gasper (LMD GHOST and Casper FFG) for a permissioned cluster, as a HyperSync mechanism. "Epoch"
+ * in this package means a Gasper epoch of `slotsPerEpoch` slots, unless it is called the cluster's epoch.
+ */
 import type { MechanismPlugin } from '@hypersync/interface';
 import { checkConfig } from './config.ts';
 import { describeMessage } from './describe-message.ts';

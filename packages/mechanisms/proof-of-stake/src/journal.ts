@@ -6,8 +6,13 @@ import { decodeProtection, encodeProtection, type ProtectionRecord } from './sla
 import type { TrustedCheckpoint } from './weak-subjectivity.ts';
 
 /**
- * The durable image: `slash-protection`, `block/<slot>/<root>` contents, `final/<slot>` the finalized chain,
- * `checkpoint` where it starts, `trusted` the operator's checkpoint once the chain has reached it, `incarnation` how often we started.
+ * @file A validator's persistent state, by key:
+ * - `slash-protection`: the slashing protection record.
+ * - `block/<slot>/<root>`: block contents.
+ * - `final/<slot>`: the finalized chain.
+ * - `checkpoint`: the snapshot at which the chain starts.
+ * - `trusted`: the operator's checkpoint, once the chain has reached it.
+ * - `incarnation`: the number of starts.
  */
 const PROTECTION = 'slash-protection';
 const INCARNATION = 'incarnation';
@@ -17,12 +22,12 @@ const TRUSTED = 'trusted';
 export interface Restored {
   readonly incarnation: number;
   readonly protection: ProtectionRecord | null;
-  /** By slot. */
+  /** Sorted by slot. */
   readonly blocks: readonly SignedBlock[];
   readonly checkpoint: Uint8Array | null;
-  /** Key of the operator's checkpoint that our chain was found to contain. */
+  /** Key of the operator's checkpoint, if our chain was found to contain it. */
   readonly reached: string | null;
-  /** Finalized blocks by slot, each checkpoint with the link that made it final. */
+  /** The finalized blocks, sorted by slot. Each checkpoint has the link that finalized it. */
   readonly finals: readonly { readonly key: string; readonly link: Link | null }[];
 }
 
@@ -59,7 +64,7 @@ export class Journal {
     return { op: 'put', key: blockKey(signed.block), value: writer.finish() };
   }
 
-  /** The blocks are final, up to the checkpoint that the link makes final; those that lost are forgotten. */
+  /** Records the blocks up to the checkpoint that `link` finalizes, and deletes the competing blocks `lost`. */
   finalized(path: readonly Block[], lost: readonly Block[], link: Link): StoreOp[] {
     return [
       ...path.map((block) => {
@@ -75,7 +80,7 @@ export class Journal {
     return lost.map((block) => ({ op: 'delete' as const, key: blockKey(block) }));
   }
 
-  /** A checkpoint takes the place of everything up to `slot`. */
+  /** Stores a snapshot and deletes everything up to `slot`. */
   checkpoint(slot: number, bytes: Uint8Array): StoreOp[] {
     const to = padded(slot + 1);
     return [
@@ -84,7 +89,10 @@ export class Journal {
     ];
   }
 
-  /** Throws RangeError when the image is not ours: a validator must not guess what it may have signed. */
+  /**
+   * Decodes the persistent state.
+   * @throws RangeError if it is corrupt or from another cluster. A validator that forgot its votes could be slashed.
+   */
   restore(image: DurableImage): Restored {
     const of = <T>(prefix: string, body: (reader: ByteReader) => T): T[] =>
       [...image].filter(([key]) => key.startsWith(prefix)).map(([key, bytes]) => read(bytes, key, body));

@@ -12,7 +12,7 @@ import { readAttestation, writeAttestation, type Attestation } from './attestati
 import { MAX_REQUESTS, readRequest, writeRequest, type Request } from './registry.ts';
 import { readSignedBlock, writeSignedBlock, type Shape, type SignedBlock } from './block.ts';
 
-/** What travels between validators. */
+/** A message between validators. */
 export type Message =
   | { readonly t: 'bundles'; readonly bundles: readonly Bundle[] }
   | { readonly t: 'block'; readonly signed: SignedBlock }
@@ -24,17 +24,19 @@ export type Message =
       readonly headSlot: number;
       readonly head: Uint8Array;
     }
-  /** Wants the chain that ends in `root`, from above `after` on. */
+  /** Requests the chain that ends in `root`, starting after slot `after`. */
   | { readonly t: 'fetch'; readonly after: number; readonly root: Uint8Array }
-  /** A stretch of one chain, oldest first. */
+  /** A chain segment, oldest first. */
   | { readonly t: 'blocks'; readonly blocks: readonly SignedBlock[] }
   | { readonly t: 'compaction'; readonly message: CompactionMessage }
-  /** Members that want to leave or to come back. */
+  /** Exit and activation requests. */
   | { readonly t: 'requests'; readonly requests: readonly Request[] }
-  /** Votes for somebody who holds another block final, so that those who voted for both are found. */
+  /**
+   * Attestations for a peer that finalized a conflicting block, so that it can identify validators that voted for both.
+   */
   | { readonly t: 'testimony'; readonly wantsAnswer: boolean; readonly attestations: readonly Attestation[] };
 
-/** By tag, the first byte of a message. */
+/** Message names, indexed by the tag in a message's first byte. */
 export const MESSAGE_NAMES = [
   'bundles',
   'block',
@@ -50,7 +52,7 @@ export const MESSAGE_NAMES = [
 export const MAX_BLOCKS = 512;
 const MAX_ATTESTATIONS = 4096;
 
-/** Slots are written plus one: genesis has slot -1. */
+/** Encodes a message. Slots are offset by one, because genesis has slot -1. */
 export function encodeMessage(message: Message, { table }: Pick<Shape, 'table'>): Uint8Array {
   const writer = new ByteWriter(256).u8(MESSAGE_NAMES.indexOf(message.t));
   switch (message.t) {
@@ -90,7 +92,7 @@ export function encodeMessage(message: Message, { table }: Pick<Shape, 'table'>)
   return writer.finish();
 }
 
-/** Null for anything but one well-formed message within the limits. */
+/** Returns null unless the bytes are exactly one well-formed message within the limits. */
 export function decodeMessage(bytes: Uint8Array, shape: Shape): Message | null {
   const reader = new ByteReader(bytes);
   const name = MESSAGE_NAMES[reader.u8()];

@@ -3,16 +3,16 @@ import { hashKey, type ByteReader, type ByteWriter, type Signed } from '@hypersy
 import * as governance from '@hypersync/governance';
 import { MAX_SIGNATURE, readStatement, type AttestationData } from './attestation.ts';
 
-/** What costs a validator its stake. The first two are the commandments of Casper FFG (Buterin, Griffith 2017). */
+/** The slashable offenses. The first two are the slashing conditions of Casper FFG (Buterin and Griffith, 2017). */
 export type Offence = 'double-vote' | 'surround-vote' | 'double-proposal';
 
 export type { Evidence, SignedStatement } from '@hypersync/governance';
 
-/** Largest payload of a statement, bytes. */
+/** Maximum size of a signed statement, in bytes. */
 export const MAX_PAYLOAD = 256;
 const MAX_EVIDENCE_BYTES = 2 * (MAX_PAYLOAD + MAX_SIGNATURE) + 128;
 
-/** The rule that one signer of both payloads has broken; null when an honest validator may sign both. */
+/** Returns the offense committed by signing both payloads, or null if an honest validator may sign both. */
 export function offenceOf(first: Uint8Array, second: Uint8Array): Offence | null {
   const a = readStatement(first);
   const b = readStatement(second);
@@ -24,12 +24,12 @@ export function offenceOf(first: Uint8Array, second: Uint8Array): Offence | null
   return surrounds(a.data, b.data) || surrounds(b.data, a.data) ? 'surround-vote' : null;
 }
 
-/** The span of `outer` contains that of `inner`. */
+/** Returns whether the source-to-target span of `outer` strictly contains that of `inner`. */
 export function surrounds(outer: AttestationData, inner: AttestationData): boolean {
   return outer.source.epoch < inner.source.epoch && inner.target.epoch < outer.target.epoch;
 }
 
-/** Null when an honest validator may have signed both. */
+/** Returns evidence from two statements, or null if an honest validator may sign both. */
 export function makeEvidence(
   culprit: NodeId,
   first: governance.SignedStatement,
@@ -42,14 +42,14 @@ export function writeEvidence(writer: ByteWriter, evidence: governance.Evidence)
   writer.bytes(governance.encodeEvidence(evidence));
 }
 
-/** Fails the reader unless the statements contradict each other. Signatures are not checked here. */
+/** Reads evidence. Fails unless its statements conflict. Signatures are not verified here. */
 export function readEvidence(reader: ByteReader): governance.Evidence | null {
   const evidence = decodeEvidence(reader.bytes(MAX_EVIDENCE_BYTES));
   if (evidence === null) reader.fail();
   return evidence;
 }
 
-/** What a proof says; null when it proves nothing. Signatures are not checked here. */
+/** Decodes evidence, or returns null if it proves nothing. Signatures are not verified here. */
 export function decodeEvidence(proof: Uint8Array): governance.Evidence | null {
   return governance.decodeEvidence(proof, offenceOf, MAX_PAYLOAD);
 }

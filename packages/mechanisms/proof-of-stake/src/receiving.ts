@@ -17,7 +17,7 @@ function refuse(s: State, from: NodeId, why: Suspicion): void {
   s.guard.suspect(s.now, from, why);
 }
 
-/** Bytes from a peer: decoded, sifted, and acted upon once every signature in them is known to be good. */
+/** Decodes and filters a peer's message, and handles it once all its signatures are verified. */
 export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   const message = decodeMessage(bytes, s.setup.shape);
   if (message === null) return refuse(s, from, 'malformed');
@@ -27,13 +27,13 @@ export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   if (tag === null) return refuse(s, from, 'flood');
   const verdict = s.authenticator.verifyGroup(s.fx, from, tag, statementsOf(s, from, useful));
   if (verdict?.kind === 'group' && !verdict.valid) {
-    s.inbox.leave(tag); // not asked at all: too much of this peer is being verified
+    s.inbox.leave(tag); // Verification was refused because this peer's queue is full.
     return refuse(s, from, 'flood');
   }
   settle(s, verdict);
 }
 
-/** What is left of a message once everything known or untimely is taken away; null for nothing. */
+/** Removes the parts of a message that are already known or untimely. Returns null if nothing is left. */
 function sift(s: State, from: NodeId, message: Message): Message | null {
   switch (message.t) {
     case 'bundles': {
@@ -71,7 +71,7 @@ function isNew(s: State, { block }: SignedBlock): boolean {
   return block.slot > s.tree.root.slot && s.tree.get(block.key) === undefined;
 }
 
-/** A quarter of a slot and the error of our own clock are forgiven. */
+/** Returns whether a slot has not started yet, allowing for a quarter of a slot plus our clock error. */
 function isFromTheFuture(s: State, slot: number): boolean {
   return !s.clock.isKnown || s.clock.timeOf(slot) > s.now + s.clock.error + Math.floor(s.setup.slotMicros / 4);
 }
@@ -121,7 +121,7 @@ function blockSigned(s: State, { block, signature }: SignedBlock): Signed[] {
   ];
 }
 
-/** The signatures of a message were checked. */
+/** Handles the result of verifying a message's signatures. */
 export function settle(s: State, verdict: Verdict | null): void {
   if (verdict === null || verdict.kind !== 'group') return;
   const waiting = s.inbox.leave(verdict.tag);
@@ -164,8 +164,8 @@ function act(s: State, from: NodeId, message: Message): void {
 }
 
 /**
- * A verified vote, wherever it comes from: it counts for nothing, but it may convict. Votes for times to come are left out,
- * or a member could have the watch forget what it has really signed.
+ * Checks a verified attestation for slashable offenses without counting it. Attestations for future slots are ignored,
+ * or a member could use them to evict its real ones from the slasher.
  */
 function witness(s: State, attestation: Attestation): void {
   const { slot, target } = attestation.data;

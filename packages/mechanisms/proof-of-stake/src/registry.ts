@@ -5,8 +5,8 @@ import type { ChainState } from './chain-state.ts';
 import type { Rules } from './transition.ts';
 
 /**
- * A member asks to stop validating, or to begin again. Its requests are numbered: odd ones are exits, even ones
- * activations, so an old request that somebody repeats says nothing.
+ * A member's request to stop or resume validating. Odd sequence numbers are exits and even ones are activations, so a
+ * replayed request has no effect.
  */
 export interface Request {
   readonly validator: NodeId;
@@ -14,12 +14,12 @@ export interface Request {
   readonly signature: Uint8Array;
 }
 
-/** The last request of a member that is on chain. Who has none validates, as at the start. */
+/** A member's latest on-chain request. A member without one is validating. */
 export interface RegistryEntry {
   readonly sequence: number;
-  /** Of the block that holds it. */
+  /** Slot of the block that contains it. */
   readonly slot: number;
-  /** From this epoch on it is in force; null while it waits in the queue. */
+  /** The epoch in which it takes effect; null while it is queued. */
   readonly due: number | null;
 }
 
@@ -27,14 +27,16 @@ export type Registry = ReadonlyMap<NodeId, RegistryEntry>;
 
 const REQUEST_TAG = 0x52;
 export const MAX_REQUESTS = 16;
-/** Fewer validators are never left by an exit: with less than four, no fault at all is borne. */
+/** An exit never leaves fewer validators than this, because fewer than four tolerate no fault. */
 const MIN_VALIDATORS = 4;
-/** One member in sixteen may leave or come back per epoch, and always one: a quorum does not change faster than it can be found out. */
+/**
+ * Churn limit: one member in 16, and at least one, may exit or activate per epoch, so that quorums change gradually.
+ */
 const CHURN = 16;
 
 const isExit = (sequence: number): boolean => sequence % 2 === 1;
 
-/** What a member signs. Domain and epoch of the cluster are added by the authenticator. */
+/** Returns the payload that a member signs. The authenticator adds the domain and the cluster's epoch. */
 export function requestStatement(sequence: number): Uint8Array {
   return new ByteWriter(16).u8(REQUEST_TAG).varint(sequence).finish();
 }
@@ -43,7 +45,7 @@ export function requestSigned({ validator, sequence, signature }: Request): Sign
   return { signer: validator, payload: requestStatement(sequence), signature };
 }
 
-/** The sequence of a request that we signed ourselves; null for any other statement. */
+/** Returns the sequence number of a request statement, or null if the payload is not one. */
 export function readRequestStatement(payload: Uint8Array): number | null {
   const reader = new ByteReader(payload);
   const [tag, sequence] = [reader.u8(), reader.varint()];
@@ -60,20 +62,20 @@ export function readRequest(reader: ByteReader, table: WeightTable): Request {
   return request;
 }
 
-/** Does the member take part in `epoch`? */
+/** Returns whether a member is a validator in `epoch`. */
 export function isValidating(registry: Registry, id: NodeId, epoch: number): boolean {
   const entry = registry.get(id);
   if (entry === undefined) return true;
   return isExit(entry.sequence) !== (entry.due !== null && epoch >= entry.due);
 }
 
-/** The number of the member's next request when its state shall be `active` or not; null when there is nothing to ask for. */
+/** Returns the sequence number of the request that makes a member `active` or inactive, or null if none is needed. */
 export function nextRequest(registry: Registry, id: NodeId, active: boolean): number | null {
   const last = registry.get(id)?.sequence ?? 0;
   return isExit(last) === active ? last + 1 : null;
 }
 
-/** May the request stand in the next block of this branch? */
+/** Returns whether the next block of this branch may include a request. */
 export function isRequestDue(state: ChainState, { validator, sequence }: Request, rules: Rules): boolean {
   const entry = state.registry.get(validator);
   if (sequence !== (entry?.sequence ?? 0) + 1 || state.slashed.has(validator)) return false;
@@ -87,7 +89,7 @@ export function isRequestDue(state: ChainState, { validator, sequence }: Request
   return staying.length >= MIN_VALIDATORS;
 }
 
-/** A new epoch begins: the oldest requests in final blocks get their date, as many as the churn allows. */
+/** Schedules the oldest finalized requests at the start of an epoch, up to the churn limit. */
 export function schedule(registry: Registry, finalizedSlot: number, epoch: number, rules: Rules): Registry {
   const waiting = [...registry].filter(([, { due, slot }]) => due === null && slot <= finalizedSlot);
   if (waiting.length === 0) return registry;

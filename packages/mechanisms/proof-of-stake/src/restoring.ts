@@ -10,7 +10,7 @@ import { sendStatus } from './sync.ts';
 import { applyBlock } from './transition.ts';
 import { anchor } from './weak-subjectivity.ts';
 
-/** The first step of an incarnation: takes up what the image holds. */
+/** Restores the persistent state in the first step after a start. */
 export function restore(s: State): void {
   s.started = true;
   const { journal, image, incarnation } = s.setup;
@@ -29,7 +29,7 @@ export function restore(s: State): void {
   sendStatus(s);
 }
 
-/** The finalized chain again: states, and deliveries that the application has not durably seen. */
+/** Replays the finalized chain and delivers the decisions that the application has not applied. */
 function replay(s: State, { finals, blocks }: Restored): void {
   const known = new Map(blocks.map((signed) => [signed.block.key, signed]));
   let { state } = s.tree.root;
@@ -57,7 +57,7 @@ function corrupt(): RangeError {
   return new RangeError('proof-of-stake: the stored chain has a gap');
 }
 
-/** Blocks above the finalized one; their bundles were checked before they were stored. */
+/** Restores an unfinalized block. Its bundles were verified before it was stored. */
 function regrow(s: State, signed: SignedBlock): void {
   const { block } = signed;
   const parent = s.tree.get(block.parentKey);
@@ -71,7 +71,7 @@ function regrow(s: State, signed: SignedBlock): void {
   for (const request of block.requests) takeRequest(s, request);
 }
 
-/** What the members signed in a stored block, for comparison with what they sign from now on. */
+/** Passes the statements in a stored block to the slasher, for comparison with later ones. */
 function recall(s: State, { block, signature }: SignedBlock): void {
   accuse(s, block.proposer, s.watch.proposal(block.proposer, block.slot, block.root, signature));
   for (const vote of block.attestations) accuse(s, vote.validator, s.watch.attestation(vote));

@@ -2,13 +2,12 @@ import type { NodeId } from '@hypersync/interface';
 import { Prng } from '@hypersync/consensus-kit';
 import { nextSeed } from '@hypersync/governance';
 
-/** Stake in force, in units of 1/16 of a weight, so that the leak has something to take from a weight of 1. */
+/** Each validator's effective stake, in sixteenths of a unit of weight, so that the leak can reduce a weight of 1. */
 export type Stakes = ReadonlyMap<NodeId, number>;
 
 /**
- * The seed of an epoch's duties: from the root of the chain (members, stakes, epoch of the cluster) and the number alone.
- * No block content goes into it, so there is nothing to try out and nothing to grind; the price is that everybody knows
- * all duties to come.
+ * Returns the seed for an epoch's duties, derived only from the genesis root and the epoch number. No block content
+ * affects it, so it cannot be ground. In exchange, all future duties are public.
  */
 export function seedOf(epoch: number, genesis: Uint8Array): Uint8Array {
   return nextSeed(genesis, epoch).seed;
@@ -21,7 +20,7 @@ function prngOf(seed: Uint8Array, stream: number): Prng {
 const TWO_32 = 2 ** 32;
 const TWO_53 = 2 ** 53;
 
-/** The proposer of the `place`-th slot of the epoch: drawn with probability in proportion to stake. */
+/** Draws the proposer of the slot at offset `place` in the epoch, with probability proportional to stake. */
 export function proposerAt(seed: Uint8Array, place: number, stakes: Stakes): NodeId {
   const ids = [...stakes.keys()].sort();
   const total = ids.reduce((sum, id) => sum + stakes.get(id)!, 0);
@@ -38,7 +37,10 @@ export function proposerAt(seed: Uint8Array, place: number, stakes: Stakes): Nod
   return ids[0]!;
 }
 
-/** Which slot of the epoch (from 0) each member attests in: a shuffle, cut into committees of nearly equal number. */
+/**
+ * Returns each validator's attestation slot as an offset in the epoch. Validators are shuffled into committees of
+ * nearly equal size.
+ */
 export function committees(seed: Uint8Array, slotsPerEpoch: number, stakes: Stakes): ReadonlyMap<NodeId, number> {
   const order = prngOf(seed, 0).shuffle([...stakes.keys()].sort());
   return new Map(order.map((id, i) => [id, Math.floor((i * slotsPerEpoch) / order.length)]));

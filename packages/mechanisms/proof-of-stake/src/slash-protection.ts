@@ -2,12 +2,12 @@ import { ByteReader, ByteWriter, type StateWriter } from '@hypersync/consensus-k
 import type { AttestationData } from './attestation.ts';
 
 /**
- * Slashing protection in its minimal form (EIP-3076): the highest slot proposed and the highest source and target
- * attested. Written to disk before the signature leaves. What it allows can never contradict what it allowed before:
- * targets rise strictly (no double vote) and sources never fall (no surround vote).
+ * Minimal slashing protection (EIP-3076): the highest proposed slot and the highest attested source and target epochs.
+ * It is durable before a signature is sent. Targets strictly increase, which prevents double votes, and sources never
+ * decrease, which prevents surround votes.
  */
 export interface ProtectionRecord {
-  /** -1 before the first. */
+  /** -1 before the first proposal. */
   readonly proposedSlot: number;
   readonly source: number;
   readonly target: number;
@@ -24,15 +24,20 @@ export class SlashProtection {
     return target.epoch > this.record.target && source.epoch >= this.record.source;
   }
 
-  /** Throws when `allowsProposal` says no: better to stop than to be slashed. */
+  /**
+   * Records a proposal and returns the updated record.
+   * @throws RangeError if `allowsProposal` forbids it. Stopping is safer than being slashed.
+   */
   markProposal(slot: number): ProtectionRecord {
-    if (!this.allowsProposal(slot)) throw new RangeError(`a second proposal for slot ${slot}`);
+    if (!this.allowsProposal(slot))
+      throw new RangeError(`proof-of-stake: refusing to sign a slashable proposal for slot ${slot}`);
     this.record = { ...this.record, proposedSlot: slot };
     return this.record;
   }
 
   markAttestation(data: AttestationData): ProtectionRecord {
-    if (!this.allowsAttestation(data)) throw new RangeError(`a slashable attestation for epoch ${data.target.epoch}`);
+    if (!this.allowsAttestation(data))
+      throw new RangeError(`proof-of-stake: refusing to sign a slashable attestation for epoch ${data.target.epoch}`);
     this.record = { ...this.record, source: data.source.epoch, target: data.target.epoch };
     return this.record;
   }

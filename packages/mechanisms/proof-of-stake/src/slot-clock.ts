@@ -2,13 +2,13 @@ import type { Micros } from '@hypersync/interface';
 import type { StateWriter } from '@hypersync/consensus-kit';
 
 /**
- * Slots from wall-clock intervals: the middle of the last interval, carried forward by the monotonic clock. Slots never go
- * back, whatever the wall clock does.
+ * Derives slots from the wall clock: the midpoint of the last reported interval, advanced by the monotonic clock. If
+ * the wall clock steps back, the validator stays in its current slot.
  */
 export class SlotClock {
   readonly #slotMicros: Micros;
   readonly #genesis: Micros;
-  /** Wall minus monotonic; null until the first interval. */
+  /** Wall-clock time minus monotonic time; null until the first interval. */
   #offset: Micros | null = null;
   #error: Micros = 0;
 
@@ -17,12 +17,12 @@ export class SlotClock {
     this.#genesis = genesis;
   }
 
-  /** Half of the last interval: how wrong this clock may be. */
+  /** The clock's error bound: half the width of the last interval. */
   get error(): Micros {
     return this.#error;
   }
 
-  /** False until the time is known to within a quarter of a slot: a node that does not know the slot must not sign. */
+  /** Whether the time is known to within a quarter of a slot. A node must not sign without knowing the slot. */
   get isKnown(): boolean {
     return this.#offset !== null && 4 * this.#error <= this.#slotMicros;
   }
@@ -33,13 +33,13 @@ export class SlotClock {
     this.#error = Math.ceil((latest - earliest) / 2);
   }
 
-  /** The slot at local time `now`; -1 before slot 0 or while the time is not known. */
+  /** Returns the slot at monotonic time `now`, or -1 before slot 0 or if the time is unknown. */
   slotAt(now: Micros): number {
     if (!this.isKnown) return -1;
     return Math.max(-1, Math.floor((now + this.#offset! - this.#genesis) / this.#slotMicros));
   }
 
-  /** Local time at which a slot begins, or `thirds` thirds into it. */
+  /** Returns the monotonic time that is `thirds` thirds into a slot. */
   timeOf(slot: number, thirds = 0): Micros {
     const wall = this.#genesis + slot * this.#slotMicros + Math.floor((thirds * this.#slotMicros) / 3);
     return wall - (this.#offset ?? 0);

@@ -3,24 +3,27 @@ import { ByteReader, ByteWriter, type WeightTable } from '@hypersync/consensus-k
 import { ReputationTracker, WeightedVotingSystem, WHOLE } from '@hypersync/governance';
 
 /**
- * What a branch of the chain holds for and against its members: who voted, and who did not. Immutable. Every checkpoint
- * carries the standing as of its block, so that weights come from what is final and from nothing else.
+ * The validators' participation record on one branch. It is immutable. Each checkpoint carries the standing at its
+ * block, so that weights depend only on finalized data.
  */
 export interface Standing {
-  /** Epochs judged so far. Reputation fades by these, not by the clock: rest neither mends nor spoils it. */
+  /**
+   * Number of epochs scored so far. Reputation decays with this count instead of with time, so idle periods do not
+   * affect it.
+   */
   readonly judged: number;
   readonly records: ReadonlyMap<NodeId, StandingRecord>;
 }
 
 export interface StandingRecord {
-  /** As `ReputationTracker` writes it. */
+  /** The reputation, as serialized by `ReputationTracker`. */
   readonly reputation: Uint8Array;
-  /** Parts per million of the epochs, the last ones counting most. */
+  /** Moving average of participation, in parts per million. */
   readonly uptime: number;
 }
 
 const PREFIX = 'reputation/';
-/** An epoch is a sixteenth of the uptime. */
+/** Each epoch has weight 1/16 in the uptime average. */
 const UPTIME_EPOCHS = 16;
 const MAX_RECORD = 64;
 
@@ -30,7 +33,7 @@ export function genesisStanding(table: WeightTable): Standing {
   return { judged: 0, records: recordsOf(tracker, table, () => WHOLE) };
 }
 
-/** One epoch more: whoever's vote came on chain in time gains, everybody else loses. */
+/** Scores one epoch. Members whose attestation was included in time gain, and all others lose. */
 export function judge(standing: Standing, voted: ReadonlySet<NodeId>, table: WeightTable): Standing {
   const tracker = trackerOf(standing);
   const judged = standing.judged + 1;
@@ -48,8 +51,9 @@ export function judge(standing: Standing, voted: ReadonlySet<NodeId>, table: Wei
 }
 
 /**
- * Weights of `WeightedVotingSystem`: 40 % stake, 40 % reputation, 20 % uptime, capped. Members with equal facts get equal
- * weights (the odd millionths of the division are left out), so that exactly two thirds of them never count as more.
+ * Returns the weights from `WeightedVotingSystem`: 40% stake, 40% reputation and 20% uptime, capped. Rounding
+ * remainders are dropped so that members with equal inputs get equal weights. Otherwise exactly two thirds of them
+ * could count as a supermajority.
  */
 export function cappedWeights(standing: Standing, members: readonly Member[]): ReadonlyMap<NodeId, number> {
   const tracker = trackerOf(standing);
@@ -68,7 +72,7 @@ export function cappedWeights(standing: Standing, members: readonly Member[]): R
   return new Map(weights.map(({ nodeId }, i) => [nodeId, least.get(facts[i]!)!]));
 }
 
-/** Reputation in parts per million; 0 for a stranger. */
+/** Returns a member's reputation in parts per million, or 0 for a non-member. */
 export function reputationOf(standing: Standing, id: NodeId): number {
   return trackerOf(standing).scoreOf(id) ?? 0;
 }
@@ -91,7 +95,7 @@ function recordsOf(
   return new Map(table.ids.map((id) => [id, { reputation: written.get(`${PREFIX}${id}`)!, uptime: uptimeOf(id) }]));
 }
 
-/** In the order of the members. */
+/** Writes the standing, in member list order. */
 export function writeStanding(writer: ByteWriter, { judged, records }: Standing, table: WeightTable): void {
   writer.varint(judged);
   for (const id of table.ids) {
@@ -100,7 +104,7 @@ export function writeStanding(writer: ByteWriter, { judged, records }: Standing,
   }
 }
 
-/** Fails the reader for anything that `writeStanding` does not write. */
+/** Reads a standing. Fails on anything that `writeStanding` could not have written. */
 export function readStanding(reader: ByteReader, table: WeightTable): Standing {
   const judged = reader.varint();
   const records = new Map(
@@ -111,7 +115,7 @@ export function readStanding(reader: ByteReader, table: WeightTable): Standing {
   return standing;
 }
 
-/** `restore` throws on a damaged record, since it means a node's own disk; these bytes come from outside. */
+/** Checks untrusted records. `ReputationTracker.restore` expects local data and throws if it is corrupt. */
 function isReadable(standing: Standing): boolean {
   try {
     trackerOf(standing);

@@ -33,30 +33,30 @@ import { BlockTree } from './tree.ts';
 import { Watch } from './watch.ts';
 import { trustedCheckpoint, type Anchoring, type TrustedCheckpoint } from './weak-subjectivity.ts';
 
-/** Our own statement on its way: to be signed (`signature` is null until then), and to be durable by `token`. */
+/** One of our own statements. It counts once `signature` is set and `token` is durable. */
 export type Casting = { readonly token: Token; readonly signature: Uint8Array | null } & (
   | { readonly block: Block; readonly data: null }
   | { readonly block: null; readonly data: AttestationData }
 );
 
-/** A finalized block and, where it is a checkpoint, what made it final. */
+/** A finalized block. */
 export interface LogEntry {
   readonly signed: SignedBlock;
-  /** Index of the last decision in it or below it. */
+  /** Index of the last decision in or before this block. */
   readonly endIndex: number;
 }
 
-/** A chain we have heard of and do not have. */
+/** A missing chain that a peer referred to. */
 export interface Wanted {
   readonly root: Uint8Array;
   readonly from: NodeId;
-  /** Blocks up to this slot have come. */
+  /** Blocks up to this slot have been received. */
   readonly after: number;
   readonly attempts: number;
   readonly until: Micros;
 }
 
-/** What never changes during an incarnation. */
+/** The part of a validator's state that is constant until it restarts. */
 export interface Setup {
   readonly self: NodeId;
   readonly epoch: Epoch;
@@ -67,7 +67,7 @@ export interface Setup {
   readonly trusted: TrustedCheckpoint | null;
   readonly shape: Shape;
   readonly journal: Journal;
-  /** Last decision that the application holds already. */
+  /** Index of the last decision that the application had applied at startup. */
   readonly applied: number;
   readonly incarnation: number;
   readonly image: DurableImage;
@@ -82,7 +82,7 @@ interface Savepoint {
   readonly state: ChainState;
 }
 
-/** The whole state of a validator, as parts that copy and describe themselves. The rules are in the modules beside it. */
+/** The complete state of a validator. The other modules of this package are functions that update it. */
 export class State {
   readonly setup: Setup;
   now: Micros;
@@ -98,36 +98,36 @@ export class State {
   fork: ForkChoice;
   watch = new Watch();
   protection = new SlashProtection();
-  /** Our own view of the peers, and the proofs that we have checked. */
+  /** Tracks local suspicion of peers and verified evidence. */
   guard: ByzantineGuard;
   attestations = new AttestationPool();
-  /** Attestations of a slot that is not over: they weigh from the next slot on. */
+  /** Attestations of the current slot, which affect the fork choice from the next slot on. */
   waitingVotes: Attestation[] = [];
-  /** Exits and activations that are not yet scheduled. */
+  /** Exit and activation requests that are not scheduled yet. */
   requests = new Map<NodeId, Request>();
   anchoring: Anchoring;
-  /** Decisions up to here are in the application's state and are not delivered again. */
+  /** Decisions up to this index are already in the application's state and are not delivered again. */
   floor: number;
-  /** True once this step has delivered something. */
+  /** Whether this step has delivered a decision. */
   delivered = false;
   compaction: Compaction;
   savepoints: Savepoints<Savepoint>;
-  /** The finalized chain above the savepoints' base, oldest first, and the keys of its blocks. */
+  /** The finalized chain since the last snapshot, oldest first. `logKeys` holds the keys of its blocks. */
   log: LogEntry[] = [];
   logKeys = new Set<string>();
   started = false;
-  /** The current slot as far as acted upon; -1 before the first. */
+  /** The latest slot that has been processed; -1 before the first. */
   slot = -1;
-  /** Duties looked at, so that each is done once. */
+  /** The last slot whose proposer duty was checked, so that it is performed once. Likewise `attesterChecked`. */
   proposerChecked = -1;
   attesterChecked = -1;
   casting = new Map<string, Casting>();
-  /** The newest statement of each kind that we have signed, and what must be durable before it leaves. */
+  /** Our latest signed statement of each kind, and the write that must be durable before it is sent. */
   lastSigned = new Map<'attestation' | 'proposal', { readonly payload: Uint8Array; readonly token: Token }>();
   wanted = new Map<string, Wanted>();
   answered = new Map<NodeId, Micros>();
   testified = new Map<NodeId, Micros>();
-  /** Names the batch that makes this incarnation's number durable; no bundle leaves before it. */
+  /** Identifies the write of this incarnation's number. No bundle is sent until it is durable. */
   bootToken: Token = 0;
   heartbeatAt: Micros;
   sealedTold = false;
@@ -170,7 +170,7 @@ export class State {
     });
   }
 
-  /** A place to replay the log from: `state` is that of the last block delivered. */
+  /** Captures a starting point for log replay. `state` is that of the last delivered block. */
   savepoint(state: ChainState): Savepoint {
     return { ledger: this.ledger.clone(), state };
   }
@@ -183,17 +183,17 @@ export class State {
     return epochOf(slot, this.setup.config.slotsPerEpoch);
   }
 
-  /** Something is not final yet: blocks and votes are due. Else the chain rests. */
+  /** Whether an operation or request is pending. Otherwise the chain is idle and produces no blocks or attestations. */
   get isActive(): boolean {
     return (this.pool.size > 0 || this.requests.size > 0) && this.ledger.sealed === null;
   }
 
-  /** Does our operator want us to take part? */
+  /** Whether the configuration lets this member validate. */
   get wantsToValidate(): boolean {
     return !this.setup.config.standby.split(',').includes(this.setup.self);
   }
 
-  /** The number of the request that we have to make on the finalized chain; null for none. */
+  /** Sequence number of the exit or activation request that we need to make; null if none. */
   get ownRequest(): number | null {
     const { registry } = this.tree.root.state;
     const sequence = nextRequest(registry, this.setup.self, this.wantsToValidate);
@@ -201,19 +201,19 @@ export class State {
     return this.wantsRequest({ validator: this.setup.self, sequence, signature: new Uint8Array(0) }) ? sequence : null;
   }
 
-  /** The finalized chain would take the request, or holds it and has not given it a date. */
+  /** Returns whether the finalized chain would accept a request, or contains it but has not scheduled it. */
   wantsRequest(request: Request): boolean {
     const state = advance(this.tree.root.state, this.slot, this.rules);
     const entry = state.registry.get(request.validator);
     return entry?.sequence === request.sequence ? entry.due === null : isRequestDue(state, request, this.rules);
   }
 
-  /** Forgets requests that have got their date, and those that nothing can come of. */
+  /** Discards requests that are scheduled or can no longer be accepted. */
   pruneRequests(): void {
     for (const [id, request] of this.requests) if (!this.wantsRequest(request)) this.requests.delete(id);
   }
 
-  /** False while we do not know whether our chain is the one that the operator means: nothing is signed then. */
+  /** False while the trusted checkpoint is awaited or stale. No block or attestation is signed in that state. */
   get isAnchored(): boolean {
     return this.anchoring === 'none' || this.anchoring === 'reached';
   }

@@ -10,9 +10,9 @@ import type { LogEntry, State } from './state.ts';
 type Of<T extends Message['t']> = Extract<Message, { t: T }>;
 
 const ANSWER_BYTES = 2_500_000;
-/** Signatures in one answer: what a requester may have in verification for one peer. */
+/** Limit on the signatures in a reply, which keeps it within the requester's per-peer verification queue. */
 const ANSWER_SIGNATURES = 2000;
-/** Chains asked for on one peer's word, and how often each is asked for before it is given up until heard of again. */
+/** Maximum number of chains requested because of one peer, and of attempts for each until it is mentioned again. */
 const MAX_WANTED_PER_PEER = 4;
 const MAX_ATTEMPTS = 8;
 
@@ -25,7 +25,7 @@ export function sendStatus(s: State, to: NodeId = 'all'): void {
   if (to === 'all') s.heartbeatAt = s.now + s.setup.config.heartbeatMs * 1000;
 }
 
-/** A peer says where it stands: we ask for what we lack, and tell it when it is behind. */
+/** Handles a peer's status: requests the blocks we lack, and replies with our own status if it is behind. */
 export function onStatus(s: State, from: NodeId, status: Of<'status'>): void {
   if (status.headSlot > s.tree.root.slot) want(s, status.head, from);
   if (contradictsOurs(s, status.finalizedSlot, hashKey(status.finalizedRoot))) testify(s, from, true);
@@ -36,7 +36,7 @@ export function onStatus(s: State, from: NodeId, status: Of<'status'>): void {
   sendStatus(s, from);
 }
 
-/** Notes a block that somebody builds on or votes for and that we do not have. */
+/** Records a missing block that a peer built on or voted for, so that it is fetched. */
 export function want(s: State, root: Uint8Array, from: NodeId): void {
   const key = hashKey(root);
   if (from === s.setup.self) return;
@@ -46,7 +46,7 @@ export function want(s: State, root: Uint8Array, from: NodeId): void {
   s.wanted.set(key, { root, from, after: s.tree.root.slot, attempts: 0, until: s.now });
 }
 
-/** Asks for wanted chains: first whoever told us, then the others in turn. */
+/** Requests the missing chains, first from the peer that referred to them and then from the others in turn. */
 export function fetchWanted(s: State): void {
   const { table, self } = s.setup;
   const others = table.ids.filter((id) => id !== self);
@@ -63,7 +63,7 @@ export function fetchWanted(s: State): void {
   }
 }
 
-/** Answers with the oldest blocks of the chain that the peer lacks, as many as fit. */
+/** Replies with as many of the requested chain's blocks as fit, oldest first. */
 export function onFetch(s: State, from: NodeId, { after, root }: Of<'fetch'>): void {
   if (s.served.isSpent(from, s.now) || serveSnapshot(s, from, after)) return;
   const key = hashKey(root);
@@ -86,7 +86,7 @@ export function onFetch(s: State, from: NodeId, { after, root }: Of<'fetch'>): v
   s.served.answer(s.fx, from, s.now, () => encodeMessage({ t: 'blocks', blocks }, s.setup.shape));
 }
 
-/** Blocks are in the order of their slots. */
+/** Returns the position in `log` of the first block after `slot`, by binary search. */
 function firstAbove(log: readonly LogEntry[], slot: number): number {
   let [low, high] = [0, log.length];
   while (low < high) {
@@ -97,7 +97,7 @@ function firstAbove(log: readonly LogEntry[], slot: number): number {
   return low;
 }
 
-/** A stretch of a chain we asked for: takes it over and asks for the rest. */
+/** Imports a requested chain segment and requests the rest. */
 export function onBlocks(s: State, from: NodeId, { blocks }: Of<'blocks'>): void {
   let last = -1;
   for (const signed of blocks) {

@@ -15,19 +15,23 @@ import { isRequestDue, isValidating, schedule } from './registry.ts';
 import { committees, proposerAt, seedOf, type Stakes } from './schedule.ts';
 import { cappedWeights, judge } from './standing.ts';
 
-/** What the states of a chain are a function of, beside its blocks. */
+/** The parameters of the state transition function. */
 export interface Rules {
-  /** All members, validating or not, with their stakes. */
+  /** All members and their stakes, including those that are not validating. */
   readonly table: WeightTable;
-  /** Root of the chain. */
+  /** The genesis root. */
   readonly genesis: Uint8Array;
   readonly slotsPerEpoch: number;
   readonly leakAfterEpochs: number;
-  /** `capped`: by stake, reputation and uptime, capped; `stake`: by stake alone, as in the paper. */
+  /**
+   * `capped` derives weights from stake, reputation and uptime, with a cap. `stake` uses stake alone, as in the paper.
+   */
   readonly weighting: 'capped' | 'stake';
   readonly activationDelayEpochs: number;
   readonly exitDelayEpochs: number;
-  /** The last answer of `advance` per state: everybody asks for the head's state in the present slot. */
+  /**
+   * Caches the last result of `advance` per state, because the head's state in the current slot is needed repeatedly.
+   */
   readonly memo: WeakMap<ChainState, ChainState>;
 }
 
@@ -35,10 +39,10 @@ export function epochOf(slot: number, slotsPerEpoch: number): number {
   return Math.max(0, Math.floor(slot / slotsPerEpoch));
 }
 
-/** Epochs without blocks leave no trace after this many: no vote can count any more and no bit is set. */
+/** After this many empty epochs, no vote can count and no justification bit is set, so further ones can be skipped. */
 const MEMORY_EPOCHS = 4;
 
-/** The state as it is at `slot` when no further block comes. */
+/** Advances a state through empty slots to `slot`. */
 export function advance(state: ChainState, slot: number, rules: Rules): ChainState {
   const target = epochOf(slot, rules.slotsPerEpoch);
   if (state.epoch >= target) return state;
@@ -58,7 +62,7 @@ function endEpochs(state: ChainState, target: number, rules: Rules): ChainState 
   return endEpoch({ ...at, epoch: target - 1, current: rested, currentVotes: none, previousVotes: none }, rules);
 }
 
-/** Justification and finalization of Casper FFG, as far as the votes on chain carry it. */
+/** Applies Casper FFG's justification and finalization rules to the included votes. */
 export function justify(
   state: ChainState,
 ): Pick<ChainState, 'justified' | 'previousJustified' | 'finalized' | 'justifiedBits'> {
@@ -83,8 +87,8 @@ export function justify(
 }
 
 /**
- * A justified checkpoint is final when the next epochs' checkpoints up to one that links back to it are justified too:
- * one link of length 1, or one of length 2 with the checkpoint in between justified (k = 1 and k = 2 in Gasper, 4.6).
+ * Returns the finalized checkpoint. A justified checkpoint is finalized by a link to the next epoch, or by a link over
+ * two epochs if the checkpoint in between is justified (k = 1 and k = 2 in Gasper, section 4.6).
  */
 function newlyFinalized(state: ChainState, bits: readonly boolean[], epoch: number): Anchor {
   const { justified: source, previousJustified: older } = state;
@@ -103,7 +107,7 @@ function milestone({ epoch, root, key, slot }: Anchor): Milestone {
   return { epoch, root, key, slot };
 }
 
-/** Closes the current epoch and opens the next. */
+/** Processes the transition to the next epoch. */
 function endEpoch(state: ChainState, rules: Rules): ChainState {
   const decided = justify(state);
   const moved = decided.finalized.epoch > state.finalized.epoch;
@@ -112,7 +116,8 @@ function endEpoch(state: ChainState, rules: Rules): ChainState {
   const epoch = state.epoch + 1;
   const { finalized } = decided;
   const registry = state.active ? schedule(state.registry, finalized.slot, epoch, rules) : state.registry;
-  // the votes of the epoch before are complete now; in an epoch next to one of rest not everybody had to vote
+  // The previous epoch's votes are complete now. An epoch next to an idle one is not scored, because not all had to
+  // vote.
   const isJudged = state.active && state.previousActive;
   const standing = isJudged ? judge(state.standing, state.previousVotes, rules.table) : state.standing;
   const [b0, b1, b2] = decided.justifiedBits;
@@ -138,8 +143,8 @@ function endEpoch(state: ChainState, rules: Rules): ChainState {
 }
 
 /**
- * The inactivity leak in a simple form: while finality stalls for more than `leakAfterEpochs` active epochs, whoever did
- * not vote for the epoch's checkpoint loses a sixteenth of its stake per epoch; whoever votes gets a sixteenth back.
+ * A simple inactivity leak. Once finality has stalled for more than `leakAfterEpochs` active epochs, a validator that
+ * does not attest loses 1/16 of its stake per epoch. One that attests regains 1/16 per epoch.
  */
 function leak(state: ChainState, stalled: number, { leakAfterEpochs, table }: Rules): ReadonlyMap<NodeId, number> {
   if (leakAfterEpochs === 0 || !state.active) return state.leaked;
@@ -155,8 +160,8 @@ function leak(state: ChainState, stalled: number, { leakAfterEpochs, table }: Ru
 }
 
 /**
- * Stake read from the finalized state: standing as of the finalized checkpoint, evidence and exits once the blocks that
- * hold them are final. Who has left is not in the map; who is convicted has none.
+ * Derives the effective stakes from finalized data: the standing at the finalized checkpoint, and the evidence and
+ * exits in finalized blocks. Exited members are omitted, and slashed members have a stake of 0.
  */
 export function stakesInForce(
   {
@@ -180,23 +185,23 @@ export function stakesInForce(
   );
 }
 
-/** Whom the chain has convicted: evidence in a block that was final when the epoch began. */
+/** Returns the members whose slashing is in a block that was finalized when the epoch began. */
 export function convictedIn({ slashed, finalized }: ChainState): NodeId[] {
   return [...slashed].flatMap(([id, { slot }]) => (slot <= finalized.slot ? [id] : [])).sort();
 }
 
-/** Who may propose at `slot`; `state` has been advanced to it. */
+/** Returns the proposer of `slot`. `state` must have been advanced to that slot. */
 export function proposerOf(state: ChainState, slot: number, { slotsPerEpoch }: Rules): NodeId {
   return proposerAt(state.seed, slot % slotsPerEpoch, state.stakes);
 }
 
-/** In which slot of the state's epoch a member attests. */
+/** Returns the slot of the state's epoch in which a member attests. */
 export function attestingSlot(state: ChainState, id: NodeId, { slotsPerEpoch }: Rules): number {
   const place = committees(state.seed, slotsPerEpoch, state.stakes).get(id) ?? 0;
   return state.epoch * slotsPerEpoch + place;
 }
 
-/** May the attestation stand in a block at `slot` on this branch, and count? */
+/** Returns whether a block at `slot` on this branch may include an attestation. */
 export function isIncludable(state: ChainState, { data, validator }: Attestation, slot: number, rules: Rules): boolean {
   const { target, source } = data;
   const isCurrent = target.epoch === state.epoch;
@@ -210,27 +215,29 @@ export function isIncludable(state: ChainState, { data, validator }: Attestation
   return sameCheckpoint(target, expectedTarget) && sameCheckpoint(source, expectedSource);
 }
 
-/** The state after the block, or why it has none. Signatures are checked elsewhere. */
+/** Returns the state after a block, or the reason why the block is invalid. Signatures are not verified here. */
 export function applyBlock(parent: ChainState, block: Block, rules: Rules): ChainState | string {
-  if (block.slot <= parent.slot) return 'slot does not rise';
-  if (block.parentKey !== parent.key) return 'wrong parent';
+  if (block.slot <= parent.slot) return 'the slot does not increase';
+  if (block.parentKey !== parent.key) return 'the parent root does not match';
   const state = advance(parent, block.slot, rules);
-  if (proposerOf(state, block.slot, rules) !== block.proposer) return 'not its turn';
+  if (proposerOf(state, block.slot, rules) !== block.proposer) return 'the block is not from the proposer of its slot';
   const currentVotes = new Set(state.currentVotes);
   const previousVotes = new Set(state.previousVotes);
   for (const attestation of block.attestations) {
     const soFar = { ...state, currentVotes, previousVotes };
-    if (!isIncludable(soFar, attestation, block.slot, rules)) return 'attestation does not count here';
+    if (!isIncludable(soFar, attestation, block.slot, rules)) return 'an attestation cannot be included in this block';
     (attestation.data.target.epoch === state.epoch ? currentVotes : previousVotes).add(attestation.validator);
   }
   const slashed = new Map(state.slashed);
   for (const { culprit, offence } of block.evidence) {
-    if (slashed.has(culprit) || !rules.table.has(culprit)) return 'evidence against nobody or once more';
+    if (slashed.has(culprit) || !rules.table.has(culprit))
+      return 'the evidence is against a non-member or an already slashed member';
     slashed.set(culprit, { offence, slot: block.slot });
   }
   const registry = new Map(state.registry);
   for (const request of block.requests) {
-    if (!isRequestDue({ ...state, registry, slashed }, request, rules)) return 'a request that is not due';
+    if (!isRequestDue({ ...state, registry, slashed }, request, rules))
+      return 'an exit or activation request cannot be included in this block';
     registry.set(request.validator, { sequence: request.sequence, slot: block.slot, due: null });
   }
   const opensEpoch = block.slot % rules.slotsPerEpoch === 0;

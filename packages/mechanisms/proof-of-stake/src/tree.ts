@@ -12,18 +12,18 @@ export interface TreeNode {
   readonly parentKey: string;
   readonly slot: number;
   readonly state: ChainState;
-  /** Justified and finalized if the epoch ended here: the votes are on chain already. */
+  /** The checkpoints that would be justified and finalized if the epoch ended at this block. */
   readonly unrealized: { readonly justified: Checkpoint; readonly finalized: Checkpoint };
 }
 
-/** Blocks above the finalized one, each with the state it leads to. */
+/** The tree of unfinalized blocks, each with its post-state. */
 export class BlockTree {
   #root: TreeNode;
   readonly #nodes = new Map<string, TreeNode>();
   readonly #children = new Map<string, readonly string[]>();
-  /** Only notices: what to follow is the fork choice's business. */
+  /** Counts forks for the status. It has no effect on the fork choice. */
   #detector: ForkDetector;
-  /** The last answer of `forks`. */
+  /** Cached result of `forks`. */
   #counted = { version: -1, forks: 0 };
 
   constructor(state: ChainState, signed: SignedBlock | null = null) {
@@ -32,14 +32,14 @@ export class BlockTree {
     this.#detector = new ForkDetector({ layout: 'chain', root: vertexOf(this.#root) });
   }
 
-  /** The newest finalized block. */
+  /** The latest finalized block. */
   get root(): TreeNode {
     return this.#root;
   }
 
-  /** Of the blocks above the root. */
+  /** Total size of the blocks above the root. */
   bytes = 0;
-  /** Grows with every change. */
+  /** Incremented on every change. */
   version = 0;
 
   get size(): number {
@@ -54,7 +54,7 @@ export class BlockTree {
     return [...this.#nodes.values()];
   }
 
-  /** Places where the chain parts. */
+  /** Number of branch points. */
   get forks(): number {
     if (this.#counted.version !== this.version)
       this.#counted = { version: this.version, forks: this.#detector.forks().length };
@@ -75,7 +75,7 @@ export class BlockTree {
     return node;
   }
 
-  /** The newest ancestor (or the node itself) at or below `slot`; null when that is below the tree's root. */
+  /** Returns the latest ancestor at or before `slot`, which may be the node itself, or null if it precedes the root. */
   ancestorAt(key: string, slot: number): TreeNode | null {
     let node = this.#nodes.get(key);
     while (node !== undefined && node.slot > slot) node = this.#nodes.get(node.parentKey);
@@ -87,7 +87,7 @@ export class BlockTree {
     return ancestor !== undefined && this.ancestorAt(key, ancestor.slot)?.key === ancestorKey;
   }
 
-  /** Nodes from just above the root up to `key`, oldest first. */
+  /** Returns the nodes from just above the root up to `key`, oldest first. */
   pathTo(key: string): TreeNode[] {
     const path: TreeNode[] = [];
     for (let node = this.#nodes.get(key); node !== undefined && node !== this.#root;) {
@@ -97,7 +97,7 @@ export class BlockTree {
     return path.reverse();
   }
 
-  /** Blocks at one slot by one proposer. */
+  /** Counts one proposer's blocks in a slot. */
   countAt(slot: number, proposer: string): number {
     let count = 0;
     for (const { signed } of this.#nodes.values()) {
@@ -106,7 +106,9 @@ export class BlockTree {
     return count;
   }
 
-  /** Makes a node the root and drops everything that does not descend from it. Returns what was dropped beside the path. */
+  /**
+   * Makes a node the root and removes everything that does not descend from it. Returns the removed competing branches.
+   */
   prune(key: string): TreeNode[] {
     const path = new Set([this.#root.key, ...this.pathTo(key).map((node) => node.key)]);
     const kept = new Set<string>();
@@ -138,7 +140,7 @@ export class BlockTree {
     }
   }
 
-  /** Drops the branches beside the way to `headKey` that end below `slot`. Returns their blocks. */
+  /** Removes the branches that end before `slot`, except the one leading to `headKey`. Returns their blocks. */
   evict(headKey: string, slot: number): Block[] {
     const kept = new Set([this.#root.key, ...this.pathTo(headKey).map((node) => node.key)]);
     for (const node of this.#nodes.values()) {
@@ -169,7 +171,7 @@ export class BlockTree {
     return copy;
   }
 
-  /** A block's key determines its state, up to what was already final. */
+  /** Writes only the keys, because a block's key determines its state given the finalized chain. */
   writeTo(state: StateWriter): void {
     state.string(this.#root.key).set(new Set(this.#nodes.keys()));
   }
@@ -180,7 +182,7 @@ function nodeOf(state: ChainState, signed: SignedBlock | null, parentKey: string
   return { signed, key: state.key, parentKey, slot: state.slot, state, unrealized: { justified, finalized } };
 }
 
-/** Genesis comes before slot 0. */
+/** Converts a node for the fork detector. Slots are offset by one, because genesis has slot -1. */
 function vertexOf({ key, parentKey, slot, signed }: TreeNode): Vertex {
   return { hash: key, parent: parentKey, sequence: slot + 1, author: signed?.block.proposer ?? '', weight: 0 };
 }

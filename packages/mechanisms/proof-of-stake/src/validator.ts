@@ -21,7 +21,10 @@ import { isValidating } from './registry.ts';
 import { fetchWanted, sendStatus } from './sync.ts';
 import { advance, convictedIn, proposerOf } from './transition.ts';
 
-/** One validator of Gasper (Buterin et al. 2020): the border between the contract and the rules. */
+/**
+ * A Gasper validator (Buterin et al., 2020). Adapts the `ConsensusMechanism` interface to the rules in the other
+ * modules.
+ */
 export class Validator implements ConsensusMechanism<'total-order'> {
   readonly descriptor = DESCRIPTOR;
   readonly #s: State;
@@ -74,7 +77,7 @@ export class Validator implements ConsensusMechanism<'total-order'> {
       case 'compact':
         return compact(s, input.index, input.state);
       case 'time':
-      case 'transfer': // for other capabilities
+      case 'transfer': // Proof of Stake does not use these inputs.
       case 'reconfigure':
       case 'suspicion':
         return;
@@ -90,7 +93,7 @@ export class Validator implements ConsensusMechanism<'total-order'> {
     else if (!snapshotSigned(s, statement)) dutySigned(s, statement);
   }
 
-  /** Our clients' operations go to everybody, since everybody will propose. */
+  /** Broadcasts a bundle of local clients' operations, because any validator may be the next proposer. */
   #spread(bundle: Bundle): void {
     const s = this.#s;
     if (!s.pool.add(bundle, s.ledger)) return;
@@ -157,7 +160,7 @@ export class Validator implements ConsensusMechanism<'total-order'> {
     };
   }
 
-  /** What this node signed last and has let go, for invariant checks: no two of an honest node may contradict each other. */
+  /** Returns this node's latest durable statements. Used to check that an honest node is never slashable. */
   lastSigned(): readonly Uint8Array[] {
     const { lastSigned, fx } = this.#s;
     return [...lastSigned.values()].flatMap(({ payload, token }) => (token <= fx.durable ? [payload] : []));
@@ -172,7 +175,7 @@ export class Validator implements ConsensusMechanism<'total-order'> {
   }
 }
 
-/** With `finalizedRoot` a checkpoint that another node can be configured with. */
+/** Returns the epoch that, with `finalizedRoot`, forms a trusted checkpoint for another node's configuration. */
 function finalizedEpoch({ fork, tree, setup }: State): number {
   if (fork.finalized.key === tree.root.key) return fork.finalized.epoch;
   return Math.ceil(Math.max(0, tree.root.slot) / setup.config.slotsPerEpoch);

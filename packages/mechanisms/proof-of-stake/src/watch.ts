@@ -7,18 +7,18 @@ interface Seen extends SignedStatement {
   readonly data: AttestationData;
 }
 
-/** Two statements of one signer that an honest one does not both make. */
+/** Two statements of one signer that prove a slashable offense. */
 export type Contradiction = readonly [SignedStatement, SignedStatement];
 
-/** Attestations remembered per validator, newest targets; the span over which surround votes are found. */
+/** Number of attestations kept per validator, by newest target. Surround votes are detected within this span. */
 export const WATCH_EPOCHS = 128;
 const WATCH_SLOTS = 256;
 
-/** Watches every verified statement for offences. Memory per validator is bounded. */
+/** Detects slashable offenses in verified statements, with bounded memory per validator. */
 export class Watch {
-  /** Per validator: first attestation by target epoch. */
+  /** Each validator's first attestation for each target epoch. */
   readonly #attestations = new Map<NodeId, Map<number, Seen>>();
-  /** Per proposer: first proposal by slot. */
+  /** Each proposer's first proposal for each slot. */
   readonly #proposals = new Map<NodeId, Map<number, SignedStatement>>();
 
   attestation({ validator, data, signature }: Attestation): Contradiction | null {
@@ -49,7 +49,7 @@ export class Watch {
     return hashKey(other.payload) === hashKey(seen.payload) ? null : [other, seen];
   }
 
-  /** The votes that we know, newest targets first: what convicts somebody whose other votes a peer knows. */
+  /** Returns up to `most` known attestations, newest target first, for a testimony. */
   newest(most: number): Attestation[] {
     const all = [...this.#attestations].flatMap(([validator, history]) =>
       [...history.values()].map(({ data, signature }) => ({ data, validator, signature })),
@@ -77,7 +77,7 @@ function entry<V>(map: Map<NodeId, Map<number, V>>, id: NodeId): Map<number, V> 
   return history;
 }
 
-/** Adds, and drops the lowest once there are too many. */
+/** Adds an entry, evicting the lowest one if the history is full. */
 function keep<V>(history: Map<number, V>, place: number, value: V, most: number): void {
   history.set(place, value);
   if (history.size > most) history.delete(Math.min(...history.keys()));

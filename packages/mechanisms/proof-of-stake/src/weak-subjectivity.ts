@@ -4,19 +4,22 @@ import type { State } from './state.ts';
 import type { TreeNode } from './tree.ts';
 
 /**
- * Weak subjectivity: members that left can sign another past at no cost, and nothing in such a past looks wrong to a node
- * that was not there. So a node that joins or comes back after long is told one finalized checkpoint by its operator, and
- * takes no finality that does not lead through it.
+ * A weak subjectivity checkpoint. Exited validators can sign an alternative history at no cost, and a node that was
+ * offline cannot distinguish it from the real one. So the operator gives such a node one finalized checkpoint, and the
+ * node finalizes only chains that contain it.
  */
 export interface TrustedCheckpoint {
   readonly epoch: number;
-  /** Hex of the block's root. */
+  /** The block's root, in hex. */
   readonly key: string;
-  /** The epoch's first slot: the block is the last one at or before it. */
+  /** The epoch's first slot. The block is the last one at or before it. */
   readonly slot: number;
 }
 
-/** `none` configured; `awaited`: nothing becomes final before it is seen; `reached`; `stale`: older than the period. */
+/**
+ * The state of the trusted checkpoint: `none` is configured, it is `awaited` in the chain, it has been `reached`, or it
+ * is `stale` (older than the weak subjectivity period).
+ */
 export type Anchoring = 'none' | 'awaited' | 'reached' | 'stale';
 
 export function trustedCheckpoint({
@@ -28,14 +31,16 @@ export function trustedCheckpoint({
   return { epoch: checkpointEpoch, key: checkpointRoot, slot: checkpointEpoch * slotsPerEpoch };
 }
 
-/** A block on a branch that has another block in the checkpoint's place. */
+/** Returns whether a block at `slot` on `parent` would be on a branch without the trusted checkpoint. */
 export function conflictsWithTrusted(s: State, parent: TreeNode, slot: number): boolean {
   const { trusted } = s.setup;
   if (trusted === null || s.anchoring !== 'awaited' || slot <= trusted.slot) return false;
   return s.tree.ancestorAt(parent.key, trusted.slot)?.key !== trusted.key;
 }
 
-/** May this block become final here? Below the checkpoint only what is known to lead to it. */
+/**
+ * Returns whether a block may be finalized. It must be the trusted checkpoint, or a known ancestor or descendant of it.
+ */
 export function mayFinalize(s: State, node: TreeNode): boolean {
   const { trusted } = s.setup;
   if (s.anchoring === 'stale') return false;
@@ -44,7 +49,10 @@ export function mayFinalize(s: State, node: TreeNode): boolean {
   return s.tree.isAncestor(node.key, trusted.key);
 }
 
-/** The block has become final, and `mayFinalize` was asked. */
+/**
+ * Marks the trusted checkpoint as reached if a newly finalized block covers it. The block must have passed
+ * `mayFinalize`.
+ */
 export function noteFinal(s: State, node: TreeNode): void {
   const { trusted, journal } = s.setup;
   if (trusted === null || s.anchoring !== 'awaited') return;
@@ -53,7 +61,7 @@ export function noteFinal(s: State, node: TreeNode): void {
   s.fx.persist([journal.reached(trusted)], false);
 }
 
-/** May a snapshot with this state take the place of what we have? */
+/** Returns whether a snapshot with this state is consistent with the trusted checkpoint. */
 export function mayInstall(s: State, state: ChainState): boolean {
   const { trusted } = s.setup;
   if (s.anchoring === 'stale') return false;
@@ -61,7 +69,7 @@ export function mayInstall(s: State, state: ChainState): boolean {
   return leadsThrough(s, state);
 }
 
-/** The state is behind the checkpoint and remembers it as one of its own. */
+/** Returns whether a state is at the trusted checkpoint or has it among its remembered finalized checkpoints. */
 function leadsThrough(s: State, state: ChainState): boolean {
   const { trusted } = s.setup;
   if (trusted === null) return false;
@@ -71,7 +79,10 @@ function leadsThrough(s: State, state: ChainState): boolean {
   );
 }
 
-/** A snapshot was installed, and `mayInstall` was asked. */
+/**
+ * Marks the trusted checkpoint as reached if an installed snapshot covers it. The snapshot must have passed
+ * `mayInstall`.
+ */
 export function noteInstalled(s: State, state: ChainState): void {
   if (s.anchoring !== 'awaited' || !leadsThrough(s, state)) return;
   s.anchoring = 'reached';
@@ -79,8 +90,9 @@ export function noteInstalled(s: State, state: ChainState): void {
 }
 
 /**
- * At the start, when our own finalized chain stands again. Throws RangeError when that chain is another one than the
- * operator says: such a node must not go on, and a person must find out why.
+ * Checks the restored finalized chain against the trusted checkpoint at startup.
+ * @throws RangeError if the chain has passed the checkpoint and is not known to contain it. An operator must
+ * investigate.
  */
 export function anchor(s: State, reachedBefore: string | null): void {
   const { trusted } = s.setup;
@@ -98,7 +110,7 @@ export function anchor(s: State, reachedBefore: string | null): void {
   } else s.anchoring = 'awaited';
 }
 
-/** The first slot that this incarnation knows: is what it trusts recent enough for the present? */
+/** Marks the node as stale if its newest trusted checkpoint is too old. Called in the first slot after a start. */
 export function checkAge(s: State, epoch: number): void {
   const { trusted, config } = s.setup;
   if (config.weakSubjectivityEpochs === 0) return;

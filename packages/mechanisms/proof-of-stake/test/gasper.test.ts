@@ -120,15 +120,19 @@ describe('what a block may hold', () => {
     ['a slot that is not of the target epoch', { slot: 7 }],
     ['a slot that is not over', { slot: 9 }],
   ])('refuses %s', (_what, change) => {
-    expect(refusal(9, { attestations: [vote(parent, 'n1', change)] })).toBe('attestation does not count here');
+    expect(refusal(9, { attestations: [vote(parent, 'n1', change)] })).toBe(
+      'an attestation cannot be included in this block',
+    );
   });
 
   it('refuses the same voter twice, strangers, a wrong proposer, an old slot and a wrong parent', () => {
-    expect(refusal(9, { attestations: [good, good] })).toBe('attestation does not count here');
+    expect(refusal(9, { attestations: [good, good] })).toBe('an attestation cannot be included in this block');
     const turn = proposerOf(advance(parent, 9, w.rules), 9, w.rules);
-    expect(refusal(9, { proposer: w.ids.find((id) => id !== turn)! })).toBe('not its turn');
-    expect(applyBlock(parent, blockOn(w, parent, 8), w.rules)).toBe('slot does not rise');
-    expect(applyBlock(w.genesis, blockOn(w, parent, 9), w.rules)).toBe('wrong parent');
+    expect(refusal(9, { proposer: w.ids.find((id) => id !== turn)! })).toBe(
+      'the block is not from the proposer of its slot',
+    );
+    expect(applyBlock(parent, blockOn(w, parent, 8), w.rules)).toBe('the slot does not increase');
+    expect(applyBlock(w.genesis, blockOn(w, parent, 9), w.rules)).toBe('the parent root does not match');
   });
 });
 

@@ -88,7 +88,7 @@ describe('exit and activation', () => {
     expect([...left.stakes.keys()]).toEqual(rest);
     const block = extend(w, state, due * SLOTS);
     const late = blockOn(w, block, due * SLOTS + 1, { attestations: [vote(block, 'n5')] });
-    expect(applyBlock(block, late, w.rules)).toMatch(/does not count/);
+    expect(applyBlock(block, late, w.rules)).toMatch(/attestation cannot be included/);
     state = epochWith(w, state, due, rest);
     const back = extend(w, state, (due + 1) * SLOTS, { requests: [request('n5', 2)] });
     let again = extend(w, back, (due + 1) * SLOTS + 3, { attestations: rest.map((id) => vote(back, id)) });
@@ -101,19 +101,23 @@ describe('exit and activation', () => {
     const state = extend(w, w.genesis, 8, { requests: [request('n5', 1)] });
     for (const sequence of [1, 2, 3]) {
       const block = blockOn(w, state, 9, { requests: [request('n5', sequence)] });
-      expect(applyBlock(state, block, w.rules)).toBe('a request that is not due');
+      expect(applyBlock(state, block, w.rules)).toBe('an exit or activation request cannot be included in this block');
     }
     const skipping = blockOn(w, state, 9, { requests: [request('n6', 2)] });
-    expect(applyBlock(state, skipping, w.rules)).toBe('a request that is not due');
+    expect(applyBlock(state, skipping, w.rules)).toBe('an exit or activation request cannot be included in this block');
     const twice = blockOn(w, state, 9, { requests: [request('n6', 1), request('n6', 2)] });
-    expect(applyBlock(state, twice, w.rules)).toBe('a request that is not due');
+    expect(applyBlock(state, twice, w.rules)).toBe('an exit or activation request cannot be included in this block');
   });
 
   it('never leaves fewer than four', () => {
     const w = world(5);
     const state = extend(w, w.genesis, 8, { requests: [request('n5', 1)] });
-    expect(applyBlock(state, blockOn(w, state, 9, { requests: [request('n4', 1)] }), w.rules)).toMatch(/not due/);
-    expect(applyBlock(w.genesis, blockOn(world(4), world(4).genesis, 9), w.rules)).toBe('wrong parent');
+    expect(applyBlock(state, blockOn(w, state, 9, { requests: [request('n4', 1)] }), w.rules)).toMatch(
+      /request cannot be included/,
+    );
+    expect(applyBlock(w.genesis, blockOn(world(4), world(4).genesis, 9), w.rules)).toBe(
+      'the parent root does not match',
+    );
   });
 
   it('those who leave queue: one per epoch in a small cluster, the first to ask first', () => {
