@@ -24,19 +24,19 @@ export function accuse(s: State, culprit: NodeId, pair: readonly [SignedStatemen
  * Sends our known attestations to a peer that finalized a conflicting block. By theorem 1 of Casper FFG, over 1/3 of
  * the stake has then violated a slashing condition, but each side of the fork holds only half of the evidence.
  */
-export function testify(s: State, to: NodeId, wantsAnswer: boolean): void {
+export function sendTestimony(s: State, to: NodeId, wantsAnswer: boolean): void {
   const culprits = s.guard.provenEvidence().map(({ culprit }) => culprit);
   if (wantsAnswer && s.setup.table.hasOneThird(culprits)) return; // Over 1/3 is already proven faulty.
-  if (s.now - (s.testified.get(to) ?? -Infinity) < PAUSE_SLOTS * s.setup.slotMicros) return;
-  s.testified.set(to, s.now);
-  const attestations = s.watch.newest(TESTIMONY_VOTES);
+  if (s.now - (s.testimonySentAt.get(to) ?? -Infinity) < PAUSE_SLOTS * s.setup.slotMicros) return;
+  s.testimonySentAt.set(to, s.now);
+  const attestations = s.slasher.newest(TESTIMONY_VOTES);
   const bytes = encodeMessage({ t: 'testimony', wantsAnswer, attestations }, s.setup.shape);
   if (bytes.length <= TESTIMONY_BYTES && s.served.spend(to, bytes.length, s.now))
     s.fx.send(to, bytes, { lane: 'bulk' });
 }
 
 /** Returns whether a peer's finalized block is missing from our finalized chain, although ours covers its slot. */
-export function contradictsOurs(s: State, slot: number, key: string): boolean {
+export function conflictsWithFinalized(s: State, slot: number, key: string): boolean {
   if (slot > s.tree.root.slot || key === s.tree.root.key || s.logKeys.has(key)) return false;
   // Blocks before the start of our log cannot be checked.
   return slot > s.savepoints.base.state.slot;

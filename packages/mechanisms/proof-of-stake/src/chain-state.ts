@@ -16,7 +16,7 @@ export interface Anchor extends Checkpoint {
 }
 
 /** A checkpoint that was finalized on this branch. */
-export interface Milestone extends Checkpoint {
+export interface FinalizedCheckpoint extends Checkpoint {
   readonly slot: number;
 }
 
@@ -30,7 +30,7 @@ export interface Verdict {
  * Number of finalized checkpoints remembered. A snapshot can be checked against a trusted checkpoint only if it is
  * among them.
  */
-export const TRAIL = 32;
+export const FINALIZED_HISTORY = 32;
 
 /** The immutable state of one branch after a block, possibly advanced to a later epoch. */
 export interface ChainState {
@@ -70,7 +70,7 @@ export interface ChainState {
   /** Exit and activation requests. */
   readonly registry: Registry;
   /** The most recent finalized checkpoints, oldest first. */
-  readonly trail: readonly Milestone[];
+  readonly finalizedHistory: readonly FinalizedCheckpoint[];
 }
 
 export function makeAnchor(epoch: number, root: Uint8Array, slot: number, standing: Standing): Anchor {
@@ -104,7 +104,7 @@ export function genesisState(rules: Rules): ChainState {
     leaked,
     standing,
     registry,
-    trail: [],
+    finalizedHistory: [],
   };
 }
 
@@ -141,7 +141,7 @@ export function encodeChainState(state: ChainState, table: WeightTable): Uint8Ar
     .raw(state.seed);
   const { current, previous, justified, previousJustified, finalized } = state;
   for (const anchor of [current, previous, justified, previousJustified, finalized]) {
-    writeMilestone(writer, anchor);
+    writeCheckpoint(writer, anchor);
     writeStanding(writer, anchor.standing, table);
   }
   writer.varint(state.stalled);
@@ -160,17 +160,17 @@ export function encodeChainState(state: ChainState, table: WeightTable): Uint8Ar
     w.string(id).varint(sequence).varint(at);
     w.varint(due === null ? 0 : due + 1);
   });
-  return writer.list(state.trail, writeMilestone).finish();
+  return writer.list(state.finalizedHistory, writeCheckpoint).finish();
 }
 
-function writeMilestone(writer: ByteWriter, { epoch, root, slot }: Milestone): void {
+function writeCheckpoint(writer: ByteWriter, { epoch, root, slot }: FinalizedCheckpoint): void {
   writer
     .varint(epoch)
     .raw(root)
     .varint(slot + 1);
 }
 
-function readMilestone(reader: ByteReader): Milestone {
+function readCheckpoint(reader: ByteReader): FinalizedCheckpoint {
   return { ...makeCheckpoint(reader.varint(), reader.raw(32)), slot: reader.varint() - 1 };
 }
 
@@ -182,7 +182,7 @@ export function decodeChainState(bytes: Uint8Array, table: WeightTable): ChainSt
   const epoch = reader.varint();
   const [active, previousActive] = [reader.bool(), reader.bool()];
   const seed = reader.raw(32);
-  const anchor = (): Anchor => ({ ...readMilestone(reader), standing: readStanding(reader, table) });
+  const anchor = (): Anchor => ({ ...readCheckpoint(reader), standing: readStanding(reader, table) });
   const [current, previous, justified] = [anchor(), anchor(), anchor()];
   const [previousJustified, finalized] = [anchor(), anchor()];
   const stalled = reader.varint();
@@ -195,7 +195,7 @@ export function decodeChainState(bytes: Uint8Array, table: WeightTable): ChainSt
   const [stakes, leaked] = [new Map(map()), new Map(map())];
   const standing = readStanding(reader, table);
   const registry = new Map(reader.list(table.size, (r) => [memberId(r, table), readEntry(r)] as const));
-  const trail = reader.list(TRAIL, readMilestone);
+  const finalizedHistory = reader.list(FINALIZED_HISTORY, readCheckpoint);
   if (!reader.done()) return null;
   return {
     slot,
@@ -219,7 +219,7 @@ export function decodeChainState(bytes: Uint8Array, table: WeightTable): ChainSt
     leaked,
     standing,
     registry,
-    trail,
+    finalizedHistory,
   };
 }
 

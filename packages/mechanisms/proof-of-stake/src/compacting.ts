@@ -56,7 +56,7 @@ export function onCompaction(s: State, from: NodeId, message: CompactionMessage)
     const snapshot = s.compaction.claim(from, message);
     const state = snapshot === null ? null : stateOf(s, snapshot);
     if (snapshot !== null && state !== null) rebase(s, snapshot, state);
-  } else if (message.t === 'fetch') sendPiece(s, from, s.compaction.answer(message));
+  } else if (message.t === 'fetch') sendSnapshotMessage(s, from, s.compaction.answer(message));
   else {
     const next = s.compaction.chunk(from, message, s.now);
     if (next !== null) s.fx.send(from, encodeMessage({ t: 'compaction', message: next }, s.setup.shape));
@@ -81,15 +81,15 @@ function rebase(s: State, snapshot: Snapshot, state: ChainState): void {
 /** Starts sending the snapshot to a peer that is behind the start of our log. Returns whether it did. */
 export function serveSnapshot(s: State, peer: NodeId, finalizedSlot: number): boolean {
   const piece = s.compaction.serve(finalizedSlot + 1);
-  sendPiece(s, peer, piece);
+  sendSnapshotMessage(s, peer, piece);
   return piece !== null;
 }
 
 export function offerSnapshot(s: State, peer: NodeId, finalizedSlot: number): void {
-  sendPiece(s, peer, s.compaction.offer(finalizedSlot + 1));
+  sendSnapshotMessage(s, peer, s.compaction.offer(finalizedSlot + 1));
 }
 
-function sendPiece(s: State, peer: NodeId, message: CompactionMessage | null): void {
+function sendSnapshotMessage(s: State, peer: NodeId, message: CompactionMessage | null): void {
   if (message === null) return;
   s.served.answer(s.fx, peer, s.now, () => encodeMessage({ t: 'compaction', message }, s.setup.shape));
 }

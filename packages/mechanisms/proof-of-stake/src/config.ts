@@ -165,7 +165,7 @@ const TEXT_RULES: { readonly [K in TextKey]: TextRule } = {
 };
 
 /** Bytes that a block needs in addition to one value, for its header and the bundle's header and signature. */
-const BLOCK_ROOM = 10_240;
+const BLOCK_OVERHEAD = 10_240;
 
 export function checkConfig(config: Readonly<Record<string, unknown>>): ConfigProblem[] {
   const problems: ConfigProblem[] = [];
@@ -184,8 +184,8 @@ export function checkConfig(config: Readonly<Record<string, unknown>>): ConfigPr
   }
   if (problems.length > 0) return problems;
   const merged = mergeConfig(config);
-  if (merged.maxBlockBytes < merged.maxValueBytes + BLOCK_ROOM) {
-    const allowed = `at least maxValueBytes + ${BLOCK_ROOM} = ${merged.maxValueBytes + BLOCK_ROOM}`;
+  if (merged.maxBlockBytes < merged.maxValueBytes + BLOCK_OVERHEAD) {
+    const allowed = `at least maxValueBytes + ${BLOCK_OVERHEAD} = ${merged.maxValueBytes + BLOCK_OVERHEAD}`;
     problems.push({ key: 'maxBlockBytes', allowed, reason: 'the largest value must fit in a block' });
   }
   return problems;

@@ -53,7 +53,7 @@ function openEpoch(s: State): void {
   s.attestations.prune(s.epochAt(s.slot) - 1);
   for (const node of s.tree.nodes) if (s.tree.get(node.key) !== undefined) raiseCheckpoints(s, node);
   s.pruneRequests();
-  askForOurself(s);
+  requestExitOrActivation(s);
   if (!s.isActive) return;
   const onChain = bundlesBelow(s, s.fork.head(s.tree, s.slot));
   for (const bundle of s.desk.undecided) {
@@ -93,7 +93,7 @@ function proposeIfDue(s: State): void {
   );
   const token = s.fx.persist([journal.protection(s.protection.markProposal(s.slot))]);
   const statement = proposalStatement(block.slot, block.root);
-  s.casting.set(hashKey(statement), { token, block, data: null, signature: null });
+  s.pendingStatements.set(hashKey(statement), { token, block, data: null, signature: null });
   s.authenticator.sign(s.fx, statement);
 }
 
@@ -107,15 +107,15 @@ function evidenceFor(s: State, state: ChainState): Evidence[] {
 }
 
 /** Requests our own exit or activation if the `standby` setting calls for it. */
-function askForOurself(s: State): void {
+function requestExitOrActivation(s: State): void {
   const sequence = s.ownRequest;
   const known = s.requests.get(s.setup.self);
   if (sequence === null) return;
-  if (known?.sequence === sequence) spreadRequest(s, known);
+  if (known?.sequence === sequence) broadcastRequest(s, known);
   else s.authenticator.sign(s.fx, requestStatement(sequence));
 }
 
-function spreadRequest(s: State, request: Request): void {
+function broadcastRequest(s: State, request: Request): void {
   s.requests.set(request.validator, request);
   s.fx.send('all', encodeMessage({ t: 'requests', requests: [request] }, s.setup.shape));
 }
@@ -140,7 +140,7 @@ function attestIfDue(s: State): void {
   if (!s.protection.allowsAttestation(data)) return;
   const token = s.fx.persist([journal.protection(s.protection.markAttestation(data))]);
   const statement = attestationStatement(data);
-  s.casting.set(hashKey(statement), { token, block: null, data, signature: null });
+  s.pendingStatements.set(hashKey(statement), { token, block: null, data, signature: null });
   s.authenticator.sign(s.fx, statement);
 }
 
@@ -149,12 +149,12 @@ function attestIfDue(s: State): void {
  */
 export function dutySigned(s: State, { payload, signature }: Signed): void {
   const request = readRequestStatement(payload);
-  if (request !== null) spreadRequest(s, { validator: s.setup.self, sequence: request, signature });
+  if (request !== null) broadcastRequest(s, { validator: s.setup.self, sequence: request, signature });
   const key = hashKey(payload);
-  const casting = s.casting.get(key);
-  if (casting === undefined) return;
-  const { token, block, data } = casting;
-  s.casting.set(key, { ...casting, signature });
+  const pending = s.pendingStatements.get(key);
+  if (pending === undefined) return;
+  const { token, block, data } = pending;
+  s.pendingStatements.set(key, { ...pending, signature });
   s.lastSigned.set(block === null ? 'attestation' : 'proposal', { payload, token });
   const { shape, self } = s.setup;
   if (block !== null) {
@@ -170,9 +170,9 @@ export function dutySigned(s: State, { payload, signature }: Signed): void {
 /** Imports our own blocks and attestations once they are durable. Only then may they be served to peers. */
 export function countOwn(s: State): void {
   const { self } = s.setup;
-  for (const [key, { token, block, data, signature }] of s.casting) {
+  for (const [key, { token, block, data, signature }] of s.pendingStatements) {
     if (signature === null || token > s.fx.durable) continue;
-    s.casting.delete(key);
+    s.pendingStatements.delete(key);
     if (block !== null) importBlock(s, { block, signature }, self, true);
     else takeAttestation(s, { data, validator: self, signature });
   }

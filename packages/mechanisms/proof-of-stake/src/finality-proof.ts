@@ -56,11 +56,11 @@ export function readFinalityProof(
   const bundleIds = reader.list(MAX_BUNDLES, (r) => r.raw(32));
   const headers = reader.list(MAX_HEADERS, (r) => r.bytes(MAX_HEADER));
   const link = readLink(reader, table);
-  if (!reader.done() || !linkHolds(link, table) || !chainHolds(bundleIds, headers, link.checkpoint)) return null;
+  if (!reader.done() || !isValidLink(link, table) || !isValidChain(bundleIds, headers, link.checkpoint)) return null;
   return { bundleIds, link, statements: link.votes.map(attestationSigned) };
 }
 
-function linkHolds({ checkpoint, votes }: Link, table: WeightTable): boolean {
+function isValidLink({ checkpoint, votes }: Link, table: WeightTable): boolean {
   const target = votes[0]?.data.target;
   if (target === undefined || target.epoch <= checkpoint.epoch || target.epoch > checkpoint.epoch + 2) return false;
   const agree = votes.every(
@@ -69,7 +69,7 @@ function linkHolds({ checkpoint, votes }: Link, table: WeightTable): boolean {
   return agree && table.hasByzantineQuorum(votes.map(({ validator }) => validator));
 }
 
-function chainHolds(ids: readonly Uint8Array[], headers: readonly Uint8Array[], { key }: Checkpoint): boolean {
+function isValidChain(ids: readonly Uint8Array[], headers: readonly Uint8Array[], { key }: Checkpoint): boolean {
   const last = headers.at(-1);
   if (last === undefined || hashKey(sha256(last)) !== key) return false;
   for (const [i, header] of headers.entries()) {

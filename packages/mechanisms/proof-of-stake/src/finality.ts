@@ -19,7 +19,7 @@ export function advanceFinality(s: State): void {
   const blocks = path.map(({ signed }) => signed.block);
   for (const [i, { signed, state }] of path.entries()) {
     deliver(s, signed.block, encodeFinalityProof({ checkpoint, votes }, blocks.slice(i), s.setup.table));
-    keep(s, signed);
+    appendToLog(s, signed);
     s.savepoints.reached(s.ledger, () => s.savepoint(state));
   }
   noteFinal(s, node);
@@ -30,7 +30,7 @@ export function advanceFinality(s: State): void {
 }
 
 /** Appends a delivered block to the log. */
-export function keep(s: State, signed: SignedBlock): void {
+export function appendToLog(s: State, signed: SignedBlock): void {
   s.log.push({ signed, endIndex: s.ledger.index });
   s.logKeys.add(signed.block.key);
 }
@@ -74,8 +74,8 @@ export function convict(s: State, member: NodeId, { offence, slot }: Verdict, pr
 /** Returns the on-chain attestations of the supermajority link that finalized a checkpoint. */
 function finalizingVotes(s: State, checkpoint: Checkpoint): Attestation[] {
   for (const node of s.tree.nodes) {
-    const says = node.unrealized.finalized;
-    if (!sameCheckpoint(says, checkpoint) && !sameCheckpoint(node.state.finalized, checkpoint)) continue;
+    const unrealized = node.unrealized.finalized;
+    if (!sameCheckpoint(unrealized, checkpoint) && !sameCheckpoint(node.state.finalized, checkpoint)) continue;
     const link = linkFrom(s, checkpoint, node);
     if (link !== null) return link;
   }

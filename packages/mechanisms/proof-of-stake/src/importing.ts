@@ -27,7 +27,7 @@ const MAX_TREE_BYTES = 64 * 1024 * 1024;
 /** Imports a block with verified signatures. Returns false if it is rejected or its parent is unknown. */
 export function importBlock(s: State, signed: SignedBlock, from: NodeId, isGossip: boolean): boolean {
   const { block, signature } = signed;
-  accuse(s, block.proposer, s.watch.proposal(block.proposer, block.slot, block.root, signature));
+  accuse(s, block.proposer, s.slasher.proposal(block.proposer, block.slot, block.root, signature));
   if (s.tree.get(block.key) !== undefined || block.slot <= s.tree.root.slot) return true;
   const parent = s.tree.get(block.parentKey);
   if (parent === undefined) {
@@ -39,7 +39,7 @@ export function importBlock(s: State, signed: SignedBlock, from: NodeId, isGossi
     s.malformed++;
     return false;
   }
-  if (!hasRoom(s, parent)) return false;
+  if (!ensureCapacity(s, parent)) return false;
   const state = applyBlock(parent.state, block, s.rules);
   if (typeof state === 'string') {
     s.malformed++;
@@ -69,7 +69,7 @@ function isFitForGossip(s: State, { block }: SignedBlock): boolean {
  * Returns whether a child of `parent` fits in the tree, evicting stale branches if necessary. A Byzantine member could
  * otherwise exhaust memory with blocks for all its past slots.
  */
-function hasRoom(s: State, parent: TreeNode): boolean {
+function ensureCapacity(s: State, parent: TreeNode): boolean {
   const isFull = (): boolean => s.tree.size >= MAX_TREE || s.tree.bytes >= MAX_TREE_BYTES;
   if (!isFull()) return true;
   const head = s.fork.head(s.tree, s.slot);
@@ -105,7 +105,7 @@ function stakesAt(s: State, checkpoint: Checkpoint): Stakes | null {
 
 /** Records a verified attestation, received directly or in a block. */
 export function takeAttestation(s: State, attestation: Attestation): void {
-  accuse(s, attestation.validator, s.watch.attestation(attestation));
+  accuse(s, attestation.validator, s.slasher.attestation(attestation));
   const { target, slot } = attestation.data;
   const epoch = s.epochAt(s.slot);
   if (target.epoch + 1 >= epoch && target.epoch <= epoch + 1) s.attestations.add(attestation);

@@ -5,7 +5,7 @@ import { attestationSigned, proposalStatement, type Attestation } from './attest
 import type { SignedBlock } from './block.ts';
 import { onCompaction } from './compacting.ts';
 import { importBlock, takeAttestation, takeRequest } from './importing.ts';
-import { accuse, testify } from './accountability.ts';
+import { accuse, sendTestimony } from './accountability.ts';
 import { requestSigned } from './registry.ts';
 import { decodeMessage, type Message } from './messages.ts';
 import { evidenceSigned } from './offences.ts';
@@ -21,7 +21,7 @@ function refuse(s: State, from: NodeId, why: Suspicion): void {
 export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   const message = decodeMessage(bytes, s.setup.shape);
   if (message === null) return refuse(s, from, 'malformed');
-  const useful = sift(s, from, message);
+  const useful = filterMessage(s, from, message);
   if (useful === null) return;
   const tag = s.inbox.enter(from, useful, bytes.length);
   if (tag === null) return refuse(s, from, 'flood');
@@ -30,11 +30,11 @@ export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
     s.inbox.leave(tag); // Verification was refused because this peer's queue is full.
     return refuse(s, from, 'flood');
   }
-  settle(s, verdict);
+  onVerdict(s, verdict);
 }
 
 /** Removes the parts of a message that are already known or untimely. Returns null if nothing is left. */
-function sift(s: State, from: NodeId, message: Message): Message | null {
+function filterMessage(s: State, from: NodeId, message: Message): Message | null {
   switch (message.t) {
     case 'bundles': {
       const bundles = message.bundles.filter((bundle) => isBundleWanted(s, bundle));
@@ -122,15 +122,15 @@ function blockSigned(s: State, { block, signature }: SignedBlock): Signed[] {
 }
 
 /** Handles the result of verifying a message's signatures. */
-export function settle(s: State, verdict: Verdict | null): void {
+export function onVerdict(s: State, verdict: Verdict | null): void {
   if (verdict === null || verdict.kind !== 'group') return;
   const waiting = s.inbox.leave(verdict.tag);
   if (waiting === null) return;
-  if (verdict.valid) act(s, waiting.from, waiting.message);
+  if (verdict.valid) dispatch(s, waiting.from, waiting.message);
   else refuse(s, waiting.from, 'bad-signature');
 }
 
-function act(s: State, from: NodeId, message: Message): void {
+function dispatch(s: State, from: NodeId, message: Message): void {
   switch (message.t) {
     case 'bundles':
       for (const bundle of message.bundles) s.pool.add(bundle, s.ledger);
@@ -145,14 +145,15 @@ function act(s: State, from: NodeId, message: Message): void {
       }
       return;
     case 'blocks':
-      for (const { block } of message.blocks) for (const attestation of block.attestations) witness(s, attestation);
+      for (const { block } of message.blocks)
+        for (const attestation of block.attestations) checkSlashable(s, attestation);
       return onBlocks(s, from, message);
     case 'requests':
       for (const request of message.requests) takeRequest(s, request);
       return;
     case 'testimony':
-      for (const attestation of message.attestations) witness(s, attestation);
-      if (message.wantsAnswer) testify(s, from, false);
+      for (const attestation of message.attestations) checkSlashable(s, attestation);
+      if (message.wantsAnswer) sendTestimony(s, from, false);
       return;
     case 'status':
       return onStatus(s, from, message);
@@ -167,8 +168,8 @@ function act(s: State, from: NodeId, message: Message): void {
  * Checks a verified attestation for slashable offenses without counting it. Attestations for future slots are ignored,
  * or a member could use them to evict its real ones from the slasher.
  */
-function witness(s: State, attestation: Attestation): void {
+function checkSlashable(s: State, attestation: Attestation): void {
   const { slot, target } = attestation.data;
   if (s.epochAt(slot) !== target.epoch || isFromTheFuture(s, slot)) return;
-  accuse(s, attestation.validator, s.watch.attestation(attestation));
+  accuse(s, attestation.validator, s.slasher.attestation(attestation));
 }

@@ -1,5 +1,5 @@
 import { restoreStable, startAt } from './compacting.ts';
-import { advanceFinality, deliver, keep } from './finality.ts';
+import { advanceFinality, deliver, appendToLog } from './finality.ts';
 import { encodeFinalityProof } from './finality-proof.ts';
 import type { SignedBlock } from './block.ts';
 import type { Restored } from './journal.ts';
@@ -8,7 +8,7 @@ import { accuse } from './accountability.ts';
 import { takeRequest } from './importing.ts';
 import { sendStatus } from './sync.ts';
 import { applyBlock } from './transition.ts';
-import { anchor } from './weak-subjectivity.ts';
+import { checkTrustedAtStart } from './weak-subjectivity.ts';
 
 /** Restores the persistent state in the first step after a start. */
 export function restore(s: State): void {
@@ -18,8 +18,8 @@ export function restore(s: State): void {
   if (stored.protection !== null) s.protection.record = stored.protection;
   if (stored.checkpoint !== null) restoreStable(s, stored.checkpoint);
   replay(s, stored);
-  anchor(s, stored.reached);
-  for (const signed of stored.blocks) regrow(s, signed);
+  checkTrustedAtStart(s, stored.reached);
+  for (const signed of stored.blocks) restoreBlock(s, signed);
   for (const node of s.tree.nodes) {
     s.fork.raise(node.state.justified, node.state.finalized, ({ key }) => s.tree.get(key)?.state.stakes ?? null);
   }
@@ -40,13 +40,13 @@ function replay(s: State, { finals, blocks }: Restored): void {
     if (signed === undefined || typeof next === 'string') throw corrupt();
     state = next;
     run.push(signed);
-    recall(s, signed);
+    feedSlasher(s, signed);
     if (link === null) continue;
     const path = run.splice(0);
     for (const [i, one] of path.entries()) {
       const above = path.slice(i).map(({ block }) => block);
       deliver(s, one.block, encodeFinalityProof(link, above, s.setup.table));
-      keep(s, one);
+      appendToLog(s, one);
     }
   }
   if (run.length > 0) throw corrupt();
@@ -58,7 +58,7 @@ function corrupt(): RangeError {
 }
 
 /** Restores an unfinalized block. Its bundles were verified before it was stored. */
-function regrow(s: State, signed: SignedBlock): void {
+function restoreBlock(s: State, signed: SignedBlock): void {
   const { block } = signed;
   const parent = s.tree.get(block.parentKey);
   if (parent === undefined || block.slot <= s.tree.root.slot || s.tree.get(block.key) !== undefined) return;
@@ -67,13 +67,13 @@ function regrow(s: State, signed: SignedBlock): void {
   s.tree.add(signed, state);
   for (const bundle of block.bundles) s.pool.add(bundle, s.ledger);
   for (const attestation of block.attestations) s.fork.attest(attestation);
-  recall(s, signed);
+  feedSlasher(s, signed);
   for (const request of block.requests) takeRequest(s, request);
 }
 
 /** Passes the statements in a stored block to the slasher, for comparison with later ones. */
-function recall(s: State, { block, signature }: SignedBlock): void {
-  accuse(s, block.proposer, s.watch.proposal(block.proposer, block.slot, block.root, signature));
-  for (const vote of block.attestations) accuse(s, vote.validator, s.watch.attestation(vote));
+function feedSlasher(s: State, { block, signature }: SignedBlock): void {
+  accuse(s, block.proposer, s.slasher.proposal(block.proposer, block.slot, block.root, signature));
+  for (const vote of block.attestations) accuse(s, vote.validator, s.slasher.attestation(vote));
   for (const { culprit, statements } of block.evidence) accuse(s, culprit, statements);
 }

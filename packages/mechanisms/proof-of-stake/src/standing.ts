@@ -11,7 +11,7 @@ export interface Standing {
    * Number of epochs scored so far. Reputation decays with this count instead of with time, so idle periods do not
    * affect it.
    */
-  readonly judged: number;
+  readonly scored: number;
   readonly records: ReadonlyMap<NodeId, StandingRecord>;
 }
 
@@ -30,17 +30,17 @@ const MAX_RECORD = 64;
 export function genesisStanding(table: WeightTable): Standing {
   const tracker = new ReputationTracker();
   for (const id of table.ids) tracker.track(id);
-  return { judged: 0, records: recordsOf(tracker, table, () => WHOLE) };
+  return { scored: 0, records: recordsOf(tracker, table, () => WHOLE) };
 }
 
 /** Scores one epoch. Members whose attestation was included in time gain, and all others lose. */
-export function judge(standing: Standing, voted: ReadonlySet<NodeId>, table: WeightTable): Standing {
+export function scoreEpoch(standing: Standing, voted: ReadonlySet<NodeId>, table: WeightTable): Standing {
   const tracker = trackerOf(standing);
-  const judged = standing.judged + 1;
-  tracker.beginEpoch(judged);
+  const scored = standing.scored + 1;
+  tracker.beginEpoch(scored);
   for (const id of table.ids) tracker.record(id, voted.has(id) ? 'vote-included' : 'vote-missed');
   return {
-    judged,
+    scored,
     records: recordsOf(tracker, table, (id) => {
       const uptime = standing.records.get(id)?.uptime ?? 0;
       return voted.has(id)
@@ -77,10 +77,10 @@ export function reputationOf(standing: Standing, id: NodeId): number {
   return trackerOf(standing).scoreOf(id) ?? 0;
 }
 
-function trackerOf({ judged, records }: Standing): ReputationTracker {
+function trackerOf({ scored, records }: Standing): ReputationTracker {
   const tracker = new ReputationTracker();
   tracker.restore(new Map([...records].map(([id, { reputation }]) => [`${PREFIX}${id}`, reputation])));
-  tracker.beginEpoch(judged);
+  tracker.beginEpoch(scored);
   return tracker;
 }
 
@@ -96,8 +96,8 @@ function recordsOf(
 }
 
 /** Writes the standing, in member list order. */
-export function writeStanding(writer: ByteWriter, { judged, records }: Standing, table: WeightTable): void {
-  writer.varint(judged);
+export function writeStanding(writer: ByteWriter, { scored, records }: Standing, table: WeightTable): void {
+  writer.varint(scored);
   for (const id of table.ids) {
     const { reputation, uptime } = records.get(id)!;
     writer.bytes(reputation).varint(uptime);
@@ -106,11 +106,11 @@ export function writeStanding(writer: ByteWriter, { judged, records }: Standing,
 
 /** Reads a standing. Fails on anything that `writeStanding` could not have written. */
 export function readStanding(reader: ByteReader, table: WeightTable): Standing {
-  const judged = reader.varint();
+  const scored = reader.varint();
   const records = new Map(
     table.ids.map((id) => [id, { reputation: reader.bytes(MAX_RECORD), uptime: reader.varint(WHOLE) }]),
   );
-  const standing = { judged, records };
+  const standing = { scored, records };
   if (reader.ok && !isReadable(standing)) reader.fail();
   return standing;
 }

@@ -30,11 +30,11 @@ import { isRequestDue, nextRequest, type Request } from './registry.ts';
 import { SlotClock } from './slot-clock.ts';
 import { advance, epochOf, type Rules } from './transition.ts';
 import { BlockTree } from './tree.ts';
-import { Watch } from './watch.ts';
+import { Slasher } from './slasher.ts';
 import { trustedCheckpoint, type Anchoring, type TrustedCheckpoint } from './weak-subjectivity.ts';
 
 /** One of our own statements. It counts once `signature` is set and `token` is durable. */
-export type Casting = { readonly token: Token; readonly signature: Uint8Array | null } & (
+export type PendingStatement = { readonly token: Token; readonly signature: Uint8Array | null } & (
   | { readonly block: Block; readonly data: null }
   | { readonly block: null; readonly data: AttestationData }
 );
@@ -96,7 +96,7 @@ export class State {
   clock: SlotClock;
   tree: BlockTree;
   fork: ForkChoice;
-  watch = new Watch();
+  slasher = new Slasher();
   protection = new SlashProtection();
   /** Tracks local suspicion of peers and verified evidence. */
   guard: ByzantineGuard;
@@ -121,12 +121,12 @@ export class State {
   /** The last slot whose proposer duty was checked, so that it is performed once. Likewise `attesterChecked`. */
   proposerChecked = -1;
   attesterChecked = -1;
-  casting = new Map<string, Casting>();
+  pendingStatements = new Map<string, PendingStatement>();
   /** Our latest signed statement of each kind, and the write that must be durable before it is sent. */
   lastSigned = new Map<'attestation' | 'proposal', { readonly payload: Uint8Array; readonly token: Token }>();
   wanted = new Map<string, Wanted>();
-  answered = new Map<NodeId, Micros>();
-  testified = new Map<NodeId, Micros>();
+  statusRepliedAt = new Map<NodeId, Micros>();
+  testimonySentAt = new Map<NodeId, Micros>();
   /** Identifies the write of this incarnation's number. No bundle is sent until it is durable. */
   bootToken: Token = 0;
   heartbeatAt: Micros;
@@ -231,7 +231,7 @@ export class State {
       'clock',
       'tree',
       'fork',
-      'watch',
+      'slasher',
       'protection',
       'guard',
       'attestations',
@@ -239,7 +239,14 @@ export class State {
     ] as const) {
       Object.assign(copy, { [part]: this[part].clone() });
     }
-    for (const map of ['requests', 'casting', 'lastSigned', 'wanted', 'answered', 'testified'] as const) {
+    for (const map of [
+      'requests',
+      'pendingStatements',
+      'lastSigned',
+      'wanted',
+      'statusRepliedAt',
+      'testimonySentAt',
+    ] as const) {
       Object.assign(copy, { [map]: new Map<string, unknown>(this[map]) });
     }
     copy.waitingVotes = [...this.waitingVotes];
@@ -273,7 +280,7 @@ export class State {
       this.clock,
       this.tree,
       this.fork,
-      this.watch,
+      this.slasher,
       this.protection,
       this.guard,
       this.attestations,
@@ -283,14 +290,14 @@ export class State {
       part.writeTo(writer);
     }
     writer.data([this.now, this.started, this.slot, this.proposerChecked, this.attesterChecked]);
-    writer.data([this.bootToken, this.heartbeatAt, this.sealedTold, this.malformed, this.answered]);
+    writer.data([this.bootToken, this.heartbeatAt, this.sealedTold, this.malformed, this.statusRepliedAt]);
     writer.data([this.log.at(-1)?.signed.block.root, this.log.length, this.floor, this.delivered]);
     writer.data([this.savepoints.base.state.key]);
     writer.data([this.waitingVotes.map(({ signature }) => signature)]);
     writer.map(this.requests, (w, { sequence }) => void w.varint(sequence));
-    writer.data([this.anchoring, this.testified]);
+    writer.data([this.anchoring, this.testimonySentAt]);
     writer.map(this.lastSigned, (w, { payload, token }) => void w.data([payload, token]));
-    writer.map(this.casting, (w, { token, signature }) => void w.data([token, signature]));
+    writer.map(this.pendingStatements, (w, { token, signature }) => void w.data([token, signature]));
     writer.map(this.wanted, (w, { from, after, attempts, until }) => void w.data([from, after, attempts, until]));
     return writer.digest();
   }

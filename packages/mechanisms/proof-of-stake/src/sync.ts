@@ -1,7 +1,7 @@
 import type { NodeId } from '@hypersync/interface';
 import { hashKey } from '@hypersync/consensus-kit';
 import type { SignedBlock } from './block.ts';
-import { contradictsOurs, testify } from './accountability.ts';
+import { conflictsWithFinalized, sendTestimony } from './accountability.ts';
 import { offerSnapshot, serveSnapshot } from './compacting.ts';
 import { importBlock } from './importing.ts';
 import { encodeMessage, MAX_BLOCKS, type Message } from './messages.ts';
@@ -28,11 +28,11 @@ export function sendStatus(s: State, to: NodeId = 'all'): void {
 /** Handles a peer's status: requests the blocks we lack, and replies with our own status if it is behind. */
 export function onStatus(s: State, from: NodeId, status: Of<'status'>): void {
   if (status.headSlot > s.tree.root.slot) want(s, status.head, from);
-  if (contradictsOurs(s, status.finalizedSlot, hashKey(status.finalizedRoot))) testify(s, from, true);
+  if (conflictsWithFinalized(s, status.finalizedSlot, hashKey(status.finalizedRoot))) sendTestimony(s, from, true);
   offerSnapshot(s, from, status.finalizedSlot);
   const isBehind = status.finalizedSlot < s.tree.root.slot;
-  if (!isBehind || s.now - (s.answered.get(from) ?? -Infinity) < s.setup.slotMicros) return;
-  s.answered.set(from, s.now);
+  if (!isBehind || s.now - (s.statusRepliedAt.get(from) ?? -Infinity) < s.setup.slotMicros) return;
+  s.statusRepliedAt.set(from, s.now);
   sendStatus(s, from);
 }
 

@@ -6,14 +6,14 @@ import {
   isSupermajority,
   makeAnchor,
   STAKE_UNITS,
-  TRAIL,
+  FINALIZED_HISTORY,
   type Anchor,
   type ChainState,
-  type Milestone,
+  type FinalizedCheckpoint,
 } from './chain-state.ts';
 import { isRequestDue, isValidating, schedule } from './registry.ts';
 import { committees, proposerAt, seedOf, type Stakes } from './schedule.ts';
-import { cappedWeights, judge } from './standing.ts';
+import { cappedWeights, scoreEpoch } from './standing.ts';
 
 /** The parameters of the state transition function. */
 export interface Rules {
@@ -57,9 +57,9 @@ function endEpochs(state: ChainState, target: number, rules: Rules): ChainState 
   let at = state;
   for (let i = 0; i < MEMORY_EPOCHS && at.epoch < target; i++) at = endEpoch(at, rules);
   if (at.epoch >= target) return at;
-  const rested = makeAnchor(target - 1, at.root, at.slot, at.standing);
+  const idle = makeAnchor(target - 1, at.root, at.slot, at.standing);
   const none = new Set<NodeId>();
-  return endEpoch({ ...at, epoch: target - 1, current: rested, currentVotes: none, previousVotes: none }, rules);
+  return endEpoch({ ...at, epoch: target - 1, current: idle, currentVotes: none, previousVotes: none }, rules);
 }
 
 /** Applies Casper FFG's justification and finalization rules to the included votes. */
@@ -103,7 +103,7 @@ function newlyFinalized(state: ChainState, bits: readonly boolean[], epoch: numb
   return best;
 }
 
-function milestone({ epoch, root, key, slot }: Anchor): Milestone {
+function checkpointOf({ epoch, root, key, slot }: Anchor): FinalizedCheckpoint {
   return { epoch, root, key, slot };
 }
 
@@ -118,8 +118,8 @@ function endEpoch(state: ChainState, rules: Rules): ChainState {
   const registry = state.active ? schedule(state.registry, finalized.slot, epoch, rules) : state.registry;
   // The previous epoch's votes are complete now. An epoch next to an idle one is not scored, because not all had to
   // vote.
-  const isJudged = state.active && state.previousActive;
-  const standing = isJudged ? judge(state.standing, state.previousVotes, rules.table) : state.standing;
+  const isScored = state.active && state.previousActive;
+  const standing = isScored ? scoreEpoch(state.standing, state.previousVotes, rules.table) : state.standing;
   const [b0, b1, b2] = decided.justifiedBits;
   return {
     ...state,
@@ -137,7 +137,9 @@ function endEpoch(state: ChainState, rules: Rules): ChainState {
     leaked,
     standing,
     registry,
-    trail: moved ? [...state.trail, milestone(finalized)].slice(-TRAIL) : state.trail,
+    finalizedHistory: moved
+      ? [...state.finalizedHistory, checkpointOf(finalized)].slice(-FINALIZED_HISTORY)
+      : state.finalizedHistory,
     stakes: stakesInForce({ slashed: state.slashed, leaked, registry, finalized, epoch }, rules),
   };
 }

@@ -14,7 +14,7 @@ import { compact, installDownload, snapshotSigned } from './compacting.ts';
 import { DESCRIPTOR } from './descriptor.ts';
 import { countOwn, dutySigned, tick } from './duties.ts';
 import { encodeMessage } from './messages.ts';
-import { receive, settle } from './receiving.ts';
+import { receive, onVerdict } from './receiving.ts';
 import { restore } from './restoring.ts';
 import { makeSetup, State } from './state.ts';
 import { isValidating } from './registry.ts';
@@ -68,7 +68,7 @@ export class Validator implements ConsensusMechanism<'total-order'> {
         s.fx.noteDurable(input.token);
         return countOwn(s);
       case 'verified':
-        return settle(s, s.authenticator.verified(input.token, input.valid));
+        return onVerdict(s, s.authenticator.verified(input.token, input.valid));
       case 'signed':
         return this.#signed(input.token, input.signature);
       case 'clock':
@@ -89,12 +89,12 @@ export class Validator implements ConsensusMechanism<'total-order'> {
     const statement = s.authenticator.signed(s.fx, token, signature);
     if (statement === null) return;
     const bundle = s.desk.signed(statement);
-    if (bundle !== null) this.#spread(bundle);
+    if (bundle !== null) this.#broadcastBundle(bundle);
     else if (!snapshotSigned(s, statement)) dutySigned(s, statement);
   }
 
   /** Broadcasts a bundle of local clients' operations, because any validator may be the next proposer. */
-  #spread(bundle: Bundle): void {
+  #broadcastBundle(bundle: Bundle): void {
     const s = this.#s;
     if (!s.pool.add(bundle, s.ledger)) return;
     s.fx.send('all', encodeMessage({ t: 'bundles', bundles: [bundle] }, s.setup.shape), {

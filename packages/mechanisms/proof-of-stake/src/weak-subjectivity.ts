@@ -66,15 +66,15 @@ export function mayInstall(s: State, state: ChainState): boolean {
   const { trusted } = s.setup;
   if (s.anchoring === 'stale') return false;
   if (trusted === null || s.anchoring === 'reached' || state.slot < trusted.slot) return true;
-  return leadsThrough(s, state);
+  return containsTrusted(s, state);
 }
 
 /** Returns whether a state is at the trusted checkpoint or has it among its remembered finalized checkpoints. */
-function leadsThrough(s: State, state: ChainState): boolean {
+function containsTrusted(s: State, state: ChainState): boolean {
   const { trusted } = s.setup;
   if (trusted === null) return false;
   if (state.slot <= trusted.slot) return state.key === trusted.key;
-  return state.trail.some(
+  return state.finalizedHistory.some(
     ({ key, slot, epoch }) => key === trusted.key && slot <= trusted.slot && trusted.epoch <= epoch,
   );
 }
@@ -84,7 +84,7 @@ function leadsThrough(s: State, state: ChainState): boolean {
  * `mayInstall`.
  */
 export function noteInstalled(s: State, state: ChainState): void {
-  if (s.anchoring !== 'awaited' || !leadsThrough(s, state)) return;
+  if (s.anchoring !== 'awaited' || !containsTrusted(s, state)) return;
   s.anchoring = 'reached';
   s.fx.persist([s.setup.journal.reached(s.setup.trusted!)], false);
 }
@@ -94,14 +94,14 @@ export function noteInstalled(s: State, state: ChainState): void {
  * @throws RangeError if the chain has passed the checkpoint and is not known to contain it. An operator must
  * investigate.
  */
-export function anchor(s: State, reachedBefore: string | null): void {
+export function checkTrustedAtStart(s: State, reachedBefore: string | null): void {
   const { trusted } = s.setup;
   if (trusted === null) return;
   const { state: base } = s.savepoints.base;
   const entry = s.log.findLast(({ signed }) => signed.block.slot <= trusted.slot);
   const below = entry?.signed.block ?? (base.slot <= trusted.slot ? base : null);
   const tip = s.tree.root;
-  if (reachedBefore === trusted.key || below?.key === trusted.key || leadsThrough(s, tip.state))
+  if (reachedBefore === trusted.key || below?.key === trusted.key || containsTrusted(s, tip.state))
     s.anchoring = 'reached';
   else if (tip.slot > trusted.slot) {
     throw new RangeError(

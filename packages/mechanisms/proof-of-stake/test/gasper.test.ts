@@ -16,7 +16,7 @@ import { committees, proposerAt, seedOf } from '../src/schedule.ts';
 import { SlotClock } from '../src/slot-clock.ts';
 import { advance, applyBlock, attestingSlot, proposerOf } from '../src/transition.ts';
 import { BlockTree } from '../src/tree.ts';
-import { Watch, WATCH_EPOCHS, type Contradiction } from '../src/watch.ts';
+import { Slasher, HISTORY_EPOCHS, type Contradiction } from '../src/slasher.ts';
 
 import { at, blockOn, epochWith, extend, SLOTS, signature, vote, world } from './chain.ts';
 
@@ -315,7 +315,7 @@ describe('slashing', () => {
   });
 
   it('the watch finds what contradicts itself, and forgets no more than it must', () => {
-    const watch = new Watch();
+    const watch = new Slasher();
     const offence = (pair: Contradiction | null) => pair && offenceOf(pair[0].payload, pair[1].payload);
     const seen = (validator: string, one: AttestationData) =>
       offence(watch.attestation({ validator, data: one, signature }));
@@ -324,8 +324,8 @@ describe('slashing', () => {
     expect(seen('n1', data(2, 3))).toBeNull();
     expect(seen('n1', data(1, 4))).toBe('surround-vote');
     expect(seen('n1', data(3, 5))).toBeNull();
-    for (let target = 10; target < 10 + 3 * WATCH_EPOCHS; target++) seen('n3', data(target - 1, target));
-    expect(seen('n3', data(10 + 3 * WATCH_EPOCHS - 2, 10 + 3 * WATCH_EPOCHS - 1, 5))).toBe('double-vote');
+    for (let target = 10; target < 10 + 3 * HISTORY_EPOCHS; target++) seen('n3', data(target - 1, target));
+    expect(seen('n3', data(10 + 3 * HISTORY_EPOCHS - 2, 10 + 3 * HISTORY_EPOCHS - 1, 5))).toBe('double-vote');
     expect(watch.proposal('n4', 5, new Uint8Array(32), signature)).toBeNull();
     expect(watch.proposal('n4', 5, new Uint8Array(32), signature)).toBeNull();
     expect(offence(watch.proposal('n4', 5, new Uint8Array(32).fill(1), signature))).toBe('double-proposal');

@@ -17,7 +17,7 @@ import { readFinalityProof } from '../src/finality-proof.ts';
 import type { Message } from '../src/messages.ts';
 import { decodeEvidence } from '../src/offences.ts';
 import { Validator } from '../src/validator.ts';
-import { Watch } from '../src/watch.ts';
+import { Slasher } from '../src/slasher.ts';
 import { Cluster, EPOCH, type Flight } from './cluster.ts';
 
 /** Long enough for finality from any slot. */
@@ -157,7 +157,7 @@ describe('slashing protection', () => {
       }
     }
     expect(restarts).toBeGreaterThan(6);
-    const watch = new Watch();
+    const watch = new Slasher();
     for (const one of attestations(cluster.sent)) expect(watch.attestation(one)).toBeNull();
   });
 
@@ -525,7 +525,7 @@ describe('Byzantine peers', () => {
     expect(left.values('n1')).toEqual(['only n1']);
     expect(right.values('n2')).toEqual(['only n2']);
     expect(hashKey(left.blocks('n1').at(-1)!.root)).not.toBe(hashKey(right.blocks('n2').at(-1)!.root));
-    const watch = new Watch();
+    const watch = new Slasher();
     const culprits = new Set<NodeId>();
     for (const one of [...attestations(left.sent), ...attestations(right.sent)]) {
       if (watch.attestation(one) !== null) culprits.add(one.validator);

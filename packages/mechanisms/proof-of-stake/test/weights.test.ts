@@ -41,7 +41,7 @@ describe('weights of stake, reputation and uptime', () => {
       state = epochWith(w, state, epoch, voters);
       const expected = state.finalized.standing;
       // never within an epoch, and never from more than what is final
-      if (expected.judged === 0) expect(state.stakes).toEqual(w.genesis.stakes);
+      if (expected.scored === 0) expect(state.stakes).toEqual(w.genesis.stakes);
       expect(extend(w, state, epoch * SLOTS + SLOTS).stakes).toEqual(at(w, state, epoch + 1).stakes);
       if (epoch < 4) expect(state.stakes).toEqual(before);
     }
@@ -53,7 +53,7 @@ describe('weights of stake, reputation and uptime', () => {
   it('nothing that is not final weighs, however long it lasts', () => {
     const w = capped(10);
     const state = epochsWith(w, w.genesis, [2, 3, 4, 5, 6, 7], w.ids.slice(0, 6));
-    expect(state.standing.judged).toBeGreaterThan(3);
+    expect(state.standing.scored).toBeGreaterThan(3);
     expect(state.finalized.epoch).toBe(0);
     expect(at(w, state, 8).stakes).toEqual(w.genesis.stakes);
   });

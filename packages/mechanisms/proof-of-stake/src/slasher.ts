@@ -11,11 +11,11 @@ interface Seen extends SignedStatement {
 export type Contradiction = readonly [SignedStatement, SignedStatement];
 
 /** Number of attestations kept per validator, by newest target. Surround votes are detected within this span. */
-export const WATCH_EPOCHS = 128;
-const WATCH_SLOTS = 256;
+export const HISTORY_EPOCHS = 128;
+const HISTORY_SLOTS = 256;
 
 /** Detects slashable offenses in verified statements, with bounded memory per validator. */
-export class Watch {
+export class Slasher {
   /** Each validator's first attestation for each target epoch. */
   readonly #attestations = new Map<NodeId, Map<number, Seen>>();
   /** Each proposer's first proposal for each slot. */
@@ -25,7 +25,7 @@ export class Watch {
     const seen = { payload: attestationStatement(data), signature, data };
     const history = entry(this.#attestations, validator);
     const found = this.#contradicting(history, seen);
-    if (!history.has(data.target.epoch)) keep(history, data.target.epoch, seen, WATCH_EPOCHS);
+    if (!history.has(data.target.epoch)) keep(history, data.target.epoch, seen, HISTORY_EPOCHS);
     return found === null ? null : [found, seen];
   }
 
@@ -43,7 +43,7 @@ export class Watch {
     const history = entry(this.#proposals, proposer);
     const other = history.get(slot);
     if (other === undefined) {
-      keep(history, slot, seen, WATCH_SLOTS);
+      keep(history, slot, seen, HISTORY_SLOTS);
       return null;
     }
     return hashKey(other.payload) === hashKey(seen.payload) ? null : [other, seen];
@@ -57,8 +57,8 @@ export class Watch {
     return all.sort((a, b) => b.data.target.epoch - a.data.target.epoch).slice(0, most);
   }
 
-  clone(): Watch {
-    const copy = new Watch();
+  clone(): Slasher {
+    const copy = new Slasher();
     for (const [id, history] of this.#attestations) copy.#attestations.set(id, new Map(history));
     for (const [id, history] of this.#proposals) copy.#proposals.set(id, new Map(history));
     return copy;
