@@ -1,6 +1,6 @@
 import type { Clock } from '@hypersync/base';
-import { createAnswerer, type Answerer } from './answers.ts';
-import { createIdentifier, type Identifier } from './identity.ts';
+import { createAnswerer, type Answerer } from './resolver.ts';
+import { createIdentifier, type Identifier } from './authentication.ts';
 import type { RegistryLogger } from './server.ts';
 import { createTarballStore } from './tarball-store.ts';
 import { readTree } from './tree.ts';

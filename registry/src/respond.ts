@@ -1,7 +1,7 @@
 import { codes, ERRORS, errorFrom, HyperSyncError, toUtf8 } from '@hypersync/base';
 import type { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
-import type { Answer, Caching } from './answers.ts';
+import type { Answer, Caching } from './resolver.ts';
 
 /** An HTTP response. */
 export interface Reply {

@@ -20,7 +20,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { FakeVendor } from '@hypersync/testkit';
 import { backup, createRegistryServer } from '../src/index.ts';
-import { makeTree } from './bench.ts';
+import { makeTree } from './fixture.ts';
 
 let tree: string;
 let vendor: FakeVendor;

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { openBench, tokenOf, vendorWithRevokedLicense, type Bench } from './bench.ts';
+import { openBench, tokenOf, vendorWithRevokedLicense, type Bench } from './fixture.ts';
 import { MATRIX, statusInView, TARGETS, TOKENS, type Target, type TokenKind } from './entitlement-matrix.ts';
 
 let bench: Bench;

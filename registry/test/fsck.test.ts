@@ -5,7 +5,7 @@ import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { fsck } from '../src/index.ts';
-import { makeTree } from './bench.ts';
+import { makeTree } from './fixture.ts';
 
 const RAFT = '@hypersync/mechanism-raft';
 const FILES = `packages/${RAFT}/-/mechanism-raft-1.0.0`;

@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync 
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { createRegistryServer } from '../src/index.ts';
-import { makeTree, openBench, type Bench } from './bench.ts';
+import { makeTree, openBench, type Bench } from './fixture.ts';
 
 const RAFT = '@hypersync/mechanism-raft';
 const BUNDLE = '/-/hypersync/bundles/mechanism-raft-1.0.0.sigstore.json';

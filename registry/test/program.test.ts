@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { runProgram } from '../src/index.ts';
-import { makeTree } from './bench.ts';
+import { makeTree } from './fixture.ts';
 
 let tree: string;
 let vendor: FakeVendor;

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { createRegistryServer } from '../src/index.ts';
-import { makeTree, openBench, type Bench } from './bench.ts';
+import { makeTree, openBench, type Bench } from './fixture.ts';
 
 const RAFT = '@hypersync/mechanism-raft';
 const TARBALL = `/${RAFT}/-/mechanism-raft-1.0.0.tgz`;

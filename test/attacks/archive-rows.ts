@@ -5,7 +5,7 @@ import { pluginFiles, soloPluginSource } from '@hypersync/testkit';
 import { mkdirSync, readdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { archive, END, member, type Member } from '../../installer/test/archives.ts';
-import type { AttackCase, AttackRow, Bench } from './bench.ts';
+import type { AttackCase, AttackRow, Bench } from './fixture.ts';
 
 const RAFT = '@hypersync/mechanism-raft';
 /** The files of the attacker's plugin: signed, listed, and as honest as any. What is hostile is the archive. */

@@ -1,5 +1,5 @@
 import { fakeSigningKey, type ArtifactRequest, type SignedJson } from '@hypersync/testkit';
-import type { AttackCase, AttackRow, Bench } from './bench.ts';
+import type { AttackCase, AttackRow, Bench } from './fixture.ts';
 
 /** The attacker's plugin goes into the next release; the manifest lists honestly what was made. */
 function plugin(label: string, expected: string, edit: (bench: Bench) => Partial<ArtifactRequest>): AttackCase {

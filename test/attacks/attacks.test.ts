@@ -2,7 +2,7 @@ import { ERRORS, type ErrorCode } from '@hypersync/base';
 import { afterAll, describe, expect, it } from 'vitest';
 import { ARCHIVE_ROWS } from './archive-rows.ts';
 import { ARTIFACT_ROWS } from './artifact-rows.ts';
-import { Bench, outcomeOf, type AttackRow } from './bench.ts';
+import { Bench, outcomeOf, type AttackRow } from './fixture.ts';
 import { CRASH_ROWS } from './crash-rows.ts';
 import { LICENSE_ROWS } from './license-rows.ts';
 import { NETWORK_ROWS } from './network-rows.ts';

@@ -10,7 +10,7 @@ import { failed, passed, type Run } from '../../installer/test/fixture.ts';
 import type { SelfTestOutcome } from '@hypersync/installer';
 import { hitEveryOperation, type Fault } from '../crash/model.ts';
 import { makeScenarios } from '../crash/scenarios.ts';
-import { asRun, type AttackCase, type AttackRow, type Bench } from './bench.ts';
+import { asRun, type AttackCase, type AttackRow, type Bench } from './fixture.ts';
 
 /** One command of the crash matrix with one fault, at every operation; the matrix itself is `test/crash`. */
 function everywhere(command: 'upgrade' | 'rollback', fault: Fault): AttackCase {

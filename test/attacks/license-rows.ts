@@ -2,7 +2,7 @@ import { createHmac } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { createFakeVendor, fakeRegistry, fakeSigningKey, pluginFiles, soloPluginSource } from '@hypersync/testkit';
 import type { Run } from '../../installer/test/fixture.ts';
-import type { AttackCase, AttackRow, Bench } from './bench.ts';
+import type { AttackCase, AttackRow, Bench } from './fixture.ts';
 
 const DAY = 86_400_000;
 const TYPE = 'hypersync-license+jwt';

@@ -7,8 +7,8 @@ import {
   type Handler,
   type TestServer,
 } from '../../packages/registry-client/test/servers.ts';
-import { openBench } from '../../registry/test/bench.ts';
-import { asRun, demand, type AttackRow, type Bench } from './bench.ts';
+import { openBench } from '../../registry/test/fixture.ts';
+import { asRun, demand, type AttackRow, type Bench } from './fixture.ts';
 import { TIER_ESCAPE } from './tier-escape.ts';
 
 const RAFT = '@hypersync/mechanism-raft';

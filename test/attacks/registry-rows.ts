@@ -3,10 +3,10 @@ import type { TierManifest } from '@hypersync/manifest';
 import { publishPackage, secretOf } from '@hypersync/registry-client';
 import { publish } from '@hypersync/publisher';
 import { pluginFiles, soloPluginSource } from '@hypersync/testkit';
-import { readTree, vendorThat } from '../../packages/publisher/test/vendor-box.ts';
+import { readTree, vendorThat } from '../../packages/publisher/test/test-vendor.ts';
 import { serve } from '../../packages/registry-client/test/servers.ts';
-import { openBench } from '../../registry/test/bench.ts';
-import { asRun, demand, type AttackCase, type AttackRow, type Bench } from './bench.ts';
+import { openBench } from '../../registry/test/fixture.ts';
+import { asRun, demand, type AttackCase, type AttackRow, type Bench } from './fixture.ts';
 
 const RAFT = '@hypersync/mechanism-raft';
 

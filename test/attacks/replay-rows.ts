@@ -1,6 +1,6 @@
 import { toUtf8 } from '@hypersync/base';
 import { fakeTufKey, type SignedJson } from '@hypersync/testkit';
-import type { AttackRow, Bench } from './bench.ts';
+import type { AttackRow, Bench } from './fixture.ts';
 import { DAY, later, remember, serveAgain, take } from './repository.ts';
 
 /** D1: what was validly signed once, served again, held back, or lost: rollback, freeze, fast-forward, a damaged cache. */

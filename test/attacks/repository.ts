@@ -1,4 +1,4 @@
-import type { Bench } from './bench.ts';
+import type { Bench } from './fixture.ts';
 
 export const DAY = 86_400_000;
 

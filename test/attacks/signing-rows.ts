@@ -1,5 +1,5 @@
 import { fakeTufKey } from '@hypersync/testkit';
-import type { AttackRow, Bench } from './bench.ts';
+import type { AttackRow, Bench } from './fixture.ts';
 import { current, take } from './repository.ts';
 
 /** D1: who signed a role, with which keys, and how a root hands over to the next. `before`: installed once from the honest vendor. */

@@ -1,7 +1,7 @@
 import type { TierId } from '@hypersync/manifest';
 import { openRegistry, secretOf } from '@hypersync/registry-client';
-import { openBench } from '../../registry/test/bench.ts';
-import { asRun, demand, type AttackRow, type Bench } from './bench.ts';
+import { openBench } from '../../registry/test/fixture.ts';
+import { asRun, demand, type AttackRow, type Bench } from './fixture.ts';
 
 /** The product's own server over the vendor's published tree, and a host that asks it for PRO with a smaller license. */
 async function escape(

@@ -1,6 +1,6 @@
 import { toUtf8 } from '@hypersync/base';
 import type { SignedJson } from '@hypersync/testkit';
-import type { AttackRow, Bench } from './bench.ts';
+import type { AttackRow, Bench } from './fixture.ts';
 import { current, remember, take } from './repository.ts';
 
 /** D1: what metadata lists and looks like: delegations, names, sizes, shapes, targets. */

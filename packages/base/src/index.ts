@@ -13,5 +13,5 @@ export { canonicalJson, canonicalJsonBytes, type JsonValue, type JsonObject } fr
 export { parseJson, type JsonLimits } from './parse-json.ts';
 export { sha256Hex, sha512Hex, sha512Integrity, hexFromIntegrity, isSha512Hex, type Sha512Hex } from './digest.ts';
 export { LIMITS, type Limits } from './limits.ts';
-export { systemClock, fixedClock, systemRandom, seededRandom, type Clock, type Random } from './seams.ts';
+export { systemClock, fixedClock, systemRandom, seededRandom, type Clock, type Random } from './clock-and-random.ts';
 export { bytesEqual, concatBytes, fromHex, fromUtf8, toHex, toUtf8 } from './bytes.ts';

@@ -1,7 +1,7 @@
 import { LIMITS, parseJson } from '@hypersync/base';
 import type { InstallationDocuments } from './documents.ts';
 import { INSTALLATION_VALIDATORS } from './generated/installation-validators.mjs';
-import { obeySchema } from './obey-schema.ts';
+import { obeySchema } from './check-schema.ts';
 
 /** Like `readDocument`, but loads only the validators that the installer and host need at startup. */
 export function readInstallationDocument<S extends keyof InstallationDocuments>(

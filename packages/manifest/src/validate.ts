@@ -1,7 +1,7 @@
 import type { SchemaId } from './documents.ts';
 import { INSTALLATION_VALIDATORS } from './generated/installation-validators.mjs';
 import { NODE_VALIDATORS } from './generated/node-validators.mjs';
-import { obeySchema } from './obey-schema.ts';
+import { obeySchema } from './check-schema.ts';
 import { VENDOR_VALIDATORS } from './generated/vendor-validators.mjs';
 
 const VALIDATORS = { ...INSTALLATION_VALIDATORS, ...NODE_VALIDATORS, ...VENDOR_VALIDATORS };

@@ -14,7 +14,7 @@ import { buildPlugin, buildRuntime, type BuildRequest, type BuiltArtifact } from
 import { readSourcePackage } from './build/bundle.ts';
 import { typesOfLibraries } from './build/libraries.ts';
 import { readBounded, writeDurably } from './durable-files.ts';
-import { fileBase } from './npm-surface.ts';
+import { fileBase } from './npm-metadata.ts';
 import { anchorFrom } from './self-check.ts';
 import { readHeads } from './tuf-author.ts';
 import type { Workspace } from './workspace.ts';

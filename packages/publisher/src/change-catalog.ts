@@ -6,7 +6,7 @@ import type { Secret } from '@hypersync/registry-client';
 import { readState, STATE_PATH, stateBytes, type CatalogState, type PublishedArtifact } from './catalog-state.ts';
 import { readBounded } from './durable-files.ts';
 import { adoptKeys, keyListDigest, openKeyring, writeKeys, type KeyRole, type Keyring } from './keyring.ts';
-import { npmSurface, packagePath } from './npm-surface.ts';
+import { npmSurface, packagePath } from './npm-metadata.ts';
 import { planPublication, type PublicationPlan } from './publication-plan.ts';
 import { isRenewed, makeRelease, nextRelease } from './release.ts';
 import { checkAsCustomer } from './self-check.ts';

@@ -4,7 +4,7 @@ import { METADATA_PACKAGE, publishPackage, type Secret } from '@hypersync/regist
 import { packTarball } from './build/tarball.ts';
 import { readState, selectedVersion, type PublishedArtifact } from './catalog-state.ts';
 import { readBounded } from './durable-files.ts';
-import { fileBase, packagePath, visibleVersions } from './npm-surface.ts';
+import { fileBase, packagePath, visibleVersions } from './npm-metadata.ts';
 import { namesIn } from './tree-transaction.ts';
 import { readHeads, type TufHeads } from './tuf-author.ts';
 import type { Workspace } from './workspace.ts';

@@ -15,7 +15,7 @@ import { changeCatalog, type ChangeOptions, type ChangeResult } from './change-c
 import { signEvidence, signForNpm } from './evidence.ts';
 import type { Secret } from '@hypersync/registry-client';
 import { newestSigner, type Keyring } from './keyring.ts';
-import { packagePath } from './npm-surface.ts';
+import { packagePath } from './npm-metadata.ts';
 import { tierContents } from './tier-manifests.ts';
 import type { TreeFile } from './tree-transaction.ts';
 import type { Workspace } from './workspace.ts';

@@ -8,7 +8,7 @@ import {
   type ChangeResult,
 } from './change-catalog.ts';
 import { isTufRole, KEY_ROLES, makeKey, openKeyring, type KeyRecord, type KeyRole } from './keyring.ts';
-import { signAgain } from './sign-again.ts';
+import { signAgain } from './re-sign.ts';
 import type { Signer } from './signer.ts';
 import type { Workspace } from './workspace.ts';
 

@@ -8,7 +8,7 @@ import {
   type TrustAnchor,
 } from '@hypersync/trust';
 import { readBounded } from './durable-files.ts';
-import { packagePath } from './npm-surface.ts';
+import { packagePath } from './npm-metadata.ts';
 import type { TreeFile } from './tree-transaction.ts';
 import type { VendorFacts } from './workspace.ts';
 

@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import type { TrustAnchor } from '@hypersync/trust';
 import { readState } from './catalog-state.ts';
 import { bundleInstaller, writeInstaller } from './installer/installer-bundle.ts';
-import { writeOneFile, type OneFilePlatform } from './installer/one-file.ts';
+import { writeOneFile, type OneFilePlatform } from './installer/self-extracting.ts';
 import { anchorFrom } from './self-check.ts';
 import { readHeads } from './tuf-author.ts';
 import type { Workspace } from './workspace.ts';

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { publish, runPublisher } from '../src/index.ts';
 import { checkOutput } from './output-schema.ts';
-import { removeTemplates, vendorThat, type VendorBox } from './vendor-box.ts';
+import { removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
 
 let vendor: VendorBox;
 beforeEach(async () => {

@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { toUtf8 } from '@hypersync/base';
 import { bundleInstaller, writeInstaller } from '../src/installer/installer-bundle.ts';
-import { writeOneFile } from '../src/installer/one-file.ts';
+import { writeOneFile } from '../src/installer/self-extracting.ts';
 
 const ANCHOR = { vendor: 'Acme Consensus', root: '{"signed":{}}', registry: 'http://127.0.0.1:4873', floor: 3 };
 let box = '';

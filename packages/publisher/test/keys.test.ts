@@ -18,7 +18,7 @@ import {
 } from '../src/index.ts';
 import { openKeyring } from '../src/keyring.ts';
 import { anchorFrom } from '../src/self-check.ts';
-import { CORE, makeVendorBox, NOW, readTree, removeTemplates, vendorThat, type VendorBox } from './vendor-box.ts';
+import { CORE, makeVendorBox, NOW, readTree, removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
 
 let vendor: VendorBox;
 beforeEach(async () => {

@@ -3,7 +3,7 @@ import { seededRandom } from '@hypersync/base';
 import { parseLicenseKeys, verifyLicense } from '@hypersync/entitlement';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { issueWorkspaceLicense, licenseToken, listLicenses, revokeLicense, showLicense } from '../src/index.ts';
-import { NOW, removeTemplates, vendorThat, type VendorBox } from './vendor-box.ts';
+import { NOW, removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
 
 let vendor: VendorBox;
 beforeEach(async () => {

@@ -7,7 +7,7 @@ import { openRegistry, type Registry } from '@hypersync/registry-client';
 import { memoryMetadataStore, openTrustedCatalog, verifyArtifact } from '@hypersync/trust';
 import { afterAll, afterEach, beforeEach, expect, it } from 'vitest';
 import { currentAnchor, publish, publishToNpm } from '../src/index.ts';
-import { NOW, removeTemplates, vendorThat, type VendorBox } from './vendor-box.ts';
+import { NOW, removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
 
 let vendor: VendorBox;
 let server: Server;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { verifyArtifact } from '@hypersync/trust';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { formatPlan, promote, publish, yank, type PublicationPlan } from '../src/index.ts';
-import { CORE, makeVendorBox, readTree, removeTemplates, vendorThat, type VendorBox } from './vendor-box.ts';
+import { CORE, makeVendorBox, readTree, removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
 
 let vendor: VendorBox;
 beforeEach(async () => {

@@ -4,7 +4,7 @@ import { loadCatalog } from '@hypersync/manifest';
 import { memoryMetadataStore } from '@hypersync/trust';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openWorkspace, publish, renew, rotateKeys, yank } from '../src/index.ts';
-import { makeVendorBox, NOW, readTree, removeTemplates, vendorThat, type VendorBox } from './vendor-box.ts';
+import { makeVendorBox, NOW, readTree, removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
 
 const DAY = 86_400_000;
 

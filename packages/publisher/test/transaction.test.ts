@@ -10,7 +10,7 @@ import { publish, rotateKeys } from '../src/index.ts';
 import { readKeys } from '../src/keyring.ts';
 import { lockTree } from '../src/tree-lock.ts';
 import { commitFiles, recoverTree } from '../src/tree-transaction.ts';
-import { readTree, removeTemplates, vendorThat, type VendorBox } from './vendor-box.ts';
+import { readTree, removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
 
 const hidden = (path: string): boolean => path.startsWith('.publish/');
 

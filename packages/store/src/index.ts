@@ -13,7 +13,7 @@ export {
   type WriteSession,
 } from './store.ts';
 export type { Admitted, GenerationArtifact, GenerationContent, TransactionEvent } from './transaction.ts';
-export type { Collected } from './garbage.ts';
+export type { Collected } from './garbage-collection.ts';
 export { bundleName } from './layout.ts';
 export { loadGeneration, type VerifiedGeneration, type VerifiedPlugin } from './load-generation.ts';
 export { ownNodePath } from './launcher.ts';

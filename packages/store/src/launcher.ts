@@ -1,7 +1,7 @@
 import { toUtf8 } from '@hypersync/base';
 import { codeOf } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
-import { removeIfThere } from './heal.ts';
+import { removeIfThere } from './recovery.ts';
 import { layoutOf, type Layout } from './layout.ts';
 import { replaceFiles } from './metadata-files.ts';
 

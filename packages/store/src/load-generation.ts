@@ -22,7 +22,7 @@ import type { FileSystem } from './file-system.ts';
 import { bundleName, layoutOf, pluginLink, readCurrent, runtimeLink, type Layout } from './layout.ts';
 import { readLicense } from './license.ts';
 import { newestCatalog } from './newest-catalog.ts';
-import { parseSeal, SEAL_BYTES } from './seal.ts';
+import { parseSeal, SEAL_BYTES } from './checksum-manifest.ts';
 import { readTree } from './tree.ts';
 
 /** A plugin whose files have all been verified against the signed file list. */

@@ -3,7 +3,7 @@ import { serializeLockFile, type LockFile } from '@hypersync/manifest';
 import type { VerifiedArtifact } from '@hypersync/trust';
 import { writeError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
-import { dropUnfinished, heal, removeIfThere } from './heal.ts';
+import { dropUnfinished, heal, removeIfThere } from './recovery.ts';
 import { endIntent, writeIntent } from './journal.ts';
 import {
   currentOrNull,
@@ -14,7 +14,7 @@ import {
   treeName,
   type Layout,
 } from './layout.ts';
-import { serializeSeal } from './seal.ts';
+import { serializeSeal } from './checksum-manifest.ts';
 import { allSettled, requireIntact, type Staging } from './staging.ts';
 import { FOLDER_MODE } from './tree.ts';
 

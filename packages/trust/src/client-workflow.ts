@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Metadata, Root, Snapshot, Targets, Timestamp } from '@tufjs/models';
 import type { RootChain } from './root-chain.ts';
-import type { ListedFile, Supply } from './supply.ts';
+import type { ListedFile, Supply } from './metadata-fetcher.ts';
 import { checkFresh, checkSignatures, listingOf, malformed, maxBytesOf, parseRole } from './tuf-documents.ts';
 
 /** A consistent set of TUF metadata. Each document is signed, unexpired, and has the version that its parent lists. */

@@ -10,7 +10,7 @@ import {
 } from '@sigstore/bundle';
 import { TrustedRoot } from '@sigstore/protobuf-specs';
 import { toSignedEntity, toTrustMaterial, Verifier } from '@sigstore/verify';
-import { refusing } from './refusal.ts';
+import { refusing } from './trust-error.ts';
 
 const PAYLOAD_TYPE = 'application/vnd.in-toto+json';
 

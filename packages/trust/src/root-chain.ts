@@ -1,7 +1,7 @@
 import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
 import type { Metadata, Root } from '@tufjs/models';
 import type { TrustAnchor } from './anchor.ts';
-import { refusal } from './refusal.ts';
+import { refusal } from './trust-error.ts';
 import { checkSignatures, parseRole } from './tuf-documents.ts';
 
 export interface RootChain {

@@ -1,6 +1,6 @@
 import { codes, HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
 import type { ArtifactEntry, LockedArtifact, PackageRule } from '@hypersync/manifest';
-import { refusing } from './refusal.ts';
+import { refusing } from './trust-error.ts';
 
 /** The statement type of the in-toto Attestation Framework v1. */
 export const STATEMENT_TYPE = 'https://in-toto.io/Statement/v1';

@@ -13,11 +13,11 @@ import {
 import type { Metadata, Root, Targets } from '@tufjs/models';
 import type { TrustAnchor } from './anchor.ts';
 import { loadTargets, runWorkflow, type Accepted, type TrustedState } from './client-workflow.ts';
-import { readMemory, writeMemory, type Memory } from './memory.ts';
+import { readMemory, writeMemory, type Memory } from './high-water-marks.ts';
 import type { MetadataSource, MetadataStore } from './metadata-store.ts';
-import { refusing } from './refusal.ts';
+import { refusing } from './trust-error.ts';
 import { replayRoots, rootsBefore } from './root-chain.ts';
-import { keptSupply, liveSupply, type Supply } from './supply.ts';
+import { keptSupply, liveSupply, type Supply } from './metadata-fetcher.ts';
 import { checkSignatures, listingOf, malformed, parseRole, type RoleKind } from './tuf-documents.ts';
 
 declare const verifiedManifest: unique symbol;

@@ -1,7 +1,7 @@
 import { createPublicKey } from 'node:crypto';
 import { codes, HyperSyncError, LIMITS, parseJson, sha512Hex, type JsonValue } from '@hypersync/base';
 import { Metadata, MetadataKind, type Root, type Snapshot, type Targets, type Timestamp } from '@tufjs/models';
-import { refusing } from './refusal.ts';
+import { refusing } from './trust-error.ts';
 
 /**
  * A kind of TUF metadata.

@@ -3,7 +3,7 @@ import { readBuilds, type StoredBuild } from './builds.ts';
 import { withArtifact, yankLevel, type CatalogState, type PublishedArtifact } from './catalog-state.ts';
 import { npmKeyId, signEvidence, signForNpm } from './evidence.ts';
 import { newestSigner, type Keyring } from './keyring.ts';
-import { packagePath } from './npm-surface.ts';
+import { packagePath } from './npm-metadata.ts';
 import type { TreeFile } from './tree-transaction.ts';
 import type { Workspace } from './workspace.ts';
 

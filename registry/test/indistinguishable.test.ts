@@ -1,11 +1,11 @@
 import { errorFrom } from '@hypersync/base';
 import { rmSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createAnswerer } from '../src/answers.ts';
-import type { Identity } from '../src/identity.ts';
+import { createAnswerer } from '../src/resolver.ts';
+import type { Identity } from '../src/authentication.ts';
 import { parseAddress } from '../src/resource.ts';
 import { readTree, type Tree } from '../src/tree.ts';
-import { makeTree } from './bench.ts';
+import { makeTree } from './fixture.ts';
 
 /** Addresses of a package in every way, as `entitlement.test.ts` spells them out; spelling is settled before. */
 const ADDRESSES = [

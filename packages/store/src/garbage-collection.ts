@@ -1,7 +1,7 @@
 import type { Sha512Hex } from '@hypersync/base';
 import { codeOf } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
-import { removeIfThere } from './heal.ts';
+import { removeIfThere } from './recovery.ts';
 import { generationIds, namesIn, readCurrent, treeDigest, type Layout } from './layout.ts';
 import type { LockFiles } from './locks.ts';
 import type { TransactionContext } from './transaction.ts';

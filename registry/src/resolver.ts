@@ -12,7 +12,7 @@ import { LRUCache } from 'lru-cache';
 import type { Readable } from 'node:stream';
 import { yankOf } from '@hypersync/manifest';
 import { admit, licenseNeeded, notFound, refuseQuarantined, tierOf, type Needed } from './access.ts';
-import type { Identity } from './identity.ts';
+import type { Identity } from './authentication.ts';
 import { distTags, renderPackument, versionManifest, visibleVersions, type Sight } from './packument-view.ts';
 import type { Address, Resource } from './resource.ts';
 import { searchAnswer } from './search.ts';
