@@ -47,7 +47,7 @@ export async function apply(context: Context, origin: Origin, options: ApplyOpti
       checkInterrupted(context);
       origin.refuseOldLicense();
       await refuseOldCatalog(context, origin.catalog);
-      const { plan, lock } = stillHolds(first, session) ? first : makePlan(context, origin);
+      const { plan, lock } = isStillValid(first, session) ? first : makePlan(context, origin);
       options.require?.(plan);
       for (const message of plan.warnings) context.report.progress({ event: 'warning', message });
       if (!plan.pending && lock !== null) return nothingToDo(context, session, origin, plan, lock);
@@ -55,13 +55,15 @@ export async function apply(context: Context, origin: Origin, options: ApplyOpti
       await confirmLoss(context, plan, options.yes);
       const artifacts = await fetchAll(context, origin, plan, session);
       const license = store.readLicense();
-      await keepFacts(context, session, origin);
+      await saveSharedFiles(context, session, origin);
       checkInterrupted(context);
       const previous = session.state.current;
       context.report.progress({ event: 'phase', phase: 'write', message: 'Writing and activating the new generation' });
-      const generation = await session.commit(contentOf(origin, plan, artifacts), (event) => tell(context, event));
+      const generation = await session.commit(contentOf(origin, plan, artifacts), (event) =>
+        reportSwitch(context, event),
+      );
       const entry = runtimeEntry(origin);
-      const selfTest = await testOrGoBack(context, session, { generation, previous, license, entry });
+      const selfTest = await selfTestOrRollBack(context, session, { generation, previous, license, entry });
       return { plan, changed: true, generation, previous, selfTest };
     },
     { waitMs: settings.waitMs },
@@ -69,7 +71,7 @@ export async function apply(context: Context, origin: Origin, options: ApplyOpti
 }
 
 /** A plan for an empty root remains valid while the root is empty. Any other plan is recomputed under the lock. */
-function stillHolds(first: Planned | null, session: WriteSession): first is Planned {
+function isStillValid(first: Planned | null, session: WriteSession): first is Planned {
   return first !== null && first.lock === null && session.state.generations.length === 0;
 }
 
@@ -97,13 +99,13 @@ async function nothingToDo(
   plan: Plan,
   lock: LockFile,
 ): Promise<Applied> {
-  await keepFacts(context, session, origin);
+  await saveSharedFiles(context, session, origin);
   const { generation } = lock;
   const healthy = session.state.generations
     .filter((one) => one.health === 'healthy' && one.lock !== null)
     .map(({ id }) => id);
   if (healthy.includes(generation)) return { plan, changed: false, generation, previous: generation, selfTest: null };
-  const selfTest = await testOrGoBack(context, session, {
+  const selfTest = await selfTestOrRollBack(context, session, {
     generation,
     previous: generation,
     instead: healthy.findLast((id) => id < generation) ?? generation,
@@ -134,7 +136,7 @@ async function fetchAll(
 }
 
 /** Saves the files that live outside generations: buffered trust metadata, a new license and the launcher. */
-async function keepFacts(
+async function saveSharedFiles(
   { environment, settings, store }: Context,
   session: WriteSession,
   origin: Origin,
@@ -197,7 +199,7 @@ interface Candidate {
 }
 
 /** Self-tests the generation that was just activated, and rolls back if it fails (attack C06). */
-export async function testOrGoBack(
+export async function selfTestOrRollBack(
   context: Context,
   session: WriteSession,
   { generation, previous, instead, license = null, entry }: Candidate,
@@ -209,7 +211,7 @@ export async function testOrGoBack(
     // Only a failed test marks the generation unhealthy; an interrupted one proves nothing.
     const failed = isHyperSyncError(thrown) && thrown.code !== codes.interrupted;
     if (license !== null) await session.keepLicense(license);
-    const outcome = await goBack(context, session, generation, failed ? (instead ?? previous) : previous);
+    const outcome = await rollBack(context, session, generation, failed ? (instead ?? previous) : previous);
     if (failed) await session.markUnhealthy(generation);
     throw withOutcome(thrown, outcome);
   }
@@ -229,7 +231,7 @@ async function noteHealthy({ report }: Context, session: WriteSession, generatio
   }
 }
 
-async function goBack({ report }: Context, session: WriteSession, from: number, to: number | null): Promise<string> {
+async function rollBack({ report }: Context, session: WriteSession, from: number, to: number | null): Promise<string> {
   if (from === to) return `Generation ${from} remains active.`;
   report.progress({ event: 'phase', phase: 'rollback', message: 'Rolling back' });
   const exists = to !== null && session.state.generations.some((one) => one.id === to);
@@ -244,7 +246,7 @@ function withOutcome(thrown: unknown, outcome: string): unknown {
   return new HyperSyncError(thrown.code, `${thrown.message} ${outcome}`, { hint, details, cause });
 }
 
-function tell({ report }: Context, event: TransactionEvent): void {
+function reportSwitch({ report }: Context, event: TransactionEvent): void {
   if (event.event !== 'switched') return;
   report.progress({ event: 'phase', phase: 'switch', message: `Switched to generation ${event.to}` });
 }

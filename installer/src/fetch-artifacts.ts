@@ -39,7 +39,7 @@ export async function obtainArtifacts(
     const entry = entries.get(id);
     return entry === undefined ? [] : [{ id, entry, keep: action === 'keep' }];
   });
-  return checkAll(context, wanted, async ({ id, entry, keep }, isLost): Promise<Obtained> => {
+  return checkAll(context, wanted, async ({ id, entry, keep }, hasFailed): Promise<Obtained> => {
     if (keep) {
       const bundle = keptBundle(context, base, entry) ?? (await fetchBundle(origin, entry));
       const evidence = verifyEvidence(entry, bundle, rules);
@@ -47,7 +47,7 @@ export async function obtainArtifacts(
     }
     const { artifact, files } = await fetchArtifact(context, origin, entry, rules);
     // After a failure, only verify. Staging could otherwise still be writing when the lock is released.
-    if (!isLost()) await stage(artifact, files);
+    if (!hasFailed()) await stage(artifact, files);
     const { bundle, evidence } = artifact;
     return { id, content: { artifact, files }, bundle, locked: lockedAs(entry, evidence) };
   });
@@ -75,22 +75,22 @@ export async function fetchRelease(
 async function checkAll<T extends { readonly entry: ArtifactEntry }, R>(
   context: Context,
   wanted: readonly T[],
-  obtain: (one: T, isLost: () => boolean) => Promise<R>,
+  obtain: (one: T, hasFailed: () => boolean) => Promise<R>,
 ): Promise<readonly R[]> {
   const failures: Failure[] = [];
   const obtained: R[] = [];
-  let lost = false;
+  let failed = false;
   await inParallel(LIMITS.downloadParallel, wanted, async (one, index) => {
     checkInterrupted(context);
     try {
-      obtained[index] = await obtain(one, () => lost);
+      obtained[index] = await obtain(one, () => failed);
     } catch (thrown) {
-      lost = true;
-      if (!isHyperSyncError(thrown) || ABOUT_ALL.has(thrown.code)) throw thrown;
+      failed = true;
+      if (!isHyperSyncError(thrown) || FATAL_CODES.has(thrown.code)) throw thrown;
       failures.push({ entry: one.entry, error: thrown });
     }
   });
-  if (failures.length > 0) throw inOne(failures, wanted.length);
+  if (failures.length > 0) throw combineFailures(failures, wanted.length);
   return obtained;
 }
 
@@ -100,7 +100,7 @@ interface Failure {
 }
 
 /** Errors that are not specific to one artifact. They abort the run, because every other artifact would fail too. */
-const ABOUT_ALL: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+const FATAL_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   codes.noSpace,
   codes.interrupted,
   codes.fileUnwritable,
@@ -113,12 +113,12 @@ const ABOUT_ALL: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 ]);
 
 /** Combines failures into one error. Its code is that of the first trust failure, or else of the first failure. */
-function inOne(failures: readonly Failure[], wanted: number): HyperSyncError {
+function combineFailures(failures: readonly Failure[], wanted: number): HyperSyncError {
   const byName = failures.toSorted((a, b) => (a.entry.name < b.entry.name ? -1 : 1));
   const [{ error }] = [byName.find((one) => one.error.exitCode === 80) ?? byName[0]] as [Failure];
   if (failures.length === 1) return error;
-  const told = byName.map((one) => `${one.error.code} ${one.error.message}`);
-  return new HyperSyncError(error.code, [`${told.length} of ${wanted} artifacts failed:`, ...told].join('\n  '), {
+  const lines = byName.map((one) => `${one.error.code} ${one.error.message}`);
+  return new HyperSyncError(error.code, [`${lines.length} of ${wanted} artifacts failed:`, ...lines].join('\n  '), {
     hint: error.hint,
     cause: error,
     details: {
@@ -183,7 +183,7 @@ async function inParallel<T>(
 ): Promise<void> {
   let next = 0;
   let failed = false;
-  const lane = async (): Promise<void> => {
+  const worker = async (): Promise<void> => {
     while (next < items.length && !failed) {
       const index = next++;
       try {
@@ -194,5 +194,5 @@ async function inParallel<T>(
       }
     }
   };
-  await Promise.all(Array.from({ length: Math.min(width, items.length) }, lane));
+  await Promise.all(Array.from({ length: Math.min(width, items.length) }, worker));
 }

@@ -66,7 +66,7 @@ export async function openOrigin(
       ? `Fetching the signed catalog from ${address}`
       : `Reading the signed catalog from ${settings.offline}`;
   report.progress({ event: 'phase', phase: 'catalog', message: asked });
-  const { metadata, flush } = record === null ? metadataStore(context) : nothingKept();
+  const { metadata, flush } = record === null ? metadataStore(context) : temporaryMetadataStore();
   const { registries, catalog } = await openCatalog(context, { anchor, address, token, metadata, record });
   try {
     if (record === null) await noteRefresh(context, catalog);
@@ -170,7 +170,7 @@ async function readToken({ settings, store }: Context): Promise<string | null> {
 }
 
 /** An in-memory store for building offline bundles, which must start from the anchor and not affect this host. */
-function nothingKept(): { metadata: MetadataStore; readonly flush: () => Promise<void> } {
+function temporaryMetadataStore(): { metadata: MetadataStore; readonly flush: () => Promise<void> } {
   return { metadata: memoryMetadataStore(), flush: async () => {} };
 }
 

@@ -12,7 +12,7 @@ import {
 } from '@hypersync/manifest';
 import type { Context } from './context.ts';
 import type { Origin } from './origin.ts';
-import { preflight, requireFit } from './preflight.ts';
+import { preflight, throwFirstFailure } from './preflight.ts';
 import { refuseQuarantined } from './quarantine.ts';
 
 /**
@@ -52,13 +52,13 @@ export function makePlan(context: Context, origin: Origin): Planned {
   const current = state.generations.find((generation) => generation.current) ?? null;
   const lock = current?.lock ?? null;
   const changes = planChanges(lock, manifest).map((change) => repairIfDamaged(context, manifest, change));
-  refuseOtherBytes(lock, changes);
-  const yanks = judgeYanks(changes, manifest, origin.catalog.revocations.yanked);
+  rejectChangedVersions(lock, changes);
+  const yanks = checkYanks(changes, manifest, origin.catalog.revocations.yanked);
   const checks = preflight(context, manifest, {
     neededBytes: neededBytes(changes, manifest),
     latestSignedTime: origin.catalog.latestSignedTime,
   });
-  requireFit(checks);
+  throwFirstFailure(checks);
   const records = lock === null ? [] : changedRecords(context, lock.generation, origin);
   const pending = lock === null || records.length > 0 || changes.some((change) => change.action !== 'keep');
   const untested = !pending && current?.health !== 'healthy';
@@ -100,7 +100,7 @@ function repairIfDamaged({ store }: Context, manifest: TierManifest, change: Pla
 }
 
 /** Rejects a release that changes the content of an installed version, even if it is validly signed (attack N19). */
-function refuseOtherBytes(lock: LockFile | null, changes: readonly Change[]): void {
+function rejectChangedVersions(lock: LockFile | null, changes: readonly Change[]): void {
   for (const { action, id, name, to } of changes) {
     const held = id === 'runtime' ? lock?.runtime : lock?.plugins[id];
     if (action !== 'replace' || held?.name !== name) continue;
@@ -118,7 +118,7 @@ function refuseOtherBytes(lock: LockFile | null, changes: readonly Change[]): vo
  * Checks the plan against yanked versions and returns warnings. A blocked version cannot be newly installed. An
  * installed version can be kept or repaired unless it is quarantined.
  */
-function judgeYanks(
+function checkYanks(
   changes: readonly Change[],
   manifest: TierManifest,
   yanked: readonly Revocation[],
@@ -132,14 +132,14 @@ function judgeYanks(
     if (entry === undefined || yank === null) continue;
     refuseQuarantined(entry, list);
     const instead = yank.replacement === null ? '' : ` Use ${yank.replacement} instead.`;
-    const said = `${entry.name} ${entry.version} was yanked (${yank.level}): ${yank.reason}${instead}`;
+    const message = `${entry.name} ${entry.version} was yanked (${yank.level}): ${yank.reason}${instead}`;
     const isNew = action !== 'keep' && action !== 'repair';
     if (isNew && yank.level === 'block') {
-      throw new HyperSyncError(codes.versionBlocked, said, {
+      throw new HyperSyncError(codes.versionBlocked, message, {
         details: { package: entry.name, version: entry.version, level: yank.level, replacement: yank.replacement },
       });
     }
-    if (isNew || yank.level !== 'hidden') warnings.push(said);
+    if (isNew || yank.level !== 'hidden') warnings.push(message);
   }
   return warnings;
 }

@@ -45,7 +45,7 @@ function nodeBytes({ fs, bringsNode = false, nodePath }: Context['environment'],
 }
 
 /** Throws the first failed check as an error. */
-export function requireFit(checks: readonly Check[]): void {
+export function throwFirstFailure(checks: readonly Check[]): void {
   for (const { code, message } of checks) if (code !== null) throw new HyperSyncError(code, message);
 }
 
@@ -63,16 +63,16 @@ function nodeCheck(version: string, range: string): Check {
 
 /** Detects an incompatible plugin before anything is downloaded, instead of leaving it to the self-test. */
 function interfaceChecks({ runtime, plugins }: TierManifest): readonly Check[] {
-  const odd = plugins.find((plugin) => !interfaceAccepts(runtime.interfaceRange, plugin.interfaceVersion));
-  if (odd === undefined) return [];
-  const message = `${odd.name} ${odd.version} is built for interface ${odd.interfaceVersion}, but runtime ${runtime.version} supports ${runtime.interfaceRange}.`;
+  const incompatible = plugins.find((plugin) => !interfaceAccepts(runtime.interfaceRange, plugin.interfaceVersion));
+  if (incompatible === undefined) return [];
+  const message = `${incompatible.name} ${incompatible.version} is built for interface ${incompatible.interfaceVersion}, but runtime ${runtime.version} supports ${runtime.interfaceRange}.`;
   return [{ id: 'interface', status: 'fail', message, code: codes.incompatiblePlugin }];
 }
 
 function clockCheck(now: number, signed: number): Check {
-  const stands = `The system time is ${new Date(now).toISOString()}`;
-  if (now + CLOCK_TOLERANCE_MS >= signed) return { id: 'clock', status: 'pass', message: stands, code: null };
-  const message = `${stands}, but the vendor has already signed metadata at ${new Date(signed).toISOString()}.`;
+  const timeText = `The system time is ${new Date(now).toISOString()}`;
+  if (now + CLOCK_TOLERANCE_MS >= signed) return { id: 'clock', status: 'pass', message: timeText, code: null };
+  const message = `${timeText}, but the vendor has already signed metadata at ${new Date(signed).toISOString()}.`;
   return { id: 'clock', status: 'fail', message, code: codes.clockBehindSignedTime };
 }
 

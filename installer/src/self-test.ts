@@ -31,7 +31,7 @@ export async function runSelfTest(context: Context, entry: string): Promise<Self
     signal: environment.interrupted,
   });
   checkInterrupted(context);
-  const runtime = said(outcome);
+  const runtime = parseOutput(outcome);
   if (outcome.timedOut) {
     throw new HyperSyncError(
       codes.installSelfTestTimeout,
@@ -47,7 +47,7 @@ export async function runSelfTest(context: Context, entry: string): Promise<Self
   });
 }
 
-function said({ stdout }: SelfTestOutcome): JsonValue {
+function parseOutput({ stdout }: SelfTestOutcome): JsonValue {
   try {
     return parseJson(toUtf8(stdout.trim()), { maxBytes: OUTPUT_BYTES, maxDepth: 16, source: 'the self-test' });
   } catch {
@@ -60,7 +60,7 @@ function isOk(value: JsonValue): boolean {
   return (value as { readonly ok?: unknown } | null)?.ok === true;
 }
 
-interface Said {
+interface RuntimeOutput {
   readonly error?: { readonly message?: unknown } | null;
   readonly mechanisms?: readonly {
     readonly mechanism: string;
@@ -70,11 +70,11 @@ interface Said {
 
 /** Describes a failure by the first failed mechanism, the runtime's own error, or the last line of stderr. */
 function reason(runtime: JsonValue, { stderr }: SelfTestOutcome): string {
-  const told = runtime as Said | null;
-  const failed = Array.isArray(told?.mechanisms)
-    ? told.mechanisms.find((one) => one.error?.message !== undefined)
+  const output = runtime as RuntimeOutput | null;
+  const failed = Array.isArray(output?.mechanisms)
+    ? output.mechanisms.find((one) => one.error?.message !== undefined)
     : null;
-  const message = failed?.error?.message ?? told?.error?.message;
+  const message = failed?.error?.message ?? output?.error?.message;
   const last = stderr.trim().split('\n').at(-1) ?? '';
   const words = typeof message === 'string' ? `${failed == null ? '' : `${failed.mechanism}: `}${message}` : last;
   return words === '' ? '' : ` The runtime reported: ${words.slice(0, 300)}`;

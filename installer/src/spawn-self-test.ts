@@ -3,7 +3,7 @@ import type { SelfTestOutcome, SelfTestRequest } from './environment.ts';
 
 const MAX_OUTPUT = 1024 * 1024;
 /** The only environment variables passed to the child. Others could contain tokens or Node.js options. */
-const PASSED_ON = ['PATH', 'HOME', 'TMPDIR', 'LANG', 'LC_ALL', 'SystemRoot', 'TEMP'];
+const INHERITED_VARIABLES = ['PATH', 'HOME', 'TMPDIR', 'LANG', 'LC_ALL', 'SystemRoot', 'TEMP'];
 
 /**
  * Runs the self-test with this Node.js binary and captures bounded output. The child gets SIGKILL on timeout or abort.
@@ -11,7 +11,7 @@ const PASSED_ON = ['PATH', 'HOME', 'TMPDIR', 'LANG', 'LC_ALL', 'SystemRoot', 'TE
 export function spawnSelfTest(request: SelfTestRequest): Promise<SelfTestOutcome> {
   const { runtime, root, timeoutMs, signal } = request;
   const env: Record<string, string> = {};
-  for (const name of PASSED_ON) {
+  for (const name of INHERITED_VARIABLES) {
     const value = process.env[name];
     if (value !== undefined) env[name] = value;
   }

@@ -22,14 +22,14 @@ export function unpackArtifact(tarball: Uint8Array, entry: ArtifactEntry): Reado
   const files = unpackTarball(tarball, what);
   for (const listed of entry.files) {
     const bytes = files.get(listed.path);
-    if (bytes === undefined) throw refusal(what, `${listed.path} is signed but missing`);
+    if (bytes === undefined) throw archiveError(what, `${listed.path} is signed but missing`);
     if (bytes.length !== listed.size || sha512Hex(bytes) !== listed.sha512) {
-      throw refusal(what, `${listed.path} does not match its signed digest`);
+      throw archiveError(what, `${listed.path} does not match its signed digest`);
     }
   }
   if (files.size !== entry.files.length) {
     const extra = [...files.keys()].find((path) => !entry.files.some((listed) => listed.path === path));
-    throw refusal(what, `${extra ?? 'a file'} is not in the signed list`);
+    throw archiveError(what, `${extra ?? 'a file'} is not in the signed list`);
   }
   checkPackage(files, entry);
   return files;
@@ -40,11 +40,11 @@ export function unpackArtifact(tarball: Uint8Array, entry: ArtifactEntry): Reado
  * directories, and no bytes outside them.
  */
 export function unpackTarball(tarball: Uint8Array, what: string): ReadonlyMap<string, Uint8Array> {
-  if (tarball.length > LIMITS.tarballBytes) throw refusal(what, `it is larger than ${LIMITS.tarballBytes} bytes`);
+  if (tarball.length > LIMITS.tarballBytes) throw archiveError(what, `it is larger than ${LIMITS.tarballBytes} bytes`);
   const unzipped = gunzipOne(tarball, what);
   const archive = Buffer.from(unzipped.buffer, unzipped.byteOffset, unzipped.byteLength);
   if (archive.toString('latin1', 0, PREFIX.length) !== PREFIX) {
-    throw refusal(what, `its first entry is not under ${PREFIX}`);
+    throw archiveError(what, `its first entry is not under ${PREFIX}`);
   }
   const files = new Map<string, Uint8Array>();
   const names = new FoldedNames(what);
@@ -55,15 +55,15 @@ export function unpackTarball(tarball: Uint8Array, what: string): ReadonlyMap<st
     end = member.end;
     total += bytes.length;
     if (files.size + names.folders >= LIMITS.archiveEntries) {
-      throw refusal(what, `it has more than ${LIMITS.archiveEntries} entries`);
+      throw archiveError(what, `it has more than ${LIMITS.archiveEntries} entries`);
     }
-    if (total > LIMITS.unpackedBytes) throw refusal(what, `it unpacks to more than ${LIMITS.unpackedBytes} bytes`);
+    if (total > LIMITS.unpackedBytes) throw archiveError(what, `it unpacks to more than ${LIMITS.unpackedBytes} bytes`);
     names.add(member.path, isFolder);
     if (!isFolder) files.set(member.path, bytes);
   }
   // The archive must end with at least two zero blocks and nothing else, so that no data can hide after it.
   if (archive.length - end < 2 * BLOCK || !areZero(archive.subarray(end))) {
-    throw refusal(what, 'there are bytes after its end');
+    throw archiveError(what, 'there are bytes after its end');
   }
   return files;
 }
@@ -89,9 +89,9 @@ function* membersOf(archive: Buffer, what: string): Generator<Member> {
     const { path, isFolder, size } = checkHeader(header, archive.subarray(at, at + BLOCK), what);
     const start = at + BLOCK;
     const end = start + BLOCK * Math.ceil(size / BLOCK);
-    if (end > archive.length) throw refusal(what, `${JSON.stringify(path)} is truncated`);
+    if (end > archive.length) throw archiveError(what, `${JSON.stringify(path)} is truncated`);
     if (!areZero(archive.subarray(start + size, end))) {
-      throw refusal(what, `there are bytes after the end of ${JSON.stringify(path)}`);
+      throw archiveError(what, `there are bytes after the end of ${JSON.stringify(path)}`);
     }
     yield { path, isFolder, bytes: archive.subarray(start, start + size), end };
     at = end;
@@ -104,10 +104,10 @@ function readHeader(archive: Buffer, at: number, what: string): Header | null {
   try {
     header = new Header(archive, at);
   } catch (thrown) {
-    throw refusal(what, `its header at byte ${at} cannot be read: ${(thrown as Error).message}`, thrown);
+    throw archiveError(what, `its header at byte ${at} cannot be read: ${(thrown as Error).message}`, thrown);
   }
   if (header.nullBlock) return null;
-  if (!header.cksumValid) throw refusal(what, `the checksum of its header at byte ${at} is wrong`);
+  if (!header.cksumValid) throw archiveError(what, `the checksum of its header at byte ${at} is wrong`);
   return header;
 }
 
@@ -125,22 +125,22 @@ function checkHeader(
 ): { readonly path: string; readonly isFolder: boolean; readonly size: number } {
   const { type, size, linkpath = '', path: full = '' } = header;
   const name = JSON.stringify(full.slice(0, 200));
-  if (EXTENSIONS.test(type)) throw refusal(what, `${name} has extended headers`);
+  if (EXTENSIONS.test(type)) throw archiveError(what, `${name} has extended headers`);
   const isFolder = type === 'Directory';
   if (type !== 'File' && type !== 'OldFile' && !isFolder) {
-    throw refusal(what, `${name} is of type ${type}; only files and directories are accepted`);
+    throw archiveError(what, `${name} is of type ${type}; only files and directories are accepted`);
   }
-  if (linkpath !== '') throw refusal(what, `${name} has a link target`);
+  if (linkpath !== '') throw archiveError(what, `${name} has a link target`);
   // The `tar` package treats a directory's size as 0 whatever the header says, but other readers may not.
   if (isFolder && !/^[0 \0]*$/.test(block.toString('latin1', 124, 136))) {
-    throw refusal(what, `the directory ${name} contains data`);
+    throw archiveError(what, `the directory ${name} contains data`);
   }
-  if (size === undefined || !Number.isSafeInteger(size)) throw refusal(what, `${name} has no readable size`);
+  if (size === undefined || !Number.isSafeInteger(size)) throw archiveError(what, `${name} has no readable size`);
   const path = full.startsWith(PREFIX) ? full.slice(PREFIX.length) : null;
   if (isFolder && path === '') return { path: '', isFolder, size };
   const plain = isFolder ? path?.replace(/\/$/, '') : path;
   if (plain === undefined || plain === null || !isSafePath(plain)) {
-    throw refusal(what, `${name} is not a safe path`);
+    throw archiveError(what, `${name} is not a safe path`);
   }
   return { path: plain, isFolder, size };
 }
@@ -174,7 +174,7 @@ class FoldedNames {
     const parts = path.split('/');
     for (let length = 1; length < parts.length; length++) this.#claim(parts.slice(0, length).join('/'), 'folder');
     if (path !== '' && !this.#claim(path, isFolder ? 'folder' : 'file')) {
-      throw refusal(this.#what, `${JSON.stringify(path)} appears twice`);
+      throw archiveError(this.#what, `${JSON.stringify(path)} appears twice`);
     }
   }
 
@@ -183,7 +183,10 @@ class FoldedNames {
     const key = path.normalize('NFKC').toLowerCase().normalize('NFKC');
     const known = this.#kinds.get(key);
     if (known !== undefined && (known !== kind || this.#spelling.get(key) !== path)) {
-      throw refusal(this.#what, `${JSON.stringify(path)} collides with ${JSON.stringify(this.#spelling.get(key))}`);
+      throw archiveError(
+        this.#what,
+        `${JSON.stringify(path)} collides with ${JSON.stringify(this.#spelling.get(key))}`,
+      );
     }
     this.#kinds.set(key, kind);
     this.#spelling.set(key, path);
@@ -219,6 +222,6 @@ function isEmpty(value: JsonValue | undefined): boolean {
   return value === undefined || value === null || (typeof value === 'object' && Object.keys(value).length === 0);
 }
 
-function refusal(what: string, reason: string, cause?: unknown): HyperSyncError {
+function archiveError(what: string, reason: string, cause?: unknown): HyperSyncError {
   return new HyperSyncError(codes.archiveRejected, `${what}: ${reason}.`, cause === undefined ? {} : { cause });
 }

@@ -12,41 +12,41 @@ export type Identity =
   | { readonly kind: 'refused'; readonly reason: string }
   | { readonly kind: 'licensed'; readonly tier: TierId; readonly customer: string; readonly serial: string };
 
-export interface Identifier {
-  identify(authorization: string | undefined): Promise<Identity>;
+export interface Authenticator {
+  authenticate(authorization: string | undefined): Promise<Identity>;
 }
 
-type Verdict = { readonly license: License } | { readonly reason: string };
+type Verification = { readonly license: License } | { readonly reason: string };
 
-const REMEMBERED_TOKENS = 10_000;
+const MAX_CACHED_TOKENS = 10_000;
 
 /**
  * Creates the license authenticator for one snapshot of the tree. Signature checks are cached, but dates are checked on
  * every request. The cache is keyed by SHA-256 so that it holds no tokens, and it is discarded with the snapshot whose
  * keys and revocations it reflects.
  */
-export function createIdentifier(tree: Tree, clock: Clock): Identifier {
-  const verdicts = new LRUCache<string, Promise<Verdict>, string>({
-    max: REMEMBERED_TOKENS,
+export function createAuthenticator(tree: Tree, clock: Clock): Authenticator {
+  const cache = new LRUCache<string, Promise<Verification>, string>({
+    max: MAX_CACHED_TOKENS,
     memoMethod: (_key, _stale, { context: token }) => verify(token, tree),
   });
   return {
-    async identify(authorization) {
+    async authenticate(authorization) {
       if (authorization === undefined || authorization === '') return { kind: 'anonymous' };
       const token = /^Bearer +([\x21-\x7e]+) *$/i.exec(authorization)?.[1];
       if (token === undefined || token.length > LIMITS.licenseBytes) {
         return { kind: 'refused', reason: 'The Authorization header must have the form "Bearer <license>".' };
       }
       const key = createHash('sha256').update(token).digest('base64');
-      const verdict = await verdicts.memo(key, { context: token });
-      return 'license' in verdict
-        ? judgeDates(verdict.license, tree, clock)
-        : { kind: 'refused', reason: verdict.reason };
+      const verification = await cache.memo(key, { context: token });
+      return 'license' in verification
+        ? checkDates(verification.license, tree, clock)
+        : { kind: 'refused', reason: verification.reason };
     },
   };
 }
 
-async function verify(token: string, tree: Tree): Promise<Verdict> {
+async function verify(token: string, tree: Tree): Promise<Verification> {
   try {
     const license = await verifyLicense(token, tree.licenseKeys);
     if (!TIERS.includes(license.tier as TierId))
@@ -58,7 +58,7 @@ async function verify(token: string, tree: Tree): Promise<Verdict> {
   }
 }
 
-function judgeDates(license: License, tree: Tree, clock: Clock): Identity {
+function checkDates(license: License, tree: Tree, clock: Clock): Identity {
   const state = licenseState(license, clock.now(), tree.latestSignedTime);
   if (state === 'active' || state === 'grace') {
     return { kind: 'licensed', tier: license.tier as TierId, customer: license.customer, serial: license.serial };

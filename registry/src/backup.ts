@@ -62,20 +62,20 @@ export async function backup(
   } catch (error) {
     // A cleanup failure must not mask the original error.
     await rm(unfinished, { recursive: true, force: true }).catch(() => undefined);
-    throw asRefusal(error, to);
+    throw asBackupError(error, to);
   }
 }
 
 /** Throws if fsck found problems. Expired metadata is allowed, because it does not make the backup inconsistent. */
 function refuseFaults(check: FsckReport): void {
-  const grave = check.faults.filter((fault) => fault.kind !== 'stale');
-  const [first] = grave;
+  const blocking = check.faults.filter((fault) => fault.kind !== 'stale');
+  const [first] = blocking;
   if (first === undefined) return;
   throw new HyperSyncError(
     codes.treeCheckFailed,
-    `The tree was not backed up because it has ${grave.length} problem(s). The first is ${first.path}: ${first.message}.`,
+    `The tree was not backed up because it has ${blocking.length} problem(s). The first is ${first.path}: ${first.message}.`,
     {
-      details: { faults: grave },
+      details: { faults: blocking },
     },
   );
 }
@@ -91,7 +91,7 @@ async function refuseExisting(to: string): Promise<void> {
     });
 }
 
-function asRefusal(error: unknown, to: string): unknown {
+function asBackupError(error: unknown, to: string): unknown {
   if (error instanceof HyperSyncError) return error;
   const code = (error as NodeJS.ErrnoException).code;
   return code === undefined

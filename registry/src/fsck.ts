@@ -105,24 +105,24 @@ async function checkPackages(
   counts: { packages: number; versions: number },
 ): Promise<void> {
   const keys = npmKeysOf(tree, fault);
-  for (const held of tree.packages.values()) {
+  for (const pkg of tree.packages.values()) {
     counts.packages++;
-    known.add(packumentPath(held.name));
-    for (const [version, sha512] of held.versions) {
+    known.add(packumentPath(pkg.name));
+    for (const [version, sha512] of pkg.versions) {
       counts.versions++;
-      known.add(tarballPath(held.name, version)).add(bundlePath(held.name, version));
-      await checkVersion(tree, held, version, sha512, keys, fault);
+      known.add(tarballPath(pkg.name, version)).add(bundlePath(pkg.name, version));
+      await checkVersion(tree, pkg, version, sha512, keys, fault);
     }
     // A yanked version may be absent from the packument, but existing lock files still need its files.
-    for (const yank of tree.revocations.yanked.filter((one) => one.package === held.name)) {
-      known.add(tarballPath(held.name, yank.version)).add(bundlePath(held.name, yank.version));
+    for (const yank of tree.revocations.yanked.filter((one) => one.package === pkg.name)) {
+      known.add(tarballPath(pkg.name, yank.version)).add(bundlePath(pkg.name, yank.version));
     }
   }
   for (const [tier, view] of tree.views) {
     for (const [name, versions] of view) {
-      const held = tree.packages.get(name);
+      const pkg = tree.packages.get(name);
       for (const version of versions) {
-        if (held?.versions.has(version) === true || yankOf(tree.revocations, name, version) !== null) continue;
+        if (pkg?.versions.has(version) === true || yankOf(tree.revocations, name, version) !== null) continue;
         fault('contradiction', `views/${tier}.json`, `lists ${name}@${version}, which is not published`);
       }
     }
@@ -131,16 +131,16 @@ async function checkPackages(
 
 async function checkVersion(
   tree: Tree,
-  held: Package,
+  pkg: Package,
   version: string,
   sha512: string,
   keys: ReadonlyMap<string, KeyObject>,
   fault: Report,
 ): Promise<void> {
-  const { name } = held;
+  const { name } = pkg;
   const path = tarballPath(name, version);
   const tarball = await readOrFault(tree, path, LIMITS.tarballBytes, fault);
-  const dist = ((held.packument['versions'] as JsonObject)[version] as JsonObject)['dist'] as JsonObject;
+  const dist = ((pkg.packument['versions'] as JsonObject)[version] as JsonObject)['dist'] as JsonObject;
   if (tarball !== null) {
     if (sha512Hex(tarball) !== sha512) fault('changed', path, 'its SHA-512 does not match the packument');
     const sha1 = dist['shasum'];
@@ -199,7 +199,8 @@ function npmKeysOf(tree: Tree, fault: Report): ReadonlyMap<string, KeyObject> {
 
 /** Verifies the TUF metadata as a client would now, and checks every tier manifest against the packages. */
 async function checkSigned(tree: Tree, clock: Clock, fault: Report, counts: { tiers: number }): Promise<void> {
-  const open = (judge: Clock | null): Promise<TrustedCatalog> => openSignedState(tree.directory, tree.info, judge);
+  const open = (expiryClock: Clock | null): Promise<TrustedCatalog> =>
+    openSignedState(tree.directory, tree.info, expiryClock);
   let catalog = await attempt(
     () => open(clock),
     (message, code) => fault(code === codes.metadataExpired ? 'stale' : 'refused', 'tuf/metadata', message),
@@ -232,8 +233,8 @@ async function checkSigned(tree: Tree, clock: Clock, fault: Report, counts: { ti
  */
 async function checkEntry(tree: Tree, tier: string, entry: ArtifactEntry, fault: Report): Promise<void> {
   const { name, version } = entry;
-  const held = tree.packages.get(name);
-  const published = held?.versions.get(version);
+  const pkg = tree.packages.get(name);
+  const published = pkg?.versions.get(version);
   if (published === undefined && yankOf(tree.revocations, name, version) === null) {
     fault('missing', packumentPath(name), `the manifest of ${tier} lists ${version}, which is not published`);
     return;

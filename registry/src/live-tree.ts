@@ -1,6 +1,6 @@
 import type { Clock } from '@hypersync/base';
-import { createAnswerer, type Answerer } from './resolver.ts';
-import { createIdentifier, type Identifier } from './authentication.ts';
+import { createResolver, type Resolver } from './resolver.ts';
+import { createAuthenticator, type Authenticator } from './authentication.ts';
 import type { RegistryLogger } from './server.ts';
 import { createTarballStore } from './tarball-store.ts';
 import { readTree } from './tree.ts';
@@ -8,8 +8,8 @@ import { treeFingerprint } from './tree-files.ts';
 
 /** One snapshot of the tree and everything derived from it. It is replaced atomically. */
 export interface TreeState {
-  readonly identifier: Identifier;
-  readonly answerer: Answerer;
+  readonly authenticator: Authenticator;
+  readonly resolver: Resolver;
   readonly release: number;
   readonly origin: string;
 }
@@ -42,8 +42,8 @@ export async function createLiveTree(options: {
       'loaded the registry tree',
     );
     return {
-      identifier: createIdentifier(tree, clock),
-      answerer: createAnswerer(tree, tarballs, origin),
+      authenticator: createAuthenticator(tree, clock),
+      resolver: createResolver(tree, tarballs, origin),
       release: tree.info.release,
       origin,
     };
@@ -51,11 +51,11 @@ export async function createLiveTree(options: {
 
   let fingerprint = await treeFingerprint(directory);
   let state = await load();
-  let looked = performance.now();
-  let looking: Promise<void> | null = null;
+  let lastCheck = performance.now();
+  let reloading: Promise<void> | null = null;
   let failed: string | null = null;
 
-  const look = async (): Promise<void> => {
+  const reload = async (): Promise<void> => {
     let found: string | null = null;
     try {
       found = await treeFingerprint(directory);
@@ -83,12 +83,12 @@ export async function createLiveTree(options: {
   return {
     served: () => state,
     async current() {
-      if (performance.now() - looked >= recheckMs) {
-        looking ??= look().finally(() => {
-          looked = performance.now();
-          looking = null;
+      if (performance.now() - lastCheck >= recheckMs) {
+        reloading ??= reload().finally(() => {
+          lastCheck = performance.now();
+          reloading = null;
         });
-        await looking;
+        await reloading;
       }
       return state;
     },

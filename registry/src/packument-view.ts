@@ -6,7 +6,7 @@ import { isObject, type Package, type Tree } from './tree.ts';
 /**
  * What a caller can see: all versions for its tier, or, within a tier view, only those promoted to that view's tier.
  */
-export interface Sight {
+export interface Visibility {
   readonly tier: TierId;
   readonly view: TierId | null;
 }
@@ -15,12 +15,12 @@ export interface Sight {
  * Lists the visible versions in packument order. A tier view shows only promoted versions. Outside a view, candidates
  * and versions yanked with `warn` are also visible.
  */
-export function visibleVersions(tree: Tree, held: Package, sight: Sight): readonly string[] {
-  return [...held.versions.keys()].filter((version) => {
-    const level = yankOf(tree.revocations, held.name, version)?.level;
-    return sight.view === null
+export function visibleVersions(tree: Tree, pkg: Package, visibility: Visibility): readonly string[] {
+  return [...pkg.versions.keys()].filter((version) => {
+    const level = yankOf(tree.revocations, pkg.name, version)?.level;
+    return visibility.view === null
       ? level === undefined || level === 'warn'
-      : isPromoted(tree, held.name, version, [sight.view]);
+      : isPromoted(tree, pkg.name, version, [visibility.view]);
   });
 }
 
@@ -52,25 +52,25 @@ const ABBREVIATED = [
 /** Renders a packument for a caller. Returns null if no version is visible. */
 export function renderPackument(
   tree: Tree,
-  held: Package,
-  sight: Sight,
+  pkg: Package,
+  visibility: Visibility,
   origin: string,
   form: 'full' | 'abbreviated',
 ): Uint8Array | null {
-  const visible = visibleVersions(tree, held, sight);
+  const visible = visibleVersions(tree, pkg, visibility);
   if (visible.length === 0) return null;
   const versions = Object.fromEntries(
     visible.map((version) => {
-      const whole = versionManifest(tree, held, version, sight, origin);
+      const whole = versionManifest(tree, pkg, version, visibility, origin);
       return [version, form === 'full' ? whole : pick(whole, ABBREVIATED)];
     }),
   );
-  const tags = distTags(tree, held, visible, sight);
-  const time = timesOf(held, visible);
+  const tags = distTags(tree, pkg, visible, visibility);
+  const time = timesOf(pkg, visible);
   const view =
     form === 'abbreviated'
-      ? { name: held.name, modified: time['modified'], 'dist-tags': tags, versions }
-      : { ...held.packument, _id: held.name, 'dist-tags': tags, versions, time };
+      ? { name: pkg.name, modified: time['modified'], 'dist-tags': tags, versions }
+      : { ...pkg.packument, _id: pkg.name, 'dist-tags': tags, versions, time };
   return toUtf8(JSON.stringify(view));
 }
 
@@ -78,14 +78,19 @@ export function renderPackument(
  * Returns the dist-tags of visible versions. If `latest` is hidden, yanked or not promoted, it is moved to the newest
  * promoted version.
  */
-export function distTags(tree: Tree, held: Package, visible: readonly string[], sight: Sight): Record<string, string> {
+export function distTags(
+  tree: Tree,
+  pkg: Package,
+  visible: readonly string[],
+  visibility: Visibility,
+): Record<string, string> {
   const tags: Record<string, string> = {};
-  const stored = held.packument['dist-tags'];
+  const stored = pkg.packument['dist-tags'];
   for (const [tag, version] of Object.entries(isObject(stored) ? stored : {})) {
     if (typeof version === 'string' && visible.includes(version)) tags[tag] = version;
   }
-  const tiers = sight.view === null ? tiersCoveredBy(sight.tier) : [sight.view];
-  const promoted = visible.filter((version) => isPromoted(tree, held.name, version, tiers));
+  const tiers = visibility.view === null ? tiersCoveredBy(visibility.tier) : [visibility.view];
+  const promoted = visible.filter((version) => isPromoted(tree, pkg.name, version, tiers));
   const latest = tags['latest'];
   const newest = newestVersion(promoted.length > 0 ? promoted : visible);
   if (newest !== null && (latest === undefined || (promoted.length > 0 && !promoted.includes(latest))))
@@ -93,8 +98,8 @@ export function distTags(tree: Tree, held: Package, visible: readonly string[], 
   return tags;
 }
 
-function timesOf(held: Package, visible: readonly string[]): Record<string, JsonValue | undefined> {
-  const stored = held.packument['time'];
+function timesOf(pkg: Package, visible: readonly string[]): Record<string, JsonValue | undefined> {
+  const stored = pkg.packument['time'];
   return isObject(stored) ? pick(stored, ['created', 'modified', ...visible]) : {};
 }
 
@@ -102,10 +107,19 @@ function timesOf(held: Package, visible: readonly string[]): Record<string, Json
  * Returns a version's manifest with any yank warning and with this server's tarball URL, since the tree may have been
  * built for another origin.
  */
-export function versionManifest(tree: Tree, held: Package, version: string, sight: Sight, origin: string): JsonObject {
-  const entry = (held.packument['versions'] as JsonObject)[version] as JsonObject;
-  const yank = yankOf(tree.revocations, held.name, version);
-  const dist = { ...(entry['dist'] as JsonObject), tarball: tarballAddress(origin, sight.view, held.name, version) };
+export function versionManifest(
+  tree: Tree,
+  pkg: Package,
+  version: string,
+  visibility: Visibility,
+  origin: string,
+): JsonObject {
+  const entry = (pkg.packument['versions'] as JsonObject)[version] as JsonObject;
+  const yank = yankOf(tree.revocations, pkg.name, version);
+  const dist = {
+    ...(entry['dist'] as JsonObject),
+    tarball: tarballAddress(origin, visibility.view, pkg.name, version),
+  };
   return { ...entry, ...(yank === null ? {} : { deprecated: yank.reason }), dist };
 }
 

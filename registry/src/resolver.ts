@@ -13,9 +13,9 @@ import type { Readable } from 'node:stream';
 import { yankOf } from '@hypersync/manifest';
 import { admit, licenseNeeded, notFound, refuseQuarantined, tierOf, type Needed } from './access.ts';
 import type { Identity } from './authentication.ts';
-import { distTags, renderPackument, versionManifest, visibleVersions, type Sight } from './packument-view.ts';
+import { distTags, renderPackument, versionManifest, visibleVersions, type Visibility } from './packument-view.ts';
 import type { Address, Resource } from './resource.ts';
-import { searchAnswer } from './search.ts';
+import { searchResults } from './search.ts';
 import type { TarballStore } from './tarball-store.ts';
 import { baseOf, bundlePath, readFileOf, tarballPath } from './tree-files.ts';
 import { isObject, type Package, type Tree } from './tree.ts';
@@ -30,7 +30,7 @@ export type Caching =
   | 'private-revalidate'
   | 'public-revalidate';
 
-export interface Answer {
+export interface Content {
   readonly type: string;
   readonly caching: Caching;
   /** A strong ETag, without quotes. */
@@ -42,29 +42,29 @@ export interface Answer {
   readonly negotiated: boolean;
 }
 
-export interface Question {
+export interface ResourceRequest {
   readonly address: Address;
   readonly identity: Identity;
   /** Whether the client requested npm's abbreviated packument. */
   readonly abbreviated: boolean;
 }
 
-export interface Answerer {
+export interface Resolver {
   /** Authorizes a request and resolves its content. Throws a HyperSyncError if it is denied or not found. */
-  answer(question: Question): Promise<Answer>;
+  resolve(request: ResourceRequest): Promise<Content>;
 }
 
 const JSON_TYPE = 'application/json; charset=utf-8';
 const ABBREVIATED_TYPE = 'application/vnd.npm.install-v1+json; charset=utf-8';
-const REMEMBERED_BYTES = 64 * 1024 * 1024;
+const PACKUMENT_CACHE_BYTES = 64 * 1024 * 1024;
 
 /** Creates the request resolver for one snapshot of the tree. It caches rendered packuments for its own lifetime. */
-export function createAnswerer(tree: Tree, tarballs: TarballStore, origin: string): Answerer {
-  const rendered = new LRUCache<string, Answer>({ maxSize: REMEMBERED_BYTES });
+export function createResolver(tree: Tree, tarballs: TarballStore, origin: string): Resolver {
+  const rendered = new LRUCache<string, Content>({ maxSize: PACKUMENT_CACHE_BYTES });
   const byBase = new Map([...tree.packages.keys()].map((name) => [baseOf(name), name]));
   const context: Context = { tree, tarballs, origin, rendered, byBase };
   return {
-    async answer({ address, identity, abbreviated }) {
+    async resolve({ address, identity, abbreviated }) {
       const { resource, view, query } = address;
       const name = nameIn(context, resource);
       const needed = neededBy(tree, resource, name);
@@ -72,7 +72,7 @@ export function createAnswerer(tree: Tree, tarballs: TarballStore, origin: strin
       try {
         // A tier view hides packages outside its tier, even if the license covers them.
         if (view !== null && name !== null && tree.views.get(view)?.has(name) !== true) throw notFound();
-        return await found(context, { resource, query, identity, abbreviated, sight: { tier, view } });
+        return await found(context, { resource, query, identity, abbreviated, visibility: { tier, view } });
       } catch (error) {
         // Anonymous callers get 401 instead of 404, even for a missing version of a CORE package.
         const missing = isHyperSyncError(error) && error.code === codes.resourceNotFound;
@@ -87,25 +87,28 @@ interface Admitted {
   readonly query: URLSearchParams;
   readonly identity: Identity;
   readonly abbreviated: boolean;
-  readonly sight: Sight;
+  readonly visibility: Visibility;
 }
 
-async function found(context: Context, { resource, query, identity, abbreviated, sight }: Admitted): Promise<Answer> {
+async function found(
+  context: Context,
+  { resource, query, identity, abbreviated, visibility: sight }: Admitted,
+): Promise<Content> {
   const { tree } = context;
   switch (resource.kind) {
     case 'ping':
-      return jsonAnswer({}, 'public-revalidate');
+      return jsonContent({}, 'public-revalidate');
     case 'whoami':
       return whoami(identity);
     case 'keys':
-      return tree.npmKeys === null ? refuse() : bytesAnswer(tree.npmKeys, JSON_TYPE, 'public-revalidate');
+      return tree.npmKeys === null ? refuse() : bytesContent(tree.npmKeys, JSON_TYPE, 'public-revalidate');
     case 'search':
-      return jsonAnswer(searchAnswer(tree, sight, query), 'private-revalidate');
+      return jsonContent(searchResults(tree, sight, query), 'private-revalidate');
     case 'packument':
       return packument(context, packageOf(context, resource.name), sight, abbreviated);
     case 'dist-tags': {
-      const held = packageOf(context, resource.name);
-      return jsonAnswer(distTags(tree, held, visibleVersions(tree, held, sight), sight), 'private-revalidate');
+      const pkg = packageOf(context, resource.name);
+      return jsonContent(distTags(tree, pkg, visibleVersions(tree, pkg, sight), sight), 'private-revalidate');
     }
     case 'version':
       return version(context, resource, sight);
@@ -126,7 +129,7 @@ interface Context {
   readonly tree: Tree;
   readonly tarballs: TarballStore;
   readonly origin: string;
-  readonly rendered: LRUCache<string, Answer>;
+  readonly rendered: LRUCache<string, Content>;
   /** Full package names by unscoped name, such as `mechanism-raft`. */
   readonly byBase: ReadonlyMap<string, string>;
 }
@@ -167,44 +170,48 @@ function refuse(): never {
   throw notFound();
 }
 
-function whoami(identity: Identity): Answer {
+function whoami(identity: Identity): Content {
   if (identity.kind !== 'licensed') throw licenseNeeded();
-  return jsonAnswer({ username: identity.customer, tier: identity.tier }, 'private-revalidate');
+  return jsonContent({ username: identity.customer, tier: identity.tier }, 'private-revalidate');
 }
 
 function packageOf(context: Context, name: string): Package {
   return context.tree.packages.get(name) ?? refuse();
 }
 
-function packument(context: Context, held: Package, sight: Sight, abbreviated: boolean): Answer {
+function packument(context: Context, pkg: Package, visibility: Visibility, abbreviated: boolean): Content {
   const form = abbreviated ? 'abbreviated' : 'full';
-  const key = `${sight.view ?? '-'} ${sight.tier} ${form} ${held.name}`;
+  const key = `${visibility.view ?? '-'} ${visibility.tier} ${form} ${pkg.name}`;
   const known = context.rendered.get(key);
   if (known !== undefined) return known;
-  const bytes = renderPackument(context.tree, held, sight, context.origin, form) ?? refuse();
-  const answer = {
-    ...bytesAnswer(bytes, abbreviated ? ABBREVIATED_TYPE : JSON_TYPE, 'private-revalidate'),
+  const bytes = renderPackument(context.tree, pkg, visibility, context.origin, form) ?? refuse();
+  const content = {
+    ...bytesContent(bytes, abbreviated ? ABBREVIATED_TYPE : JSON_TYPE, 'private-revalidate'),
     negotiated: true,
   };
-  context.rendered.set(key, answer, { size: bytes.length });
-  return answer;
+  context.rendered.set(key, content, { size: bytes.length });
+  return content;
 }
 
-function version(context: Context, { name, version: asked }: { name: string; version: string }, sight: Sight): Answer {
-  const held = packageOf(context, name);
-  const visible = visibleVersions(context.tree, held, sight);
-  const wanted = distTags(context.tree, held, visible, sight)[asked] ?? asked;
+function version(
+  context: Context,
+  { name, version: asked }: { name: string; version: string },
+  visibility: Visibility,
+): Content {
+  const pkg = packageOf(context, name);
+  const visible = visibleVersions(context.tree, pkg, visibility);
+  const wanted = distTags(context.tree, pkg, visible, visibility)[asked] ?? asked;
   refuseQuarantined(context.tree, name, wanted);
   if (!visible.includes(wanted)) throw notFound();
-  return jsonAnswer(versionManifest(context.tree, held, wanted, sight, context.origin), 'private-revalidate');
+  return jsonContent(versionManifest(context.tree, pkg, wanted, visibility, context.origin), 'private-revalidate');
 }
 
-async function tarball(context: Context, { name, file }: { name: string; file: string }): Promise<Answer> {
-  const held = packageOf(context, name);
+async function tarball(context: Context, { name, file }: { name: string; file: string }): Promise<Content> {
+  const pkg = packageOf(context, name);
   const wanted = versionIn(file, name, '.tgz');
-  if (wanted === null || !isKnown(context.tree, held, wanted)) throw notFound();
+  if (wanted === null || !isKnown(context.tree, pkg, wanted)) throw notFound();
   refuseQuarantined(context.tree, name, wanted);
-  const body = await context.tarballs.read(tarballPath(name, wanted), held.versions.get(wanted) ?? null);
+  const body = await context.tarballs.read(tarballPath(name, wanted), pkg.versions.get(wanted) ?? null);
   const etag = `sha512-${body.sha512.slice(0, 64)}`;
   return { type: 'application/octet-stream', caching: 'private-for-ever', etag, body, negotiated: false };
 }
@@ -213,26 +220,29 @@ async function tarball(context: Context, { name, file }: { name: string; file: s
  * Checks whether a version is listed or yanked. A yanked version may be absent from the packument but must stay
  * downloadable for existing lock files.
  */
-function isKnown(tree: Tree, held: Package, wanted: string): boolean {
-  return held.versions.has(wanted) || yankOf(tree.revocations, held.name, wanted) !== null;
+function isKnown(tree: Tree, pkg: Package, wanted: string): boolean {
+  return pkg.versions.has(wanted) || yankOf(tree.revocations, pkg.name, wanted) !== null;
 }
 
 type Evidence = Extract<Resource, { kind: 'bundle' | 'attestations' }>;
 
-function bundle(context: Context, resource: Evidence): Answer {
-  const held = packageOf(context, nameIn(context, resource) ?? '');
+function bundle(context: Context, resource: Evidence): Content {
+  const pkg = packageOf(context, nameIn(context, resource) ?? '');
   const { version: wanted } = resource;
-  if (!isKnown(context.tree, held, wanted)) throw notFound();
-  const path = bundlePath(held.name, wanted);
-  refuseQuarantined(context.tree, held.name, wanted);
+  if (!isKnown(context.tree, pkg, wanted)) throw notFound();
+  const path = bundlePath(pkg.name, wanted);
+  refuseQuarantined(context.tree, pkg.name, wanted);
   const bytes = context.tree.bundles.get(path) ?? refuse();
-  if (resource.kind === 'bundle') return bytesAnswer(bytes, JSON_TYPE, 'private-revalidate');
+  if (resource.kind === 'bundle') return bytesContent(bytes, JSON_TYPE, 'private-revalidate');
   const value = parseJson(bytes, {
     maxBytes: LIMITS.bundleBytes,
     maxDepth: LIMITS.manifestDepth,
     source: path,
   });
-  return jsonAnswer({ attestations: [{ predicateType: predicateTypeOf(value), bundle: value }] }, 'private-revalidate');
+  return jsonContent(
+    { attestations: [{ predicateType: predicateTypeOf(value), bundle: value }] },
+    'private-revalidate',
+  );
 }
 
 function versionIn(file: string, name: string, suffix: string): string | null {
@@ -257,24 +267,24 @@ function predicateTypeOf(bundle: JsonValue): string {
  * Serves a TUF file. Only the timestamp is mutable; every other name includes a version or digest. Roots newer than
  * this snapshot are hidden, because clients probe for them and would get inconsistent metadata.
  */
-async function tuf({ tree }: Context, resource: Resource & { kind: 'tuf-metadata' | 'tuf-target' }): Promise<Answer> {
-  if (resource.file === 'timestamp.json') return bytesAnswer(tree.timestamp, JSON_TYPE, 'public-revalidate');
+async function tuf({ tree }: Context, resource: Resource & { kind: 'tuf-metadata' | 'tuf-target' }): Promise<Content> {
+  if (resource.file === 'timestamp.json') return bytesContent(tree.timestamp, JSON_TYPE, 'public-revalidate');
   if (Number(/^(\d+)\.root\.json$/.exec(resource.file)?.[1] ?? 0) > tree.rootVersion) throw notFound();
   const folder =
     resource.kind === 'tuf-metadata' ? 'metadata' : resource.tier === null ? 'targets' : `targets/${resource.tier}`;
   const bytes = await readFileOf(tree.directory, `tuf/${folder}/${resource.file}`, LIMITS.tufTargetsBytes);
   if (bytes === null) throw notFound();
-  return bytesAnswer(
+  return bytesContent(
     bytes,
     JSON_TYPE,
     resource.kind === 'tuf-target' && resource.tier !== null ? 'private-for-ever' : 'public-for-ever',
   );
 }
 
-function jsonAnswer(value: JsonObject, caching: Caching): Answer {
-  return bytesAnswer(toUtf8(JSON.stringify(value)), JSON_TYPE, caching);
+function jsonContent(value: JsonObject, caching: Caching): Content {
+  return bytesContent(toUtf8(JSON.stringify(value)), JSON_TYPE, caching);
 }
 
-function bytesAnswer(bytes: Uint8Array, type: string, caching: Caching): Answer {
+function bytesContent(bytes: Uint8Array, type: string, caching: Caching): Content {
   return { type, caching, etag: sha256Hex(bytes).slice(0, 32), body: { bytes }, negotiated: false };
 }

@@ -1,7 +1,7 @@
 import { codes, ERRORS, errorFrom, HyperSyncError, toUtf8 } from '@hypersync/base';
 import type { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
-import type { Answer, Caching } from './resolver.ts';
+import type { Content, Caching } from './resolver.ts';
 
 /** An HTTP response. */
 export interface Reply {
@@ -39,20 +39,20 @@ const SECURITY_HEADERS = {
 const compressed = new WeakMap<Uint8Array, Uint8Array>();
 
 /** Builds the HTTP response, handling conditional requests, a single byte range, and gzip for packuments. */
-export function replyTo(answer: Answer, conditions: Conditions): Reply {
-  const gzip = answer.negotiated && 'bytes' in answer.body && /\bgzip\b/.test(conditions.acceptEncoding ?? '');
-  const etag = `"${answer.etag}${gzip ? '-gzip' : ''}"`;
+export function replyTo(content: Content, conditions: Conditions): Reply {
+  const gzip = content.negotiated && 'bytes' in content.body && /\bgzip\b/.test(conditions.acceptEncoding ?? '');
+  const etag = `"${content.etag}${gzip ? '-gzip' : ''}"`;
   const headers: Record<string, string> = {
     ...SECURITY_HEADERS,
     etag,
-    'content-type': answer.type,
-    'cache-control': CACHE_CONTROL[answer.caching],
+    'content-type': content.type,
+    'cache-control': CACHE_CONTROL[content.caching],
     // Vary on Authorization even for public content, so that a cache never serves one customer's response to another.
-    vary: answer.negotiated ? 'Authorization, Accept, Accept-Encoding' : 'Authorization',
+    vary: content.negotiated ? 'Authorization, Accept, Accept-Encoding' : 'Authorization',
   };
   if (matches(conditions.ifNoneMatch, etag)) return { status: 304, headers, body: null };
-  if (!gzip) return rangeReply(answer, conditions, headers);
-  const bytes = (answer.body as { bytes: Uint8Array }).bytes;
+  if (!gzip) return rangeReply(content, conditions, headers);
+  const bytes = (content.body as { bytes: Uint8Array }).bytes;
   const packed = compressed.get(bytes) ?? gzipSync(bytes);
   compressed.set(bytes, packed);
   return {
@@ -62,12 +62,12 @@ export function replyTo(answer: Answer, conditions: Conditions): Reply {
   };
 }
 
-function rangeReply(answer: Answer, conditions: Conditions, headers: Record<string, string>): Reply {
-  const { body } = answer;
+function rangeReply(content: Content, conditions: Conditions, headers: Record<string, string>): Reply {
+  const { body } = content;
   const size = 'bytes' in body ? body.bytes.length : body.size;
   const part = (start: number, end: number): Uint8Array | Readable =>
     'bytes' in body ? body.bytes.subarray(start, end + 1) : body.stream(start, end);
-  if (answer.type !== 'application/octet-stream')
+  if (content.type !== 'application/octet-stream')
     return { status: 200, headers: { ...headers, 'content-length': String(size) }, body: part(0, size - 1) };
   const whole = { ...headers, 'accept-ranges': 'bytes' };
   const current = conditions.ifRange === undefined || conditions.ifRange === headers['etag'];

@@ -1,6 +1,6 @@
 import type { JsonObject } from '@hypersync/base';
 import { tierCovers } from '@hypersync/manifest';
-import { distTags, visibleVersions, type Sight } from './packument-view.ts';
+import { distTags, visibleVersions, type Visibility } from './packument-view.ts';
 import { isObject, type Package, type Tree } from './tree.ts';
 
 const MOST = 250;
@@ -8,16 +8,16 @@ const MOST = 250;
 /**
  * Builds the response for `npm search` from the packages visible to the caller. npm requires every one of these fields.
  */
-export function searchAnswer(tree: Tree, sight: Sight, query: URLSearchParams): JsonObject {
+export function searchResults(tree: Tree, visibility: Visibility, query: URLSearchParams): JsonObject {
   const words = (query.get('text') ?? '').toLowerCase().split(/\s+/).filter(Boolean).slice(0, 10);
   const found: JsonObject[] = [];
-  for (const held of tree.packages.values()) {
-    const lowest = tree.access[held.name];
-    if (lowest === undefined || !tierCovers(sight.tier, lowest)) continue;
-    const visible = visibleVersions(tree, held, sight);
-    const version = distTags(tree, held, visible, sight)['latest'];
+  for (const pkg of tree.packages.values()) {
+    const lowest = tree.access[pkg.name];
+    if (lowest === undefined || !tierCovers(visibility.tier, lowest)) continue;
+    const visible = visibleVersions(tree, pkg, visibility);
+    const version = distTags(tree, pkg, visible, visibility)['latest'];
     if (version === undefined) continue;
-    const object = searchObject(tree, held, version);
+    const object = searchObject(tree, pkg, version);
     const text = JSON.stringify([object['name'], object['description'], object['keywords']]).toLowerCase();
     if (words.every((word) => text.includes(word))) found.push(object);
   }
@@ -30,14 +30,14 @@ export function searchAnswer(tree: Tree, sight: Sight, query: URLSearchParams): 
   return { objects, total: found.length, time: date(tree, undefined) };
 }
 
-function searchObject(tree: Tree, held: Package, version: string): JsonObject {
-  const entry = (held.packument['versions'] as JsonObject)[version];
+function searchObject(tree: Tree, pkg: Package, version: string): JsonObject {
+  const entry = (pkg.packument['versions'] as JsonObject)[version];
   const facts = isObject(entry) ? entry : {};
   const vendor = { username: tree.info.vendor, email: '' };
-  const times = held.packument['time'];
+  const times = pkg.packument['time'];
   return {
-    name: held.name,
-    scope: held.name.slice(1, held.name.indexOf('/')),
+    name: pkg.name,
+    scope: pkg.name.slice(1, pkg.name.indexOf('/')),
     version,
     description: facts['description'] ?? '',
     keywords: facts['keywords'] ?? [],

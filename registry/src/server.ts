@@ -124,33 +124,33 @@ async function handle(
   const { headers, method } = request;
   let customer: string | null = null;
   let code: string | null = null;
-  let answer: Reply;
+  let response: Reply;
   try {
     if (method !== 'GET' && method !== 'HEAD')
       throw new HyperSyncError(codes.registryReadOnly, `This registry does not support the ${method} method.`);
     const state = await live.current();
-    const identity = await state.identifier.identify(headers.authorization);
+    const identity = await state.authenticator.authenticate(headers.authorization);
     if (identity.kind === 'licensed') customer = identity.customer;
     const abbreviated = (headers.accept ?? '').includes('application/vnd.npm.install-v1+json');
-    const found = await state.answerer.answer({ address: parseAddress(request.originalUrl), identity, abbreviated });
-    answer = replyTo(found, {
+    const found = await state.resolver.resolve({ address: parseAddress(request.originalUrl), identity, abbreviated });
+    response = replyTo(found, {
       ifNoneMatch: headers['if-none-match'],
       acceptEncoding: headers['accept-encoding']?.toString(),
       range: headers.range,
       ifRange: headers['if-range']?.toString(),
     });
   } catch (thrown) {
-    answer = problemReply(thrown);
+    response = problemReply(thrown);
     code = isHyperSyncError(thrown) ? thrown.code : codes.unexpected;
-    if (answer.status >= 500) logger.error({ code, error: (thrown as Error).message }, 'request failed');
+    if (response.status >= 500) logger.error({ code, error: (thrown as Error).message }, 'request failed');
   }
   // Log only the path, because the query and headers may contain secrets.
   const path = request.originalUrl.split('?', 1)[0]?.slice(0, 300);
   logger.info(
-    { method, path, status: answer.status, code, customer, ms: Math.round(performance.now() - began) },
+    { method, path, status: response.status, code, customer, ms: Math.round(performance.now() - began) },
     'request',
   );
-  void reply.code(answer.status).headers(answer.headers);
-  if (method === 'HEAD' && answer.body !== null && !(answer.body instanceof Uint8Array)) answer.body.destroy();
-  await reply.send(method === 'HEAD' ? undefined : (answer.body ?? undefined));
+  void reply.code(response.status).headers(response.headers);
+  if (method === 'HEAD' && response.body !== null && !(response.body instanceof Uint8Array)) response.body.destroy();
+  await reply.send(method === 'HEAD' ? undefined : (response.body ?? undefined));
 }

@@ -64,8 +64,8 @@ export function createTarballStore(directory: string, limits = { memory: 64 * MI
   return {
     read(path, sha512) {
       const key = `${sha512 ?? '-'}:${path}`;
-      const held = small.get(key);
-      if (held !== undefined) return held;
+      const cached = small.get(key);
+      if (cached !== undefined) return cached;
       // Concurrent requests share this read. The entry gets its real size once it has loaded.
       const loading = load(path, sha512, key);
       small.set(key, loading, { size: 1 });

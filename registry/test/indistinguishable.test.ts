@@ -1,7 +1,7 @@
 import { errorFrom } from '@hypersync/base';
 import { rmSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createAnswerer } from '../src/resolver.ts';
+import { createResolver } from '../src/resolver.ts';
 import type { Identity } from '../src/authentication.ts';
 import { parseAddress } from '../src/resource.ts';
 import { readTree, type Tree } from '../src/tree.ts';
@@ -65,11 +65,11 @@ async function stepsOf(identity: Identity, address: string, base: string): Promi
     tell(`read ${path}`);
     throw new Error('a refusal reads no file');
   };
-  const answerer = createAnswerer(watched(tree, 'tree', tell), { read }, 'https://registry.example');
+  const answerer = createResolver(watched(tree, 'tree', tell), { read }, 'https://registry.example');
   // What is looked at once per state of the tree, whoever asks.
   steps.length = 0;
   try {
-    await answerer.answer({ address: parseAddress(address.replaceAll('NAME', base)), identity, abbreviated: false });
+    await answerer.resolve({ address: parseAddress(address.replaceAll('NAME', base)), identity, abbreviated: false });
     steps.push('answered');
   } catch (thrown) {
     const { code, message } = errorFrom(thrown);

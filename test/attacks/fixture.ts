@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errorFrom, type fixedClock } from '@hypersync/base';
-import { openRegistry, type Patience } from '@hypersync/registry-client';
+import { openRegistry, type TransferTimeouts } from '@hypersync/registry-client';
 import { nodeFileSystem, nodeLockFiles, type FileSystem } from '@hypersync/store';
 import { createFakeVendor, fakeRegistry, type FakeVendor } from '@hypersync/testkit';
 import { Host, ROOT, type Run } from '../../installer/test/fixture.ts';
@@ -102,7 +102,7 @@ export class Bench {
   }
 
   /** From now on the vendor is a web server on this machine, reached by the real registry client. */
-  async online(tamper: Tamper = () => false, patience?: Patience): Promise<TestServer> {
+  async online(tamper: Tamper = () => false, patience?: TransferTimeouts): Promise<TestServer> {
     const server = await serve((request, response) => {
       if (tamper(request, response)) return;
       const bytes = bytesAt(this.vendor, decodeURIComponent(request.url ?? '').slice(1));
@@ -115,7 +115,7 @@ export class Bench {
   }
 
   /** The real registry client against this address; only the pauses between its attempts are left out. */
-  reach(address: string, patience?: Patience): void {
+  reach(address: string, patience?: TransferTimeouts): void {
     this.extra.push('--registry', address);
     this.host.overrides = {
       ...this.host.overrides,

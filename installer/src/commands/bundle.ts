@@ -27,7 +27,7 @@ export async function bundle(context: Context, out: string | null): Promise<numb
     const packed = contents.pack({ tier, release });
     const file = out ?? `${environment.cwd}/hypersync-${tier}-${release}.tgz`;
     writeOutput(context, file, packed);
-    const expires = endOf(metadata).toISOString();
+    const expires = earliestExpiry(metadata).toISOString();
     report.result(
       {
         schemaVersion: 1,
@@ -61,7 +61,7 @@ function tierOf({ settings, store }: Context): TierId {
 }
 
 /** Returns the earliest expiry among the newest versions of all TUF roles. */
-function endOf(metadata: ReadonlyMap<string, Uint8Array>): Date {
+function earliestExpiry(metadata: ReadonlyMap<string, Uint8Array>): Date {
   const roles = new Map<string, { readonly version: number; readonly expires: number }>();
   for (const [path, bytes] of metadata) {
     const role = /^metadata\/(?:\d+\.)?([a-z-]+)\.json$/.exec(path)?.[1];

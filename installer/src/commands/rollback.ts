@@ -1,7 +1,7 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { tierName } from '@hypersync/manifest';
 import type { StoreState, VerifiedGeneration } from '@hypersync/store';
-import { testOrGoBack } from '../apply.ts';
+import { selfTestOrRollBack } from '../apply.ts';
 import { anchorOf, checkInterrupted, type Context } from '../context.ts';
 import { verifyGeneration } from './verify.ts';
 
@@ -26,7 +26,11 @@ export async function rollback(context: Context, to: number | null): Promise<num
       const changed = before.current !== target;
       if (changed) await session.switchTo(target);
       const { entry } = verified.manifest.runtime;
-      const selfTest = await testOrGoBack(context, session, { generation: target, previous: before.current, entry });
+      const selfTest = await selfTestOrRollBack(context, session, {
+        generation: target,
+        previous: before.current,
+        entry,
+      });
       const { tier, manifest } = verified.lock;
       const { release } = manifest;
       report.result(

@@ -79,7 +79,7 @@ export async function verifyGeneration(context: Context, generation: number | nu
   const { environment, settings, store } = context;
   const anchor = anchorOf(context);
   const id = generation ?? store.state().current;
-  const release = held(store, id);
+  const release = lockGeneration(store, id);
   try {
     const chosen = generation === null ? {} : { generation };
     const verified = await loadGeneration({ root: settings.root, anchor, fs: environment.fs, ...chosen });
@@ -93,7 +93,7 @@ export async function verifyGeneration(context: Context, generation: number | nu
 }
 
 /** Takes a shared lock on the generation, so that a concurrent `gc` cannot remove it. Returns the release function. */
-function held(store: Store, id: number | null): () => void {
+function lockGeneration(store: Store, id: number | null): () => void {
   if (id === null || !store.state().generations.some((one) => one.id === id)) return () => {};
   try {
     return store.use(id);

@@ -7,7 +7,7 @@
 export const OLDEST_NODE = '24.15';
 
 /** The members of `process` that the check uses. */
-interface Surroundings {
+interface ProcessLike {
   readonly versions: { readonly node: string };
   readonly execPath: string;
   readonly stderr: { write(text: string): unknown };
@@ -17,7 +17,7 @@ interface Surroundings {
  * Prints HS-1601 if Node.js is too old. The text is repeated here because the error table cannot be imported.
  * @returns The exit code, or null if the version is supported.
  */
-export function refuseOldNode(program: string, { versions, execPath, stderr }: Surroundings): number | null {
+export function refuseOldNode(program: string, { versions, execPath, stderr }: ProcessLike): number | null {
   const [major = 0, minor = 0] = versions.node.split('.').map(Number);
   const [oldestMajor = 0, oldestMinor = 0] = OLDEST_NODE.split('.').map(Number);
   if (major > oldestMajor || (major === oldestMajor && minor >= oldestMinor)) return null;

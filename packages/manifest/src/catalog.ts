@@ -64,7 +64,7 @@ export interface Catalog {
  * @throws HS-1004 for an unreadable file, HS-1103 or HS-1104 for a malformed one, and HS-1106 or HS-1107 for files that
  * are inconsistent with each other.
  */
-export function loadCatalog(directory: string = manifestsRoom()): Catalog {
+export function loadCatalog(directory: string = defaultManifestsDirectory()): Catalog {
   const mapping = readSource(directory, 'tier-mapping.json', 'tier-mapping');
   const capabilities = readSource(directory, 'capability-matrix.yaml', 'capability-matrix').mechanisms;
   const overrides = readSource(directory, 'tier-overrides.yaml', 'tier-overrides').tiers;
@@ -93,7 +93,7 @@ export function loadCatalog(directory: string = manifestsRoom()): Catalog {
 type TierMapping = Documents['tier-mapping'];
 type CapabilityMatrix = Documents['capability-matrix'];
 
-function manifestsRoom(): string {
+function defaultManifestsDirectory(): string {
   return dirname(createRequire(import.meta.url).resolve('@hypersync/manifests/tier-mapping.json'));
 }
 

@@ -8,7 +8,7 @@ import { explainProblem } from './explain-problem.ts';
  * millions of them.
  * @throws HS-1103 with the source, the path and the expected value.
  */
-export function obeySchema(
+export function checkSchema(
   validate: ValidateFunction,
   value: unknown,
   { schema, source }: { readonly schema: SchemaId; readonly source: string },

@@ -1,5 +1,5 @@
 import type { MechanismSource } from './catalog.ts';
-import { figure, mebibytes, messagesPerDecision, PROMISES, survives } from './recommend.ts';
+import { formatEstimate, mebibytes, messagesPerDecision, GUARANTEE_NAMES, survives } from './recommend.ts';
 import { TIERS, tierName } from './tier.ts';
 
 /** One row of a comparison of mechanisms. */
@@ -21,7 +21,7 @@ const STRONGEST = ['total-order', 'register', 'causal', 'convergent'];
 const MEASURES: readonly Measure[] = [
   {
     title: 'guarantee',
-    text: ({ guarantee }) => PROMISES[guarantee],
+    text: ({ guarantee }) => GUARANTEE_NAMES[guarantee],
     cost: ({ guarantee }) => (guarantee === 'approximate' ? Number.NaN : STRONGEST.indexOf(guarantee)),
   },
   {
@@ -38,7 +38,7 @@ const MEASURES: readonly Measure[] = [
     title: 'messages per decision',
     text: (mechanism, nodes) => {
       const messages = messagesPerDecision(mechanism, nodes);
-      return messages === null ? 'not measured' : `about ${figure(messages)}`;
+      return messages === null ? 'not measured' : `about ${formatEstimate(messages)}`;
     },
     cost: (mechanism, nodes) => messagesPerDecision(mechanism, nodes) ?? Number.NaN,
   },

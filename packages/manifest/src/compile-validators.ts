@@ -19,11 +19,12 @@ const NODE = new Set(['node-configuration']);
 /** Reads the schemas of input documents, or of program output (`output-*`), keyed by name. */
 export function readSchemas(which: 'input' | 'output' = 'input'): ReadonlyMap<string, AnySchemaObject> {
   const require = createRequire(import.meta.url);
-  const room = dirname(require.resolve('@hypersync/schemas/lock.schema.json'));
-  const names = readdirSync(room)
+  const directory = dirname(require.resolve('@hypersync/schemas/lock.schema.json'));
+  const names = readdirSync(directory)
     .filter((name) => name.endsWith(SUFFIX) && name.startsWith('output-') === (which === 'output'))
     .sort();
-  const read = (name: string): AnySchemaObject => JSON.parse(readFileSync(join(room, name), 'utf8')) as AnySchemaObject;
+  const read = (name: string): AnySchemaObject =>
+    JSON.parse(readFileSync(join(directory, name), 'utf8')) as AnySchemaObject;
   return new Map(names.map((name) => [name.slice(0, -SUFFIX.length), read(name)]));
 }
 

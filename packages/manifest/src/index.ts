@@ -37,11 +37,11 @@ export {
 } from './registry-tree.ts';
 export {
   messagesPerDecision,
-  PROMISES,
+  GUARANTEE_NAMES,
   recommend,
   survives,
   type Consistency,
-  type Judgement,
+  type Recommendation,
   type Requirements,
 } from './recommend.ts';
 export { compareMechanisms, type Aspect } from './compare.ts';
@@ -59,3 +59,4 @@ export { SCHEMA_IDS, validateDocument } from './validate.ts';
 export { explainProblem } from './explain-problem.ts';
 export type { Documents, SchemaId } from './documents.ts';
 export { readDocument } from './read-document.ts';
+export * from './deprecated.ts';

@@ -171,20 +171,20 @@ function membersOf(settings: NodeSettings): readonly PeerConfiguration[] {
   const { peers, node_id: self, discovery } = settings.document.consensus;
   const seen = new Map<string, number>();
   return peers.map(({ address = null, id = nameIn(address), weight, public_key: publicKey = null }, i) => {
-    const refusal = (message: string, fix: string): HyperSyncError =>
-      settings.refusal(['consensus', 'peers', i], { path: `$.consensus.peers[${i}]`, message, fix });
+    const invalid = (message: string, fix: string): HyperSyncError =>
+      settings.errorAt(['consensus', 'peers', i], { path: `$.consensus.peers[${i}]`, message, fix });
     if (id === null) {
       const reason = address === null ? '.' : `, and ${address} has no host name to derive it from.`;
-      throw refusal(`lacks the key "id"${reason}`, 'Set "id" to the node_id of that member.');
+      throw invalid(`lacks the key "id"${reason}`, 'Set "id" to the node_id of that member.');
     }
     if (address === null && discovery === undefined && id !== self)
-      throw refusal(
+      throw invalid(
         'lacks the key "address", and "discovery" is not configured.',
         'Set "address" to the host:port at which this node can reach that member.',
       );
     const before = seen.get(id);
     if (before !== undefined)
-      throw refusal(
+      throw invalid(
         `has the same ID as peers[${before}]: "${id}".`,
         'Set each member\'s "id" to its node_id. The default is the first label of its host name.',
       );
@@ -216,7 +216,7 @@ function tlsFiles(
   const need = (key: 'cert_file' | 'key_file' | 'ca_file'): string => {
     const path = file(key);
     if (path !== null) return path;
-    throw settings.refusal(['consensus', 'security'], {
+    throw settings.errorAt(['consensus', 'security'], {
       message: `lacks the key "${key}", which mutual TLS requires.`,
       fix: 'Run hypersync certs to create certificates and a configuration for every node. If all nodes run on one machine, you can set tls_enabled: false instead.',
     });
@@ -234,7 +234,7 @@ function checkProtocol(settings: NodeSettings, { mechanisms, rules }: MechanismO
     const message = `is "${type}"${suggestion(type, [...mechanisms.keys()])}`;
     const fix =
       'Choose one of these, or run hypersync recommend. To get other mechanisms, run hyper-install --tier TIER.';
-    throw settings.refusal([...path, 'type'], { message, fix });
+    throw settings.errorAt([...path, 'type'], { message, fix });
   }
   for (const [key, value] of Object.entries(config)) {
     const standard = Object.hasOwn(defaults, key) ? defaults[key] : undefined;
@@ -244,12 +244,12 @@ function checkProtocol(settings: NodeSettings, { mechanisms, rules }: MechanismO
         ? `is not a configuration key of ${type}${suggestion(key, Object.keys(defaults))}`
         : `is ${JSON.stringify(value)}; expected a ${typeof standard} (default: ${JSON.stringify(standard)}).`;
     const fix = `Run hypersync info ${type} to see every key and its default.`;
-    throw settings.refusal([...path, 'config', key], { message, fix });
+    throw settings.errorAt([...path, 'config', key], { message, fix });
   }
   const [problem] = configurationProblems(rules, type, { ...defaults, ...config });
   if (problem === undefined) return;
   const fix = `Correct ${problem.key}, or remove it to use the default.`;
-  throw settings.refusal([...path, 'config', problem.key], { message: `${problem.message}.`, fix });
+  throw settings.errorAt([...path, 'config', problem.key], { message: `${problem.message}.`, fix });
 }
 
 function suggestion(word: string, known: readonly string[]): string {

@@ -2,7 +2,7 @@ import { codes, HyperSyncError, LIMITS, type JsonValue } from '@hypersync/base';
 import { explainProblem, type Problem } from './explain-problem.ts';
 import { NODE_SETTINGS, type NodeSetting } from './node-setting-names.ts';
 import { NODE_VALIDATORS } from './generated/node-validators.mjs';
-import { parsePlacedYaml, type PlacedYaml } from './parse-yaml.ts';
+import { parsePositionedYaml, type PositionedYaml } from './parse-yaml.ts';
 import type { NodeConfigurationFile } from './node-configuration.ts';
 
 /** The sources of a node's settings. Flags override environment variables, which override the file. */
@@ -24,7 +24,7 @@ export type SettingPath = readonly (string | number)[];
 export class NodeSettings {
   readonly document: NodeConfigurationFile;
   readonly #sources: NodeSettingSources;
-  readonly #text: PlacedYaml | null;
+  readonly #text: PositionedYaml | null;
   readonly #given: readonly { readonly label: string; readonly path: SettingPath }[];
 
   /**
@@ -35,24 +35,24 @@ export class NodeSettings {
     const { file } = sources;
     const limits = { maxBytes: LIMITS.configBytes, maxDepth: 8, source: file?.path ?? '' };
     this.#sources = sources;
-    this.#text = file === null ? null : parsePlacedYaml(file.bytes, limits);
+    this.#text = file === null ? null : parsePositionedYaml(file.bytes, limits);
     const document = { root: this.#text?.value ?? {} };
     this.#given = overlay(document, sources);
-    if (file === null && this.#given.length === 0) throw nothingSaid();
+    if (file === null && this.#given.length === 0) throw missingConfiguration();
     const validate = NODE_VALIDATORS['node-configuration'];
     if (!validate(document.root)) {
       const [error] = validate.errors ?? [];
       const path = (error?.instancePath ?? '').split('/').slice(1);
       const key = (error?.params as { additionalProperty?: string } | undefined)?.additionalProperty;
-      throw this.refusal(key === undefined ? path : [...path, key], explainProblem(error, document.root));
+      throw this.errorAt(key === undefined ? path : [...path, key], explainProblem(error, document.root));
     }
     this.document = document.root as unknown as NodeConfigurationFile;
   }
 
   /** Creates an error that starts with the setting's origin: its file, line and column, or its flag or variable. */
-  refusal(path: SettingPath, { message, fix, path: named = `$.${path.join('.')}` }: Partial<Problem>): HyperSyncError {
+  errorAt(path: SettingPath, { message, fix, path: named = `$.${path.join('.')}` }: Partial<Problem>): HyperSyncError {
     const label = this.#labelOf(path);
-    const source = label ?? this.#placeOf(path);
+    const source = label ?? this.#positionOf(path);
     const code = label?.startsWith('--') === true ? codes.invalidUsage : codes.invalidConfiguration;
     return new HyperSyncError(code, `${source}: ${named} ${message}`, {
       ...(fix === undefined ? {} : { hint: fix }),
@@ -73,14 +73,14 @@ export class NodeSettings {
     return this.#given.find((one) => one.path.every((step, i) => step === path[i]))?.label;
   }
 
-  #placeOf(path: SettingPath): string {
+  #positionOf(path: SettingPath): string {
     if (this.#text === null) return 'The configuration';
-    const { line, column } = this.#text.placeOf(path);
+    const { line, column } = this.#text.positionOf(path);
     return `${this.#sources.file?.path}:${line}:${column}`;
   }
 }
 
-function nothingSaid(): HyperSyncError {
+function missingConfiguration(): HyperSyncError {
   return new HyperSyncError(
     codes.invalidConfiguration,
     'No node configuration was given, and none was found in the default locations.',

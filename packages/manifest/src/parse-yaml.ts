@@ -23,16 +23,16 @@ export interface YamlLimits {
 }
 
 /** A position in the text. Lines and columns start at 1. */
-export interface YamlPlace {
+export interface YamlPosition {
   readonly line: number;
   readonly column: number;
 }
 
 /** A parsed document with the source position of each node. */
-export interface PlacedYaml {
+export interface PositionedYaml {
   readonly value: JsonValue;
   /** Returns the position of the node at `path`, or of its nearest existing ancestor. */
-  placeOf(path: readonly (string | number)[]): YamlPlace;
+  positionOf(path: readonly (string | number)[]): YamlPosition;
 }
 
 /**
@@ -41,11 +41,11 @@ export interface PlacedYaml {
  * @throws HS-1104 for malformed input, or HS-1008 if it exceeds the size or depth limit.
  */
 export function parseYaml(bytes: Uint8Array, limits: YamlLimits): JsonValue {
-  return parsePlacedYaml(bytes, limits).value;
+  return parsePositionedYaml(bytes, limits).value;
 }
 
 /** Like {@link parseYaml}, but keeps source positions for error messages. */
-export function parsePlacedYaml(bytes: Uint8Array, limits: YamlLimits): PlacedYaml {
+export function parsePositionedYaml(bytes: Uint8Array, limits: YamlLimits): PositionedYaml {
   const { source, maxDepth } = limits;
   if (bytes.length > limits.maxBytes) {
     throw new HyperSyncError(
@@ -60,11 +60,11 @@ export function parsePlacedYaml(bytes: Uint8Array, limits: YamlLimits): PlacedYa
     const problem = document.errors[0] ?? document.warnings[0];
     // The parser is recursive, so a stack overflow means that the depth limit was exceeded.
     if (problem?.code === 'RESOURCE_EXHAUSTION') throw tooDeep(source, maxDepth);
-    if (problem !== undefined) throw malformed(source, wordsOf(problem), problem);
+    if (problem !== undefined) throw malformed(source, messageOf(problem), problem);
     refuseUnsafe(document, maxDepth, source, lines);
     return {
       value: document.toJS({ maxAliasCount: 0 }) as JsonValue,
-      placeOf(path) {
+      positionOf(path) {
         const { line, col } = lines.linePos(offsetOf(document.contents, path));
         return { line: Math.max(1, line), column: Math.max(1, col) };
       },
@@ -123,7 +123,7 @@ function refuseUnsafe(document: Document, maxDepth: number, source: string, line
   });
 }
 
-function wordsOf(problem: YAMLParseError | YAMLWarning): string {
+function messageOf(problem: YAMLParseError | YAMLWarning): string {
   const [first = ''] = problem.message.split('\n');
   if (problem.code === 'MULTIPLE_DOCS') return 'the file contains more than one document.';
   return first.replace(/:$/, '.');

@@ -25,7 +25,7 @@ export interface Requirements {
 export type Consistency = 'order' | 'linearizable' | 'causal' | 'eventual' | 'approximate';
 
 /** The result of evaluating one mechanism against the requirements. */
-export interface Judgement {
+export interface Recommendation {
   readonly mechanism: string;
   readonly title: string;
   readonly fits: boolean;
@@ -55,7 +55,7 @@ const WANTED: Readonly<Record<Consistency, number>> = {
   approximate: 0,
 };
 
-export const PROMISES: Readonly<Record<MechanismFacts['guarantee'], string>> = {
+export const GUARANTEE_NAMES: Readonly<Record<MechanismFacts['guarantee'], string>> = {
   'total-order': 'total order',
   register: 'linearizable register',
   causal: 'causal consistency',
@@ -64,22 +64,22 @@ export const PROMISES: Readonly<Record<MechanismFacts['guarantee'], string>> = {
 };
 
 /** Evaluates every mechanism against the requirements. Returns them best first, with those that do not fit last. */
-export function recommend(catalog: Catalog, wanted: Requirements): readonly Judgement[] {
-  const judged = catalog.mechanisms.map((mechanism) => {
-    const against = inTheWay(catalog, mechanism, wanted);
+export function recommend(catalog: Catalog, wanted: Requirements): readonly Recommendation[] {
+  const evaluated = catalog.mechanisms.map((mechanism) => {
+    const against = reasonsAgainst(catalog, mechanism, wanted);
     const { id, title } = mechanism;
-    const judgement: Judgement = {
+    const recommendation: Recommendation = {
       mechanism: id,
       title,
       fits: against.length === 0,
-      reasons: against.length === 0 ? inFavour(mechanism, wanted) : against,
+      reasons: against.length === 0 ? reasonsFor(mechanism, wanted) : against,
       tier: tierFor(catalog, mechanism, wanted.nodes)?.id ?? null,
       survives: survives(mechanism, wanted.nodes),
       messages: messagesPerDecision(mechanism, wanted.nodes),
     };
-    return { judgement, price: priceOf(mechanism, wanted, against.length) };
+    return { recommendation, sortKey: sortKeyOf(mechanism, wanted, against.length) };
   });
-  return judged.sort((a, b) => compare(a.price, b.price)).map(({ judgement }) => judgement);
+  return evaluated.sort((a, b) => compare(a.sortKey, b.sortKey)).map(({ recommendation }) => recommendation);
 }
 
 /** Returns how many of `nodes` members can fail at the same time, whichever ones they are. */
@@ -105,12 +105,12 @@ function tierFor({ tiers }: Catalog, { firstTier }: MechanismSource, nodes: numb
   return tiers.find(({ id, maxNodes }) => tierCovers(id, firstTier) && (maxNodes === 0 || nodes <= maxNodes));
 }
 
-function inTheWay(catalog: Catalog, mechanism: MechanismSource, wanted: Requirements): readonly string[] {
+function reasonsAgainst(catalog: Catalog, mechanism: MechanismSource, wanted: Requirements): readonly string[] {
   const { guarantee, capabilities, profile } = mechanism;
   const { nodes, consistency, failures, roundTripMs, memoryBytes, cpuCores, tier } = wanted;
   const found: string[] = [];
   const apart = (guarantee === 'approximate') !== (consistency === 'approximate');
-  if (apart || STRENGTH[guarantee] < WANTED[consistency]) found.push(`provides only ${PROMISES[guarantee]}`);
+  if (apart || STRENGTH[guarantee] < WANTED[consistency]) found.push(`provides only ${GUARANTEE_NAMES[guarantee]}`);
   if (wanted.faults === 'byzantine' && capabilities.faults === 'crash')
     found.push('does not tolerate Byzantine faults');
   if (nodes < profile.minNodes) found.push(`needs at least ${profile.minNodes} nodes`);
@@ -129,18 +129,18 @@ function inTheWay(catalog: Catalog, mechanism: MechanismSource, wanted: Requirem
   return found;
 }
 
-function inFavour(mechanism: MechanismSource, { nodes, faults }: Requirements): readonly string[] {
+function reasonsFor(mechanism: MechanismSource, { nodes, faults }: Requirements): readonly string[] {
   const { guarantee, capabilities, profile } = mechanism;
   const messages = messagesPerDecision(mechanism, nodes);
   const spare = survives(mechanism, nodes);
-  const lies = capabilities.faults === 'byzantine' ? ', including Byzantine faults' : '';
+  const byzantineNote = capabilities.faults === 'byzantine' ? ', including Byzantine faults' : '';
   return [
-    `provides ${PROMISES[guarantee]}`,
-    `tolerates the failure of ${spare} of ${nodes} nodes${lies}`,
-    ...(messages === null ? [] : [`sends about ${figure(messages)} messages per decision`]),
+    `provides ${GUARANTEE_NAMES[guarantee]}`,
+    `tolerates the failure of ${spare} of ${nodes} nodes${byzantineNote}`,
+    ...(messages === null ? [] : [`sends about ${formatEstimate(messages)} messages per decision`]),
     `needs ${mebibytes(profile.memoryBytes)} and ${coresOf(mechanism)} per node`,
     ...(capabilities.finality === 'economic' ? ['finalizes decisions only after several epochs'] : []),
-    ...(faults === 'crash' && lies !== ''
+    ...(faults === 'crash' && byzantineNote !== ''
       ? ['has the overhead of Byzantine fault tolerance, which you did not request']
       : []),
   ];
@@ -150,13 +150,13 @@ function inFavour(mechanism: MechanismSource, { nodes, faults }: Requirements): 
  * Returns a mechanism's sort key. Mechanisms that fit come first, then those with the least unneeded guarantees (which
  * cost performance), then the cheapest.
  */
-function priceOf(mechanism: MechanismSource, wanted: Requirements, problems: number): readonly number[] {
+function sortKeyOf(mechanism: MechanismSource, wanted: Requirements, problems: number): readonly number[] {
   const { guarantee, capabilities, profile, number } = mechanism;
-  const liars = wanted.faults === 'crash' && capabilities.faults === 'byzantine' ? 1 : 0;
+  const unneededBft = wanted.faults === 'crash' && capabilities.faults === 'byzantine' ? 1 : 0;
   const late = capabilities.finality === 'economic' ? 1 : 0;
   const messages = messagesPerDecision(mechanism, wanted.nodes) ?? 0;
   const spare = STRENGTH[guarantee] - WANTED[wanted.consistency];
-  return [problems, spare, liars, late, messages, profile.memoryBytes, number];
+  return [problems, spare, unneededBft, late, messages, profile.memoryBytes, number];
 }
 
 function compare(a: readonly number[], b: readonly number[]): number {
@@ -170,6 +170,6 @@ const coresOf = ({ profile }: MechanismSource): string =>
 export const mebibytes = (bytes: number): string => `${Math.round(bytes / 2 ** 20).toLocaleString('en-US')} MiB`;
 
 /** Formats an estimate to two significant digits, which is all the precision that interpolation gives. */
-export function figure(value: number): string {
+export function formatEstimate(value: number): string {
   return Number(value.toPrecision(2)).toLocaleString('en-US');
 }

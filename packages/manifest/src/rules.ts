@@ -34,15 +34,15 @@ export interface Rules {
  */
 export function checkRules(catalog: Catalog, directory: string): void {
   for (const rule of catalog.rules.catalog) {
-    const broken = brokenBy(rule, catalog);
-    if (broken !== null) {
+    const violation = violationOf(rule, catalog);
+    if (violation !== null) {
       const why = rule.why === undefined ? '' : ` (${rule.why})`;
       throw new HyperSyncError(
         codes.manifestsInconsistent,
-        `${join(directory, broken.file)}: ${broken.message}${why}.`,
+        `${join(directory, violation.file)}: ${violation.message}${why}.`,
         {
-          hint: `Correct ${broken.path} in ${broken.file}, or the rule "${rule.check}" in validation-rules.yaml.`,
-          details: { source: join(directory, broken.file), path: broken.path, rule: rule.check },
+          hint: `Correct ${violation.path} in ${violation.file}, or the rule "${rule.check}" in validation-rules.yaml.`,
+          details: { source: join(directory, violation.file), path: violation.path, rule: rule.check },
         },
       );
     }
@@ -87,13 +87,13 @@ export function configurationProblems(
   return problems;
 }
 
-interface Broken {
+interface Violation {
   readonly file: string;
   readonly path: string;
   readonly message: string;
 }
 
-function brokenBy(rule: CatalogRule, catalog: Catalog): Broken | null {
+function violationOf(rule: CatalogRule, catalog: Catalog): Violation | null {
   switch (rule.check) {
     case 'tier-has':
       return tierHas(rule, catalog);
@@ -108,7 +108,7 @@ function brokenBy(rule: CatalogRule, catalog: Catalog): Broken | null {
   }
 }
 
-function tierHas(rule: CatalogRule, catalog: Catalog): Broken | null {
+function tierHas(rule: CatalogRule, catalog: Catalog): Violation | null {
   const tier = catalog.tiers.find((candidate) => candidate.id === rule.tier);
   if (tier === undefined) return null;
   if (rule.mechanisms !== undefined && tier.mechanisms.length !== rule.mechanisms) {
@@ -121,14 +121,14 @@ function tierHas(rule: CatalogRule, catalog: Catalog): Broken | null {
   return null;
 }
 
-function wrongLimit({ id, title, maxNodes }: Catalog['tiers'][number], why: string): Broken {
+function wrongLimit({ id, title, maxNodes }: Catalog['tiers'][number], why: string): Violation {
   const path = `$.tiers[${TIERS.indexOf(id)}].maxNodes`;
   return { file: 'tier-mapping.json', path, message: `${title} allows ${maxNodes} nodes${why}` };
 }
 
 const unlimited = (nodes: number): number => (nodes === 0 ? Number.POSITIVE_INFINITY : nodes);
 
-function tiersGrow(rule: CatalogRule, catalog: Catalog): Broken | null {
+function tiersGrow(rule: CatalogRule, catalog: Catalog): Violation | null {
   for (const [i, tier] of catalog.tiers.entries()) {
     const below = catalog.tiers[i - 1];
     if (below === undefined) continue;
@@ -154,7 +154,7 @@ function lostEvidence(below: TierSource, tier: TierSource): string | undefined {
 
 const WEIGHTS = ['lightweight', 'light', 'moderate', 'heavy', 'very-heavy'];
 
-function profileOrder(rule: CatalogRule, catalog: Catalog): Broken | null {
+function profileOrder(rule: CatalogRule, catalog: Catalog): Violation | null {
   const field = rule.field === 'memoryBytes' ? 'memoryBytes' : 'cpuCores';
   const rank = (mechanism: MechanismSource): number => WEIGHTS.indexOf(mechanism.weight);
   for (const heavy of catalog.mechanisms) {
@@ -169,7 +169,7 @@ function profileOrder(rule: CatalogRule, catalog: Catalog): Broken | null {
   return null;
 }
 
-function profileRange(catalog: Catalog): Broken | null {
+function profileRange(catalog: Catalog): Violation | null {
   for (const { id, profile, firstTier } of catalog.mechanisms) {
     const file = `profiles/${id}.yaml`;
     if (profile.minNodes > unlimited(profile.maxNodes)) {
@@ -191,7 +191,7 @@ function profileRange(catalog: Catalog): Broken | null {
   return null;
 }
 
-function byzantineNodes(rule: CatalogRule, catalog: Catalog): Broken | null {
+function byzantineNodes(rule: CatalogRule, catalog: Catalog): Violation | null {
   const least = rule.minNodes ?? 4;
   const found = catalog.mechanisms.find(
     ({ capabilities, profile }) => capabilities.faults === 'byzantine' && profile.minNodes < least,

@@ -1,7 +1,7 @@
 import type { SchemaId } from './documents.ts';
 import { INSTALLATION_VALIDATORS } from './generated/installation-validators.mjs';
 import { NODE_VALIDATORS } from './generated/node-validators.mjs';
-import { obeySchema } from './check-schema.ts';
+import { checkSchema } from './check-schema.ts';
 import { VENDOR_VALIDATORS } from './generated/vendor-validators.mjs';
 
 const VALIDATORS = { ...INSTALLATION_VALIDATORS, ...NODE_VALIDATORS, ...VENDOR_VALIDATORS };
@@ -13,5 +13,5 @@ export const SCHEMA_IDS = Object.keys(VALIDATORS) as readonly SchemaId[];
  * @throws HS-1103 for the first violation.
  */
 export function validateDocument(schema: SchemaId, value: unknown, source: string): void {
-  obeySchema(VALIDATORS[schema], value, { schema, source });
+  checkSchema(VALIDATORS[schema], value, { schema, source });
 }

@@ -5,14 +5,14 @@ import {
   messagesPerDecision,
   recommend,
   survives,
-  type Judgement,
+  type Recommendation,
   type Requirements,
 } from '../src/index.ts';
 
 const catalog = loadCatalog();
 const source = (id: string) => catalog.mechanisms.find((mechanism) => mechanism.id === id)!;
 
-function judge(wanted: Partial<Requirements>): readonly Judgement[] {
+function judge(wanted: Partial<Requirements>): readonly Recommendation[] {
   return recommend(catalog, {
     nodes: 3,
     consistency: 'order',

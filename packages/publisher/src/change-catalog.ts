@@ -6,10 +6,10 @@ import type { Secret } from '@hypersync/registry-client';
 import { readState, STATE_PATH, stateBytes, type CatalogState, type PublishedArtifact } from './catalog-state.ts';
 import { readBounded } from './durable-files.ts';
 import { adoptKeys, keyListDigest, openKeyring, writeKeys, type KeyRole, type Keyring } from './keyring.ts';
-import { npmSurface, packagePath } from './npm-metadata.ts';
+import { npmMetadataFiles, packagePath } from './npm-metadata.ts';
 import { planPublication, type PublicationPlan } from './publication-plan.ts';
 import { isRenewed, makeRelease, nextRelease } from './release.ts';
-import { checkAsCustomer } from './self-check.ts';
+import { verifyAsClient } from './self-check.ts';
 import type { Signer } from './signer.ts';
 import { lockTree } from './tree-lock.ts';
 import { commitFiles, isInterrupted, recoverTree, type TreeFile } from './tree-transaction.ts';
@@ -127,7 +127,7 @@ async function writeChange(
   const files = filesToWrite(workspace, ring, catalog, wanted, made, last);
   if (files.length === 0) return { plan, written: false, files: 0 };
   workspace.onProgress({ step: 'check', detail: 'verifying the release as an installer would' });
-  await checkAsCustomer(tree, workspace, files, now);
+  await verifyAsClient(tree, workspace, files, now);
   workspace.onProgress({ step: 'write', detail: `${files.length} files` });
   if (wanted.keyring !== undefined) writeKeys(workspace, ring.records, true);
   commitFiles(tree, files, options.onStep);
@@ -168,15 +168,15 @@ function filesToWrite(
     if (bytes === null) throw new HyperSyncError(codes.treeInconsistent, `${join(tree, path)} is missing.`);
     return bytes;
   };
-  const surface = renewal ? [] : npmSurface(made.state, catalog, workspace, keyring.records, tarballOf);
+  const npmFiles = renewal ? [] : npmMetadataFiles(made.state, catalog, workspace, keyring.records, tarballOf);
   const state = { path: STATE_PATH, bytes: stateBytes(made.state) };
   const metadata = made.files.filter((file) => file.path !== 'tuf/metadata/timestamp.json');
   const timestamp = made.files.filter((file) => file.path === 'tuf/metadata/timestamp.json');
-  const all = [...artifacts, ...surface, ...metadata, state, ...timestamp, ...last];
-  return all.filter((file) => !holds(tree, file));
+  const all = [...artifacts, ...npmFiles, ...metadata, state, ...timestamp, ...last];
+  return all.filter((file) => !hasContent(tree, file));
 }
 
-function holds(tree: string, file: TreeFile): boolean {
+function hasContent(tree: string, file: TreeFile): boolean {
   const path = join(tree, file.path);
   if (!existsSync(path)) return false;
   const present = readBounded(path, Number.MAX_SAFE_INTEGER);

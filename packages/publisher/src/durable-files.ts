@@ -68,11 +68,15 @@ export function readBounded(path: string, maxBytes: number): Uint8Array | null {
   }
 }
 
-const NO_ROOM: readonly (string | undefined)[] = ['ENOSPC', 'EDQUOT', 'EROFS', 'EMFILE', 'ENFILE'];
+const RESOURCE_ERRORS: readonly (string | undefined)[] = ['ENOSPC', 'EDQUOT', 'EROFS', 'EMFILE', 'ENFILE'];
 
 export function diskError(path: string, cause: unknown): HyperSyncError {
   const { code, message } = cause as NodeJS.ErrnoException;
-  return new HyperSyncError(NO_ROOM.includes(code) ? codes.noSpace : codes.fileUnreadable, `${path}: ${message}`, {
-    cause,
-  });
+  return new HyperSyncError(
+    RESOURCE_ERRORS.includes(code) ? codes.noSpace : codes.fileUnreadable,
+    `${path}: ${message}`,
+    {
+      cause,
+    },
+  );
 }

@@ -15,9 +15,9 @@ import type { Secret } from '@hypersync/registry-client';
 import { readBounded, syncDirectory, writeDurably } from './durable-files.ts';
 import {
   makePrivateKey,
-  sealPrivateKey,
+  encryptPrivateKey,
   signerOf,
-  unsealPrivateKey,
+  decryptPrivateKey,
   type SignatureAlgorithm,
   type Signer,
 } from './signer.ts';
@@ -158,7 +158,7 @@ export function makeKey(
   const id = `${role}-${number}`;
   const privateKey = makePrivateKey(algorithmOf(role));
   const spki = Buffer.from(signerOf(id, algorithmOf(role), privateKey).publicKey).toString('base64');
-  writeDurably(keyPath(workspace, id), toUtf8(sealPrivateKey(privateKey, options.passphrase)), 0o600);
+  writeDurably(keyPath(workspace, id), toUtf8(encryptPrivateKey(privateKey, options.passphrase)), 0o600);
   const created = new Date(options.now).toISOString();
   return { id, role, algorithm: algorithmOf(role), spki, created, state: 'active', retired: null };
 }
@@ -226,7 +226,7 @@ function openKey(workspace: Pick<Workspace, 'paths'>, record: KeyRecord, passphr
   const pem = readBounded(path, LIMITS.keyFileBytes) ?? new Uint8Array();
   let signer: Signer;
   try {
-    signer = signerOf(record.id, record.algorithm, unsealPrivateKey(pem, passphrase));
+    signer = signerOf(record.id, record.algorithm, decryptPrivateKey(pem, passphrase));
   } catch (cause) {
     // OpenSSL's message is not helpful, so keep it only as the cause.
     throw new HyperSyncError(codes.keyFileUnreadable, `${path} cannot be opened with this passphrase.`, { cause });

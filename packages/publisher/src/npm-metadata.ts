@@ -31,7 +31,7 @@ export function firstTierOf(catalog: Catalog, artifact: PublishedArtifact): Tier
 }
 
 /** Generates the unsigned files of the tree: the access table, npm keys, packuments, tier views and `registry.json`. */
-export function npmSurface(
+export function npmMetadataFiles(
   state: CatalogState,
   catalog: Catalog,
   vendor: VendorFacts,

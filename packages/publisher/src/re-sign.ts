@@ -12,7 +12,7 @@ import type { Workspace } from './workspace.ts';
  * this workspace, because the holder of a stolen key may have added other tarballs to the tree.
  * @throws HS-1711 if a version has no matching build.
  */
-export async function signAgain(
+export async function reSign(
   workspace: Workspace,
   state: CatalogState,
   keyring: Keyring,

@@ -18,7 +18,7 @@ import type { Signer } from './signer.ts';
 import { tierContents, tierManifest } from './tier-manifests.ts';
 import {
   delegationsTo,
-  isOfTheFuture,
+  isFutureDated,
   metaOf,
   needsRenewal,
   signDocument,
@@ -93,7 +93,7 @@ function nextManifests(request: ReleaseRequest): Manifests {
         `The published tier ${content.tier.id} no longer has a runtime.`,
       );
     if (bytes !== null) old.set(content.tier.id, bytes);
-    if (bytes === null || essence(JSON.parse(fromUtf8(bytes))) !== essence(next)) changed = true;
+    if (bytes === null || comparableForm(JSON.parse(fromUtf8(bytes))) !== comparableForm(next)) changed = true;
   }
   if (!changed || renewal) return { release: state.release, byTier: old };
   const release = state.release + 1;
@@ -104,7 +104,7 @@ function nextManifests(request: ReleaseRequest): Manifests {
 }
 
 /** Returns a canonical form of a manifest for comparison, ignoring its release number and issue time. */
-function essence(manifest: object): string {
+function comparableForm(manifest: object): string {
   return canonicalJson({ ...manifest, release: 0, issued: '' });
 }
 
@@ -177,7 +177,7 @@ async function addOnline(request: ReleaseRequest, files: TreeFile[], meta: Recor
     snapshotMeta = metaOf(version, bytes);
   }
   const old = heads.timestamp;
-  const isFast = old !== null && !resign.has('timestamp') && isOfTheFuture(old, now);
+  const isFast = old !== null && !resign.has('timestamp') && isFutureDated(old, now);
   if (isFast) {
     const detail =
       'the last timestamp is dated in the future; to recover hosts that accepted it, run hyper-publish keys rotate --role timestamp';

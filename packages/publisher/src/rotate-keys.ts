@@ -8,7 +8,7 @@ import {
   type ChangeResult,
 } from './change-catalog.ts';
 import { isTufRole, KEY_ROLES, makeKey, openKeyring, type KeyRecord, type KeyRole } from './keyring.ts';
-import { signAgain } from './re-sign.ts';
+import { reSign } from './re-sign.ts';
 import type { Signer } from './signer.ts';
 import type { Workspace } from './workspace.ts';
 
@@ -48,7 +48,7 @@ export async function rotateKeys(
     const change: CatalogChange = { state, artifacts: [], keyring };
     if (isTufRole(request.role)) return { ...change, ...tufChange(request, planned.changed, context) };
     if (request.role === 'licenses') return change;
-    return { ...change, ...(await signAgain(workspace, state, keyring, request.role)) };
+    return { ...change, ...(await reSign(workspace, state, keyring, request.role)) };
   });
   return { ...result, ...outcome };
 }

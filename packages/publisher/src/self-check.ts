@@ -28,7 +28,7 @@ export function anchorFrom(tree: string, vendor: VendorFacts, rootVersion: numbe
  * state first, and then verifies the new one with every tier and artifact.
  * @throws HS-1718 with the client's error as its cause.
  */
-export async function checkAsCustomer(
+export async function verifyAsClient(
   tree: string,
   vendor: VendorFacts,
   files: readonly TreeFile[],

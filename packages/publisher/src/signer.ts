@@ -32,12 +32,12 @@ export function makePrivateKey(algorithm: SignatureAlgorithm): KeyObject {
 }
 
 /** Encrypts a private key as PKCS#8 PEM (PBES2, AES-256). */
-export function sealPrivateKey(key: KeyObject, passphrase: Secret): string {
+export function encryptPrivateKey(key: KeyObject, passphrase: Secret): string {
   return key
     .export({ type: 'pkcs8', format: 'pem', cipher: 'aes-256-cbc', passphrase: passphrase.reveal() })
     .toString();
 }
 
-export function unsealPrivateKey(pem: Uint8Array, passphrase: Secret): KeyObject {
+export function decryptPrivateKey(pem: Uint8Array, passphrase: Secret): KeyObject {
   return createPrivateKey({ key: Buffer.from(pem), format: 'pem', passphrase: passphrase.reveal() });
 }

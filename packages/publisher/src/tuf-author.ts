@@ -179,7 +179,7 @@ const CLOCK_TOLERANCE = 5 * 60_000;
  * Checks whether a timestamp was signed by a fast clock. Hosts that accept it consider their correct clocks to be
  * behind.
  */
-export function isOfTheFuture({ unrecognizedFields }: Timestamp, now: number): boolean {
+export function isFutureDated({ unrecognizedFields }: Timestamp, now: number): boolean {
   const { issued } = unrecognizedFields;
   return typeof issued === 'string' && Date.parse(issued) > now + CLOCK_TOLERANCE;
 }

@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import type { TrustAnchor } from '@hypersync/trust';
 import { readState } from './catalog-state.ts';
 import { bundleInstaller, writeInstaller } from './installer/installer-bundle.ts';
-import { writeOneFile, type OneFilePlatform } from './installer/self-extracting.ts';
+import { writeSelfExtracting, type OneFilePlatform } from './installer/self-extracting.ts';
 import { anchorFrom } from './self-check.ts';
 import { readHeads } from './tuf-author.ts';
 import type { Workspace } from './workspace.ts';
@@ -38,5 +38,5 @@ export async function makeInstaller(workspace: Workspace, options: InstallerOpti
   const out = resolve(options.out);
   if (options.platform === null) return `${writeInstaller(files, out)}/hyper-install.mjs`;
   workspace.onProgress({ step: 'pack', detail: options.platform });
-  return writeOneFile(files, { checkout: resolve(options.source), platform: options.platform, out });
+  return writeSelfExtracting(files, { checkout: resolve(options.source), platform: options.platform, out });
 }

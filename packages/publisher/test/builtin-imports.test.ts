@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { takeBuiltinsDirectly } from '../src/build/builtin-imports.ts';
+import { rewriteBuiltinImports } from '../src/build/builtin-imports.ts';
 
-const direct = (code: string) => takeBuiltinsDirectly('x.mjs', code);
+const direct = (code: string) => rewriteBuiltinImports('x.mjs', code);
 const take = (name: string): string => `globalThis.process.getBuiltinModule("${name}")`;
 
 describe('imports of Node’s own modules', () => {

@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { toUtf8 } from '@hypersync/base';
 import { bundleInstaller, writeInstaller } from '../src/installer/installer-bundle.ts';
-import { writeOneFile } from '../src/installer/self-extracting.ts';
+import { writeSelfExtracting } from '../src/installer/self-extracting.ts';
 
 const ANCHOR = { vendor: 'Acme Consensus', root: '{"signed":{}}', registry: 'http://127.0.0.1:4873', floor: 3 };
 let box = '';
@@ -40,7 +40,11 @@ beforeEach(() => {
 afterEach(() => rmSync(box, { recursive: true, force: true }));
 
 const make = async (): Promise<string> =>
-  writeOneFile(await bundleInstaller(box, ANCHOR), { checkout: box, platform: 'linux-x64', out: join(box, 'out') });
+  writeSelfExtracting(await bundleInstaller(box, ANCHOR), {
+    checkout: box,
+    platform: 'linux-x64',
+    out: join(box, 'out'),
+  });
 const start = (file: string, ...args: string[]) =>
   spawnSync(file, args, { encoding: 'utf8', env: { PATH: '/usr/bin:/bin', XDG_CACHE_HOME: join(box, 'cache') } });
 
@@ -109,7 +113,7 @@ describe('the one-file form', () => {
   it('is not made for a platform whose Node is not at hand', async () => {
     const files = await bundleInstaller(box, ANCHOR);
     await expect(
-      writeOneFile(files, { checkout: box, platform: 'linux-arm64', out: join(box, 'out') }),
+      writeSelfExtracting(files, { checkout: box, platform: 'linux-arm64', out: join(box, 'out') }),
     ).rejects.toMatchObject({ code: 'HS-1716' });
   });
 });

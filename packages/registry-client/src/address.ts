@@ -24,7 +24,7 @@ export function isLoopback(hostname: string): boolean {
 }
 
 /** Appends `path`, which has no leading slash, to a base URL. */
-export function below(base: URL, path: string): URL {
+export function appendPath(base: URL, path: string): URL {
   const url = new URL(base);
   url.pathname = `${base.pathname.replace(/\/$/, '')}/${path}`;
   return url;

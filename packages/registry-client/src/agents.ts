@@ -30,7 +30,7 @@ export function createAgents({ ca, environment }: AgentOptions): Agents {
       return agent;
     };
   };
-  const trust = (): TlsOptions => trustOf(ca);
+  const trust = (): TlsOptions => tlsOptions(ca);
   const plain = once(() => new http.Agent(pool));
   const direct = once(() => new (https().Agent)({ ...pool, ...trust() }));
   const proxied = once(() => new (https().Agent)({ ...pool, ...trust(), proxyEnv: proxySettings(environment) }));
@@ -52,7 +52,7 @@ interface TlsOptions {
  * connection carries the license.
  * @param ca PEM certificates to trust in addition to the Node.js defaults.
  */
-export function trustOf(ca: string | undefined): TlsOptions {
+export function tlsOptions(ca: string | undefined): TlsOptions {
   const authorities = ca === undefined ? {} : { ca: [...tls().getCACertificates('default'), ca] };
   return { rejectUnauthorized: true, ...authorities };
 }

@@ -1,6 +1,6 @@
 import { codes, HyperSyncError, sha512Hex } from '@hypersync/base';
 import type { IncomingMessage } from 'node:http';
-import { shown } from './failures.ts';
+import { displayUrl } from './failures.ts';
 import { noPartial, partialFile } from './partial-file.ts';
 import { withRetries, type RetryPolicy } from './retry.ts';
 import { broken, type Sink, type Transport } from './transport.ts';
@@ -30,7 +30,7 @@ export async function downloadExactly(
       await withRetries(at.retry, () => attempt(at, body));
       if (sha512Hex(buffer) === wanted.sha512) break;
       // Restart only once, or a server that corrupts every resumed transfer could stall us forever (attack C08).
-      if (again || !body.spliced()) throw otherBytes(at.url, 'its SHA-512 differs');
+      if (again || !body.spliced()) throw digestMismatch(at.url, 'its SHA-512 differs');
       body.restart();
     }
   } catch (error) {
@@ -85,23 +85,23 @@ function exactBody(
     spliced: () => spliced,
     restart,
     nextRange: () => (received > 0 && received < size ? { rangeFrom: received } : {}),
-    begin(answer) {
-      if (answer.statusCode !== 206) restart();
+    begin(response) {
+      if (response.statusCode !== 206) restart();
       else {
-        const wrong = wrongRange(answer, url, received, size);
+        const wrong = wrongRange(response, url, received, size);
         // Request the whole file next time: a server with broken range support may still serve it.
         if (wrong !== null) restart();
         if (wrong !== null) throw wrong;
         spliced = true;
       }
-      const announced = answer.headers['content-length'];
+      const announced = response.headers['content-length'];
       if (announced !== undefined && Number(announced) !== size - received) {
-        throw otherBytes(url, `Content-Length is ${announced.slice(0, 20)} instead of ${size - received}`);
+        throw digestMismatch(url, `Content-Length is ${announced.slice(0, 20)} instead of ${size - received}`);
       }
       onBytes(received);
     },
     write(chunk) {
-      if (received + chunk.length > size) throw otherBytes(url, `it is larger than ${size} bytes`);
+      if (received + chunk.length > size) throw digestMismatch(url, `it is larger than ${size} bytes`);
       buffer.set(chunk, received);
       received += chunk.length;
       onBytes(received);
@@ -110,18 +110,18 @@ function exactBody(
 }
 
 /** Checks Content-Range, because a wrong range would splice unrelated data together (attack C08). */
-function wrongRange(answer: IncomingMessage, url: URL, from: number, size: number): HyperSyncError | null {
-  const range = answer.headers['content-range'] ?? 'none';
+function wrongRange(response: IncomingMessage, url: URL, from: number, size: number): HyperSyncError | null {
+  const range = response.headers['content-range'] ?? 'none';
   const wanted = `bytes ${from}-${size - 1}/${size}`;
   return from > 0 && range === wanted ? null : broken(url, `its range is ${range.slice(0, 60)}, not ${wanted}`);
 }
 
-function otherBytes(url: URL, what: string): HyperSyncError {
+function digestMismatch(url: URL, what: string): HyperSyncError {
   return new HyperSyncError(
     codes.downloadDigestMismatch,
-    `${shown(url)} does not match the signed manifest: ${what}.`,
+    `${displayUrl(url)} does not match the signed manifest: ${what}.`,
     {
-      details: { url: shown(url) },
+      details: { url: displayUrl(url) },
     },
   );
 }

@@ -18,7 +18,7 @@ export function failureFrom(thrown: unknown, url: URL): HyperSyncError {
   if (thrown instanceof HyperSyncError) return thrown;
   const error = thrown as NodeJS.ErrnoException & { statusCode?: number; hostname?: string };
   const code = error.code ?? '';
-  const where = shown(url);
+  const where = displayUrl(url);
   const details = { url: where, reason: code };
   if (code === 'ABORT_ERR' || error.name === 'AbortError') return interrupted(url, error);
   if (code === 'ERR_PROXY_TUNNEL') {
@@ -50,9 +50,9 @@ export function failureFrom(thrown: unknown, url: URL): HyperSyncError {
 }
 
 export function interrupted(url: URL, cause: unknown): HyperSyncError {
-  return new HyperSyncError(codes.interrupted, `Interrupted while downloading ${shown(url)}.`, {
+  return new HyperSyncError(codes.interrupted, `Interrupted while downloading ${displayUrl(url)}.`, {
     cause,
-    details: { url: shown(url) },
+    details: { url: displayUrl(url) },
   });
 }
 
@@ -66,17 +66,17 @@ const BY_STATUS: Readonly<Record<number, readonly [ErrorCode, string]>> = {
 
 /** Converts an HTTP error response to a HyperSyncError. It quotes the server's message, sanitized and truncated. */
 export function failureOf(status: number, body: Uint8Array, headers: IncomingHttpHeaders, url: URL): HyperSyncError {
-  const where = shown(url);
+  const where = displayUrl(url);
   const busy = status >= 500 || status === 408 || status === 425 || status === 429;
   const [code, words] =
     BY_STATUS[status] ??
     (busy
       ? [codes.registryServerError, 'is temporarily unavailable']
       : [codes.unexpectedResponse, 'returned an unexpected status']);
-  const said = problemIn(body);
-  const tail = said.detail === null ? '' : ` The server reported: ${said.detail}`;
+  const reported = problemIn(body);
+  const tail = reported.detail === null ? '' : ` The server reported: ${reported.detail}`;
   return new HyperSyncError(code, `${url.host} ${words} (${status} for ${where}).${tail}`, {
-    details: { url: where, status, ...said.facts, retryAfter: retryAfter(headers) },
+    details: { url: where, status, ...reported.facts, retryAfter: retryAfter(headers) },
   });
 }
 
@@ -113,6 +113,6 @@ export function printable(text: string): string {
 /**
  * Formats a URL for messages. The query is omitted because it may be a signature, as in a presigned object store URL.
  */
-export function shown(url: URL): string {
+export function displayUrl(url: URL): string {
   return `${url.origin}${url.pathname}`;
 }

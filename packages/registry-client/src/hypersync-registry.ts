@@ -1,5 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import { below, checkMetadataPath, checkVersion, splitName } from './address.ts';
+import { appendPath, checkMetadataPath, checkVersion, splitName } from './address.ts';
 import { downloadExactly } from './download.ts';
 import type { Registry } from './registry.ts';
 import { withRetries, type RetryPolicy } from './retry.ts';
@@ -19,7 +19,7 @@ export async function fetchBytes(
   maxBytes: number,
   accept: string,
 ): Promise<Uint8Array> {
-  const url = below(connection.base, path);
+  const url = appendPath(connection.base, path);
   return withRetries(connection.retry, async () => {
     const body = memorySink(maxBytes, url);
     await connection.transport.get(url, { accept, sink: body });
@@ -44,7 +44,7 @@ export function hypersyncRegistry(connection: Connection): Registry {
     async tarball(wanted, onProgress) {
       const name = splitName(wanted.name);
       const file = `${name.base}-${checkVersion(wanted.version)}.tgz`;
-      const url = below(base, `@${name.scope}/${name.base}/-/${file}`);
+      const url = appendPath(base, `@${name.scope}/${name.base}/-/${file}`);
       return downloadExactly(wanted, { ...connection, url }, (received) =>
         onProgress?.({ name: wanted.name, received, total: wanted.size }),
       );

@@ -7,5 +7,6 @@ export { METADATA_PACKAGE, type Unpack } from './npm-registry.ts';
 export { readSecretFile, secretOf, type Secret } from './secret.ts';
 export { publishPackage, type PublishRequest } from './publish-package.ts';
 export { parseAddress } from './address.ts';
-export type { Patience } from './transport.ts';
+export type { TransferTimeouts } from './transport.ts';
 export type { Wait } from './retry.ts';
+export type * from './deprecated.ts';

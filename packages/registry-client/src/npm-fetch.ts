@@ -2,8 +2,8 @@ import { codes, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonObject, type
 import type { Agent } from 'node:http';
 import type { Socket } from 'node:net';
 import { isLoopback } from './address.ts';
-import { proxySettings, trustOf, type AgentOptions } from './agents.ts';
-import { failureFrom, failureOf, shown } from './failures.ts';
+import { proxySettings, tlsOptions, type AgentOptions } from './agents.ts';
+import { failureFrom, failureOf, displayUrl } from './failures.ts';
 import { http, https } from './node-http.ts';
 import type { Secret } from './secret.ts';
 
@@ -35,7 +35,7 @@ export function npmClient(
       const { default: registryFetch } = await import('npm-registry-fetch');
       const guard = originGuard(base, options);
       try {
-        const answer = await registryFetch(url.href, {
+        const response = await registryFetch(url.href, {
           registry: `${base.href.replace(/\/$/, '')}/`,
           method,
           headers: { accept },
@@ -51,10 +51,10 @@ export function npmClient(
             ? {}
             : { [`//${base.host}${base.pathname.replace(/\/?$/, '/')}:_authToken`]: token.reveal() }),
         });
-        return parseJson(await bounded(answer.body as AsyncIterable<Uint8Array>, url), {
+        return parseJson(await bounded(response.body as AsyncIterable<Uint8Array>, url), {
           maxBytes: LIMITS.packumentBytes,
           maxDepth: LIMITS.manifestDepth,
-          source: shown(url),
+          source: displayUrl(url),
         });
       } catch (thrown) {
         throw guard.violation() ?? npmFailure(thrown, url);
@@ -85,7 +85,7 @@ async function bounded(body: AsyncIterable<Uint8Array>, url: URL): Promise<Uint8
 }
 
 function tooLarge(url: URL): HyperSyncError {
-  return new HyperSyncError(codes.limitExceeded, `${shown(url)} is larger than ${LIMITS.packumentBytes} bytes.`);
+  return new HyperSyncError(codes.limitExceeded, `${displayUrl(url)} is larger than ${LIMITS.packumentBytes} bytes.`);
 }
 
 /**
@@ -120,7 +120,7 @@ function originGuard(
   };
   const secure = base.protocol === 'https:';
   const proxy = isLoopback(base.hostname) ? {} : { proxyEnv: proxySettings(options.environment) };
-  const agent = secure ? new (https().Agent)({ ...trustOf(options.ca), ...proxy }) : new http.Agent();
+  const agent = secure ? new (https().Agent)({ ...tlsOptions(options.ca), ...proxy }) : new http.Agent();
   const connect = agent.createConnection.bind(agent);
   agent.createConnection = (target, callback) => {
     guard(target);

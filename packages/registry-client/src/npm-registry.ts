@@ -7,9 +7,9 @@ import {
   type JsonObject,
   type JsonValue,
 } from '@hypersync/base';
-import { below, checkMetadataPath, checkVersion, splitName } from './address.ts';
+import { appendPath, checkMetadataPath, checkVersion, splitName } from './address.ts';
 import { downloadExactly } from './download.ts';
-import { shown } from './failures.ts';
+import { displayUrl } from './failures.ts';
 import { checkSize, type Connection } from './hypersync-registry.ts';
 import type { NpmClient } from './npm-fetch.ts';
 import type { Registry } from './registry.ts';
@@ -34,10 +34,10 @@ export function npmRegistry(connection: Connection, client: NpmClient, unpack: U
   const { base } = connection;
   const packuments = new Map<string, Promise<JsonObject>>();
   const packument = (name: string): Promise<JsonObject> =>
-    remembered(packuments, name, () => readPackument(connection, client, name));
+    memoized(packuments, name, () => readPackument(connection, client, name));
   const carried = new Map<string, Promise<ReadonlyMap<string, Uint8Array>>>();
   const files = (): Promise<ReadonlyMap<string, Uint8Array>> =>
-    remembered(carried, METADATA_PACKAGE, async () =>
+    memoized(carried, METADATA_PACKAGE, async () =>
       readMetadataPackage(connection, await packument(METADATA_PACKAGE), unpack),
     );
 
@@ -79,22 +79,22 @@ export function npmRegistry(connection: Connection, client: NpmClient, unpack: U
 }
 
 /** Memoizes a request, so that concurrent callers share it. Failures are not cached. */
-function remembered<T>(memory: Map<string, Promise<T>>, key: string, make: () => Promise<T>): Promise<T> {
-  let value = memory.get(key);
+function memoized<T>(cache: Map<string, Promise<T>>, key: string, make: () => Promise<T>): Promise<T> {
+  let value = cache.get(key);
   if (value === undefined) {
     value = make();
-    memory.set(key, value);
-    value.catch(() => memory.delete(key));
+    cache.set(key, value);
+    value.catch(() => cache.delete(key));
   }
   return value;
 }
 
 async function readPackument(connection: Connection, client: NpmClient, name: string): Promise<JsonObject> {
   const { scope, base } = splitName(name);
-  const url = below(connection.base, `@${scope}%2f${base}`);
+  const url = appendPath(connection.base, `@${scope}%2f${base}`);
   const value = await withRetries(connection.retry, () => client.request({ method: 'GET', url, accept: ABBREVIATED }));
   if (!isObject(value) || value['name'] !== name || !isObject(value['versions'])) {
-    throw new HyperSyncError(codes.unexpectedResponse, `${shown(url)} is not the packument of ${name}.`);
+    throw new HyperSyncError(codes.unexpectedResponse, `${displayUrl(url)} is not the packument of ${name}.`);
   }
   return value;
 }
@@ -120,7 +120,7 @@ async function readMetadataPackage(
   if (sha512 !== null && sha512 !== sha512Hex(tarball)) {
     throw new HyperSyncError(
       codes.downloadDigestMismatch,
-      `${shown(url)} does not match the SHA-512 digest in its packument.`,
+      `${displayUrl(url)} does not match the SHA-512 digest in its packument.`,
     );
   }
   const files = await unpack(tarball);

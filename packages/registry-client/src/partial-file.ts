@@ -12,7 +12,7 @@ export interface Partial {
 export const noPartial: Partial = { read: async () => 0, write: async () => undefined, remove: async () => undefined };
 
 /** Smaller prefixes are faster to download again than to save. */
-const WORTH_KEEPING_BYTES = 16 * 1024;
+const MIN_SAVED_BYTES = 16 * 1024;
 
 /**
  * Opens the partial file for a download, named by its digest. The I/O is synchronous because these files are rare and
@@ -23,7 +23,7 @@ export function partialFile(folder: string, sha512: string): Partial {
   return {
     read: async (into) => readWhole(path, into),
     async write(bytes) {
-      if (bytes.length < WORTH_KEEPING_BYTES) return;
+      if (bytes.length < MIN_SAVED_BYTES) return;
       try {
         mkdirSync(folder, { recursive: true, mode: 0o700 });
         writeFileSync(path, bytes, { mode: 0o600 });

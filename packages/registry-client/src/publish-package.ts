@@ -8,7 +8,7 @@ import {
   type Random,
 } from '@hypersync/base';
 import { createHash } from 'node:crypto';
-import { below, checkVersion, parseAddress, splitName } from './address.ts';
+import { appendPath, checkVersion, parseAddress, splitName } from './address.ts';
 import { npmClient, type NpmClient } from './npm-fetch.ts';
 import { isObject } from './npm-registry.ts';
 import { realWait, withRetries, type Wait } from './retry.ts';
@@ -44,14 +44,14 @@ export async function publishPackage(request: PublishRequest): Promise<'publishe
   const name = String(request.manifest['name']);
   const version = checkVersion(String(request.manifest['version']));
   const parts = splitName(name);
-  const url = below(base, `@${parts.scope}%2f${parts.base}`);
+  const url = appendPath(base, `@${parts.scope}%2f${parts.base}`);
   const client = npmClient({ base, token, signal, ca, environment });
   const integrity = sha512Integrity(sha512Hex(request.tarball));
   const body = publishBody(request, {
     name,
     version,
     integrity,
-    tarball: below(base, `${name}/-/${parts.base}-${version}.tgz`).href,
+    tarball: appendPath(base, `${name}/-/${parts.base}-${version}.tgz`).href,
   });
   const policy = { random: request.random ?? systemRandom, wait: request.wait ?? realWait, signal };
   return withRetries(policy, async () => {

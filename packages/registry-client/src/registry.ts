@@ -6,7 +6,7 @@ import { npmClient } from './npm-fetch.ts';
 import { npmRegistry, type Unpack } from './npm-registry.ts';
 import { realWait, type Wait } from './retry.ts';
 import type { Secret } from './secret.ts';
-import { createTransport, PATIENCE, type Patience } from './transport.ts';
+import { createTransport, DEFAULT_TIMEOUTS, type TransferTimeouts } from './transport.ts';
 
 export interface RegistryOptions {
   /** The base URL. Plain HTTP is accepted only for loopback. */
@@ -32,7 +32,7 @@ export interface RegistryOptions {
    */
   readonly random?: Random;
   readonly wait?: Wait;
-  readonly patience?: Patience;
+  readonly patience?: TransferTimeouts;
 }
 
 export interface DownloadProgress {
@@ -69,17 +69,17 @@ export async function openRegistry(options: RegistryOptions, unpack: Unpack): Pr
   const agents = createAgents({ ca, environment });
   const connection: Connection = {
     base,
-    transport: createTransport({ base, token, agents, patience: options.patience ?? PATIENCE, signal }),
+    transport: createTransport({ base, token, agents, timeouts: options.patience ?? DEFAULT_TIMEOUTS, signal }),
     retry: { random: options.random ?? systemRandom, wait: options.wait ?? realWait, signal },
     partials: options.partials,
   };
-  const kind = options.kind === 'auto' ? await askKind(connection) : options.kind;
+  const kind = options.kind === 'auto' ? await detectKind(connection) : options.kind;
   if (kind === 'hypersync') return hypersyncRegistry(connection);
   return npmRegistry(connection, npmClient({ base, token, signal, ca, environment }), unpack);
 }
 
 /** Detects the kind of registry: only a HyperSync registry serves a TUF timestamp at this path. */
-async function askKind(connection: Connection): Promise<'hypersync' | 'npm'> {
+async function detectKind(connection: Connection): Promise<'hypersync' | 'npm'> {
   try {
     await fetchBytes(
       connection,

@@ -2,19 +2,19 @@ import { codes, concatBytes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { IncomingMessage } from 'node:http';
 import type { Agents } from './agents.ts';
 import { isLoopback } from './address.ts';
-import { failureFrom, failureOf, interrupted, shown } from './failures.ts';
+import { failureFrom, failureOf, interrupted, displayUrl } from './failures.ts';
 import { http, https } from './node-http.ts';
 import type { Secret } from './secret.ts';
 
 /** The idle timeout and minimum rate of a transfer. */
-export interface Patience {
+export interface TransferTimeouts {
   readonly idleMs: number;
   readonly minBytesPerSecond: number;
   /** The time after which the minimum rate is enforced. */
   readonly graceMs: number;
 }
 
-export const PATIENCE: Patience = {
+export const DEFAULT_TIMEOUTS: TransferTimeouts = {
   idleMs: LIMITS.downloadIdleMs,
   minBytesPerSecond: LIMITS.downloadMinBytesPerSecond,
   graceMs: 5000,
@@ -22,7 +22,7 @@ export const PATIENCE: Patience = {
 
 /** Receives the body of a successful response. If either method throws, the connection is closed. */
 export interface Sink {
-  begin(answer: IncomingMessage): void;
+  begin(response: IncomingMessage): void;
   write(chunk: Uint8Array): void;
 }
 
@@ -42,10 +42,10 @@ export function createTransport(options: {
   base: URL;
   token: Secret | null;
   agents: Agents;
-  patience: Patience;
+  timeouts: TransferTimeouts;
   signal?: AbortSignal | undefined;
 }): Transport {
-  const { base, token, agents, patience, signal } = options;
+  const { base, token, agents, timeouts: patience, signal } = options;
   return {
     async get(url, { accept, rangeFrom, sink }) {
       let at = url;
@@ -54,7 +54,7 @@ export function createTransport(options: {
         if (rangeFrom !== undefined) headers['range'] = `bytes=${rangeFrom}-`;
         // Send the license only to the registry's own origin, never to a redirect target (attack N25).
         if (token !== null && at.origin === base.origin) headers['authorization'] = `Bearer ${token.reveal()}`;
-        const next = await exchange(at, headers, { agents, patience, signal, sink });
+        const next = await exchange(at, headers, { agents, timeouts: patience, signal, sink });
         if (next === null) return;
         if (hop === MAX_REDIRECTS) throw refuseRedirect(at, `${MAX_REDIRECTS + 1} times in a row`);
         at = checkRedirect(at, next);
@@ -77,14 +77,14 @@ function checkRedirect(from: URL, location: string): URL {
 }
 
 function refuseRedirect(from: URL, what: string): HyperSyncError {
-  return new HyperSyncError(codes.redirectRejected, `${shown(from)} redirects ${what}.`, {
-    details: { url: shown(from) },
+  return new HyperSyncError(codes.redirectRejected, `${displayUrl(from)} redirects ${what}.`, {
+    details: { url: displayUrl(from) },
   });
 }
 
 interface Exchange {
   readonly agents: Agents;
-  readonly patience: Patience;
+  readonly timeouts: TransferTimeouts;
   readonly signal: AbortSignal | undefined;
   readonly sink: Sink;
 }
@@ -93,7 +93,7 @@ interface Exchange {
 function exchange(
   url: URL,
   headers: Record<string, string>,
-  { agents, patience, signal, sink }: Exchange,
+  { agents, timeouts: patience, signal, sink }: Exchange,
 ): Promise<string | null> {
   return new Promise((resolve, reject) => {
     if (signal?.aborted === true) throw interrupted(url, signal.reason);
@@ -108,7 +108,7 @@ function exchange(
       finish();
       request.destroy();
       // Closing the connection surfaces as a reset, so report the reason why we closed it instead.
-      const reason: unknown = watch.verdict() ?? (signal?.aborted === true ? signal.reason : thrown);
+      const reason: unknown = watch.timeoutError() ?? (signal?.aborted === true ? signal.reason : thrown);
       reject(signal?.aborted === true ? interrupted(url, reason) : failureFrom(reason, url));
     };
     const stop = (): void => fail(signal?.reason);
@@ -116,9 +116,9 @@ function exchange(
     // Start timing once a socket is assigned, so that waiting for the pool does not count.
     request.on('socket', () => watch.start());
     request.on('error', fail);
-    request.on('response', (answer) => {
+    request.on('response', (response) => {
       watch.received(0);
-      readAnswer(answer, url, sink, watch).then((location) => {
+      readResponse(response, url, sink, watch).then((location) => {
         finish();
         resolve(location);
       }, fail);
@@ -127,55 +127,55 @@ function exchange(
   });
 }
 
-async function readAnswer(answer: IncomingMessage, url: URL, sink: Sink, watch: RateWatch): Promise<string | null> {
-  const status = answer.statusCode ?? 0;
-  if ([301, 302, 303, 307, 308].includes(status) && answer.headers.location !== undefined) {
+async function readResponse(response: IncomingMessage, url: URL, sink: Sink, watch: RateWatch): Promise<string | null> {
+  const status = response.statusCode ?? 0;
+  if ([301, 302, 303, 307, 308].includes(status) && response.headers.location !== undefined) {
     // Drain a short body so that the connection can be reused. Otherwise close the connection.
-    if (Number(answer.headers['content-length'] ?? Number.NaN) <= ERROR_BODY_BYTES) answer.resume();
-    else answer.destroy();
-    return answer.headers.location;
+    if (Number(response.headers['content-length'] ?? Number.NaN) <= ERROR_BODY_BYTES) response.resume();
+    else response.destroy();
+    return response.headers.location;
   }
   if (status !== 200 && status !== 206) {
     const body = memorySink(ERROR_BODY_BYTES, url);
     // Ignore an oversized or broken error page; the status is enough.
-    await pour(answer, url, body, watch).catch(() => undefined);
-    throw failureOf(status, body.bytes(), answer.headers, url);
+    await streamBody(response, url, body, watch).catch(() => undefined);
+    throw failureOf(status, body.bytes(), response.headers, url);
   }
-  const encoding = answer.headers['content-encoding'] ?? 'identity';
+  const encoding = response.headers['content-encoding'] ?? 'identity';
   if (encoding !== 'identity') throw broken(url, `it has the unrequested encoding ${encoding.slice(0, 20)}`);
-  sink.begin(answer);
-  await pour(answer, url, sink, watch);
+  sink.begin(response);
+  await streamBody(response, url, sink, watch);
   return null;
 }
 
 /** Streams a response body into a sink. It uses events because async iteration is measurably slower. */
-function pour(answer: IncomingMessage, url: URL, sink: Pick<Sink, 'write'>, watch: RateWatch): Promise<void> {
-  const announced = answer.headers['content-length'];
+function streamBody(response: IncomingMessage, url: URL, sink: Pick<Sink, 'write'>, watch: RateWatch): Promise<void> {
+  const announced = response.headers['content-length'];
   let received = 0;
   return new Promise((resolve, reject) => {
     const endedEarly = (): void => reject(broken(url, early(received, announced)));
-    answer.on('data', (chunk: Uint8Array) => {
+    response.on('data', (chunk: Uint8Array) => {
       received += chunk.length;
       watch.received(chunk.length);
       try {
         sink.write(chunk);
       } catch (thrown) {
         reject(thrown);
-        answer.destroy();
+        response.destroy();
       }
     });
-    answer.on('end', () => {
-      const whole = answer.complete && (announced === undefined || Number(announced) === received);
+    response.on('end', () => {
+      const whole = response.complete && (announced === undefined || Number(announced) === received);
       if (whole) resolve();
       else endedEarly();
     });
     // Node.js reports a truncated body as ECONNRESET ("aborted"). A timeout has its own error.
-    answer.on('error', (error: NodeJS.ErrnoException) => {
+    response.on('error', (error: NodeJS.ErrnoException) => {
       if (error.code === 'ECONNRESET') endedEarly();
       else reject(error);
     });
-    answer.on('close', () => {
-      if (!answer.readableEnded) endedEarly();
+    response.on('close', () => {
+      if (!response.readableEnded) endedEarly();
     });
   });
 }
@@ -184,8 +184,8 @@ const early = (received: number, announced: string | undefined): string =>
   `it ended after ${received} bytes${announced === undefined ? '' : ` of ${announced}`}`;
 
 export function broken(url: URL, what: string): HyperSyncError {
-  return new HyperSyncError(codes.brokenResponse, `The response from ${shown(url)} is broken: ${what}.`, {
-    details: { url: shown(url) },
+  return new HyperSyncError(codes.brokenResponse, `The response from ${displayUrl(url)} is broken: ${what}.`, {
+    details: { url: displayUrl(url) },
   });
 }
 
@@ -194,47 +194,47 @@ interface RateWatch {
   received(bytes: number): void;
   stop(): void;
   /** The timeout that aborted the transfer, if any. */
-  verdict(): HyperSyncError | null;
+  timeoutError(): HyperSyncError | null;
 }
 
 /** A monotonic clock. It avoids the global `performance`, which would load another Node.js module at startup. */
 const milliseconds = (): number => process.uptime() * 1000;
 
 /** Aborts a transfer that is idle for too long or is slower than the minimum rate (attack T25). */
-function watchRate(patience: Patience, url: URL, cut: () => void): RateWatch {
+function watchRate(timeouts: TransferTimeouts, url: URL, cut: () => void): RateWatch {
   let started = 0;
   let last = 0;
   let total = 0;
   let timer: NodeJS.Timeout | undefined;
-  let verdict: HyperSyncError | null = null;
+  let timeoutError: HyperSyncError | null = null;
   const tooSlow = (what: string): void => {
-    verdict ??= new HyperSyncError(codes.registryTimeout, `${shown(url)}: ${what}.`, {
-      details: { url: shown(url), received: total },
+    timeoutError ??= new HyperSyncError(codes.registryTimeout, `${displayUrl(url)}: ${what}.`, {
+      details: { url: displayUrl(url), received: total },
     });
     cut();
   };
   const check = (): void => {
     const now = milliseconds();
-    if (now - last > patience.idleMs) tooSlow(`no data arrived for ${patience.idleMs} ms`);
+    if (now - last > timeouts.idleMs) tooSlow(`no data arrived for ${timeouts.idleMs} ms`);
     else if (
-      now - started > patience.graceMs &&
+      now - started > timeouts.graceMs &&
       total > 0 &&
-      (total * 1000) / (now - started) < patience.minBytesPerSecond
+      (total * 1000) / (now - started) < timeouts.minBytesPerSecond
     ) {
-      tooSlow(`the transfer is slower than ${patience.minBytesPerSecond} bytes per second`);
+      tooSlow(`the transfer is slower than ${timeouts.minBytesPerSecond} bytes per second`);
     }
   };
   return {
     start() {
       started = last = milliseconds();
-      timer = setInterval(check, Math.max(10, Math.min(1000, patience.idleMs / 4, patience.graceMs / 2)));
+      timer = setInterval(check, Math.max(10, Math.min(1000, timeouts.idleMs / 4, timeouts.graceMs / 2)));
     },
     received(bytes) {
       last = milliseconds();
       total += bytes;
     },
     stop: () => clearInterval(timer),
-    verdict: () => verdict,
+    timeoutError: () => timeoutError,
   };
 }
 
@@ -243,15 +243,15 @@ export function memorySink(maxBytes: number, url: URL): Sink & { bytes(): Uint8A
   let chunks: Uint8Array[] = [];
   let length = 0;
   const refuse = (): never => {
-    throw new HyperSyncError(codes.limitExceeded, `${shown(url)} is larger than ${maxBytes} bytes.`, {
-      details: { url: shown(url), maxBytes },
+    throw new HyperSyncError(codes.limitExceeded, `${displayUrl(url)} is larger than ${maxBytes} bytes.`, {
+      details: { url: displayUrl(url), maxBytes },
     });
   };
   return {
-    begin(answer) {
+    begin(response) {
       chunks = [];
       length = 0;
-      if (Number(answer.headers['content-length'] ?? 0) > maxBytes) refuse();
+      if (Number(response.headers['content-length'] ?? 0) > maxBytes) refuse();
     },
     write(chunk) {
       length += chunk.length;

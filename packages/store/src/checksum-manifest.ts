@@ -4,7 +4,7 @@ import { canonicalJsonBytes, codes, HyperSyncError, bytesEqual, parseJson, sha51
  * Serializes `seal.json`, the checksum manifest of a generation. It fixes the set of files and detects changes to bytes
  * that no signature covers, such as times and URLs in the lock file or whitespace in signed JSON.
  */
-export function serializeSeal(files: ReadonlyMap<string, Uint8Array>): Uint8Array {
+export function serializeChecksums(files: ReadonlyMap<string, Uint8Array>): Uint8Array {
   const digests = Object.fromEntries([...files].map(([name, bytes]) => [name, sha512Hex(bytes)]));
   return canonicalJsonBytes({ schemaVersion: 1, kind: 'seal', files: digests });
 }
@@ -13,10 +13,10 @@ export function serializeSeal(files: ReadonlyMap<string, Uint8Array>): Uint8Arra
  * Parses a checksum manifest into digests by file name.
  * @throws HS-1504 unless the bytes are exactly the canonical encoding.
  */
-export function parseSeal(bytes: Uint8Array, source: string): ReadonlyMap<string, string> {
+export function parseChecksums(bytes: Uint8Array, source: string): ReadonlyMap<string, string> {
   const digests = new Map<string, string>();
   try {
-    const value = parseJson(bytes, { maxBytes: SEAL_BYTES, maxDepth: 3, source }) as { files?: unknown };
+    const value = parseJson(bytes, { maxBytes: MAX_CHECKSUM_BYTES, maxDepth: 3, source }) as { files?: unknown };
     for (const [name, digest] of Object.entries(value.files as Record<string, unknown>))
       digests.set(name, String(digest));
     const again = { schemaVersion: 1, kind: 'seal', files: Object.fromEntries(digests) };
@@ -27,4 +27,4 @@ export function parseSeal(bytes: Uint8Array, source: string): ReadonlyMap<string
   throw new HyperSyncError(codes.generationRecordModified, `${source} was edited.`);
 }
 
-export const SEAL_BYTES = 512 * 1024;
+export const MAX_CHECKSUM_BYTES = 512 * 1024;

@@ -48,7 +48,7 @@ export async function makeLayout(fs: FileSystem, layout: Layout): Promise<void> 
 }
 
 /** Entries allowed in a root before the first installation. `config-backups` is created by deploy.sh. */
-const HARMLESS: ReadonlySet<string> = new Set(['lost+found', 'config-backups']);
+const ALLOWED_ENTRIES: ReadonlySet<string> = new Set(['lost+found', 'config-backups']);
 
 /**
  * Rejects a root that has unrelated content, so that `--root $HOME` cannot turn a home directory into an installation.
@@ -57,7 +57,7 @@ function refuseForeign(fs: FileSystem, layout: Layout): void {
   const names = namesIn(fs, layout.root);
   const known = new Set([...foldersOf(layout).keys()].map((path) => path.slice(layout.root.length + 1)));
   if (names.length === 0 || names.includes('generations')) return;
-  const foreign = names.find((name) => !known.has(name) && !HARMLESS.has(name));
+  const foreign = names.find((name) => !known.has(name) && !ALLOWED_ENTRIES.has(name));
   if (foreign === undefined) return;
   throw new HyperSyncError(
     codes.notAnInstallation,

@@ -29,10 +29,10 @@ export async function collectGarbage(
   const { fs, layout } = context;
   const current = readCurrent(fs, layout);
   const ids = generationIds(fs, layout);
-  const isWayBack = (id: number): boolean => (current === null || id < current) && sound(id);
+  const isRollbackTarget = (id: number): boolean => (current === null || id < current) && sound(id);
   const others = ids
     .filter((id) => id !== current)
-    .toSorted((a, b) => Number(isWayBack(a)) - Number(isWayBack(b)) || a - b);
+    .toSorted((a, b) => Number(isRollbackTarget(a)) - Number(isRollbackTarget(b)) || a - b);
   const held = others
     .slice(0, Math.max(0, others.length - keep))
     .map((id) => ({ id, release: locks.acquire(layout.use(id), 'exclusive') }));

@@ -24,7 +24,7 @@ export async function keepLauncher(fs: FileSystem, layout: Layout, launcher: Lau
   // The binary comes first, so that the script never refers to a missing one.
   const files = new Map(keepNode ? [[OWN_NODE, fs.readFile(node, MAX_NODE_BYTES)]] : []);
   files.set('hypersync', toUtf8(launcherText(launcher)));
-  for (const [name, bytes] of files) if (holds(fs, `${layout.bin}/${name}`, bytes)) files.delete(name);
+  for (const [name, bytes] of files) if (hasContent(fs, `${layout.bin}/${name}`, bytes)) files.delete(name);
   if (files.size > 0) await replaceFiles(fs, layout.bin, files, 0o755);
   if (!keepNode) removeIfThere(fs, `${layout.bin}/${OWN_NODE}`);
 }
@@ -37,7 +37,7 @@ export const ownNodePath = (root: string): string => `${layoutOf(root).bin}/${OW
 
 const MAX_NODE_BYTES = 1 << 29;
 
-function holds(fs: FileSystem, path: string, bytes: Uint8Array): boolean {
+function hasContent(fs: FileSystem, path: string, bytes: Uint8Array): boolean {
   try {
     return Buffer.compare(fs.readFile(path, bytes.length), bytes) === 0;
   } catch (thrown) {

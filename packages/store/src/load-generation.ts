@@ -22,7 +22,7 @@ import type { FileSystem } from './file-system.ts';
 import { bundleName, layoutOf, pluginLink, readCurrent, runtimeLink, type Layout } from './layout.ts';
 import { readLicense } from './license.ts';
 import { newestCatalog } from './newest-catalog.ts';
-import { parseSeal, SEAL_BYTES } from './checksum-manifest.ts';
+import { parseChecksums, MAX_CHECKSUM_BYTES } from './checksum-manifest.ts';
 import { readTree } from './tree.ts';
 
 /** A plugin whose files have all been verified against the signed file list. */
@@ -72,7 +72,7 @@ export async function loadGeneration(options: {
       `${root} has no generation ${id}.`,
     );
   }
-  const kept = readSealed(fs, layout.generation(id));
+  const kept = readChecksummedFiles(fs, layout.generation(id));
   const lock = readLock(kept, layout, id);
   const { bundles, metadata } = split(kept);
   const catalog = await openStoredCatalog({ anchor, files: metadata });
@@ -108,26 +108,26 @@ export async function loadGeneration(options: {
 }
 
 /** Reads the files of a generation and checks them against its checksum manifest, `seal.json`. */
-function readSealed(fs: FileSystem, folder: string): ReadonlyMap<string, Uint8Array> {
-  const seal = parseSeal(readKept(fs, folder, 'seal.json', SEAL_BYTES), `${folder}/seal.json`);
+function readChecksummedFiles(fs: FileSystem, folder: string): ReadonlyMap<string, Uint8Array> {
+  const checksums = parseChecksums(readStoredFile(fs, folder, 'seal.json', MAX_CHECKSUM_BYTES), `${folder}/seal.json`);
   const expected = ['lock.json', 'manifest.json', 'metadata', 'plugins', 'runtime', 'seal.json'];
   const present = [
-    ...kindedNames(fs, folder),
-    ...kindedNames(fs, `${folder}/metadata`).map((name) => `metadata/${name}`),
+    ...listDirectory(fs, folder),
+    ...listDirectory(fs, `${folder}/metadata`).map((name) => `metadata/${name}`),
   ];
-  const known = new Set([...expected, ...seal.keys()]);
+  const known = new Set([...expected, ...checksums.keys()]);
   for (const name of present) if (!known.has(name)) throw changed(folder, name, 'was added');
   for (const name of known) if (!present.includes(name)) throw changed(folder, name, 'is missing');
   const files = new Map<string, Uint8Array>();
-  for (const [name, digest] of seal) {
-    const bytes = readKept(fs, folder, name, LIMITS.tufTargetsBytes);
+  for (const [name, digest] of checksums) {
+    const bytes = readStoredFile(fs, folder, name, LIMITS.tufTargetsBytes);
     if (sha512Hex(bytes) !== digest) throw changed(folder, name, 'was modified');
     files.set(name, bytes);
   }
   return files;
 }
 
-function kindedNames(fs: FileSystem, folder: string): readonly string[] {
+function listDirectory(fs: FileSystem, folder: string): readonly string[] {
   try {
     if (fs.stat(folder)?.kind === 'directory') return fs.readDirectory(folder);
   } catch (thrown) {
@@ -136,7 +136,7 @@ function kindedNames(fs: FileSystem, folder: string): readonly string[] {
   throw new HyperSyncError(codes.generationRecordModified, `${folder} is missing or is not a directory.`);
 }
 
-function readKept(fs: FileSystem, folder: string, name: string, maxBytes: number): Uint8Array {
+function readStoredFile(fs: FileSystem, folder: string, name: string, maxBytes: number): Uint8Array {
   try {
     return fs.readFile(`${folder}/${name}`, maxBytes);
   } catch (thrown) {
@@ -178,13 +178,13 @@ function checkLock(lock: LockFile, verified: VerifiedTierManifest, kept: Uint8Ar
   const { manifest, bytes } = verified;
   if (kept === undefined || !bytesEqual(kept, bytes))
     throw changed(folder, 'manifest.json', 'does not match the signed manifest');
-  const said = lock.manifest;
+  const recorded = lock.manifest;
   const agrees =
-    said.sha512 === verified.sha512 &&
-    said.release === manifest.release &&
-    said.role === verified.role &&
-    said.roleVersion === verified.roleVersion &&
-    said.rootVersion === verified.rootVersion &&
+    recorded.sha512 === verified.sha512 &&
+    recorded.release === manifest.release &&
+    recorded.role === verified.role &&
+    recorded.roleVersion === verified.roleVersion &&
+    recorded.rootVersion === verified.rootVersion &&
     Object.keys(lock.plugins).length === manifest.plugins.length;
   if (!agrees) throw changed(folder, 'lock.json', 'does not match the signed manifest');
 }
@@ -227,7 +227,7 @@ function checkLinks(fs: FileSystem, layout: Layout, id: number, manifest: TierMa
       pluginLink(entry.tarball.sha512),
     ]),
   ]);
-  for (const name of kindedNames(fs, `${folder}/plugins`)) {
+  for (const name of listDirectory(fs, `${folder}/plugins`)) {
     if (!expected.has(`plugins/${name}`))
       throw changed(folder, `plugins/${name}`, 'was added', codes.installedFileModified);
   }

@@ -34,7 +34,7 @@ export function fileMetadataStore(directory: string, fs: FileSystem): FileMetada
     write: async (name, bytes) => {
       const path = pathOf(name);
       try {
-        if (holds(fs, path, bytes)) return;
+        if (hasContent(fs, path, bytes)) return;
         await makeFolders(fs, directory);
         await replaceFiles(fs, directory, new Map([[name, bytes]]), 0o644);
       } catch (thrown) {
@@ -42,7 +42,7 @@ export function fileMetadataStore(directory: string, fs: FileSystem): FileMetada
       }
     },
     writeAll: async (files) => {
-      const changed = new Map([...files].filter(([name, bytes]) => !holds(fs, pathOf(name), bytes)));
+      const changed = new Map([...files].filter(([name, bytes]) => !hasContent(fs, pathOf(name), bytes)));
       if (changed.size === 0) return;
       try {
         await makeFolders(fs, directory);
@@ -63,7 +63,7 @@ export function fileMetadataStore(directory: string, fs: FileSystem): FileMetada
 }
 
 /** Checks whether a file already has this content. Most refreshes change nothing, so this saves an fsync. */
-function holds(fs: FileSystem, path: string, bytes: Uint8Array): boolean {
+function hasContent(fs: FileSystem, path: string, bytes: Uint8Array): boolean {
   try {
     return Buffer.compare(fs.readFile(path, bytes.length), bytes) === 0;
   } catch {

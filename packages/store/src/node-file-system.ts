@@ -59,7 +59,7 @@ export const nodeFileSystem: FileSystem = {
   async sync(paths) {
     const failures: unknown[] = [];
     let next = 0;
-    const lane = async (): Promise<void> => {
+    const worker = async (): Promise<void> => {
       while (next < paths.length) {
         const index = next++;
         try {
@@ -69,7 +69,7 @@ export const nodeFileSystem: FileSystem = {
         }
       }
     };
-    await Promise.all(Array.from({ length: Math.min(FLUSHES_AT_ONCE, paths.length) }, lane));
+    await Promise.all(Array.from({ length: Math.min(MAX_CONCURRENT_FSYNCS, paths.length) }, worker));
     for (const failure of failures) if (failure !== undefined) throw failure;
   },
 
@@ -100,7 +100,7 @@ function throughHandle(path: string, change: (handle: number) => void): void {
 }
 
 /** Concurrent fsyncs let the disk commit them together. The number is bounded because each holds a file descriptor. */
-const FLUSHES_AT_ONCE = 16;
+const MAX_CONCURRENT_FSYNCS = 16;
 
 /**
  * Fsyncs a file or directory through a new descriptor. Linux also reports earlier write-back errors to such

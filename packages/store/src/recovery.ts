@@ -9,14 +9,14 @@ import { removeTree } from './tree.ts';
  * Recovery can itself be killed and repeated, because it removes the intent last.
  * @returns A description of the interrupted command, or null if there was none.
  */
-export async function heal(fs: FileSystem, layout: Layout): Promise<string | null> {
+export async function recover(fs: FileSystem, layout: Layout): Promise<string | null> {
   const intent = readIntent(fs, layout);
   // Health, license and launcher files are replaced without an intent. We hold the lock, so all temporaries are stale.
   for (const folder of [layout.generations, layout.trees, layout.license, layout.bin]) dropUnfinished(fs, folder);
   if (intent === null) return null;
   const current = currentOrNull(fs, layout);
   const reached = intent !== 'unreadable' && current === intent.generation;
-  if (intent !== 'unreadable' && intent.kind === 'commit' && !reached) takeBack(fs, layout, intent);
+  if (intent !== 'unreadable' && intent.kind === 'commit' && !reached) rollBack(fs, layout, intent);
   removeIfThere(fs, `${layout.root}/.current-new`);
   await fs.sync([layout.generations, layout.trees, layout.root]);
   endIntent(fs, layout);
@@ -32,7 +32,7 @@ export function describe(intent: Intent | 'unreadable', reached: boolean): strin
 }
 
 /** Removes the intent's generation and then its trees. Each is renamed first, so it is never visible half deleted. */
-function takeBack(fs: FileSystem, layout: Layout, { generation, trees }: Intent): void {
+function rollBack(fs: FileSystem, layout: Layout, { generation, trees }: Intent): void {
   removeIfThere(fs, layout.health(generation));
   discard(fs, layout.generation(generation), `${layout.generations}/.gone-${generation}`);
   for (const digest of trees) discard(fs, layout.tree(digest), `${layout.trees}/.gone-${digest}`);

@@ -14,7 +14,7 @@ import { codeOf, writeError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import { makeLayout } from './folders.ts';
 import { collectGarbage, type Collected } from './garbage-collection.ts';
-import { describe, heal, removeIfThere } from './recovery.ts';
+import { describe, recover, removeIfThere } from './recovery.ts';
 import { readIntent } from './journal.ts';
 import { generationIds, healthName, layoutOf, readCurrent, type Layout } from './layout.ts';
 import { keepLauncher, type Launcher } from './launcher.ts';
@@ -124,7 +124,7 @@ export function openStore(options: StoreOptions): Store {
   const layout = layoutOf(root);
   const locks = options.locks ?? nodeLockFiles;
   const emit = options.onEvent ?? (() => {});
-  const known: KnownLocks = new Map();
+  const known: LockFileCache = new Map();
   return {
     root,
     state: () => readState(fs, layout, locks, known),
@@ -140,8 +140,8 @@ export function openStore(options: StoreOptions): Store {
       const release = await takeLock(fs, layout, locks, waitMs);
       const staging = new Staging(fs, layout);
       try {
-        await signOwner(fs, layout, clock, action);
-        const healed = await guarded(`Recovering ${root}`, () => heal(fs, layout));
+        await recordOwner(fs, layout, clock, action);
+        const healed = await guarded(`Recovering ${root}`, () => recover(fs, layout));
         if (healed !== null) emit({ event: 'healed', what: healed });
         return await body(sessionOf({ fs, layout, clock, action, emit }, staging, locks, known));
       } finally {
@@ -157,7 +157,12 @@ export function openStore(options: StoreOptions): Store {
   };
 }
 
-function sessionOf(context: TransactionContext, staging: Staging, locks: LockFiles, known: KnownLocks): WriteSession {
+function sessionOf(
+  context: TransactionContext,
+  staging: Staging,
+  locks: LockFiles,
+  known: LockFileCache,
+): WriteSession {
   const { fs, layout, clock } = context;
   const mark = async (generation: number, healthy: boolean): Promise<void> => {
     const at = new Date(clock.now()).toISOString();
@@ -197,9 +202,9 @@ function sessionOf(context: TransactionContext, staging: Staging, locks: LockFil
 }
 
 /** A cache of parsed lock files. The bytes are still read and compared every time; only validation is skipped. */
-type KnownLocks = Map<number, { readonly bytes: Uint8Array; readonly lock: LockFile }>;
+type LockFileCache = Map<number, { readonly bytes: Uint8Array; readonly lock: LockFile }>;
 
-function readState(fs: FileSystem, layout: Layout, locks: LockFiles | null, known: KnownLocks): StoreState {
+function readState(fs: FileSystem, layout: Layout, locks: LockFiles | null, known: LockFileCache): StoreState {
   let current: number | null = null;
   let problem: string | null = null;
   try {
@@ -225,7 +230,7 @@ function readState(fs: FileSystem, layout: Layout, locks: LockFiles | null, know
   return { current, generations, pending: interrupted ? describe(intent, reached) : null, problem };
 }
 
-function readLock(fs: FileSystem, layout: Layout, id: number, known: KnownLocks): LockFile | null {
+function readLock(fs: FileSystem, layout: Layout, id: number, known: LockFileCache): LockFile | null {
   const path = `${layout.generation(id)}/lock.json`;
   try {
     const bytes = fs.readFile(path, LIMITS.manifestBytes);
@@ -274,7 +279,7 @@ function isRunning(fs: FileSystem, layout: Layout, locks: LockFiles): boolean {
 }
 
 /** Records who holds the lock, for error messages. It uses a symlink's target because creating one is atomic. */
-async function signOwner(fs: FileSystem, layout: Layout, clock: Clock, action: string): Promise<void> {
+async function recordOwner(fs: FileSystem, layout: Layout, clock: Clock, action: string): Promise<void> {
   await guarded(`Locking ${layout.root}`, () => {
     removeIfThere(fs, ownerPath(layout));
     const since = new Date(clock.now()).toISOString();

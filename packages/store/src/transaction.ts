@@ -3,7 +3,7 @@ import { serializeLockFile, type LockFile } from '@hypersync/manifest';
 import type { VerifiedArtifact } from '@hypersync/trust';
 import { writeError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
-import { dropUnfinished, heal, removeIfThere } from './recovery.ts';
+import { dropUnfinished, recover, removeIfThere } from './recovery.ts';
 import { endIntent, writeIntent } from './journal.ts';
 import {
   currentOrNull,
@@ -14,7 +14,7 @@ import {
   treeName,
   type Layout,
 } from './layout.ts';
-import { serializeSeal } from './checksum-manifest.ts';
+import { serializeChecksums } from './checksum-manifest.ts';
 import { allSettled, requireIntact, type Staging } from './staging.ts';
 import { FOLDER_MODE } from './tree.ts';
 
@@ -86,14 +86,14 @@ export async function commitGeneration(
     const intent = writeIntent(fs, layout, clock, { action, kind: 'commit', generation, trees });
     const staged = stageGeneration(context, content, generation);
     await allSettled([staging.durable(), fs.sync([...intent, ...staged])]);
-    for (const artifact of fresh) putUpTree(context, staging, artifact);
+    for (const artifact of fresh) commitTree(context, staging, artifact);
     fs.rename(stagedGeneration(layout, generation), layout.generation(generation));
     await fs.sync(fresh.length > 0 ? [layout.trees, layout.generations] : [layout.generations]);
     emit({ event: 'generation-written', generation });
     await switchCurrent(context, from, generation);
   } catch (thrown) {
     await staging.discard();
-    throw await takeBack(context, thrown, generation);
+    throw await rollBack(context, thrown, generation);
   }
   await finish(context, repaired);
   return generation;
@@ -108,7 +108,7 @@ export async function switchGeneration(context: TransactionContext, generation: 
     await fs.sync(writeIntent(fs, layout, context.clock, intent));
     await switchCurrent(context, from, generation);
   } catch (thrown) {
-    throw await takeBack(context, thrown, generation);
+    throw await rollBack(context, thrown, generation);
   }
   await finish(context, false);
 }
@@ -122,7 +122,7 @@ export async function switchOff(context: TransactionContext): Promise<void> {
     removeIfThere(fs, layout.current);
     await fs.sync([layout.root]);
   } catch (thrown) {
-    throw await takeBack(context, thrown, 0);
+    throw await rollBack(context, thrown, 0);
   }
   await finish(context, false);
 }
@@ -139,7 +139,7 @@ async function finish({ fs, layout }: TransactionContext, repaired: boolean): Pr
   }
 }
 
-async function takeBack(
+async function rollBack(
   { fs, layout }: TransactionContext,
   thrown: unknown,
   generation: number,
@@ -150,7 +150,7 @@ async function takeBack(
     outcome = switched
       ? `Generation ${generation} is active, but the switch may not be durable`
       : 'The active generation has not changed, and the next command completes recovery';
-    await heal(fs, layout);
+    await recover(fs, layout);
     if (!switched) outcome = 'Nothing was changed';
   } catch {
     // The same fault can also break the rollback. The intent is on disk, so the next command recovers.
@@ -172,7 +172,7 @@ function checkContent({ lock, runtime, plugins }: GenerationContent): void {
 }
 
 /** Renames a durable staged tree into place. A damaged tree of the same name is moved aside first. */
-function putUpTree({ fs, layout, emit }: TransactionContext, staging: Staging, { entry }: Admitted): void {
+function commitTree({ fs, layout, emit }: TransactionContext, staging: Staging, { entry }: Admitted): void {
   const digest = entry.tarball.sha512;
   const final = layout.tree(digest);
   if (fs.stat(final) !== null) fs.rename(final, `${layout.trees}/.old-${treeName(digest)}`);
@@ -190,15 +190,15 @@ function stageGeneration(
 ): readonly string[] {
   const { fs, layout } = context;
   const created = new Date(context.clock.now()).toISOString();
-  const sealed = new Map([
+  const checksummed = new Map([
     ['lock.json', serializeLockFile({ ...content.lock, generation, created })],
     ['manifest.json', content.manifest],
-    ...[...content.metadata].map(([name, bytes]): [string, Uint8Array] => [`metadata/${flat(name)}`, bytes]),
+    ...[...content.metadata].map(([name, bytes]): [string, Uint8Array] => [`metadata/${checkFileName(name)}`, bytes]),
   ]);
   const folder = stagedGeneration(layout, generation);
   const folders = [`${folder}/plugins`, `${folder}/metadata`, folder];
   for (const path of folders.toReversed()) fs.makeDirectory(path, 0o755);
-  const files = new Map([...sealed, ['seal.json', serializeSeal(sealed)]]);
+  const files = new Map([...checksummed, ['seal.json', serializeChecksums(checksummed)]]);
   for (const [name, bytes] of files) fs.writeFile(`${folder}/${name}`, bytes, 0o444);
   for (const [id, { artifact }] of content.plugins) {
     fs.makeLink(pluginLink(digestOf(artifact)), `${folder}/plugins/${id}`);
@@ -219,7 +219,7 @@ async function switchCurrent({ fs, layout, emit }: TransactionContext, from: num
 }
 
 /** Checks that a name is a plain file name. Even names from signed metadata must not act as paths. */
-function flat(name: string): string {
+function checkFileName(name: string): string {
   if (!/^[A-Za-z0-9@][A-Za-z0-9._@+-]{0,254}$/.test(name)) {
     throw new HyperSyncError(
       codes.inconsistentTransaction,

@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Metadata, Root, Snapshot, Targets, Timestamp } from '@tufjs/models';
 import type { RootChain } from './root-chain.ts';
-import type { ListedFile, Supply } from './metadata-fetcher.ts';
+import type { ListedFile, MetadataFetcher } from './metadata-fetcher.ts';
 import { checkFresh, checkSignatures, listingOf, malformed, maxBytesOf, parseRole } from './tuf-documents.ts';
 
 /** A consistent set of TUF metadata. Each document is signed, unexpired, and has the version that its parent lists. */
@@ -28,32 +28,33 @@ export interface Accepted {
  */
 export async function runWorkflow(
   chain: RootChain,
-  supply: Supply,
-  recall: () => Promise<Accepted>,
+  fetcher: MetadataFetcher,
+  loadAccepted: () => Promise<Accepted>,
   reference: number | null,
 ): Promise<TrustedState> {
   checkFresh(chain.root.signed, reference, 'root.json');
   const files = new Map(chain.files);
-  const offered = await supply.timestamp();
-  const accepted = await recall();
+  const offered = await fetcher.timestamp();
+  const accepted = await loadAccepted();
   const timestamp = await updateTimestamp(
     chain.root,
-    supply,
+    fetcher,
     { offered, accepted: accepted.timestamp },
     reference,
     files,
   );
-  const snapshot = await updateSnapshot(chain.root, timestamp, supply, accepted.snapshot, reference, files);
-  const targets = await loadTargets(chain.root, snapshot, 'targets', supply, reference, files);
-  const strangers = Object.keys(targets.signed.targets).filter((path) => path.includes('/'));
-  if (strangers.length > 0) throw malformed('targets.json', `lists ${strangers[0]}, which belongs to a tier role`);
+  const snapshot = await updateSnapshot(chain.root, timestamp, fetcher, accepted.snapshot, reference, files);
+  const targets = await loadTargets(chain.root, snapshot, 'targets', fetcher, reference, files);
+  const foreignTargets = Object.keys(targets.signed.targets).filter((path) => path.includes('/'));
+  if (foreignTargets.length > 0)
+    throw malformed('targets.json', `lists ${foreignTargets[0]}, which belongs to a tier role`);
   return { chain, timestamp, snapshot, targets, files };
 }
 
 /** Updates the timestamp role (TUF 5.4). */
 async function updateTimestamp(
   root: Metadata<Root>,
-  supply: Supply,
+  fetcher: MetadataFetcher,
   { offered, accepted }: { readonly offered: Uint8Array; readonly accepted: Accepted['timestamp'] },
   reference: number | null,
   files: Map<string, Uint8Array>,
@@ -71,7 +72,7 @@ async function updateTimestamp(
     if (now < then) throw rollback('snapshot.json in timestamp.json', now, then);
   }
   checkFresh(timestamp.signed, reference, 'timestamp.json');
-  await supply.keep('timestamp.json', bytes);
+  await fetcher.keep('timestamp.json', bytes);
   files.set('timestamp.json', bytes);
   return timestamp;
 }
@@ -80,13 +81,13 @@ async function updateTimestamp(
 async function updateSnapshot(
   root: Metadata<Root>,
   timestamp: Metadata<Timestamp>,
-  supply: Supply,
+  fetcher: MetadataFetcher,
   accepted: Metadata<Snapshot> | null,
   reference: number | null,
   files: Map<string, Uint8Array>,
 ): Promise<Metadata<Snapshot>> {
   const meta = timestamp.signed.snapshotMeta;
-  const bytes = await supply.listed(roleFile('snapshot', meta)); // 5.5.1, 5.5.2
+  const bytes = await fetcher.listed(roleFile('snapshot', meta)); // 5.5.1, 5.5.2
   const snapshot = parseRole('snapshot', bytes, 'snapshot.json');
   checkSignatures(root, 'snapshot', snapshot, 'snapshot.json'); // 5.5.3
   checkVersion(snapshot.signed.version, meta.version, 'snapshot.json'); // 5.5.4
@@ -101,7 +102,7 @@ async function updateSnapshot(
     if (now.version < old.version) throw rollback(`${name} in snapshot.json`, now.version, old.version);
   }
   checkFresh(snapshot.signed, reference, 'snapshot.json'); // 5.5.6
-  await supply.keep('snapshot.json', bytes);
+  await fetcher.keep('snapshot.json', bytes);
   files.set('snapshot.json', bytes);
   return snapshot;
 }
@@ -111,19 +112,19 @@ export async function loadTargets(
   delegator: Metadata<Root> | Metadata<Targets>,
   snapshot: Metadata<Snapshot>,
   role: string,
-  supply: Supply,
+  fetcher: MetadataFetcher,
   reference: number | null,
   files: Map<string, Uint8Array>,
 ): Promise<Metadata<Targets>> {
   const name = `${role}.json`;
   const meta = Object.hasOwn(snapshot.signed.meta, name) ? snapshot.signed.meta[name] : undefined;
   if (meta === undefined) throw new HyperSyncError(codes.metadataMismatch, `The snapshot does not list ${name}.`);
-  const bytes = await supply.listed(roleFile(role, meta)); // 5.6.1, 5.6.2
+  const bytes = await fetcher.listed(roleFile(role, meta)); // 5.6.1, 5.6.2
   const document = parseRole('targets', bytes, name);
   checkSignatures(delegator, role, document, name); // 5.6.3
   checkVersion(document.signed.version, meta.version, name); // 5.6.4
   checkFresh(document.signed, reference, name); // 5.6.5
-  await supply.keep(name, bytes);
+  await fetcher.keep(name, bytes);
   files.set(name, bytes);
   return document;
 }
@@ -131,7 +132,7 @@ export async function loadTargets(
 function roleFile(role: string, meta: Snapshot['meta'][string]): ListedFile {
   const kind = role === 'snapshot' ? 'snapshot' : 'targets';
   return {
-    flat: `${role}.json`,
+    localName: `${role}.json`,
     path: `metadata/${meta.version}.${role}.json`,
     listing: listingOf(meta, `${role}.json`),
     maxBytes: maxBytesOf(kind),

@@ -10,7 +10,7 @@ import {
 } from '@sigstore/bundle';
 import { TrustedRoot } from '@sigstore/protobuf-specs';
 import { toSignedEntity, toTrustMaterial, Verifier } from '@sigstore/verify';
-import { refusing } from './trust-error.ts';
+import { withTrustError } from './trust-error.ts';
 
 const PAYLOAD_TYPE = 'application/vnd.in-toto+json';
 
@@ -30,7 +30,7 @@ export function openEnvelope(name: string, bytes: Uint8Array, rule: PackageRule,
   const bundle = parseBundle(bytes, what);
   const { hint, envelope } = checkMode(bundle, rule, what);
   const key = signerKey(hint, rule, policy, name);
-  refusing(codes.invalidSignature, what, () => {
+  withTrustError(codes.invalidSignature, what, () => {
     const material = toTrustMaterial(TrustedRoot.fromJSON({}), () => ({ publicKey: key, validFor: () => true }));
     // Public-key mode uses no transparency log or timestamp, and `checkMode` has rejected bundles that contain them.
     new Verifier(material, { tlogThreshold: 0, timestampThreshold: 0 }).verify(toSignedEntity(bundle));
@@ -39,7 +39,7 @@ export function openEnvelope(name: string, bytes: Uint8Array, rule: PackageRule,
 }
 
 function parseBundle(bytes: Uint8Array, what: string): Bundle {
-  return refusing(codes.invalidSignatureBundle, what, () => {
+  return withTrustError(codes.invalidSignatureBundle, what, () => {
     const value = parseJson(bytes, { maxBytes: LIMITS.bundleBytes, maxDepth: LIMITS.manifestDepth, source: what });
     return bundleFromJSON(value);
   });
@@ -80,7 +80,7 @@ function signerKey(hint: string, rule: PackageRule, policy: SignerPolicy, name: 
   const [key] = keys;
   if (key === undefined || keys.length !== 1) throw refuse(`which the policy lists ${keys.length} times`);
   if (key.revoked) throw refuse('which is revoked');
-  return refusing(codes.signerNotAllowed, `The key ${key.id}`, () => publicKeyOf(key));
+  return withTrustError(codes.signerNotAllowed, `The key ${key.id}`, () => publicKeyOf(key));
 }
 
 function publicKeyOf(key: SignerKey): KeyObject {

@@ -5,7 +5,7 @@ import type { MetadataStore } from './metadata-store.ts';
  * The high-water marks that a host stores next to its TUF metadata. They only make checks stricter, so a damaged file
  * is treated as empty; the anchor's minimum release and the stored metadata versions still apply.
  */
-export interface Memory {
+export interface HighWaterMarks {
   readonly rootVersion: number;
   /** The timestamp and snapshot key IDs that were valid when those files were stored. */
   readonly onlineKeys: readonly string[];
@@ -16,24 +16,24 @@ export interface Memory {
 }
 
 const NAME = 'accepted.json';
-const NOTHING: Memory = { rootVersion: 0, onlineKeys: [], signedTime: 0, releases: {} };
+const NOTHING: HighWaterMarks = { rootVersion: 0, onlineKeys: [], signedTime: 0, releases: {} };
 
-export async function readMemory(store: MetadataStore): Promise<Memory> {
+export async function readHighWaterMarks(store: MetadataStore): Promise<HighWaterMarks> {
   const bytes = await store.read(NAME);
   if (bytes === null) return NOTHING;
   try {
     const value = parseJson(bytes, { maxBytes: 64 * 1024, maxDepth: 6, source: NAME });
-    return isMemory(value) ? value : NOTHING;
+    return isHighWaterMarks(value) ? value : NOTHING;
   } catch {
     return NOTHING;
   }
 }
 
-export async function writeMemory(store: MetadataStore, memory: Memory): Promise<void> {
-  await store.write(NAME, canonicalJsonBytes(memory as unknown as JsonValue));
+export async function writeHighWaterMarks(store: MetadataStore, marks: HighWaterMarks): Promise<void> {
+  await store.write(NAME, canonicalJsonBytes(marks as unknown as JsonValue));
 }
 
-function isMemory(value: unknown): value is Memory {
+function isHighWaterMarks(value: unknown): value is HighWaterMarks {
   if (!isRecord(value) || !isCounter(value['rootVersion']) || !isCounter(value['signedTime'])) return false;
   if (!isStrings(value['onlineKeys']) || !isRecord(value['releases'])) return false;
   return Object.values(value['releases']).every(

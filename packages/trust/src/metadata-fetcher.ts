@@ -6,7 +6,7 @@ import { isListed, maxBytesOf, type Listing } from './tuf-documents.ts';
 /** A file that a verified role lists. */
 export interface ListedFile {
   /** The file's local name, in the metadata store and in generations. */
-  readonly flat: string;
+  readonly localName: string;
   /** The file's path in the TUF repository. */
   readonly path: string;
   readonly listing: Listing;
@@ -17,14 +17,14 @@ export interface ListedFile {
  * Fetches TUF files. `listed` checks lengths and digests; the caller verifies signatures and then calls `keep` to store
  * a file.
  */
-export interface Supply {
+export interface MetadataFetcher {
   readonly nextRoot: NextRoot;
   /** Returns an unverified root that is older than the anchor, or null if it is unavailable. */
   earlierRoot(version: number): Promise<Uint8Array | null>;
   /** Returns the unverified current timestamp, which no other role lists. */
   timestamp(): Promise<Uint8Array>;
   listed(file: ListedFile): Promise<Uint8Array>;
-  keep(flat: string, bytes: Uint8Array): Promise<void>;
+  keep(localName: string, bytes: Uint8Array): Promise<void>;
 }
 
 const TIMESTAMP = 'metadata/timestamp.json';
@@ -33,66 +33,66 @@ const TIMESTAMP = 'metadata/timestamp.json';
  * Creates a fetcher that uses a stored file if its digest or the root chain verifies, and the remote source otherwise.
  * A damaged stored file is treated as missing (attack T32).
  */
-export function liveSupply(source: MetadataSource, store: MetadataStore): Supply {
+export function remoteFetcher(source: MetadataSource, store: MetadataStore): MetadataFetcher {
   const askTimestamp = (): Promise<Uint8Array | null> => fetchBounded(source, TIMESTAMP, maxBytesOf('timestamp'));
   let early: Promise<Uint8Array | null> | null = null;
   return {
-    nextRoot: async (version, judge) => {
-      const flat = `${version}.root.json`;
-      const stored = await store.read(flat);
-      if (stored !== null && accepts(judge, stored)) return stored;
+    nextRoot: async (version, validate) => {
+      const localName = `${version}.root.json`;
+      const stored = await store.read(localName);
+      if (stored !== null && accepts(validate, stored)) return stored;
       // There is usually no next root, so request the timestamp concurrently to save a round trip. A failure surfaces
       // when the timestamp is awaited, and it is always verified against the final root.
-      const asked = fetchBounded(source, `metadata/${flat}`, maxBytesOf('root'));
+      const asked = fetchBounded(source, `metadata/${localName}`, maxBytesOf('root'));
       early = askTimestamp();
       early.catch(() => {});
       const fetched = await asked;
       if (fetched === null) return null;
       // The root has changed, so the prefetched timestamp may be out of date.
       early = null;
-      judge(fetched);
-      await store.write(flat, fetched);
+      validate(fetched);
+      await store.write(localName, fetched);
       return fetched;
     },
     earlierRoot: async (version) => {
-      const flat = `${version}.root.json`;
-      return (await store.read(flat)) ?? fetchBounded(source, `metadata/${flat}`, maxBytesOf('root'));
+      const localName = `${version}.root.json`;
+      return (await store.read(localName)) ?? fetchBounded(source, `metadata/${localName}`, maxBytesOf('root'));
     },
     timestamp: async () => (await (early ?? askTimestamp())) ?? missing(TIMESTAMP),
     listed: async (file) => {
-      const stored = await store.read(file.flat);
+      const stored = await store.read(file.localName);
       if (stored !== null && isListed(stored, file.listing)) return stored;
       checkLimit(file);
       const fetched = (await fetchBounded(source, file.path, file.listing.length)) ?? missing(file.path);
       return asListed(file, fetched);
     },
-    keep: async (flat, bytes) => {
-      const stored = await store.read(flat);
-      if (stored === null || Buffer.compare(stored, bytes) !== 0) await store.write(flat, bytes);
+    keep: async (localName, bytes) => {
+      const stored = await store.read(localName);
+      if (stored === null || Buffer.compare(stored, bytes) !== 0) await store.write(localName, bytes);
     },
   };
 }
 
 /** Creates a fetcher over the files stored in a generation. A missing or mismatching file is an error. */
-export function keptSupply(files: ReadonlyMap<string, Uint8Array>): Supply {
-  const kept = (flat: string): Uint8Array => {
-    const bytes = files.get(flat);
+export function storedFetcher(files: ReadonlyMap<string, Uint8Array>): MetadataFetcher {
+  const kept = (localName: string): Uint8Array => {
+    const bytes = files.get(localName);
     if (bytes === undefined)
-      throw new HyperSyncError(codes.malformedMetadata, `The stored trust metadata does not contain ${flat}.`);
+      throw new HyperSyncError(codes.malformedMetadata, `The stored trust metadata does not contain ${localName}.`);
     return bytes;
   };
   return {
     nextRoot: async (version) => files.get(`${version}.root.json`) ?? null,
     earlierRoot: async (version) => files.get(`${version}.root.json`) ?? null,
     timestamp: async () => kept('timestamp.json'),
-    listed: async (file) => asListed(file, kept(file.flat)),
+    listed: async (file) => asListed(file, kept(file.localName)),
     keep: async () => {},
   };
 }
 
-function accepts(judge: (bytes: Uint8Array) => void, bytes: Uint8Array): boolean {
+function accepts(validate: (bytes: Uint8Array) => void, bytes: Uint8Array): boolean {
   try {
-    judge(bytes);
+    validate(bytes);
     return true;
   } catch {
     return false;
@@ -129,14 +129,14 @@ async function fetchBounded(source: MetadataSource, path: string, maxBytes: numb
   try {
     bytes = await source.fetch(path, maxBytes);
   } catch (thrown) {
-    if (isHyperSyncError(thrown) && thrown.code === codes.limitExceeded) throw endless(path, maxBytes, thrown);
+    if (isHyperSyncError(thrown) && thrown.code === codes.limitExceeded) throw tooLarge(path, maxBytes, thrown);
     throw thrown;
   }
-  if (bytes !== null && bytes.length > maxBytes) throw endless(path, maxBytes);
+  if (bytes !== null && bytes.length > maxBytes) throw tooLarge(path, maxBytes);
   return bytes;
 }
 
-function endless(path: string, maxBytes: number, cause?: unknown): HyperSyncError {
+function tooLarge(path: string, maxBytes: number, cause?: unknown): HyperSyncError {
   return new HyperSyncError(codes.metadataTooLarge, `${path} is longer than ${maxBytes} bytes.`, { cause });
 }
 

@@ -1,7 +1,7 @@
 import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
 import type { Metadata, Root } from '@tufjs/models';
 import type { TrustAnchor } from './anchor.ts';
-import { refusal } from './trust-error.ts';
+import { trustError } from './trust-error.ts';
 import { checkSignatures, parseRole } from './tuf-documents.ts';
 
 export interface RootChain {
@@ -14,7 +14,7 @@ export interface RootChain {
  * Supplies a root version, or null if it does not exist. `validate` throws for an invalid successor, which lets the
  * supplier try another copy.
  */
-export type NextRoot = (version: number, judge: (bytes: Uint8Array) => void) => Promise<Uint8Array | null>;
+export type NextRoot = (version: number, validate: (bytes: Uint8Array) => void) => Promise<Uint8Array | null>;
 
 /**
  * Updates the root role (TUF 5.3), one version at a time from the anchor. Each root must be signed by a threshold of
@@ -92,6 +92,6 @@ function checkRootSignatures(delegator: Metadata<Root>, root: Metadata<Root>, wh
     checkSignatures(delegator, 'root', root, what);
   } catch (thrown) {
     const cause = thrown instanceof Error ? (thrown.cause ?? thrown) : thrown;
-    throw refusal(codes.rootRejected, what, cause);
+    throw trustError(codes.rootRejected, what, cause);
   }
 }

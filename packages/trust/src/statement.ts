@@ -1,6 +1,6 @@
 import { codes, HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
 import type { ArtifactEntry, LockedArtifact, PackageRule } from '@hypersync/manifest';
-import { refusing } from './trust-error.ts';
+import { withTrustError } from './trust-error.ts';
 
 /** The statement type of the in-toto Attestation Framework v1. */
 export const STATEMENT_TYPE = 'https://in-toto.io/Statement/v1';
@@ -24,7 +24,7 @@ export function checkStatement(
   rule: Pick<PackageRule, 'builder' | 'source'> | null,
 ): LockedArtifact['evidence']['provenance'] {
   const what = `The statement on ${entry.name}@${entry.version}`;
-  const statement = refusing(codes.statementSubjectMismatch, what, () =>
+  const statement = withTrustError(codes.statementSubjectMismatch, what, () =>
     parseJson(payload, { maxBytes: LIMITS.bundleBytes, maxDepth: LIMITS.manifestDepth, source: what }),
   );
   expectSame(member(statement, '_type'), STATEMENT_TYPE, `${what}: _type`, codes.statementSubjectMismatch);

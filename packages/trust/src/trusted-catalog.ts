@@ -13,11 +13,11 @@ import {
 import type { Metadata, Root, Targets } from '@tufjs/models';
 import type { TrustAnchor } from './anchor.ts';
 import { loadTargets, runWorkflow, type Accepted, type TrustedState } from './client-workflow.ts';
-import { readMemory, writeMemory, type Memory } from './high-water-marks.ts';
+import { readHighWaterMarks, writeHighWaterMarks, type HighWaterMarks } from './high-water-marks.ts';
 import type { MetadataSource, MetadataStore } from './metadata-store.ts';
-import { refusing } from './trust-error.ts';
+import { withTrustError } from './trust-error.ts';
 import { replayRoots, rootsBefore } from './root-chain.ts';
-import { keptSupply, liveSupply, type Supply } from './metadata-fetcher.ts';
+import { storedFetcher, remoteFetcher, type MetadataFetcher } from './metadata-fetcher.ts';
 import { checkSignatures, listingOf, malformed, parseRole, type RoleKind } from './tuf-documents.ts';
 
 declare const verifiedManifest: unique symbol;
@@ -67,37 +67,37 @@ export async function openTrustedCatalog(options: {
 }): Promise<TrustedCatalog> {
   const { anchor, store } = options;
   const now = options.clock.now();
-  const supply = liveSupply(options.source, store);
-  const chain = await replayRoots(anchor, supply.nextRoot);
-  const remembered = await readMemory(store);
-  if (chain.root.signed.version < remembered.rootVersion) {
+  const fetcher = remoteFetcher(options.source, store);
+  const chain = await replayRoots(anchor, fetcher.nextRoot);
+  const storedMarks = await readHighWaterMarks(store);
+  if (chain.root.signed.version < storedMarks.rootVersion) {
     throw new HyperSyncError(
       codes.rootRollback,
-      `The newest available root is version ${chain.root.signed.version}, but this host has already accepted version ${remembered.rootVersion}.`,
+      `The newest available root is version ${chain.root.signed.version}, but this host has already accepted version ${storedMarks.rootVersion}.`,
     );
   }
-  const before = await recallFor(chain.root, remembered, store);
+  const before = await resetAfterKeyRotation(chain.root, storedMarks, store);
   // Setting the clock back must not make expired metadata valid again (attacks T17, L04).
   const reference = Math.max(now, before.signedTime);
-  const state = await runWorkflow(chain, supply, () => acceptedBefore(chain.root, store), reference);
+  const state = await runWorkflow(chain, fetcher, () => acceptedBefore(chain.root, store), reference);
   const signedTime = Math.max(before.signedTime, signedTimeOf(state));
-  let memory: Memory = {
+  let marks: HighWaterMarks = {
     ...before,
     rootVersion: chain.root.signed.version,
     onlineKeys: onlineKeysOf(chain.root),
     signedTime,
   };
-  await writeMemory(store, memory);
+  await writeHighWaterMarks(store, marks);
   return catalogOf({
     anchor,
     state,
-    supply,
+    fetcher,
     reference,
     signedTime,
-    memory: () => memory,
-    remember: async (tier, release, keys) => {
-      memory = { ...memory, releases: { ...memory.releases, [tier]: { release, keys } } };
-      await writeMemory(store, memory);
+    marks: () => marks,
+    recordRelease: async (tier, release, keys) => {
+      marks = { ...marks, releases: { ...marks.releases, [tier]: { release, keys } } };
+      await writeHighWaterMarks(store, marks);
     },
   });
 }
@@ -107,33 +107,33 @@ export async function openStoredCatalog(options: {
   anchor: TrustAnchor;
   files: ReadonlyMap<string, Uint8Array>;
 }): Promise<TrustedCatalog> {
-  const supply = keptSupply(options.files);
-  const chain = await replayRoots(options.anchor, supply.nextRoot);
-  const state = await runWorkflow(chain, supply, async () => ({ timestamp: null, snapshot: null }), null);
+  const fetcher = storedFetcher(options.files);
+  const chain = await replayRoots(options.anchor, fetcher.nextRoot);
+  const state = await runWorkflow(chain, fetcher, async () => ({ timestamp: null, snapshot: null }), null);
   const signedTime = signedTimeOf(state);
   return catalogOf({
     anchor: options.anchor,
     state,
-    supply,
+    fetcher,
     reference: null,
     signedTime,
-    memory: () => null,
-    remember: async () => {},
+    marks: () => null,
+    recordRelease: async () => {},
   });
 }
 
-interface CatalogParts {
+interface CatalogDeps {
   readonly anchor: TrustAnchor;
   readonly state: TrustedState;
-  readonly supply: Supply;
+  readonly fetcher: MetadataFetcher;
   readonly reference: number | null;
   readonly signedTime: number;
-  readonly memory: () => Memory | null;
-  readonly remember: (tier: TierId, release: number, keys: readonly string[]) => Promise<void>;
+  readonly marks: () => HighWaterMarks | null;
+  readonly recordRelease: (tier: TierId, release: number, keys: readonly string[]) => Promise<void>;
 }
 
-async function catalogOf(parts: CatalogParts): Promise<TrustedCatalog> {
-  const { state, supply, signedTime } = parts;
+async function catalogOf(deps: CatalogDeps): Promise<TrustedCatalog> {
+  const { state, fetcher, signedTime } = deps;
   const { targets, files } = state;
   for (const [name, bytes] of await rootsBefore(state.chain, (version) => supply.earlierRoot(version))) {
     await supply.keep(name, bytes);
@@ -147,20 +147,20 @@ async function catalogOf(parts: CatalogParts): Promise<TrustedCatalog> {
   const roles = targets.signed.delegations?.roles ?? {};
   return {
     rootVersion: state.chain.root.signed.version,
-    policy: refusing(codes.malformedMetadata, 'policy.json', () => parseSignerPolicy(policy, 'policy.json')),
-    revocations: refusing(codes.malformedMetadata, 'revocations.json', () =>
+    policy: withTrustError(codes.malformedMetadata, 'policy.json', () => parseSignerPolicy(policy, 'policy.json')),
+    revocations: withTrustError(codes.malformedMetadata, 'revocations.json', () =>
       parseRevocationList(revocations, 'revocations.json'),
     ),
     licenseKeys,
     latestSignedTime: signedTime,
     tiers: TIERS.filter((tier) => Object.hasOwn(roles, `tier-${tier}`)),
-    tierManifest: (tier, options) => loadTierManifest(parts, tier, options?.floor ?? 0),
+    tierManifest: (tier, options) => loadTierManifest(deps, tier, options?.floor ?? 0),
     files: () => new Map(files),
   };
 }
 
-async function loadTierManifest(parts: CatalogParts, tier: TierId, floor: number): Promise<VerifiedTierManifest> {
-  const { state, supply, reference } = parts;
+async function loadTierManifest(deps: CatalogDeps, tier: TierId, floor: number): Promise<VerifiedTierManifest> {
+  const { state, fetcher, reference } = deps;
   const role = `tier-${tier}`;
   const roles = state.targets.signed.delegations?.roles ?? {};
   const delegation = Object.hasOwn(roles, role) ? roles[role] : undefined;
@@ -173,16 +173,17 @@ async function loadTierManifest(parts: CatalogParts, tier: TierId, floor: number
   }
   const document = await loadTargets(state.targets, state.snapshot, role, supply, reference, state.files);
   const path = `${tier}/manifest.json`;
-  const strangers = Object.keys(document.signed.targets).filter((listed) => listed !== path);
-  if (strangers.length > 0) throw malformed(`${role}.json`, `lists ${strangers[0]}, but may list only ${path}`);
+  const foreignTargets = Object.keys(document.signed.targets).filter((listed) => listed !== path);
+  if (foreignTargets.length > 0)
+    throw malformed(`${role}.json`, `lists ${foreignTargets[0]}, but may list only ${path}`);
   if (document.signed.delegations !== undefined) throw malformed(`${role}.json`, 'must not delegate to other roles');
   const bytes = await loadTarget(document, path, `${tier}.manifest.json`, LIMITS.manifestBytes, supply, state.files);
-  const manifest = refusing(codes.malformedMetadata, path, () => parseTierManifest(bytes, path));
+  const manifest = withTrustError(codes.malformedMetadata, path, () => parseTierManifest(bytes, path));
   if (manifest.tier !== tier) throw malformed(path, `is the manifest of ${manifest.tier}`);
-  const remembered = parts.memory()?.releases[tier];
-  const known = remembered !== undefined && sameKeys(remembered.keys, delegation.keyIDs) ? remembered.release : 0;
-  checkFloor(manifest, Math.max(parts.anchor.floor, floor, known));
-  if (manifest.release > known) await parts.remember(tier, manifest.release, delegation.keyIDs);
+  const storedMarks = deps.marks()?.releases[tier];
+  const known = storedMarks !== undefined && sameKeys(storedMarks.keys, delegation.keyIDs) ? storedMarks.release : 0;
+  checkFloor(manifest, Math.max(deps.anchor.floor, floor, known));
+  if (manifest.release > known) await deps.recordRelease(tier, manifest.release, delegation.keyIDs);
   return brandManifest({
     manifest,
     bytes,
@@ -209,9 +210,9 @@ function checkFloor(manifest: TierManifest, floor: number): void {
 async function loadTarget(
   role: Metadata<Targets>,
   path: string,
-  flat: string,
+  localName: string,
   maxBytes: number,
-  supply: Supply,
+  fetcher: MetadataFetcher,
   files: Map<string, Uint8Array>,
 ): Promise<Uint8Array> {
   const target = Object.hasOwn(role.signed.targets, path) ? role.signed.targets[path] : undefined;
@@ -220,9 +221,9 @@ async function loadTarget(
   const listing = listingOf(target, path);
   const cut = path.lastIndexOf('/') + 1;
   const consistent = `targets/${path.slice(0, cut)}${listing.sha512}.${path.slice(cut)}`;
-  const bytes = await supply.listed({ flat, path: consistent, listing, maxBytes });
-  await supply.keep(flat, bytes);
-  files.set(flat, bytes);
+  const bytes = await fetcher.listed({ localName, path: consistent, listing, maxBytes });
+  await fetcher.keep(localName, bytes);
+  files.set(localName, bytes);
   return bytes;
 }
 
@@ -230,11 +231,15 @@ async function loadTarget(
  * Discards the stored timestamp and snapshot after an online key rotation, to recover from a fast-forward attack (TUF
  * 5.3.11, attack T16).
  */
-async function recallFor(root: Metadata<Root>, memory: Memory, store: MetadataStore): Promise<Memory> {
-  if (memory.onlineKeys.length === 0 || sameKeys(memory.onlineKeys, onlineKeysOf(root))) return memory;
+async function resetAfterKeyRotation(
+  root: Metadata<Root>,
+  marks: HighWaterMarks,
+  store: MetadataStore,
+): Promise<HighWaterMarks> {
+  if (marks.onlineKeys.length === 0 || sameKeys(marks.onlineKeys, onlineKeysOf(root))) return marks;
   await store.remove('timestamp.json');
   await store.remove('snapshot.json');
-  return { ...memory, signedTime: 0 };
+  return { ...marks, signedTime: 0 };
 }
 
 /**

@@ -1,7 +1,7 @@
 import { createPublicKey } from 'node:crypto';
 import { codes, HyperSyncError, LIMITS, parseJson, sha512Hex, type JsonValue } from '@hypersync/base';
 import { Metadata, MetadataKind, type Root, type Snapshot, type Targets, type Timestamp } from '@tufjs/models';
-import { refusing } from './trust-error.ts';
+import { withTrustError } from './trust-error.ts';
 
 /**
  * A kind of TUF metadata.
@@ -41,7 +41,7 @@ export function maxBytesOf(kind: RoleKind): number {
  * @param what The file name to use in error messages.
  */
 export function parseRole<K extends RoleKind>(kind: K, bytes: Uint8Array, what: string): Metadata<DocumentOf[K]> {
-  return refusing(codes.malformedMetadata, what, () => {
+  return withTrustError(codes.malformedMetadata, what, () => {
     const value = parseJson(bytes, { maxBytes: MAX_BYTES[kind], maxDepth: LIMITS.manifestDepth, source: what });
     checkShape(kind, value, what);
     const metadata = metadataFrom(kind, value);
@@ -208,7 +208,7 @@ export function checkSignatures(
   document: Metadata<Root | Timestamp | Snapshot | Targets>,
   what: string,
 ): void {
-  refusing(codes.signatureThresholdNotMet, what, () => delegator.verifyDelegate(role, document));
+  withTrustError(codes.signatureThresholdNotMet, what, () => delegator.verifyDelegate(role, document));
 }
 
 /** Checks expiry (TUF 5.3.10, 5.4.4, 5.5.6, 5.6.5). A null `reference` skips the check, as for stored generations. */

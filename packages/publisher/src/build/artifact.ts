@@ -74,7 +74,7 @@ export async function buildPlugin(request: BuildRequest): Promise<BuiltArtifact>
     );
   }
   const libraries = await buildLibraries({ ...request, packageName: subject.name, kind: 'plugin', replace: new Map() });
-  const files = papers(
+  const files = commonFiles(
     request,
     subject,
     made.modules.filter((id) => id !== stamp),
@@ -118,7 +118,7 @@ export async function buildRuntime(
     for (const [name, text] of made.files) code.set(name, text);
   }
   const libraries = await buildLibraries({ ...request, packageName: request.name, kind: 'program', replace });
-  const files = papers(request, subject, [...modules], libraries);
+  const files = commonFiles(request, subject, [...modules], libraries);
   for (const [name, text] of code) files.set(name, toUtf8(text));
   return finish({ kind: 'runtime', ...subject, mechanism: null, interface: request.interfaceRange }, files);
 }
@@ -192,7 +192,7 @@ function isAlone(group: Readonly<Record<string, string>>, alone: readonly string
  * Returns the files common to all packages: libraries, a package.json without scripts or dependencies, the license, the
  * README and the SBOM.
  */
-function papers(
+function commonFiles(
   request: BuildRequest,
   subject: {
     readonly name: string;

@@ -5,7 +5,7 @@ import { isBuiltin } from 'node:module';
  * every export of a module, including getters that load many others. Bundled `require` calls are rewritten too, which
  * avoids starting the CommonJS loader. Side-effect imports are left alone.
  */
-export async function takeBuiltinsDirectly(name: string, code: string): Promise<string> {
+export async function rewriteBuiltinImports(name: string, code: string): Promise<string> {
   const { parseSync, Visitor } = await import('rolldown/utils');
   const parsed = parseSync(name, code, { lang: 'js', sourceType: 'module' });
   const edits: Edit[] = [];

@@ -3,7 +3,7 @@ import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { CodeSplittingOptions } from 'rolldown';
-import { takeBuiltinsDirectly } from './builtin-imports.ts';
+import { rewriteBuiltinImports } from './builtin-imports.ts';
 
 /** The output of one bundler run: code by file name, and the absolute paths of the source modules. */
 export interface Bundle {
@@ -37,7 +37,7 @@ export interface BundleRequest {
 }
 
 /** Optional dependencies that are left out. Loading one fails as it would if it were not installed. */
-const ABSENT_ON_PURPOSE = new Set(['kerberos']);
+const OMITTED_MODULES = new Set(['kerberos']);
 
 /**
  * Dependencies of libraries that HyperSync never uses. They are replaced with stubs that throw. `by` matches the
@@ -80,15 +80,15 @@ function leftOut(id: string): string | null {
  */
 export async function bundle(request: BundleRequest): Promise<Bundle> {
   const { rolldown } = await import('rolldown');
-  const complaints: string[] = [];
+  const problems: string[] = [];
   const build = await rolldown({
     cwd: request.checkout,
     input: { ...request.entries },
     platform: request.kind === 'plugin' ? 'neutral' : 'node',
     tsconfig: false,
-    external: (id, importer = '') => !isUnused(id, importer) && (isBuiltin(id) || ABSENT_ON_PURPOSE.has(id)),
+    external: (id, importer = '') => !isUnused(id, importer) && (isBuiltin(id) || OMITTED_MODULES.has(id)),
     onLog: (_level, log) => {
-      if (log.code === 'UNRESOLVED_IMPORT') complaints.push(log.message);
+      if (log.code === 'UNRESOLVED_IMPORT') problems.push(log.message);
     },
     plugins: [
       {
@@ -100,7 +100,7 @@ export async function bundle(request: BundleRequest): Promise<Bundle> {
         name: 'replace',
         resolveId: (id) => (request.replace.has(id) ? id : null),
         load: (id) => request.replace.get(id) ?? null,
-        renderChunk: (code, chunk) => (request.kind === 'program' ? takeBuiltinsDirectly(chunk.fileName, code) : null),
+        renderChunk: (code, chunk) => (request.kind === 'program' ? rewriteBuiltinImports(chunk.fileName, code) : null),
       },
     ],
   });
@@ -128,8 +128,8 @@ export async function bundle(request: BundleRequest): Promise<Bundle> {
       files.set(item.fileName, item.code);
       for (const id of item.moduleIds) modules.add(id);
     }
-    for (const [name, text] of files) complaints.push(...(await remainingImports(name, text, files, request.kind)));
-    if (complaints.length > 0) throw refusal(complaints.slice(0, 5).join('; '));
+    for (const [name, text] of files) problems.push(...(await remainingImports(name, text, files, request.kind)));
+    if (problems.length > 0) throw refusal(problems.slice(0, 5).join('; '));
     return { files: new Map([...files].sort(([a], [b]) => (a < b ? -1 : 1))), modules: [...modules].sort() };
   } finally {
     await build.close();
@@ -166,7 +166,7 @@ async function remainingImports(
   }
   const literal = dynamic.flatMap((source) => /^['"](.+)['"]$/.exec(source)?.[1] ?? []);
   return [...static_, ...literal]
-    .filter((specifier) => !isBuiltin(specifier) && !ABSENT_ON_PURPOSE.has(specifier))
+    .filter((specifier) => !isBuiltin(specifier) && !OMITTED_MODULES.has(specifier))
     .filter((specifier) => !(specifier.startsWith('./') && files.has(specifier.slice(2))))
     .map((specifier) => `${name} still imports ${specifier}`);
 }

@@ -74,7 +74,7 @@ class Declared {
         if (isBuiltin(specifier)) return whole;
         return namesIn(names)
           .map(({ theirs, ours }) => {
-            const home = this.#homeOf(this.#resolve(module, specifier), theirs);
+            const home = this.#declarationOf(this.#resolve(module, specifier), theirs);
             return `${verb} { ${home.name} as ${ours} } from '${use(home.module)}';`;
           })
           .join('\n');
@@ -89,10 +89,10 @@ class Declared {
   }
 
   /** Follows re-exports to the module that declares a name. */
-  #homeOf(module: string, name: string): { readonly module: string; readonly name: string } {
+  #declarationOf(module: string, name: string): { readonly module: string; readonly name: string } {
     for (const [, verb, , names = '', specifier = ''] of this.#textOf(module).matchAll(NAMES)) {
       const passed = verb === 'export' ? namesIn(names).find(({ ours }) => ours === name) : undefined;
-      if (passed !== undefined) return this.#homeOf(this.#resolve(module, specifier), passed.theirs);
+      if (passed !== undefined) return this.#declarationOf(this.#resolve(module, specifier), passed.theirs);
     }
     return { module, name };
   }

@@ -113,7 +113,7 @@ function addPublish(program: Command, add: AddCommand): void {
       'hyper-publish publish --to-npm https://npm.corp.example --token-file token',
     ],
     async (context, flags, only) => {
-      if (flags.toNpm !== undefined) return publishElsewhere(context, flags.toNpm, flags.tokenFile);
+      if (flags.toNpm !== undefined) return mirrorToNpm(context, flags.toNpm, flags.tokenFile);
       const { publish, renew } = await import('../publish.ts');
       if (flags.renew === true && only.length > 0)
         throw new HyperSyncError(
@@ -142,11 +142,7 @@ function addPublish(program: Command, add: AddCommand): void {
   withDryRun(command);
 }
 
-async function publishElsewhere(
-  context: CommandContext,
-  address: string,
-  tokenFile: string | undefined,
-): Promise<void> {
+async function mirrorToNpm(context: CommandContext, address: string, tokenFile: string | undefined): Promise<void> {
   const { publishToNpm } = await import('../publish-to-npm.ts');
   const { readSecretFile } = await import('@hypersync/registry-client');
   const token = tokenFile === undefined ? null : await readSecretFile(tokenFile);

@@ -16,7 +16,7 @@ export type OneFilePlatform = (typeof ONE_FILE_PLATFORMS)[number];
  * It is not a Node.js single executable application, because the same binary must also run the installed runtime, and
  * lazy chunks must stay lazy.
  */
-export async function writeOneFile(
+export async function writeSelfExtracting(
   files: InstallerFiles,
   options: { readonly checkout: string; readonly platform: OneFilePlatform; readonly out: string },
 ): Promise<string> {

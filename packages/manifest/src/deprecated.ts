@@ -1,0 +1,7 @@
+import { GUARANTEE_NAMES, type Recommendation } from './recommend.ts';
+
+/** @deprecated Use {@link GUARANTEE_NAMES}. */
+export const PROMISES = GUARANTEE_NAMES;
+
+/** @deprecated Use {@link Recommendation}. */
+export type Judgement = Recommendation;

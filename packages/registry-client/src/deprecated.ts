@@ -1,0 +1,4 @@
+import type { TransferTimeouts } from './transport.ts';
+
+/** @deprecated Use {@link TransferTimeouts}. */
+export type Patience = TransferTimeouts;
