@@ -135,14 +135,14 @@ interface CatalogDeps {
 async function catalogOf(deps: CatalogDeps): Promise<TrustedCatalog> {
   const { state, fetcher, signedTime } = deps;
   const { targets, files } = state;
-  for (const [name, bytes] of await rootsBefore(state.chain, (version) => supply.earlierRoot(version))) {
-    await supply.keep(name, bytes);
+  for (const [name, bytes] of await rootsBefore(state.chain, (version) => fetcher.earlierRoot(version))) {
+    await fetcher.keep(name, bytes);
     files.set(name, bytes);
   }
   const [policy, licenseKeys, revocations] = await Promise.all([
-    loadTarget(targets, 'policy.json', 'policy.json', LIMITS.policyBytes, supply, files),
-    loadTarget(targets, 'license-keys.json', 'license-keys.json', LIMITS.policyBytes, supply, files),
-    loadTarget(targets, 'revocations.json', 'revocations.json', LIMITS.manifestBytes, supply, files),
+    loadTarget(targets, 'policy.json', 'policy.json', LIMITS.policyBytes, fetcher, files),
+    loadTarget(targets, 'license-keys.json', 'license-keys.json', LIMITS.policyBytes, fetcher, files),
+    loadTarget(targets, 'revocations.json', 'revocations.json', LIMITS.manifestBytes, fetcher, files),
   ]);
   const roles = targets.signed.delegations?.roles ?? {};
   return {
@@ -171,13 +171,13 @@ async function loadTierManifest(deps: CatalogDeps, tier: TierId, floor: number):
       details: { tier, published },
     });
   }
-  const document = await loadTargets(state.targets, state.snapshot, role, supply, reference, state.files);
+  const document = await loadTargets(state.targets, state.snapshot, role, fetcher, reference, state.files);
   const path = `${tier}/manifest.json`;
   const foreignTargets = Object.keys(document.signed.targets).filter((listed) => listed !== path);
   if (foreignTargets.length > 0)
     throw malformed(`${role}.json`, `lists ${foreignTargets[0]}, but may list only ${path}`);
   if (document.signed.delegations !== undefined) throw malformed(`${role}.json`, 'must not delegate to other roles');
-  const bytes = await loadTarget(document, path, `${tier}.manifest.json`, LIMITS.manifestBytes, supply, state.files);
+  const bytes = await loadTarget(document, path, `${tier}.manifest.json`, LIMITS.manifestBytes, fetcher, state.files);
   const manifest = withTrustError(codes.malformedMetadata, path, () => parseTierManifest(bytes, path));
   if (manifest.tier !== tier) throw malformed(path, `is the manifest of ${manifest.tier}`);
   const storedMarks = deps.marks()?.releases[tier];
