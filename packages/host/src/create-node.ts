@@ -4,25 +4,25 @@ import { claimForMachine, durableStorage, lockDataFolder } from './datadir/durab
 import { keyRingFrom } from './driver/key-ring.ts';
 import type { Epoch } from './epoch/epoch.ts';
 import type { NodeEvent } from './epoch/node-event.ts';
-import type { NodeParts } from './lifecycle/deps.ts';
-import { admission, membersOf, signingKeyOf, type Founders } from './node/bootstrap.ts';
+import type { NodeDeps } from './lifecycle/deps.ts';
+import { admission, membersOf, signingKeyOf, type BootstrapOptions } from './node/bootstrap.ts';
 import { Node } from './node/node.ts';
 import { plainConfig } from './plugins/config.ts';
 import type { Host } from './plugins/host.ts';
 import { realmSource } from './plugins/realms.ts';
 import { EventStream } from './primitives/event-stream.ts';
-import { News } from './primitives/notifier.ts';
+import { ChangeNotifier } from './primitives/notifier.ts';
 import { systemTime, type Time } from './primitives/time.ts';
 import { recoverNode } from './recovery/recover-node.ts';
 import { recorderIn } from './replay/replay-node.ts';
-import type { Patience } from './requests/retry.ts';
+import type { RetryPolicy } from './requests/retry.ts';
 import { DEFAULT_LIMITS, type PluginLimits } from './sandbox/plugin-worker.ts';
 import { KeyValue } from './state/key-value.ts';
 import type { StateMachine } from './state/state-machine.ts';
 import type { Traces } from './telemetry/traces.ts';
 
 /** Options for {@link createNode}. */
-export interface CreateNodeOptions extends Founders {
+export interface CreateNodeOptions extends BootstrapOptions {
   readonly host: Host;
   /** The `host:port` on which to listen for peers. */
   readonly bindAddress: string;
@@ -57,7 +57,7 @@ export interface CreateNodeOptions extends Founders {
   /** Records the mechanism's most recent inputs in the data directory, for `replayRecord`. @default false */
   readonly record?: boolean;
   /** Retry policy for calls without their own timeout. The default is one attempt of 10,000 ms. */
-  readonly patience?: Patience;
+  readonly patience?: RetryPolicy;
   /** Overrides of the plugin's time and memory limits. */
   readonly limits?: Partial<PluginLimits>;
   /** Number of events buffered for a slow subscriber. @default 10000 */
@@ -148,13 +148,13 @@ async function start(
   });
   // Prefer the stored epoch: the mechanism that the cluster was bootstrapped with may no longer be installed.
   const latest = await storage.latest();
-  const epoch = latest?.beginning.epoch ?? foundingEpoch(options);
+  const epoch = latest?.genesis.epoch ?? bootstrapEpoch(options);
   admit(epoch, latest === null ? epoch.members.length : null);
   await claimForMachine(options.dataDir, machine, latest === null);
   const node: Node = new Node(
     {
       self,
-      founding: { epoch, carried: { kind: 'nothing' } },
+      bootstrap: { epoch, transferred: { kind: 'nothing' } },
       joins: options.joins ?? false,
       plugin: (mechanism) => host.plugin(mechanism),
       admit,
@@ -168,13 +168,13 @@ async function start(
       machine,
       time: timeWithin(options.clockErrorMs ?? 100),
       random,
-      ...(options.witness === undefined ? {} : { witness: options.witness }),
-      heals: true,
-      ...(options.patience === undefined ? {} : { patience: options.patience }),
+      ...(options.witness === undefined ? {} : { onEvent: options.witness }),
+      autoRestart: true,
+      ...(options.patience === undefined ? {} : { retryPolicy: options.patience }),
       ...(options.traces === undefined ? {} : { traces: options.traces }),
     },
     new EventStream(options.eventBuffer ?? 10_000),
-    new News(),
+    new ChangeNotifier(),
   );
   try {
     await node.start();
@@ -191,7 +191,7 @@ function networkOf(
   options: CreateNodeOptions,
   emit: (event: NodeEvent) => void,
   onTransport: (transport: GrpcTransport) => void,
-): NodeParts['network'] {
+): NodeDeps['network'] {
   const { nodeId: self, credentials, discovery: source, heartbeatIntervalMs, suspectThreshold } = options;
   const failed = (error: HyperSyncError): void => emit({ type: 'lookup-failed', node: self, error });
   return async (handlers) => {
@@ -210,7 +210,7 @@ function networkOf(
   };
 }
 
-function foundingEpoch(options: CreateNodeOptions): Epoch {
+function bootstrapEpoch(options: CreateNodeOptions): Epoch {
   const { host, mechanism } = options;
   const config = plainConfig({ ...host.plugin(mechanism).entry.config, ...options.config });
   return { number: 1, mechanism, config, members: membersOf(options) };

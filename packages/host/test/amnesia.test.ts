@@ -33,7 +33,7 @@ it('a member shows its data folder on each lane before its mechanism says anythi
 
 it('a member that was told that it has forgotten stays out when it starts again, though nobody here knows', async () => {
   await using nodes = await troubledNodes(host, 'raft', (id, { storage }) => {
-    if (id === 'n3') storage.lives.noteForgotten(1);
+    if (id === 'n3') storage.storageIds.markStateLost(1);
     return {};
   });
   await nodes[0].propose({ key: 'color', value: 'blue' });

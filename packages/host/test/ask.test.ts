@@ -1,9 +1,9 @@
 import { HyperSyncError } from '@hypersync/base';
 import type { Guarantee, Outcome } from '@hypersync/interface';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { ask, type Question } from '../src/requests/retry.ts';
-import { News } from '../src/primitives/notifier.ts';
-import type { TicketHolder } from '../src/driver/node-driver.ts';
+import { submitWithRetries, type RetryableRequest } from '../src/requests/retry.ts';
+import { ChangeNotifier } from '../src/primitives/notifier.ts';
+import type { OutcomeListener } from '../src/driver/node-driver.ts';
 import type { EpochMember } from '../src/epoch/epoch-member.ts';
 import { KeyValue } from '../src/state/key-value.ts';
 import { ReplicatedState } from '../src/state/replicated-state.ts';
@@ -20,34 +20,34 @@ function askWho(
     readonly repeats?: number;
     /** The node is no member any more after so many attempts. */
     readonly outAfter?: number;
-    readonly remembersSince?: number;
+    readonly dedupSince?: number;
     readonly session?: { readonly id: number; readonly sequence: number };
     readonly state?: ReplicatedState;
-    readonly news?: News;
-    readonly onPut?: (holder: TicketHolder) => void;
+    readonly notifier?: ChangeNotifier;
+    readonly onPut?: (holder: OutcomeListener) => void;
   } = {},
 ): Promise<number> {
-  const { remembersSince = Number.NEGATIVE_INFINITY, state = new ReplicatedState(new KeyValue()) } = options;
-  const member = { state, descriptor: { id: 'x', guarantee }, self: 'a', remembersSince };
+  const { dedupSince = Number.NEGATIVE_INFINITY, state = new ReplicatedState(new KeyValue()) } = options;
+  const member = { state, descriptor: { id: 'x', guarantee }, self: 'a', dedupSince };
   let asked = 0;
-  const { timeoutMs = 10_000, news = new News() } = options;
+  const { timeoutMs = 10_000, notifier = new ChangeNotifier() } = options;
   const respondent = {
     attemptMs: 20,
-    news,
+    notifier,
     member: () => {
       if (asked === options.outAfter) throw new HyperSyncError('HS-2052', 'out');
       return member as unknown as EpochMember;
     },
   };
-  const put: Question['put'] = (_member, holder) => {
+  const put: RetryableRequest['submit'] = (_member, holder) => {
     const outcome = outcomes[asked++];
     options.onPut?.(holder);
     if (outcome !== null) holder.resolve(outcome ?? answer);
   };
   return new Promise((resolve, failed) => {
-    const answered: Question['answered'] = (_member, _answer, attempts) => resolve(attempts);
+    const answered: RetryableRequest['answered'] = (_member, _answer, attempts) => resolve(attempts);
     const until = performance.now() + timeoutMs;
-    ask({ what: 'propose', ...options, timeoutMs, until, put, answered, failed }, respondent);
+    submitWithRetries({ what: 'propose', ...options, timeoutMs, until, submit: put, answered, failed }, respondent);
   });
 }
 
@@ -55,31 +55,31 @@ describe('an answer', () => {
   const at = (index: number) => ({ kind: 'committed', position: { class: 'total-order', index } }) as Outcome;
 
   it('waits for its decision to be applied', async () => {
-    const [state, news] = [new ReplicatedState(new KeyValue()), new News()];
+    const [state, notifier] = [new ReplicatedState(new KeyValue()), new ChangeNotifier()];
     await expect(askWho('total-order', [at(1)], { state, timeoutMs: 20 })).rejects.toThrow('did not apply decision 1');
-    const asking = askWho('total-order', [at(1)], { state, news });
+    const asking = askWho('total-order', [at(1)], { state, notifier });
     state.apply(1, { session: 1, sequence: 1, value: new Uint8Array() });
-    news.tell();
+    notifier.notify();
     expect(await asking).toBe(1);
   });
 
   it('to an attempt whose time is over goes into the void', async () => {
-    const holders: TicketHolder[] = [];
+    const holders: OutcomeListener[] = [];
     const refused: Outcome = { kind: 'rejected', reason: 'too-large', retryable: false, hint: null };
-    const onPut = (holder: TicketHolder): void => void (holders.push(holder) === 2 && holders[0]!.resolve(refused));
+    const onPut = (holder: OutcomeListener): void => void (holders.push(holder) === 2 && holders[0]!.resolve(refused));
     expect(await askWho('total-order', [null], { onPut })).toBe(2);
   });
 
   it('that says "not now" is not followed by the next attempt for the step that brought it', async () => {
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());
-    const [news, onPut] = [new News(), vi.fn<() => void>()];
+    const [notifier, onPut] = [new ChangeNotifier(), vi.fn<() => void>()];
     const refused: Outcome = { kind: 'rejected', reason: 'sealed', retryable: true, hint: null };
-    const asking = askWho('register', [refused], { news, onPut });
-    news.tell();
+    const asking = askWho('register', [refused], { notifier, onPut });
+    notifier.notify();
     await vi.advanceTimersByTimeAsync(1);
     expect(onPut).toHaveBeenCalledOnce();
-    news.tell();
+    notifier.notify();
     expect(await asking).toBe(2);
   });
 });
@@ -102,12 +102,12 @@ describe('without an answer', () => {
   });
 
   it('but not where it may have taken effect before the state came here without what clients were answered', async () => {
-    const remembersSince = performance.now() - 10_000;
-    await expect(askWho('total-order', [], { repeats: 20_000, remembersSince })).rejects.toMatchObject({
+    const dedupSince = performance.now() - 10_000;
+    await expect(askWho('total-order', [], { repeats: 20_000, dedupSince })).rejects.toMatchObject({
       code: 'HS-2058',
     });
-    expect(await askWho('total-order', [], { repeats: 1000, remembersSince })).toBe(1);
-    expect(await askWho('total-order', [null], { remembersSince })).toBe(2);
+    expect(await askWho('total-order', [], { repeats: 1000, dedupSince })).toBe(1);
+    expect(await askWho('total-order', [null], { dedupSince })).toBe(2);
   });
 
   it('nor where so many others have written since that its session may be forgotten', async () => {

@@ -1,9 +1,9 @@
 import { toUtf8 } from '@hypersync/base';
 import type { Outcome } from '@hypersync/interface';
 import { expect, it, vi } from 'vitest';
-import { News } from '../src/primitives/notifier.ts';
-import type { TicketHolder } from '../src/driver/node-driver.ts';
-import { bringState } from '../src/lifecycle/state-transfer.ts';
+import { ChangeNotifier } from '../src/primitives/notifier.ts';
+import type { OutcomeListener } from '../src/driver/node-driver.ts';
+import { proposeInitialState } from '../src/lifecycle/state-transfer.ts';
 import type { EpochMember } from '../src/epoch/epoch-member.ts';
 import { KeyValue } from '../src/state/key-value.ts';
 import { ReplicatedState } from '../src/state/replicated-state.ts';
@@ -11,11 +11,11 @@ import { ReplicatedState } from '../src/state/replicated-state.ts';
 it('offers a state in parts as large as the next mechanism takes them', async () => {
   const machine = new KeyValue();
   const state = new ReplicatedState(machine);
-  state.await();
+  state.awaitOffer();
   const committed = { kind: 'committed' } as Outcome;
   const tooLarge: Outcome = { kind: 'rejected', reason: 'too-large', retryable: false, hint: null };
   const propose = (
-    holder: TicketHolder,
+    holder: OutcomeListener,
     { value }: { readonly value: Uint8Array },
     session: number,
     sequence: number,
@@ -25,26 +25,30 @@ it('offers a state in parts as large as the next mechanism takes them', async ()
     holder.resolve(committed);
   };
   const member = {
-    beginning: { carried: { kind: 'awaited' } },
+    genesis: { transferred: { kind: 'awaited' } },
     descriptor: { guarantee: 'total-order' },
     state,
     driver: { propose },
   };
   const offer = [{ key: 'text', values: [toUtf8('many words '.repeat(500))] }];
-  const options = { session: 7, news: new News(), over: () => false };
-  await bringState(member as unknown as EpochMember, offer, options);
+  const options = { session: 7, notifier: new ChangeNotifier(), cancelled: () => false };
+  await proposeInitialState(member as unknown as EpochMember, offer, options);
   expect(state.complete).toBe(true);
   expect(machine.read('text')).toEqual(offer[0]!.values);
 });
 
 it('offers nothing for a member that was not there when the epoch ended: an empty state could be the first', async () => {
-  const propose = vi.fn<(holder: TicketHolder) => void>((holder) => holder.resolve({ kind: 'unknown' }));
+  const propose = vi.fn<(holder: OutcomeListener) => void>((holder) => holder.resolve({ kind: 'unknown' }));
   const member = {
-    beginning: { carried: { kind: 'awaited' } },
+    genesis: { transferred: { kind: 'awaited' } },
     descriptor: { guarantee: 'total-order' },
     state: { complete: false },
     driver: { propose },
   };
-  await bringState(member as unknown as EpochMember, null, { session: 7, news: new News(), over: () => false });
+  await proposeInitialState(member as unknown as EpochMember, null, {
+    session: 7,
+    notifier: new ChangeNotifier(),
+    cancelled: () => false,
+  });
   expect(propose).not.toHaveBeenCalled();
 });

@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
-import type { RuntimeParts } from '../src/sandbox/plugin-worker.ts';
+import type { SandboxCode } from '../src/sandbox/plugin-worker.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
@@ -27,10 +27,10 @@ export async function bundle(
   }
 }
 
-let parts: Promise<RuntimeParts> | undefined;
+let parts: Promise<SandboxCode> | undefined;
 
 /** Worker and prelude as text, bundled once per test file. */
-export function runtimeParts(): Promise<RuntimeParts> {
+export function runtimeParts(): Promise<SandboxCode> {
   parts ??= Promise.all([
     bundle('packages/host/src/sandbox/worker.ts', { platform: 'node' }),
     bundle('packages/host/src/sandbox/prelude/index.ts'),

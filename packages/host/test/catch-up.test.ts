@@ -1,7 +1,7 @@
 import { sha512Hex } from '@hypersync/base';
 import { describe, expect, it, vi } from 'vitest';
 import { CatchUp, type CatchUpOptions, type OwnEpoch } from '../src/lifecycle/catch-up.ts';
-import { memoryLives } from '../src/datadir/storage-ids.ts';
+import { memoryStorageIds } from '../src/datadir/storage-ids.ts';
 import type { PeerMessage } from '../src/epoch/peer-messages.ts';
 
 const members = ['a', 'b', 'c', 'd'].map((id) => ({ id, weight: 1 }));
@@ -17,8 +17,8 @@ const own: OwnEpoch = {
   faults,
   config: {},
 };
-const beginning = new Uint8Array(300_000).fill(7);
-const digest = sha512Hex(beginning);
+const genesis = new Uint8Array(300_000).fill(7);
+const digest = sha512Hex(genesis);
 
 /** Member a, in epoch 1, while others are in epoch 2. */
 function laggard(options: Partial<CatchUpOptions> = {}, epoch: OwnEpoch = own) {
@@ -31,9 +31,9 @@ function laggard(options: Partial<CatchUpOptions> = {}, epoch: OwnEpoch = own) {
     later: (callback, ms) => void timers.push({ at: now + ms, callback }),
     send: (to, message) => void (message.t === 'want' && asked.push(`${to} ${message.offset}`)),
     adopt: async (_from, bytes) => adopted.push(bytes) > 0,
-    lives: memoryLives(),
-    runs: () => true,
-    forgot: () => {},
+    storageIds: memoryStorageIds(),
+    isRunning: () => true,
+    onStateLost: () => {},
     ...options,
   });
   catchUp.enter(epoch);
@@ -46,8 +46,8 @@ function laggard(options: Partial<CatchUpOptions> = {}, epoch: OwnEpoch = own) {
     adopted,
     isAhead: (from: string, where = digest): void => says(from, { t: 'at', epoch: 2, digest: where, runs: true }),
     /** As `from` would answer, or other bytes. */
-    gives: (from: string, offset: number, bytes = beginning.subarray(offset, offset + 256 * 1024)): void =>
-      says(from, { t: 'part', digest, offset, total: beginning.length, bytes }),
+    gives: (from: string, offset: number, bytes = genesis.subarray(offset, offset + 256 * 1024)): void =>
+      says(from, { t: 'part', digest, offset, total: genesis.length, bytes }),
     /** As time goes by, in seconds. */
     passes(seconds: number): void {
       for (const end = now + seconds * 1000; now < end;) {
@@ -72,13 +72,13 @@ describe('a member that missed the end of an epoch', () => {
     gives('c', 0);
     gives('c', 256 * 1024);
     expect(asked).toEqual(['c 0', `c ${256 * 1024}`]);
-    expect(adopted).toEqual([beginning]);
+    expect(adopted).toEqual([genesis]);
     // It cannot be entered yet, for want of room, say: to have it again would not help.
     for (const from of ['c', 'd']) isAhead(from);
     passes(60);
     expect(asked).toHaveLength(2);
     // Unless it is over with that.
-    catchUp.missed();
+    catchUp.adoptionFailed();
     isAhead('c');
     passes(1);
     expect(asked.at(-1)).toBe('c 0');
@@ -94,12 +94,12 @@ describe('a member that missed the end of an epoch', () => {
     passes(10);
     expect(asked.slice(2)).toEqual(['c 0', 'c 0', 'c 0', 'd 0']);
     gives('d', 0);
-    gives('d', 256 * 1024, new Uint8Array(beginning.length - 256 * 1024));
+    gives('d', 256 * 1024, new Uint8Array(genesis.length - 256 * 1024));
     // Only c is left, which may have been busy.
     expect(asked.slice(6)).toEqual([`d ${256 * 1024}`, 'c 0']);
     gives('c', 0);
     gives('c', 256 * 1024);
-    expect(adopted).toEqual([beginning]);
+    expect(adopted).toEqual([genesis]);
   });
 
   it('keeps what it has of a slow source, and goes on from there', () => {
@@ -112,7 +112,7 @@ describe('a member that missed the end of an epoch', () => {
     expect(new Set(asked)).toEqual(new Set(['b 0', `b ${256 * 1024}`]));
     expect(asked.filter((one) => one === 'b 0')).toHaveLength(1);
     gives('b', 256 * 1024);
-    expect(adopted).toEqual([beginning]);
+    expect(adopted).toEqual([genesis]);
   });
 
   it('blames nobody for what it cannot use itself, and tries again, also with what comes later', async () => {
@@ -134,7 +134,7 @@ describe('a member that missed the end of an epoch', () => {
 
   it('believes as many as its configuration lets lie, and one more', () => {
     const forgot = vi.fn();
-    const { says } = laggard({ forgot }, { ...own, faults: CRASH, config: { faultyStores: 1 } });
+    const { says } = laggard({ onStateLost: forgot }, { ...own, faults: CRASH, config: { faultyStores: 1 } });
     says('b', { t: 'forgot', epoch: 1 });
     says('z', { t: 'forgot', epoch: 1 });
     expect(forgot).not.toHaveBeenCalled();
@@ -152,7 +152,7 @@ describe('what a member said of an epoch before this one was there', () => {
     if (when === 'after') catchUp.enter(next);
     for (const epoch of [1, 2]) catchUp.receive('b', { t: 'life', epoch, record: 'r2', life: 'second' });
     if (when === 'before') catchUp.enter(next);
-    expect(['b', 'c'].map((peer) => catchUp.doubtOf(peer))).toEqual(['forgetful', null]);
+    expect(['b', 'c'].map((peer) => catchUp.reasonToIgnore(peer))).toEqual(['forgetful', null]);
   });
 
   it('shows it as a stranger', () => {
@@ -160,18 +160,18 @@ describe('what a member said of an epoch before this one was there', () => {
     catchUp.receive('b', { t: 'life', epoch: 2, record: 'another', life: 'first' });
     isAhead('c');
     catchUp.enter(next);
-    expect(['b', 'c'].map((peer) => catchUp.doubtOf(peer))).toEqual(['stranger', null]);
+    expect(['b', 'c'].map((peer) => catchUp.reasonToIgnore(peer))).toEqual(['stranger', null]);
   });
 });
 
 it('a stranger is neither followed nor believed, and is welcome once it was set up anew', () => {
   const forgot = vi.fn();
-  const { catchUp, says, asked, isAhead, passes } = laggard({ forgot }, { ...own, faults: CRASH });
+  const { catchUp, says, asked, isAhead, passes } = laggard({ onStateLost: forgot }, { ...own, faults: CRASH });
   catchUp.receive('b', { t: 'life', epoch: 1, record: 'another', life: 'first' });
   says('b', { t: 'forgot', epoch: 1 });
   isAhead('b');
   passes(2);
-  expect([catchUp.doubtOf('b'), asked, forgot.mock.calls]).toEqual(['stranger', [], []]);
+  expect([catchUp.reasonToIgnore('b'), asked, forgot.mock.calls]).toEqual(['stranger', [], []]);
   catchUp.receive('b', { t: 'life', epoch: 1, record: 'r1', life: 'second' });
-  expect(catchUp.doubtOf('b')).toBeNull();
+  expect(catchUp.reasonToIgnore('b')).toBeNull();
 });

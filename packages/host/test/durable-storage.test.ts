@@ -3,16 +3,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { claimForMachine, durableStorage } from '../src/datadir/durable-storage.ts';
-import type { Entrance } from '../src/epoch/epoch.ts';
+import type { EpochEntry } from '../src/epoch/epoch.ts';
 import type { StateMachine } from '../src/state/state-machine.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'hypersync data '));
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-const entrance = (number: number): Entrance => ({
-  beginning: {
+const entry = (number: number): EpochEntry => ({
+  genesis: {
     epoch: { number, mechanism: 'raft', config: {}, members: [] },
-    carried: { kind: 'application', snapshot: Uint8Array.of(number) },
+    transferred: { kind: 'application', snapshot: Uint8Array.of(number) },
   },
   offer: [{ key: 'k', values: [Uint8Array.of(1, 2)] }],
 });
@@ -20,15 +20,15 @@ const entrance = (number: number): Entrance => ({
 it('finds the newest epoch that was begun, and forgets those that nobody needs', async () => {
   const storage = await durableStorage(folder, 'a');
   expect(await storage.latest()).toBeNull();
-  for (const number of [1, 9, 10]) await storage.begin(entrance(number));
+  for (const number of [1, 9, 10]) await storage.begin(entry(number));
   await storage.retire(10);
-  expect(await (await durableStorage(folder, 'a')).latest()).toEqual(entrance(10));
+  expect(await (await durableStorage(folder, 'a')).latest()).toEqual(entry(10));
 });
 
 it('keeps of the epochs that are over only the record of the last one', async () => {
   const storage = await durableStorage(folder, 'a');
   const left = (): string[] => readdirSync(join(folder, 'epochs'), { recursive: true, encoding: 'utf8' }).sort();
-  for (const number of [1, 2, 3, 4]) await storage.begin(entrance(number));
+  for (const number of [1, 2, 3, 4]) await storage.begin(entry(number));
   for (const number of [1, 2]) mkdirSync(join(folder, `epochs/${number}/record`));
   await storage.retire(3);
   expect(left()).toEqual(['2', '2/record', '3', '3/begin', '4', '4/begin']);
@@ -48,7 +48,7 @@ it('refuses keys and values to the machine of an application', async () => {
 
 it('refuses an epoch whose log was taken away: the node would forget what it promised', async () => {
   const storage = await durableStorage(folder, 'a');
-  await storage.begin(entrance(1));
+  await storage.begin(entry(1));
   await (await storage.openDisk(1)).close();
   await (await storage.openDisk(1)).close();
   rmSync(join(folder, 'epochs/1/log'), { recursive: true });
@@ -56,27 +56,27 @@ it('refuses an epoch whose log was taken away: the node would forget what it pro
 });
 
 it('knows the data folders of the others after a start, though the disk refused them at first', async () => {
-  const { lives } = await durableStorage(folder, 'a');
+  const { storageIds } = await durableStorage(folder, 'a');
   mkdirSync(join(folder, 'lives.new'));
-  lives.recognises(1, 'b', 'first');
-  await expect(lives.flush()).rejects.toMatchObject({ code: 'HS-2027' });
+  storageIds.matches(1, 'b', 'first');
+  await expect(storageIds.flush()).rejects.toMatchObject({ code: 'HS-2027' });
   rmSync(join(folder, 'lives.new'), { recursive: true });
-  await lives.flush();
-  expect((await durableStorage(folder, 'a')).lives.recognises(1, 'b', 'second')).toBe(false);
+  await storageIds.flush();
+  expect((await durableStorage(folder, 'a')).storageIds.matches(1, 'b', 'second')).toBe(false);
 });
 
 it('knows after a start that it has forgotten its part in an epoch', async () => {
-  const { lives } = await durableStorage(folder, 'a');
-  lives.noteForgotten(3);
-  await lives.flush();
-  expect((await durableStorage(folder, 'a')).lives.forgotten).toBe(3);
+  const { storageIds } = await durableStorage(folder, 'a');
+  storageIds.markStateLost(3);
+  await storageIds.flush();
+  expect((await durableStorage(folder, 'a')).storageIds.stateLostInEpoch).toBe(3);
 });
 
 it('promises nothing while it cannot write down whom it has met', async () => {
   const storage = await durableStorage(folder, 'a');
   const disk = await storage.openDisk(1);
   mkdirSync(join(folder, 'lives.new'));
-  storage.lives.recognises(1, 'b', 'first');
+  storage.storageIds.matches(1, 'b', 'first');
   disk.write({ token: 1, sync: true, writes: [{ op: 'put', key: 'vote', value: Uint8Array.of(1) }] });
   await expect(disk.flush()).rejects.toMatchObject({ code: 'HS-2027' });
   await disk.close();
@@ -88,10 +88,10 @@ it('promises nothing while it cannot write down whom it has met', async () => {
 it.each(['epochs', 'epochs/1/log/0000000001.log'])('does not begin anew where only %s was removed', async (path) => {
   const start = async (): Promise<void> => {
     const storage = await durableStorage(folder, 'a');
-    if ((await storage.latest()) === null) await storage.begin(entrance(1));
+    if ((await storage.latest()) === null) await storage.begin(entry(1));
     await (await storage.openDisk(1)).close();
-    storage.lives.recognises(1, 'b', 'first');
-    await storage.lives.flush();
+    storage.storageIds.matches(1, 'b', 'first');
+    await storage.storageIds.flush();
   };
   await start();
   rmSync(join(folder, path), { recursive: true });

@@ -8,7 +8,7 @@ import type { Host } from '../src/plugins/host.ts';
 import { createNode } from '../src/create-node.ts';
 import { durableStorage } from '../src/datadir/durable-storage.ts';
 import { encodeEpoch } from '../src/epoch/epoch.ts';
-import type { NodeParts } from '../src/lifecycle/deps.ts';
+import type { NodeDeps } from '../src/lifecycle/deps.ts';
 import { reportOf } from '../src/node/report.ts';
 import { KeyValue } from '../src/state/key-value.ts';
 import { handMadeHost } from './hand-made.ts';
@@ -20,7 +20,7 @@ function failsOnce(
   mechanism: string,
   operation: string,
   after: number,
-): (id: string, parts: NodeParts) => Partial<NodeParts> {
+): (id: string, parts: NodeDeps) => Partial<NodeDeps> {
   let calls = 0;
   return (id, { openRealm }) => ({
     openRealm: async (plugin) => {
@@ -71,7 +71,7 @@ it('a node starts again where evidence has left fewer members than a cluster beg
   const members = ['a', 'b', 'c'].map((id) => ({ id, address: '127.0.0.1:1', weight: 1, publicKey: '' }));
   const storage = await durableStorage(dataDir, 'a');
   const epoch = { number: 2, mechanism: 'raft', config: {}, members };
-  await storage.begin({ beginning: { epoch, carried: { kind: 'nothing' } }, offer: null });
+  await storage.begin({ genesis: { epoch, transferred: { kind: 'nothing' } }, offer: null });
   const bindAddress = `127.0.0.1:${await freePort()}`;
   const options = { host, nodeId: 'a', bindAddress, peers: [], mechanism: 'raft', credentials: null };
   const node = await createNode({ ...options, dataDir }).start();
@@ -124,9 +124,9 @@ describe('a node on its way into the next epoch', () => {
     troubledNodes(host, 'raft', (_, { storage }) => ({
       storage: {
         ...storage,
-        begin: async (entrance) => {
-          if (isFull() && entrance.beginning.epoch.number > 1) throw new HyperSyncError('HS-2027', 'no space left');
-          return storage.begin(entrance);
+        begin: async (entry) => {
+          if (isFull() && entry.genesis.epoch.number > 1) throw new HyperSyncError('HS-2027', 'no space left');
+          return storage.begin(entry);
         },
       },
     }));
@@ -313,9 +313,9 @@ describe('a node on its way into the next epoch', () => {
           }),
         storage: {
           ...storage,
-          begin: async (entrance) => {
-            if (entrance.beginning.epoch.number === 2) await early.promise;
-            return storage.begin(entrance);
+          begin: async (entry) => {
+            if (entry.genesis.epoch.number === 2) await early.promise;
+            return storage.begin(entry);
           },
         },
         openRealm: async (plugin) => {
@@ -340,9 +340,9 @@ describe('a node on its way into the next epoch', () => {
     await using nodes = await troubledNodes(host, 'quorum', (self, { storage }) => ({
       storage: {
         ...storage,
-        async begin(entrance) {
-          if (self === 'n3' && entrance.beginning.epoch.number === 2) await turn.promise;
-          await storage.begin(entrance);
+        async begin(entry) {
+          if (self === 'n3' && entry.genesis.epoch.number === 2) await turn.promise;
+          await storage.begin(entry);
         },
         retire: async () => void retired.push(self),
       },

@@ -7,13 +7,13 @@ import {
   PluginWorker,
   type PluginLimits,
   type Realm,
-  type RuntimeParts,
+  type SandboxCode,
 } from '../src/sandbox/plugin-worker.ts';
 import { runtimeParts } from './bundle.ts';
 import { ESCAPES } from './escape-corpus.ts';
 
 const text = (source: string): Uint8Array => new TextEncoder().encode(source);
-let parts: RuntimeParts;
+let parts: SandboxCode;
 let shared: PluginWorker;
 let plain: Worker;
 const started: PluginWorker[] = [];
@@ -179,7 +179,7 @@ describe('what the plugin answers', () => {
     ['answers nothing', `{ step: () => undefined, nextDeadline: () => null, status }`, /breaks the interface/],
     [
       'answers a deadline in fractions',
-      `{ step: () => none, nextDeadline: () => 0.5, status: status }`,
+      `{ step: () => none, nextDeadline: () => 0.5, status }`,
       /breaks the interface/,
     ],
     [

@@ -1,10 +1,10 @@
 import type { PeerState } from '@hypersync/network';
 import { expect, it } from 'vitest';
-import { isDisowned } from '../src/lifecycle/peers.ts';
+import { isPresumedRemoved } from '../src/lifecycle/peers.ts';
 
 const members = ['a', 'b', 'c', 'd'].map((id) => ({ id, address: '', weight: 1, publicKey: '' }));
 const epoch = { number: 1, mechanism: 'raft', config: {}, members };
-const memberOf = (faults: object) => ({ beginning: { epoch }, descriptor: { faults } }) as never;
+const memberOf = (faults: object) => ({ genesis: { epoch }, descriptor: { faults } }) as never;
 const crash = memberOf({ model: 'crash', safety: { numerator: 1, denominator: 2 } });
 const byzantine = memberOf({ model: 'byzantine', safety: { numerator: 1, denominator: 3 } });
 const peer = (id: string, problem: string | null): PeerState => {
@@ -23,9 +23,9 @@ const peer = (id: string, problem: string | null): PeerState => {
 const REFUSAL = 'HS-2205: b knows no member a';
 
 it('a node is out when nobody talks to it and more members than may lie do not know it', () => {
-  expect(isDisowned(crash, [peer('b', REFUSAL), peer('c', 'ECONNREFUSED')])).toBe(true);
-  expect(isDisowned(crash, [peer('b', REFUSAL), peer('c', null)])).toBe(false);
-  expect(isDisowned(crash, [peer('b', 'ECONNREFUSED')])).toBe(false);
-  expect(isDisowned(byzantine, [peer('b', REFUSAL), peer('c', 'ECONNREFUSED')])).toBe(false);
-  expect(isDisowned(byzantine, [peer('b', REFUSAL), peer('c', REFUSAL)])).toBe(true);
+  expect(isPresumedRemoved(crash, [peer('b', REFUSAL), peer('c', 'ECONNREFUSED')])).toBe(true);
+  expect(isPresumedRemoved(crash, [peer('b', REFUSAL), peer('c', null)])).toBe(false);
+  expect(isPresumedRemoved(crash, [peer('b', 'ECONNREFUSED')])).toBe(false);
+  expect(isPresumedRemoved(byzantine, [peer('b', REFUSAL), peer('c', 'ECONNREFUSED')])).toBe(false);
+  expect(isPresumedRemoved(byzantine, [peer('b', REFUSAL), peer('c', REFUSAL)])).toBe(true);
 });

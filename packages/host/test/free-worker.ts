@@ -3,22 +3,22 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { SourceTextModule } from 'node:vm';
 import { BorderWriter, type MechanismPlugin } from '@hypersync/interface';
 import { MAX_REPLY_BYTES, REPLY } from '../src/sandbox/abi.ts';
-import { Desk } from '../src/sandbox/prelude/dispatcher.ts';
+import { Dispatcher } from '../src/sandbox/prelude/dispatcher.ts';
 import { serveCalls } from '../src/sandbox/serve-calls.ts';
 import type { WorkerSetup } from '../src/sandbox/worker-protocol.ts';
 
-const desks = new Map<number, Desk>();
+const desks = new Map<number, Dispatcher>();
 const writer = new BorderWriter(MAX_REPLY_BYTES, 64 * 1024);
 
 serveCalls(parentPort!, (workerData as WorkerSetup).hatch, {
   call({ slot, operation, bytes }) {
     writer.reset();
     writer.byte(REPLY.ok);
-    desks.get(slot)!.ask(operation, bytes)(writer);
+    desks.get(slot)!.dispatch(operation, bytes)(writer);
     return writer.written();
   },
   manage(request) {
-    if (request.t === 'open') desks.set(request.slot, new Desk(evaluate(request.plugin)));
+    if (request.t === 'open') desks.set(request.slot, new Dispatcher(evaluate(request.plugin)));
     return { t: 'done', id: request.id };
   },
 });

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { BorderWriter, decodeEffects, encodeInit, encodeInputs, noEffects, type Input } from '@hypersync/interface';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { Hatch } from '../src/sandbox/shared-memory-channel.ts';
+import { SharedMemoryChannel } from '../src/sandbox/shared-memory-channel.ts';
 import { DEFAULT_LIMITS, PluginWorker, type PluginLimits } from '../src/sandbox/plugin-worker.ts';
 import { runtimeParts } from './bundle.ts';
 
@@ -18,37 +18,37 @@ describe('a hatch', () => {
   const call = { id: 7, slot: 2, operation: 0, bytes: Uint8Array.of(9) };
 
   const open = async () => {
-    const [hatch, gate] = [new Hatch(), new Int32Array(new SharedArrayBuffer(4))];
+    const [channel, gate] = [new SharedMemoryChannel(), new Int32Array(new SharedArrayBuffer(4))];
     const workerData = {
       url: `${import.meta.dirname}/../src/sandbox/shared-memory-channel.ts`,
-      memory: hatch.memory,
+      memory: channel.memory,
       gate,
     };
     const worker = new Worker(SERVER, { eval: true, execArgv: [], workerData });
     onTestFinished(async () => void (await worker.terminate()));
-    await expect.poll(() => hatch.ask(call, 20_000)).toEqual(Uint8Array.of(9, 9));
-    return { hatch, gate, worker };
+    await expect.poll(() => channel.call(call, 20_000)).toEqual(Uint8Array.of(9, 9));
+    return { channel, gate, worker };
   };
 
   it('leaves to messages what is large, either way', async () => {
-    const { hatch, worker } = await open();
-    expect(hatch.ask({ ...call, bytes: new Uint8Array(1 << 20) })).toBe('closed');
-    expect(hatch.ask({ ...call, slot: 1 << 20 }, 20_000)).toBe('later');
+    const { channel, worker } = await open();
+    expect(channel.call({ ...call, bytes: new Uint8Array(1 << 20) })).toBe('closed');
+    expect(channel.call({ ...call, slot: 1 << 20 }, 20_000)).toBe('later');
     expect(await once(worker, 'message')).toEqual([[7, 1 << 20]]);
   });
 
   it('does not hold the caller up for an answer that is slow', async () => {
-    const { hatch, gate, worker } = await open();
-    expect(hatch.ask({ ...call, operation: 1 })).toBe('later');
+    const { channel, gate, worker } = await open();
+    expect(channel.call({ ...call, operation: 1 })).toBe('later');
     Atomics.store(gate, 0, 1);
     Atomics.notify(gate, 0);
     expect(await once(worker, 'message')).toEqual([[7, 2]]);
   });
 
   it('lets the worker go when a message is sent to it', async () => {
-    const { hatch, worker } = await open();
-    hatch.posted();
-    expect(hatch.ask(call)).toBe('closed');
+    const { channel, worker } = await open();
+    channel.beforePost();
+    expect(channel.call(call)).toBe('closed');
     await once(worker, 'exit');
   });
 });

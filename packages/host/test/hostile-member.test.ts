@@ -2,7 +2,7 @@ import { sha512Hex, toUtf8 } from '@hypersync/base';
 import { openTransport, type GrpcTransport } from '@hypersync/network';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Host } from '../src/plugins/host.ts';
-import { encodeBeginning, encodeEpoch, type Epoch } from '../src/epoch/epoch.ts';
+import { encodeGenesis, encodeEpoch, type Epoch } from '../src/epoch/epoch.ts';
 import type { Node } from '../src/node/node.ts';
 import { decodePeerMessage, encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../src/epoch/peer-messages.ts';
 import { handMadeHost } from './hand-made.ts';
@@ -78,19 +78,19 @@ describe('a member with a valid certificate that says what is not so', () => {
     ['noise', () => toUtf8('no beginning of anything')],
     [
       'an epoch of a mechanism that is not installed',
-      (members) => encodeBeginning({ epoch: epochOf('unheard-of', members), carried: { kind: 'nothing' } }),
+      (members) => encodeGenesis({ epoch: epochOf('unheard-of', members), transferred: { kind: 'nothing' } }),
     ],
     [
       'an epoch whose configuration the mechanism refuses',
       (members) => {
         const epoch = { ...epochOf('raft', members), config: { electionTimeoutMs: -1 } };
-        return encodeBeginning({ epoch, carried: { kind: 'nothing' } });
+        return encodeGenesis({ epoch, transferred: { kind: 'nothing' } });
       },
     ],
     [
       'an epoch whose members are none',
       (members) =>
-        encodeBeginning({ epoch: epochOf('raft', [members[0]!, {} as never]), carried: { kind: 'nothing' } }),
+        encodeGenesis({ epoch: epochOf('raft', [members[0]!, {} as never]), transferred: { kind: 'nothing' } }),
     ],
   ])('offers %s as the next epoch', async (_, offer) => {
     await using running = await startNodes({ host, mechanism: 'raft', nodes: 3 });

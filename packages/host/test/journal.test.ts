@@ -3,7 +3,7 @@ import type { Sealed } from '@hypersync/interface';
 import type { Place } from '@hypersync/network';
 import { describe, expect, it } from 'vitest';
 import type { NodeEvent } from '../src/epoch/node-event.ts';
-import { Journal, type JournalReader } from '../src/telemetry/watch-buffer.ts';
+import { WatchBuffer, type WatchReader } from '../src/telemetry/watch-buffer.ts';
 
 const node = 'n1';
 const at = (epoch: number, index: number): Place => ({ epoch, index });
@@ -24,14 +24,14 @@ const sealed = (epoch: number, index: number): NodeEvent => {
 const begun = (epoch: number): NodeEvent => ({ type: 'epoch', node, epoch, mechanism: 'raft' });
 const led = (term: number): NodeEvent => ({ type: 'leader', node, leader: node, term });
 
-function journalOf(...events: readonly NodeEvent[]): Journal {
-  const journal = new Journal();
+function journalOf(...events: readonly NodeEvent[]): WatchBuffer {
+  const journal = new WatchBuffer();
   for (const event of events) journal.push(event);
   return journal;
 }
 
 /** As a person would note it: `3.1` for a decision, `->` for a bearing, `-> !` where something was missed. */
-async function read(reader: JournalReader, count: number): Promise<readonly string[]> {
+async function read(reader: WatchReader, count: number): Promise<readonly string[]> {
   const told: string[] = [];
   while (told.length < count) {
     const { value, done } = await reader.next();

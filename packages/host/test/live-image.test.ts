@@ -1,7 +1,7 @@
 import type { StoreOp } from '@hypersync/interface';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { LiveImage } from '../src/storage/wal/memtable.ts';
+import { Memtable } from '../src/storage/wal/memtable.ts';
 import { applyTo, groupOf, sorted } from './storage-life.ts';
 
 const keyOf = (number: number): string => String(number).padStart(2, '0');
@@ -17,7 +17,7 @@ it('is the map that its writes make, however appends, overwrites and ranges meet
   );
   const run = fc.tuple(fc.nat(20), fc.nat(4), value).map((drawn) => appended(...drawn));
   const property = fc.property(fc.array(fc.oneof(run, fc.array(write, { maxLength: 2 }))), (groups) => {
-    const [image, model] = [new LiveImage(), new Map<string, Uint8Array>()];
+    const [image, model] = [new Memtable(), new Map<string, Uint8Array>()];
     for (const writes of groups) {
       image.apply(groupOf(writes));
       applyTo(model, writes);
@@ -29,7 +29,7 @@ it('is the map that its writes make, however appends, overwrites and ranges meet
 });
 
 it('gives the memory of a dropped log back at once, but none that somebody was shown', () => {
-  const image = new LiveImage();
+  const image = new Memtable();
   const unseen = groupOf(appended(2, 2, Uint8Array.of(8)));
   image.apply(groupOf(appended(0, 2, Uint8Array.of(7))));
   const shown = image.sorted();

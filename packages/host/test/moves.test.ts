@@ -1,6 +1,6 @@
 import type { Member } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
-import { askersOf, canGoOn } from '../src/migration/compatibility.ts';
+import { requiredAuthorizers, hasQuorum } from '../src/migration/compatibility.ts';
 import { reportOf } from '../src/node/report.ts';
 import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';
@@ -17,23 +17,23 @@ const FIVE = weighing(1, 1, 1, 1, 1);
 
 describe('to end an epoch', () => {
   it('one member is asked; where members may lie, more than may', () => {
-    expect(askersOf(CRASH, FIVE, {})).toBe(1);
-    expect(askersOf(CRASH, FIVE, { faultyStores: 0 })).toBe(1);
-    expect(askersOf(CRASH, weighing(1, 1, 1, 1, 1, 1, 1), { faultyStores: 2 })).toBe(3);
-    expect(askersOf(BYZANTINE, FIVE, {})).toBe(2);
-    expect(askersOf(BYZANTINE, weighing(3, 1, 1, 1, 1), {})).toBe(1);
+    expect(requiredAuthorizers(CRASH, FIVE, {})).toBe(1);
+    expect(requiredAuthorizers(CRASH, FIVE, { faultyStores: 0 })).toBe(1);
+    expect(requiredAuthorizers(CRASH, weighing(1, 1, 1, 1, 1, 1, 1), { faultyStores: 2 })).toBe(3);
+    expect(requiredAuthorizers(BYZANTINE, FIVE, {})).toBe(2);
+    expect(requiredAuthorizers(BYZANTINE, weighing(3, 1, 1, 1, 1), {})).toBe(1);
   });
 });
 
 describe('a mechanism goes on with the members that are here', () => {
   const fewest = (config: Readonly<Record<string, number>>, members: readonly Member[] = FIVE): number =>
-    members.findIndex((_, i) => canGoOn(CRASH, config, members, members.slice(0, i + 1))) + 1;
+    members.findIndex((_, i) => hasQuorum(CRASH, config, members, members.slice(0, i + 1))) + 1;
 
   it('by its descriptor, where nothing else is configured', () => {
     expect(fewest({ retransmitMs: 100 })).toBe(3);
     expect(fewest({}, weighing(3, 1, 1))).toBe(1);
-    expect(canGoOn(BYZANTINE, {}, FIVE, FIVE.slice(1))).toBe(true);
-    expect(canGoOn(BYZANTINE, {}, FIVE, FIVE.slice(2))).toBe(false);
+    expect(hasQuorum(BYZANTINE, {}, FIVE, FIVE.slice(1))).toBe(true);
+    expect(hasQuorum(BYZANTINE, {}, FIVE, FIVE.slice(2))).toBe(false);
   });
 
   it('by quorums that are configured, of members or of weight: both are needed, and one follows from the other', () => {

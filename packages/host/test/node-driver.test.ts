@@ -19,7 +19,10 @@ import type { Time } from '../src/primitives/time.ts';
 type Answer = Partial<Effects> & { deadline?: number | null };
 
 /** A mechanism that answers what the test says, and a world that writes down what happens, in order. */
-function stage(answers: (inputs: readonly Input[]) => Answer, options: { tellsTime?: boolean; keys?: KeyRing } = {}) {
+function stage(
+  answers: (inputs: readonly Input[]) => Answer,
+  options: { wantsWallTime?: boolean; keys?: KeyRing } = {},
+) {
   const log: string[] = [];
   const batches: { now: number; inputs: readonly Input[] }[] = [];
   const wakes: { at: number; callback: () => void; cancelled: boolean }[] = [];
@@ -48,7 +51,7 @@ function stage(answers: (inputs: readonly Input[]) => Answer, options: { tellsTi
     realm,
     disk,
     time,
-    tellsTime: options.tellsTime ?? false,
+    wantsWallTime: options.wantsWallTime ?? false,
     init: { self: 'a', members: [], epoch: 1, seed: 1, now, config: {}, applied: 0 },
     keys: options.keys ?? { sign: async () => Uint8Array.of(9), verify: async () => true },
     port: {
@@ -273,7 +276,7 @@ describe('time', () => {
   });
 
   it('mechanisms with slots are told the true time with every batch', async () => {
-    const world = stage(() => ({}), { tellsTime: true });
+    const world = stage(() => ({}), { wantsWallTime: true });
     await world.driver.start();
     world.driver.receive('b', Uint8Array.of(0), 'bulk');
     await world.step();

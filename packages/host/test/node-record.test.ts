@@ -2,7 +2,7 @@ import { HyperSyncError } from '@hypersync/base';
 import type { Decision } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
 import { Latencies } from '../src/telemetry/latencies.ts';
-import { NodeRecord } from '../src/telemetry/node-stats.ts';
+import { NodeStats } from '../src/telemetry/node-stats.ts';
 import type { Time } from '../src/primitives/time.ts';
 
 function heldTime(): Time & { seconds: number } {
@@ -28,7 +28,7 @@ const decision: Decision = {
 describe('what a node records of itself', () => {
   it('shows decisions and answers in the second in which they came, and forgets old ones', () => {
     const time = heldTime();
-    const record = new NodeRecord(time);
+    const record = new NodeStats(time);
     record.saw({ type: 'decision', node: 'a', decision, applied: true });
     const began = record.clock();
     time.seconds += 0.3;
@@ -41,13 +41,13 @@ describe('what a node records of itself', () => {
   });
 
   it('tells apart how proposals end', () => {
-    const record = new NodeRecord(heldTime());
+    const record = new NodeStats(heldTime());
     for (const code of ['HS-2017', 'HS-2018', 'HS-2020'] as const) record.notCommitted(new HyperSyncError(code, ''));
     expect(record.proposals).toEqual({ committed: 0, rejected: 1, unanswered: 1, failed: 1 });
   });
 
   it('numbers what it notes, keeps the latest, and hands it to who follows', async () => {
-    const record = new NodeRecord(heldTime());
+    const record = new NodeStats(heldTime());
     const following = record.follow();
     for (let term = 1; term <= 3000; term++) record.saw({ type: 'leader', node: 'a', leader: 'a', term });
     const { noted } = record;

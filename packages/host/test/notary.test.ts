@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { fromHex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { createKeyRing } from '../src/driver/key-ring.ts';
-import { epochStatement, Notary, type Begun, type EpochCertificate } from '../src/epoch/certifier.ts';
+import { epochStatement, EpochCertifier, type EpochToCertify, type EpochCertificate } from '../src/epoch/certifier.ts';
 import type { PeerMessage } from '../src/epoch/peer-messages.ts';
 
 const NODES = ['a', 'b', 'c', 'd'];
@@ -14,7 +14,7 @@ const P = 'a'.repeat(128);
 class Cluster {
   readonly keys = createKeyRing([...NODES, 'stranger']);
   readonly issued: (readonly [NodeId, EpochCertificate])[] = [];
-  readonly notaries: ReadonlyMap<NodeId, Notary>;
+  readonly notaries: ReadonlyMap<NodeId, EpochCertifier>;
   /** Who wants to look again later. */
   readonly alarms: (() => void)[] = [];
   now = 0;
@@ -26,8 +26,8 @@ class Cluster {
     this.notaries = new Map(NODES.map((self) => [self, this.#notary(self)]));
   }
 
-  #notary(self: NodeId): Notary {
-    return new Notary({
+  #notary(self: NodeId): EpochCertifier {
+    return new EpochCertifier({
       self,
       now: () => this.now,
       later: (callback) => void this.alarms.push(callback),
@@ -43,7 +43,7 @@ class Cluster {
     if (message.t === 'vouch') this.notaries.get(to)!.receive(from, message);
   }
 
-  begun(publicKey = 'ab'): Begun {
+  begun(publicKey = 'ab'): EpochToCertify {
     const members = NODES.map((id) => ({ id, address: '', weight: 1, publicKey }));
     const what = { epoch: 2, mechanism: 'pbft', record: 'r2', beginning: 'b2' };
     return { ...what, members, plugin: PLUGIN, keys: this.keys };
@@ -96,7 +96,7 @@ it('reaches who enters later than the others, and who was not connected', async 
   cluster.lost = () => false;
   cluster.enter(['d']);
   for (const id of ['c', 'd']) await cluster.signersAt(id, id === 'c' ? 3 : 4);
-  cluster.notaries.get('b')!.tell('c'); // as on a new connection
+  cluster.notaries.get('b')!.sendSignature('c'); // as on a new connection
   await cluster.signersAt('c', 4);
 });
 
@@ -124,8 +124,8 @@ it('waits for more than three quarters after proof against a member, and in the 
   const cluster = new Cluster();
   cluster.enter(NODES.slice(0, 3), cluster.begun());
   await cluster.signersAt('a', 3);
-  for (const notary of cluster.notaries.values())
-    notary.saw({ culprit: 'd', kind: 'equivocation', provable: true, proof: new Uint8Array() });
+  for (const certifier of cluster.notaries.values())
+    certifier.recordEvidence({ culprit: 'd', kind: 'equivocation', provable: true, proof: new Uint8Array() });
   expect(cluster.notaries.get('a')!.quorum!.level).toBe('elevated');
   cluster.enter(NODES.slice(0, 3), { ...cluster.begun(), epoch: 3, beginning: 'b3' });
   await expect.poll(() => cluster.alarms.length).toBe(3); // three of four are no more than three quarters
@@ -137,13 +137,13 @@ it('waits for more than three quarters after proof against a member, and in the 
 
 it('asks for no less agreement while the network is bad', () => {
   const cluster = new Cluster();
-  const notary = cluster.notaries.get('a')!;
+  const certifier = cluster.notaries.get('a')!;
   const levelIn = (epoch: number): string => {
     cluster.enter(['a'], { ...cluster.begun(), epoch });
-    return notary.quorum!.level;
+    return certifier.quorum!.level;
   };
   levelIn(2);
-  notary.saw({ culprit: 'd', kind: 'equivocation', provable: true, proof: new Uint8Array() });
+  certifier.recordEvidence({ culprit: 'd', kind: 'equivocation', provable: true, proof: new Uint8Array() });
   cluster.uptime = 500_000;
   for (let epoch = 3; epoch < 60; epoch++) expect(levelIn(epoch)).toBe('elevated');
   cluster.uptime = 1_000_000;

@@ -1,7 +1,7 @@
 import { isHyperSyncError } from '@hypersync/base';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { decodeBeginning, encodeBeginning, type Beginning } from '../src/epoch/epoch.ts';
+import { decodeGenesis, encodeGenesis, type Genesis } from '../src/epoch/epoch.ts';
 import { decodePeerMessage, encodePeerMessage, type PeerMessage } from '../src/epoch/peer-messages.ts';
 
 const text = fc.string({ maxLength: 20, unit: 'grapheme' });
@@ -25,9 +25,9 @@ const members = ids.map((all) =>
   all.sort((a, b) => (a < b ? -1 : 1)).map((id) => ({ id, address: 'x:1', weight: 1, publicKey: '' })),
 );
 const config = fc.dictionary(fc.string({ maxLength: 5 }), fc.oneof(fc.boolean(), fc.integer(), fc.string()));
-const beginnings: fc.Arbitrary<Beginning> = fc.record({
+const beginnings: fc.Arbitrary<Genesis> = fc.record({
   epoch: fc.record({ number: fc.integer({ min: 1 }), mechanism: fc.string(), config, members }),
-  carried: fc.oneof(
+  transferred: fc.oneof(
     fc.record({ kind: fc.constantFrom('nothing' as const, 'awaited' as const) }),
     fc.record({ kind: fc.constant('application' as const), snapshot: bytes }),
     fc.record({ kind: fc.constant('own' as const), state: bytes }),
@@ -47,8 +47,8 @@ it('peers understand each other', () => {
     expect(decodePeerMessage(encodePeerMessage(message))).toEqual(message);
   };
   fc.assert(fc.property(messages, isUnderstood));
-  const isTheSame = (beginning: Beginning): void => {
-    expect(decodeBeginning(encodeBeginning(beginning), 'it')).toEqual(beginning);
+  const isTheSame = (beginning: Genesis): void => {
+    expect(decodeGenesis(encodeGenesis(beginning), 'it')).toEqual(beginning);
   };
   fc.assert(fc.property(beginnings, isTheSame));
 });
@@ -65,14 +65,14 @@ it('whatever a peer sends is understood as it would be written, or not at all', 
 it('a damaged beginning is refused as HS-2050, or is one', () => {
   const isWhole = (said: Uint8Array): void => {
     try {
-      const { epoch } = decodeBeginning(said, 'it');
+      const { epoch } = decodeGenesis(said, 'it');
       for (const { id, weight } of epoch.members) expect([typeof id, weight > 0]).toEqual(['string', true]);
     } catch (error) {
       if (!isHyperSyncError(error)) throw error;
       expect(error.code).toBe('HS-2050');
     }
   };
-  fc.assert(fc.property(fc.oneof(bytes, damaged(beginnings.map(encodeBeginning))), isWhole), { numRuns: 5000 });
+  fc.assert(fc.property(fc.oneof(bytes, damaged(beginnings.map(encodeGenesis))), isWhole), { numRuns: 5000 });
 });
 
 it('no member gives its data folder a name that the others could not keep', () => {

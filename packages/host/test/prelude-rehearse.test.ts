@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { MechanismPlugin } from '@hypersync/interface';
 import { effectiveConfig, loadCatalog } from '@hypersync/manifest';
-import { Desk } from '../src/sandbox/prelude/dispatcher.ts';
-import { rehearse } from '../src/sandbox/prelude/warm-up.ts';
+import { Dispatcher } from '../src/sandbox/prelude/dispatcher.ts';
+import { warmUp } from '../src/sandbox/prelude/warm-up.ts';
 import { realMechanism } from './real.ts';
 
 const catalog = loadCatalog();
@@ -17,6 +17,6 @@ it.each(['raft', 'paxos', 'simple-bft', 'pbft', 'tendermint', 'hotstuff', 'proof
     const members = ['a', 'b', 'c', 'd', 'e'].map((member) => ({ id: member, weight: 1 }));
     const config = effectiveConfig(catalog, 'qm-venture', id);
     const init = { self: 'a', members, epoch: 2, seed: 1, now: 0, config, applied: 0 };
-    expect(rehearse(plugin.descriptor, init, () => new Desk(plugin))).toBe(32);
+    expect(warmUp(plugin.descriptor, init, () => new Dispatcher(plugin))).toBe(32);
   },
 );

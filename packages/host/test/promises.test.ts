@@ -1,7 +1,7 @@
 import { toUtf8 } from '@hypersync/base';
 import { noEffects, type Decision, type Effects, type Input, type Status } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
-import { Promises, type Decided } from '../src/replay/invariants.ts';
+import { InvariantChecker, type Decided } from '../src/replay/invariants.ts';
 
 const propose = (ticket: number): Input => ({
   t: 'propose',
@@ -33,7 +33,7 @@ function broken(
   decided: Decided | null = null,
   self = 'a',
 ): string[] {
-  const promises = new Promises({ self, applied: 4 }, decided);
+  const promises = new InvariantChecker({ self, applied: 4 }, decided);
   return calls.flatMap(({ given = [], does = {}, term }) => {
     const status = term === undefined ? null : ({ role: 'leader', leader: 'a', term, ready: true } as Status);
     return promises.check(given, { deadline: null, status, effects: { ...noEffects(), ...does } });

@@ -1,7 +1,7 @@
 import type { ErrorCode } from '@hypersync/base';
 import type { Refusal } from '@hypersync/network';
 import { expect, it } from 'vitest';
-import type { ToldEvent } from '../src/telemetry/event-texts.ts';
+import type { EventDescription } from '../src/telemetry/event-texts.ts';
 import { reportRefusals } from '../src/telemetry/refusal-reports.ts';
 import { systemTime } from '../src/primitives/time.ts';
 
@@ -23,7 +23,7 @@ it('tells of any number of refusals once a minute, and at the end', () => {
   const peers = new Map<ErrorCode, Refusal>();
   const refuse = (code: ErrorCode, times: number): void =>
     void peers.set(code, { count: (peers.get(code)?.count ?? 0) + times, last: 'no certificate', from: '10.0.0.9' });
-  const told: ToldEvent[] = [];
+  const told: EventDescription[] = [];
   const stop = reportRefusals({ peers: () => peers, clients: () => new Map() }, (event) => told.push(event), time);
   minute();
   expect(told).toEqual([]);

@@ -3,7 +3,7 @@ import { BorderWriter, encodeProblems } from '@hypersync/interface';
 import type { AdmittedPlugin } from '../src/plugins/admission.ts';
 import { MemoryDisk } from '../src/storage/memory-disk.ts';
 import type { Epoch } from '../src/epoch/epoch.ts';
-import { Rehearsal } from '../src/lifecycle/preload.ts';
+import { Preloader } from '../src/lifecycle/preload.ts';
 import type { Realm } from '../src/sandbox/plugin-worker.ts';
 
 const [raft, paxos] = [{ id: 'raft' }, { id: 'paxos' }] as unknown as [AdmittedPlugin, AdmittedPlugin];
@@ -18,7 +18,7 @@ class World {
   /** Calls of any realm, by operation; `fails` throws in place of an answer. */
   readonly calls: string[] = [];
   fails = '';
-  readonly rehearsal = new Rehearsal({
+  readonly preloader = new Preloader({
     openRealm: async (plugin): Promise<Realm> => {
       this.realms.add(plugin);
       const call = async (operation: string): Promise<Uint8Array> => {
@@ -45,69 +45,69 @@ let world: World;
 beforeEach(async () => {
   world = new World();
   // The present one, whose log does not count here.
-  await world.rehearsal.openDisk(1);
+  await world.preloader.openDisk(1);
   world.logs.clear();
   world.opened = 0;
 });
 
 it('makes the next log before it is needed, once for all who ask', async () => {
-  await Promise.all([world.rehearsal.hold(raft, epoch(2)), world.rehearsal.hold(raft, epoch(2))]);
+  await Promise.all([world.preloader.preload(raft, epoch(2)), world.preloader.preload(raft, epoch(2))]);
   expect([...world.logs]).toEqual([2]);
-  await world.rehearsal.openDisk(2);
+  await world.preloader.openDisk(2);
   expect(world.opened).toBe(1);
 });
 
 it('makes none for epochs further on, however many are asked for', async () => {
-  for (const number of [3, 4, 5]) await world.rehearsal.hold(raft, epoch(number));
+  for (const number of [3, 4, 5]) await world.preloader.preload(raft, epoch(number));
   expect(world.opened).toBe(0);
 });
 
 it('makes none for an epoch that runs by the time that the question is answered', async () => {
-  const late = world.rehearsal.hold(raft, epoch(2));
-  await world.rehearsal.openDisk(2);
+  const late = world.preloader.preload(raft, epoch(2));
+  await world.preloader.openDisk(2);
   await late;
-  await world.rehearsal.hold(raft, epoch(2));
+  await world.preloader.preload(raft, epoch(2));
   expect(world.opened).toBe(1);
 });
 
 it('leaves the log of the present epoch to a member that starts again', async () => {
-  await world.rehearsal.openDisk(1);
-  await world.rehearsal.hold(raft, epoch(2));
+  await world.preloader.openDisk(1);
+  await world.preloader.preload(raft, epoch(2));
   world.logs.delete(1);
-  await world.rehearsal.openDisk(1);
+  await world.preloader.openDisk(1);
   expect([...world.logs].toSorted((a, b) => a - b)).toEqual([1, 2]);
 });
 
 it('says at once that the disk is full, and tries again when it is asked again', async () => {
   world.isFull = true;
-  await expect(world.rehearsal.hold(raft, epoch(2))).rejects.toThrow('no space');
+  await expect(world.preloader.preload(raft, epoch(2))).rejects.toThrow('no space');
   world.isFull = false;
-  await world.rehearsal.hold(raft, epoch(2));
+  await world.preloader.preload(raft, epoch(2));
   expect([...world.logs]).toEqual([2]);
 });
 
 it('gives back what another migration, or none, has no use for', async () => {
-  await world.rehearsal.hold(raft, epoch(2));
-  await world.rehearsal.hold(paxos, epoch(2));
+  await world.preloader.preload(raft, epoch(2));
+  await world.preloader.preload(paxos, epoch(2));
   expect([...world.realms]).toEqual([paxos]);
-  await world.rehearsal.drop();
+  await world.preloader.drop();
   expect([world.realms.size, world.logs.size]).toEqual([0, 0]);
 });
 
 it('has members decide for practice, once for all who ask, and not again in an epoch that runs', async () => {
-  await Promise.all([world.rehearsal.hold(raft, epoch(2)), world.rehearsal.hold(raft, epoch(2))]);
+  await Promise.all([world.preloader.preload(raft, epoch(2)), world.preloader.preload(raft, epoch(2))]);
   expect(world.calls.filter((operation) => operation === 'rehearse')).toHaveLength(1);
-  await world.rehearsal.openRealm(raft);
-  await world.rehearsal.openDisk(2);
-  await world.rehearsal.hold(raft, epoch(2));
+  await world.preloader.openRealm(raft);
+  await world.preloader.openDisk(2);
+  await world.preloader.preload(raft, epoch(2));
   expect(world.calls.filter((operation) => operation === 'rehearse')).toHaveLength(1);
 });
 
 it('says before the epoch ends that a mechanism does not work, and goes on with none that failed', async () => {
   world.fails = 'rehearse';
-  await expect(world.rehearsal.hold(raft, epoch(2))).rejects.toThrow('no rehearse');
+  await expect(world.preloader.preload(raft, epoch(2))).rejects.toThrow('no rehearse');
   expect(world.realms.size).toBe(0);
   world.fails = '';
-  await world.rehearsal.hold(raft, epoch(2));
+  await world.preloader.preload(raft, epoch(2));
   expect([...world.realms]).toEqual([raft]);
 });

@@ -8,7 +8,7 @@ import { createNode } from '../src/create-node.ts';
 import { isRefusal } from '../src/lifecycle/peers.ts';
 import { durableStorage } from '../src/datadir/durable-storage.ts';
 import type { Node } from '../src/node/node.ts';
-import { refound, salvage } from '../src/recovery/salvage.ts';
+import { bootstrapRecovered, salvage } from '../src/recovery/salvage.ts';
 import { KeyValue } from '../src/state/key-value.ts';
 import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';
@@ -49,7 +49,11 @@ describe.each(['raft', 'paxos'])('what a cluster of %s leaves', (mechanism) => {
     const [first] = peers as [(typeof peers)[number]];
     const dataDir = join(folder, 'new');
     const members = [{ id: first.id, address: '', weight: 1, publicKey: '' }];
-    const { number } = await refound(remains, { dataDir, founding: { ...remains.epoch, members }, self: first.id });
+    const { number } = await bootstrapRecovered(remains, {
+      dataDir,
+      bootstrap: { ...remains.epoch, members },
+      self: first.id,
+    });
     const node = await start(first.id, dataDir, [first]);
     expect(text((await node.read('color', { timeoutMs: 20_000 })).values[0])).toBe('blue');
     expect(node.epoch.number).toBeGreaterThan(100_000);
@@ -57,7 +61,7 @@ describe.each(['raft', 'paxos'])('what a cluster of %s leaves', (mechanism) => {
     const later = await start(first.id, dataDir, [first], 'uninstalled since');
     expect(later.epoch).toMatchObject({ number, mechanism });
     await later.stop({ drainMs: 0 });
-    const again = refound(remains, { dataDir, founding: remains.epoch, self: first.id });
+    const again = bootstrapRecovered(remains, { dataDir, bootstrap: remains.epoch, self: first.id });
     await expect(again).rejects.toMatchObject({ code: 'HS-2051' });
   });
 
@@ -66,9 +70,13 @@ describe.each(['raft', 'paxos'])('what a cluster of %s leaves', (mechanism) => {
     const convictions = [{ member: 'x', offence: 'double-vote', publicKey: 'ab', epoch: 1, index: 7 }];
     const epoch = { number: 2, mechanism, config: {}, members };
     const storage = await durableStorage(dataDir, 'a');
-    await storage.begin({ beginning: { epoch, carried: { kind: 'nothing' }, convictions }, offer: null });
-    const { number } = await refound(await salvage(host, dataDir, 'a'), { dataDir, founding: epoch, self: 'a' });
-    expect((await storage.latest())?.beginning).toMatchObject({ epoch: { number }, convictions });
+    await storage.begin({ genesis: { epoch, transferred: { kind: 'nothing' }, convictions }, offer: null });
+    const { number } = await bootstrapRecovered(await salvage(host, dataDir, 'a'), {
+      dataDir,
+      bootstrap: epoch,
+      self: 'a',
+    });
+    expect((await storage.latest())?.genesis).toMatchObject({ epoch: { number }, convictions });
   });
 
   const salvaged = async (id: string): Promise<string> => {

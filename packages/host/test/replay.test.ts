@@ -5,7 +5,7 @@ import { HyperSyncError, toUtf8 } from '@hypersync/base';
 import { BorderWriter, encodeInit, encodeInputs, type Input, type MechanismInit } from '@hypersync/interface';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { AdmittedPlugin } from '../src/plugins/admission.ts';
-import { DEFAULT_LIMITS, type Realm, type RuntimeParts } from '../src/sandbox/plugin-worker.ts';
+import { DEFAULT_LIMITS, type Realm, type SandboxCode } from '../src/sandbox/plugin-worker.ts';
 import { realmSource } from '../src/plugins/realms.ts';
 import { nodeRecordFiles, type RecordFiles } from '../src/replay/record-files.ts';
 import { recordRealm } from '../src/replay/recorder.ts';
@@ -19,7 +19,7 @@ const over = new HyperSyncError('HS-2021', 'The test is over.');
 const members = [{ id: 'a', weight: 1 }];
 const INIT: MechanismInit = { self: 'a', members, epoch: 1, seed: 1, now: 1000, config: {}, applied: 0 };
 
-let parts: RuntimeParts;
+let parts: SandboxCode;
 let plugin: AdmittedPlugin;
 beforeAll(async () => {
   parts = await runtimeParts();

@@ -2,7 +2,7 @@ import { connect } from '@hypersync/client';
 import { openClientService } from '@hypersync/network';
 import { describe, expect, it } from 'vitest';
 import { clientHandler } from '../src/service/client-handler.ts';
-import { Solitude } from '../src/service/quorum-watchdog.ts';
+import { QuorumWatchdog } from '../src/service/quorum-watchdog.ts';
 import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';
 import { startNodes } from './running-nodes.ts';
@@ -20,12 +20,12 @@ describe('a node that sees no quorum', () => {
         return () => {};
       },
     };
-    return { node, solitude: new Solitude(node, time), look: () => wake() };
+    return { node, watchdog: new QuorumWatchdog(node, time), look: () => wake() };
   };
 
   it('sends its clients on, but not for an election', async () => {
-    const { node, solitude, look } = stage();
-    const asked = solitude.call(String).answer;
+    const { node, watchdog, look } = stage();
+    const asked = watchdog.call(String).answer;
     let refused = false;
     const refusal = asked.catch((error: unknown) => {
       refused = true;
@@ -42,19 +42,19 @@ describe('a node that sees no quorum', () => {
   });
 
   it('answers what it can answer alone', async () => {
-    const { node, solitude, look } = stage();
+    const { node, watchdog, look } = stage();
     node.isReady = false;
-    solitude.call(String).answer.catch(() => {});
+    watchdog.call(String).answer.catch(() => {});
     for (let i = 0; i < 10; i++) look();
-    const call = solitude.call(String);
+    const call = watchdog.call(String);
     call.resolve('known');
     expect(await call.answer).toBe('known');
   });
 
   it('sends all on that still wait, and no others', async () => {
-    const { node, solitude, look } = stage();
+    const { node, watchdog, look } = stage();
     node.isReady = false;
-    const calls = [1, 2, 3, 4].map(() => solitude.call(String));
+    const calls = [1, 2, 3, 4].map(() => watchdog.call(String));
     calls[1]!.resolve(2);
     for (let i = 0; i < 6; i++) look();
     calls[2]!.resolve(3);

@@ -4,7 +4,7 @@ import { memoryLockFiles } from '@hypersync/testkit';
 import type { Disk } from '../src/storage/disk.ts';
 import { openDisk, type DiskOptions } from '../src/storage/wal/open-disk.ts';
 import { FakeFiles, type FakeFault } from './storage-fake.ts';
-import { WriteGatherer, type WriteGroup } from '../src/storage/wal/write-group.ts';
+import { WriteGroupBuilder, type WriteGroup } from '../src/storage/wal/write-group.ts';
 
 export const DIRECTORY = '/node/epoch-1';
 
@@ -89,7 +89,7 @@ export async function withLastWriteUnderWay(first: readonly StoreOp[], second: r
 }
 
 export function groupOf(writes: readonly StoreOp[]): WriteGroup {
-  const gatherer = new WriteGatherer();
+  const gatherer = new WriteGroupBuilder();
   for (const write of writes) gatherer.add(write);
   return gatherer.take();
 }

@@ -10,8 +10,8 @@ import { memoryLockFiles } from '@hypersync/testkit';
 import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { readDurable, writeDurably } from '../src/storage/durable-file.ts';
-import { writeImage } from '../src/storage/wal/checkpoint.ts';
-import { LiveImage } from '../src/storage/wal/memtable.ts';
+import { writeCheckpoint } from '../src/storage/wal/checkpoint.ts';
+import { Memtable } from '../src/storage/wal/memtable.ts';
 import type { LogFile } from '../src/storage/log-files.ts';
 import { openDisk } from '../src/storage/wal/open-disk.ts';
 import { FakeFiles } from './storage-fake.ts';
@@ -109,7 +109,7 @@ describe('a disk in a folder', () => {
   });
 
   it('comes to an end with an image, however much is written meanwhile', async () => {
-    const image = new LiveImage();
+    const image = new Memtable();
     const contents: Uint8Array[] = [];
     const add = (): void => {
       const group = groupOf([{ op: 'put', key: String(image.size), value: new Uint8Array(2 ** 20) }]);
@@ -130,7 +130,7 @@ describe('a disk in a folder', () => {
     await files.makeFolder('/d');
     for (let keys = 0; keys < 2; keys++) add();
     const options = { directory: '/d', files, random: seededRandom(1), segmentBytes: 0 };
-    await writeImage({ ...options, image, number: 1, after: 0, applied: () => 0 });
+    await writeCheckpoint({ ...options, memtable: image, number: 1, after: 0, applied: () => 0 });
     // The head, what was there when the first value was written, and the end.
     expect(files.operations.filter((name) => name.startsWith('write'))).toHaveLength(5);
     // What was written moved, so that a value that stays for long does not hold all that was written with it.
@@ -151,11 +151,11 @@ describe('a disk in a folder', () => {
   });
 
   it('writes no image that no mechanism could start from', async () => {
-    const image = new LiveImage();
+    const image = new Memtable();
     image.apply({ content: new Uint8Array(1), writes: [{ op: 'put', key: 'a', from: 0, to: 2 ** 30 }] });
     const files = new FakeFiles();
     const options = { directory: '/d', files, random: seededRandom(1), segmentBytes: 0 };
-    const writing = writeImage({ ...options, image, number: 1, after: 0, applied: () => 0 });
+    const writing = writeCheckpoint({ ...options, memtable: image, number: 1, after: 0, applied: () => 0 });
     await expect(writing).rejects.toMatchObject({ code: 'HS-2027' });
     expect(files.operations).toEqual([]);
   });
@@ -170,10 +170,10 @@ describe('a disk in a folder', () => {
     const life = fc.array(fc.array(write, { maxLength: 4 }), { minLength: 1, maxLength: 30 });
     let images = 0;
     await fc.assert(
-      fc.asyncProperty(fc.array(life, { maxLength: 5 }), async (lives) => {
+      fc.asyncProperty(fc.array(life, { maxLength: 5 }), async (storageIds) => {
         let files = new FakeFiles();
         const model = new Map<string, Uint8Array>();
-        for (const batches of lives) {
+        for (const batches of storageIds) {
           const options = { directory: '/d', files, locks: memoryLockFiles(), random: seededRandom(1) };
           const disk = await openDisk({ ...options, segmentBytes: 1536 });
           expect([...disk.image()]).toEqual(sorted(model));

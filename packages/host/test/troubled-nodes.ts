@@ -3,8 +3,8 @@ import { MemoryNetwork } from '@hypersync/network';
 import { EventStream } from '../src/primitives/event-stream.ts';
 import type { Host } from '../src/plugins/host.ts';
 import { createKeyRing } from '../src/driver/key-ring.ts';
-import { News } from '../src/primitives/notifier.ts';
-import type { NodeParts } from '../src/lifecycle/deps.ts';
+import { ChangeNotifier } from '../src/primitives/notifier.ts';
+import type { NodeDeps } from '../src/lifecycle/deps.ts';
 import { memoryStorage } from '../src/datadir/node-storage.ts';
 import { Node } from '../src/node/node.ts';
 import { DEFAULT_LIMITS } from '../src/sandbox/plugin-worker.ts';
@@ -16,16 +16,16 @@ import { systemTime } from '../src/primitives/time.ts';
 export async function troubledNodes(
   host: Host,
   mechanism: string,
-  trouble: (id: string, parts: NodeParts) => Partial<NodeParts>,
+  trouble: (id: string, parts: NodeDeps) => Partial<NodeDeps>,
 ): Promise<readonly [Node, Node, Node] & AsyncDisposable> {
   const ids = ['n1', 'n2', 'n3'];
   const members = ids.map((id) => ({ id, address: '', weight: 1, publicKey: '' }));
   const [network, keys] = [new MemoryNetwork(), createKeyRing(ids)];
   const realms = realmSource(host.parts, DEFAULT_LIMITS, 'per-node');
   const nodes = ids.map((id) => {
-    const parts: NodeParts = {
+    const parts: NodeDeps = {
       self: id,
-      founding: { epoch: { number: 1, mechanism, config: {}, members }, carried: { kind: 'nothing' } },
+      bootstrap: { epoch: { number: 1, mechanism, config: {}, members }, transferred: { kind: 'nothing' } },
       joins: false,
       plugin: (wanted) => host.plugin(wanted),
       admit: () => {},
@@ -37,9 +37,9 @@ export async function troubledNodes(
       machine: new KeyValue(),
       time: systemTime,
       random: systemRandom,
-      heals: true,
+      autoRestart: true,
     };
-    return new Node({ ...parts, ...trouble(id, parts) }, new EventStream(1000), new News());
+    return new Node({ ...parts, ...trouble(id, parts) }, new EventStream(1000), new ChangeNotifier());
   });
   await Promise.all(nodes.map((node) => node.load()));
   await Promise.all(nodes.map((node) => node.run()));

@@ -5,9 +5,9 @@ import { systemTime, type Time } from '../primitives/time.ts';
 import type { LogFile, LogFiles } from '../storage/log-files.ts';
 import { nodeLogFiles } from '../storage/node-log-files.ts';
 import { storageError } from '../storage/storage-error.ts';
-import { tellEvent } from '../telemetry/event-texts.ts';
+import { describeEvent } from '../telemetry/event-texts.ts';
 import { DecisionDigest } from './decision-digest.ts';
-import { NOTHING_BEFORE, sealEntry, type AuditEntry } from './entry.ts';
+import { hashEntry, ZERO_HASH, type AuditEntry } from './entry.ts';
 import { auditFile, auditFiles, lastEntry, linesOf, WRITE_BYTES } from './files.ts';
 
 /** An administrative action, or an attempt at one, to record in the audit log. */
@@ -33,7 +33,7 @@ const DIGEST_MICROS = 10_000_000;
 /**
  * Limit on entries buffered while the disk is failing. Further entries are only counted, and the count is logged later.
  */
-const MOST_WAITING = 10_000;
+const MAX_BUFFERED = 10_000;
 
 /**
  * Opens the audit log, an append-only hash chain. Each entry contains the hash of its predecessor, so modifying,
@@ -55,8 +55,8 @@ export async function openAuditLog(options: {
   } catch (thrown) {
     throw storageError(thrown, `Cannot create ${directory}`);
   }
-  let head: AuditHead = { number: 0, hash: NOTHING_BEFORE };
-  let place = { path: '', size: Number.POSITIVE_INFINITY };
+  let head: AuditHead = { number: 0, hash: ZERO_HASH };
+  let tail = { path: '', size: Number.POSITIVE_INFINITY };
   for (const path of (await auditFiles(directory, files)).toReversed()) {
     const { lines, size, torn } = await linesOf(path, files);
     const last = lastEntry(lines, path);
@@ -68,10 +68,10 @@ export async function openAuditLog(options: {
     }
     head = { number: last.number, hash: last.hash };
     // Leave a torn tail in place and continue in a new file.
-    if (!torn) place = { path, size };
+    if (!torn) tail = { path, size };
     break;
   }
-  return new AuditLog({ directory, node: options.node, files, time, head, place });
+  return new AuditLog({ directory, node: options.node, files, time, head, tail });
 }
 
 async function setAside(path: string, to: string, files: LogFiles): Promise<void> {
@@ -82,22 +82,22 @@ async function setAside(path: string, to: string, files: LogFiles): Promise<void
   }
 }
 
-interface AuditLogParts {
+interface AuditLogDeps {
   readonly directory: string;
   readonly node: NodeId;
   readonly files: LogFiles;
   readonly time: Time;
   readonly head: AuditHead;
-  readonly place: { readonly path: string; readonly size: number };
+  readonly tail: { readonly path: string; readonly size: number };
 }
 
 /** An open audit log. Created by {@link openAuditLog}. */
 export class AuditLog {
-  readonly #parts: AuditLogParts;
+  readonly #deps: AuditLogDeps;
   readonly #digest: DecisionDigest;
   #head: AuditHead;
-  #place: { path: string; size: number; file: LogFile | null };
-  #waiting: { readonly number: number; readonly line: string }[] = [];
+  #tail: { path: string; size: number; file: LogFile | null };
+  #buffer: { readonly number: number; readonly line: string }[] = [];
   #skipped = 0;
   #writing: Promise<void> = Promise.resolve();
   #isWriteDue = false;
@@ -105,10 +105,10 @@ export class AuditLog {
   #cancelDigest: (() => void) | null = null;
 
   /** @internal */
-  constructor(parts: AuditLogParts) {
-    this.#parts = parts;
-    this.#head = parts.head;
-    this.#place = { ...parts.place, file: null };
+  constructor(deps: AuditLogDeps) {
+    this.#deps = deps;
+    this.#head = deps.head;
+    this.#tail = { ...deps.tail, file: null };
     this.#digest = new DecisionDigest(({ epoch, from, to, digest }) =>
       this.#append({ by: 'node', event: 'decisions', facts: { epoch, from, to, digest } }),
     );
@@ -128,14 +128,12 @@ export class AuditLog {
   readonly witness = (event: NodeEvent): void => {
     if (event.type === 'decision') {
       this.#digest.add(event.decision);
-      this.#cancelDigest ??= this.#parts.time.wake(this.#parts.time.monotonic() + DIGEST_MICROS, () =>
-        this.#endBatch(),
-      );
+      this.#cancelDigest ??= this.#deps.time.wake(this.#deps.time.monotonic() + DIGEST_MICROS, () => this.#endBatch());
       return;
     }
     // Connects and disconnects are not actions or decisions, so they are not audited.
     if (event.type === 'peer') return;
-    const { id, facts } = tellEvent(event);
+    const { id, facts } = describeEvent(event);
     this.#append({ by: 'node', event: id, facts });
   };
 
@@ -147,13 +145,13 @@ export class AuditLog {
   async record(act: AuditedAct): Promise<void> {
     // The disk may have recovered, in which case this write frees buffer space.
     if (this.#problem !== null) await this.#writeSoon();
-    const isTaken = this.#append(act);
+    const isBuffered = this.#append(act);
     await this.#writing;
     if (this.#problem !== null) throw this.#problem;
-    if (!isTaken)
+    if (!isBuffered)
       throw new HyperSyncError(
         codes.storageFailed,
-        `Too many audit entries are waiting to be written to ${this.#place.path}.`,
+        `Too many audit entries are waiting to be written to ${this.#tail.path}.`,
       );
   }
 
@@ -170,7 +168,7 @@ export class AuditLog {
   async close(): Promise<void> {
     this.#endBatch();
     await this.#writeSoon();
-    await this.#place.file?.close();
+    await this.#tail.file?.close();
     if (this.#problem !== null) throw this.#problem;
   }
 
@@ -183,16 +181,16 @@ export class AuditLog {
   /** Buffers an entry. Returns false, and only counts the entry, if the buffer is full. */
   #append({ by, event, facts = {} }: AuditedAct): boolean {
     void this.#writeSoon();
-    if (this.#waiting.length >= MOST_WAITING) {
+    if (this.#buffer.length >= MAX_BUFFERED) {
       this.#skipped++;
       return false;
     }
-    const { node, time } = this.#parts;
+    const { node, time } = this.#deps;
     const number = this.#head.number + 1;
     const at = new Date(time.wall().at / 1000).toISOString();
-    const { hash, line } = sealEntry({ number, at, node, by, event, facts: bounded(facts), previous: this.#head.hash });
+    const { hash, line } = hashEntry({ number, at, node, by, event, facts: bounded(facts), previous: this.#head.hash });
     this.#head = { number, hash };
-    this.#waiting.push({ number, line });
+    this.#buffer.push({ number, line });
     return true;
   }
 
@@ -203,7 +201,7 @@ export class AuditLog {
     return this.#writing;
   }
 
-  #tellSkipped(): void {
+  #logSkipped(): void {
     const entries = this.#skipped;
     this.#skipped = 0;
     if (entries > 0) this.#append({ by: 'node', event: 'audit.skipped', facts: { entries } });
@@ -213,44 +211,44 @@ export class AuditLog {
   async #write(): Promise<void> {
     this.#isWriteDue = false;
     try {
-      while (this.#waiting.length > 0) {
-        const file = await this.#fileFor(this.#waiting[0]!.number);
+      while (this.#buffer.length > 0) {
+        const file = await this.#fileFor(this.#buffer[0]!.number);
         const lines = this.#linesThatFit();
         const bytes = toUtf8(lines.join(''));
-        await file.write(bytes, this.#place.size);
-        this.#place.size += bytes.length;
-        this.#waiting = this.#waiting.slice(lines.length);
+        await file.write(bytes, this.#tail.size);
+        this.#tail.size += bytes.length;
+        this.#buffer = this.#buffer.slice(lines.length);
         this.#problem = null;
-        this.#tellSkipped();
+        this.#logSkipped();
       }
     } catch (thrown) {
-      this.#problem = storageError(thrown, `Cannot write ${this.#place.path}`);
+      this.#problem = storageError(thrown, `Cannot write ${this.#tail.path}`);
     }
   }
 
   /** Returns the lines for one write. The line that reaches the write's or the file's size limit is the last. */
   #linesThatFit(): readonly string[] {
     const lines: string[] = [];
-    let room = Math.min(WRITE_BYTES, LIMITS.auditFileBytes - this.#place.size);
-    for (const { line } of this.#waiting) {
-      if (room <= 0) break;
+    let remaining = Math.min(WRITE_BYTES, LIMITS.auditFileBytes - this.#tail.size);
+    for (const { line } of this.#buffer) {
+      if (remaining <= 0) break;
       lines.push(line);
-      room -= Buffer.byteLength(line);
+      remaining -= Buffer.byteLength(line);
     }
     return lines;
   }
 
   async #fileFor(first: number): Promise<LogFile> {
-    const { directory, files } = this.#parts;
-    if (this.#place.size >= LIMITS.auditFileBytes) {
-      await this.#place.file?.close();
-      this.#place.file = null;
+    const { directory, files } = this.#deps;
+    if (this.#tail.size >= LIMITS.auditFileBytes) {
+      await this.#tail.file?.close();
+      this.#tail.file = null;
       const path = auditFile(directory, first);
-      this.#place = { path, size: 0, file: await files.open(path, 'new') };
+      this.#tail = { path, size: 0, file: await files.open(path, 'new') };
       await files.syncFolder(directory);
     }
-    this.#place.file ??= await files.open(this.#place.path, 'existing');
-    return this.#place.file;
+    this.#tail.file ??= await files.open(this.#tail.path, 'existing');
+    return this.#tail.file;
   }
 }
 

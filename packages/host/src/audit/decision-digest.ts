@@ -15,7 +15,7 @@ export interface DecisionBatch {
 }
 
 /** A batch always ends at a multiple of this index, so that members' digests can be compared. */
-const ALIGNED = 65_536;
+const BATCH_ALIGNMENT = 65_536;
 const BUFFER_BYTES = 64 * 1024;
 
 /**
@@ -35,23 +35,23 @@ export class DecisionDigest {
   }
 
   add({ position, session, sequence, proposer, key, value }: Decision): void {
-    const place = position.class === 'total-order' ? position.index : this.#to + 1;
-    if (position.epoch !== this.#epoch || place !== this.#to + 1) {
+    const index = position.class === 'total-order' ? position.index : this.#to + 1;
+    if (position.epoch !== this.#epoch || index !== this.#to + 1) {
       this.end();
       this.#epoch = position.epoch;
-      this.#to = place - 1;
+      this.#to = index - 1;
     }
-    if (this.#from === 0) this.#from = place;
-    this.#to = place;
+    if (this.#from === 0) this.#from = index;
+    this.#to = index;
     const writer = this.#writer;
-    writer.uint(place);
+    writer.uint(index);
     writer.text(proposer);
     writer.uint(session);
     writer.uint(sequence);
     writer.text(key);
     writer.bytes(value);
     if (writer.length >= BUFFER_BYTES) this.#digest();
-    if (place % ALIGNED === 0) this.end();
+    if (index % BATCH_ALIGNMENT === 0) this.end();
   }
 
   /** Ends the current batch and reports it, unless it is empty. */

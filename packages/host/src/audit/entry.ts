@@ -29,10 +29,10 @@ export interface AuditEntry {
   readonly hash: string;
 }
 
-export const NOTHING_BEFORE = '0'.repeat(64);
+export const ZERO_HASH = '0'.repeat(64);
 
 /** Computes an entry's hash and the line to store for it. */
-export function sealEntry(entry: Omit<AuditEntry, 'hash'>): { readonly hash: string; readonly line: string } {
+export function hashEntry(entry: Omit<AuditEntry, 'hash'>): { readonly hash: string; readonly line: string } {
   const hash = hashOf(entry);
   return { hash, line: `${canonicalJson({ ...entry, hash })}\n` };
 }

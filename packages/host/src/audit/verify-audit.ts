@@ -2,7 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { LogFiles } from '../storage/log-files.ts';
 import { nodeLogFiles } from '../storage/node-log-files.ts';
 import type { AuditHead } from './audit-log.ts';
-import { NOTHING_BEFORE, readEntry, type AuditEntry } from './entry.ts';
+import { readEntry, ZERO_HASH, type AuditEntry } from './entry.ts';
 import { auditFile, auditFiles, linesOf } from './files.ts';
 
 /** A summary of an audit log that passed verification. */
@@ -35,11 +35,11 @@ export async function verifyAudit(
   directory: string,
   options: { readonly known?: AuditHead; readonly files?: LogFiles; readonly entry?: (entry: AuditEntry) => void } = {},
 ): Promise<AuditSummary> {
-  const { known, files = nodeLogFiles, entry: tell } = options;
+  const { known, files = nodeLogFiles, entry: onEntry } = options;
   const events: Record<string, number> = {};
   const found = { entries: 0, first: 0, from: null as string | null, to: null as string | null, decisions: 0, torn: 0 };
-  let head: AuditHead = { number: 0, hash: NOTHING_BEFORE };
-  let met = known === undefined;
+  let head: AuditHead = { number: 0, hash: ZERO_HASH };
+  let foundKnown = known === undefined;
   for (const path of await auditFiles(directory, files)) {
     const { lines, torn } = await linesOf(path, files);
     if (torn) found.torn++;
@@ -51,20 +51,20 @@ export async function verifyAudit(
           codes.auditLogModified,
           `${path} starts with entry ${entry.number}: earlier entries were removed from it.`,
         );
-      if (found.entries === 0) head = { number: entry.number - 1, hash: firstBefore(entry, source) };
-      follow(head, entry, source);
+      if (found.entries === 0) head = { number: entry.number - 1, hash: hashBeforeFirst(entry, source) };
+      checkLink(head, entry, source);
       head = { number: entry.number, hash: entry.hash };
-      met ||= known?.number === entry.number && known.hash === entry.hash;
+      foundKnown ||= known?.number === entry.number && known.hash === entry.hash;
       events[entry.event] = (events[entry.event] ?? 0) + 1;
       if (entry.event === 'decisions') found.decisions += Number(entry.facts['to']) - Number(entry.facts['from']) + 1;
       found.entries++;
       found.first ||= entry.number;
       found.from ??= entry.at;
       found.to = entry.at;
-      tell?.(entry);
+      onEntry?.(entry);
     }
   }
-  if (!met)
+  if (!foundKnown)
     throw new HyperSyncError(
       codes.auditLogModified,
       `The audit log in ${directory} has no entry ${known?.number} with the expected hash.`,
@@ -76,15 +76,15 @@ export async function verifyAudit(
  * Returns the hash that precedes the oldest entry present: zeros for entry 1, otherwise that of the last archived
  * entry.
  */
-function firstBefore({ number, previous }: AuditEntry, source: string): string {
-  if (number > 1 || previous === NOTHING_BEFORE) return previous;
+function hashBeforeFirst({ number, previous }: AuditEntry, source: string): string {
+  if (number > 1 || previous === ZERO_HASH) return previous;
   throw new HyperSyncError(
     codes.auditLogModified,
     `The audit entry at ${source} is the first of the log but refers to a previous entry.`,
   );
 }
 
-function follow(head: AuditHead, { number, previous }: AuditEntry, source: string): void {
+function checkLink(head: AuditHead, { number, previous }: AuditEntry, source: string): void {
   if (number === head.number + 1 && previous === head.hash) return;
   const what = number === head.number + 1 ? 'does not link to the previous entry' : `follows entry ${head.number}`;
   throw new HyperSyncError(

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { codes, HyperSyncError, LIMITS, systemRandom, type Random } from '@hypersync/base';
 import { BorderReader, BorderWriter, encodeEntries, readEntries, type NodeId } from '@hypersync/interface';
 import { nodeLockFiles } from '@hypersync/store';
-import { decodeBeginning, encodeBeginning, type Entrance } from '../epoch/epoch.ts';
+import { decodeGenesis, encodeGenesis, type EpochEntry } from '../epoch/epoch.ts';
 import { KeyValue } from '../state/key-value.ts';
 import type { StateMachine } from '../state/state-machine.ts';
 import type { Disk } from '../storage/disk.ts';
@@ -15,9 +15,9 @@ import { parseFileName } from '../storage/wal/log-format.ts';
 import { openDisk } from '../storage/wal/open-disk.ts';
 import type { Recovery } from '../storage/wal/recover.ts';
 import type { NodeStorage } from './node-storage.ts';
-import { durableLives, type Lives } from './storage-ids.ts';
+import { durableStorageIds, type StorageIds } from './storage-ids.ts';
 
-const KEPT = 'before-recovery';
+const RECOVERY_ARCHIVE = 'before-recovery';
 
 /** Called with the position at which a torn write was truncated from the log. */
 type OnCut = (cut: NonNullable<Recovery['cut']>) => void;
@@ -51,28 +51,28 @@ export async function durableStorage(
   const epochs = join(directory, 'epochs');
   await mkdir(epochs, { recursive: true });
   await claim(join(directory, 'node'), self);
-  const lives = await durableLives(join(directory, 'lives'), random);
+  const storageIds = await durableStorageIds(join(directory, 'lives'), random);
   return {
-    lives,
+    storageIds,
     async latest() {
       for (const epoch of (await numbersIn(epochs)).reverse()) {
-        if (epoch < lives.epoch) break;
+        if (epoch < storageIds.epoch) break;
         const file = join(epochs, String(epoch), 'begin');
         const bytes = await readDurable(file, LIMITS.beginningBytes);
-        if (bytes !== null) return decodeEntrance(bytes, file);
+        if (bytes !== null) return decodeEntry(bytes, file);
       }
-      if (lives.epoch === 0) return null;
+      if (storageIds.epoch === 0) return null;
       // The storage ID has survived, so peers would trust this node although it has lost the epoch's data.
       throw new HyperSyncError(
         codes.storageCorrupt,
-        `The epoch directory ${join(epochs, String(lives.epoch))} is missing or incomplete.`,
+        `The epoch directory ${join(epochs, String(storageIds.epoch))} is missing or incomplete.`,
       );
     },
-    async begin(entrance) {
-      const folder = join(epochs, String(entrance.beginning.epoch.number));
-      await writeDurably(join(folder, 'begin'), encodeEntrance(entrance));
+    async begin(entry) {
+      const folder = join(epochs, String(entry.genesis.epoch.number));
+      await writeDurably(join(folder, 'begin'), encodeEntry(entry));
     },
-    openDisk: (epoch) => openLog(join(epochs, String(epoch)), lives, onCut),
+    openDisk: (epoch) => openLog(join(epochs, String(epoch)), storageIds, onCut),
     async retire(before) {
       await moveKeptEpochs(directory, before);
       for (const epoch of await numbersIn(epochs))
@@ -89,9 +89,9 @@ export async function durableStorage(
  * @throws HS-2051 on a mismatch.
  */
 export async function claimForMachine(directory: string, machine: StateMachine, isNew: boolean): Promise<void> {
-  const mark = join(directory, 'application');
-  const [isMarked, isOwn] = [(await readDurable(mark, 16)) !== null, !(machine instanceof KeyValue)];
-  if (isMarked === isOwn) return;
+  const marker = join(directory, 'application');
+  const [isMarked, isCustom] = [(await readDurable(marker, 16)) !== null, !(machine instanceof KeyValue)];
+  if (isMarked === isCustom) return;
   if (isMarked)
     throw new HyperSyncError(
       codes.dataDirectoryMismatch,
@@ -100,7 +100,7 @@ export async function claimForMachine(directory: string, machine: StateMachine, 
         hint: 'Only that application can open it. After registerStateMachine(), it calls start(), or recover() if a majority is permanently lost.',
       },
     );
-  if (isNew) return writeDurably(mark, Buffer.of(1));
+  if (isNew) return writeDurably(marker, Buffer.of(1));
   throw new HyperSyncError(
     codes.dataDirectoryMismatch,
     `The data directory ${directory} belongs to the built-in key-value store, not to a custom state machine.`,
@@ -137,7 +137,7 @@ export async function lockDataFolder(directory: string): Promise<() => void> {
 export async function keepEpochs(directory: string): Promise<string> {
   const epochs = join(directory, 'epochs');
   for (const epoch of await numbersIn(epochs)) await writeDurably(join(epochs, String(epoch), 'keep'), Buffer.of(1));
-  return join(directory, KEPT);
+  return join(directory, RECOVERY_ARCHIVE);
 }
 
 /**
@@ -145,17 +145,17 @@ export async function keepEpochs(directory: string): Promise<string> {
  *
  * @throws HS-2027 on an I/O error.
  */
-export async function moveKeptEpochs(directory: string, begun: number): Promise<void> {
-  const [epochs, kept] = [join(directory, 'epochs'), join(directory, KEPT)];
+export async function moveKeptEpochs(directory: string, current: number): Promise<void> {
+  const [epochs, kept] = [join(directory, 'epochs'), join(directory, RECOVERY_ARCHIVE)];
   try {
     for (const epoch of await numbersIn(epochs)) {
-      if (epoch >= begun || !existsSync(join(epochs, String(epoch), 'keep'))) continue;
+      if (epoch >= current || !existsSync(join(epochs, String(epoch), 'keep'))) continue;
       await nodeLogFiles.makeFolder(kept);
       await rename(join(epochs, String(epoch)), join(kept, String(epoch)));
       await nodeLogFiles.syncFolder(kept);
     }
   } catch (thrown) {
-    throw storageError(thrown, `Epoch ${begun} has started, but the earlier epochs cannot be moved`);
+    throw storageError(thrown, `Epoch ${current} has started, but the earlier epochs cannot be moved`);
   }
 }
 
@@ -173,17 +173,17 @@ async function removeEpoch(folder: string, isLast: boolean): Promise<void> {
  * Opens an epoch's log. A log that existed and is now missing is an error: with an empty one, the node would forget its
  * votes.
  */
-async function openLog(epoch: string, lives: Lives, onCut: OnCut): Promise<Disk> {
-  const [mark, directory] = [join(epoch, 'used'), join(epoch, 'log')];
-  const used = (await readDurable(mark, 16)) !== null;
+async function openLog(epoch: string, storageIds: StorageIds, onCut: OnCut): Promise<Disk> {
+  const [marker, directory] = [join(epoch, 'used'), join(epoch, 'log')];
+  const used = (await readDurable(marker, 16)) !== null;
   const hasLog = existsSync(directory) && (await readdir(directory)).some((name) => parseFileName(name) !== null);
   if (used && !hasLog)
     throw new HyperSyncError(codes.storageCorrupt, `The write-ahead log in ${directory} is missing.`);
   const onRecovery = ({ cut }: Recovery): void => {
     if (cut !== null) onCut(cut);
   };
-  const disk = await openDisk({ directory, onRecovery, beforeWrite: () => lives.flush() });
-  if (!used) await writeDurably(mark, Buffer.of(1));
+  const disk = await openDisk({ directory, onRecovery, beforeWrite: () => storageIds.flush() });
+  if (!used) await writeDurably(marker, Buffer.of(1));
   return disk;
 }
 
@@ -206,18 +206,18 @@ async function numbersIn(folder: string): Promise<number[]> {
 }
 
 /** Encodes the `begin` file: the length-prefixed genesis, a flag, and the offered entries if the flag is set. */
-function encodeEntrance({ beginning, offer }: Entrance): Uint8Array {
+function encodeEntry({ genesis, offer }: EpochEntry): Uint8Array {
   const writer = new BorderWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
-  writer.bytes(encodeBeginning(beginning));
+  writer.bytes(encodeGenesis(genesis));
   writer.flag(offer !== null);
   if (offer !== null) encodeEntries(writer, offer);
   return writer.written();
 }
 
-function decodeEntrance(bytes: Uint8Array, source: string): Entrance {
+function decodeEntry(bytes: Uint8Array, source: string): EpochEntry {
   const reader = new BorderReader(bytes, true);
-  const beginning = decodeBeginning(reader.bytes(), source);
+  const genesis = decodeGenesis(reader.bytes(), source);
   const offer = reader.flag() ? readEntries(reader) : null;
   reader.end();
-  return { beginning, offer };
+  return { genesis, offer };
 }

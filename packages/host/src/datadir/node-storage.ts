@@ -1,15 +1,15 @@
-import type { Entrance } from '../epoch/epoch.ts';
+import type { EpochEntry } from '../epoch/epoch.ts';
 import type { Disk } from '../storage/disk.ts';
 import { MemoryDisk } from '../storage/memory-disk.ts';
-import { memoryLives, type Lives } from './storage-ids.ts';
+import { memoryStorageIds, type StorageIds } from './storage-ids.ts';
 
 /** A node's persistent state: the genesis and the disk of each epoch. */
 export interface NodeStorage {
-  readonly lives: Lives;
+  readonly storageIds: StorageIds;
   /** Returns the newest epoch that this node has entered, or null if it has never run. */
-  latest(): Promise<Entrance | null>;
+  latest(): Promise<EpochEntry | null>;
   /** Durably records the entry into an epoch. Once this resolves, the node never returns to an earlier epoch. */
-  begin(entrance: Entrance): Promise<void>;
+  begin(entry: EpochEntry): Promise<void>;
   /** Opens an epoch's disk, with the contents that the last incarnation left. */
   openDisk(epoch: number): Promise<Disk>;
   /** Discards all epochs older than `before`. */
@@ -17,13 +17,13 @@ export interface NodeStorage {
 }
 
 /** Returns in-memory storage, for clusters that end with their process. */
-export function memoryStorage(life?: string): NodeStorage {
+export function memoryStorage(storageId?: string): NodeStorage {
   const disks = new Map<number, Disk>();
-  let latest: Entrance | null = null;
+  let latest: EpochEntry | null = null;
   return {
-    lives: memoryLives(life),
+    storageIds: memoryStorageIds(storageId),
     latest: async () => latest,
-    begin: async (entrance) => void (latest = entrance),
+    begin: async (entry) => void (latest = entry),
     async openDisk(epoch) {
       const disk = disks.get(epoch) ?? new MemoryDisk();
       disks.set(epoch, disk);

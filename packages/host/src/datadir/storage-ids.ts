@@ -7,19 +7,19 @@ import { readDurable, replaceDurably, writeDurably } from '../storage/durable-fi
  * lost its votes and its log, and would vote as if nothing had been decided. Each data directory therefore has a random
  * storage ID, which distinguishes such a member from one that was only unreachable.
  */
-export interface Lives {
+export interface StorageIds {
   /** The storage ID of this node's data directory. */
   readonly own: string;
   /** The latest epoch in which this node has seen another member; 0 if none. */
   readonly epoch: number;
   /** Whether `id` is the first storage ID that the member presented in this epoch. Stores it if there is none yet. */
-  recognises(epoch: number, member: NodeId, life: string): boolean;
+  matches(epoch: number, member: NodeId, id: string): boolean;
   /**
    * The epoch in which peers reported that this node has lost its state; 0 if none. It is stored because those peers
    * may be unreachable when this node next starts.
    */
-  readonly forgotten: number;
-  noteForgotten(epoch: number): void;
+  readonly stateLostInEpoch: number;
+  markStateLost(epoch: number): void;
   /**
    * Resolves when all changes are durable.
    *
@@ -29,7 +29,7 @@ export interface Lives {
 }
 
 /** The JSON content of the `lives` file. The field names are part of the on-disk format. */
-interface Kept {
+interface StoredIds {
   readonly own: string;
   readonly epoch: number;
   readonly forgotten?: number;
@@ -39,65 +39,68 @@ interface Kept {
 const MAX_BYTES = 64 * 1024;
 
 /** Keeps the storage IDs in a file, so that they survive a restart. */
-export async function durableLives(path: string, random: Random): Promise<Lives> {
+export async function durableStorageIds(path: string, random: Random): Promise<StorageIds> {
   const bytes = await readDurable(path, MAX_BYTES);
-  const kept =
-    bytes === null ? null : (parseJson(bytes, { maxBytes: MAX_BYTES, maxDepth: 3, source: path }) as unknown as Kept);
-  const start = kept ?? { own: toHex(random.bytes(16)), epoch: 0, others: {} };
-  if (kept === null) await writeDurably(path, canonicalJsonBytes({ ...start }));
-  return new KeptLives(start, (now) => replaceDurably(path, canonicalJsonBytes({ ...now })));
+  const stored =
+    bytes === null
+      ? null
+      : (parseJson(bytes, { maxBytes: MAX_BYTES, maxDepth: 3, source: path }) as unknown as StoredIds);
+  const start = stored ?? { own: toHex(random.bytes(16)), epoch: 0, others: {} };
+  if (stored === null) await writeDurably(path, canonicalJsonBytes({ ...start }));
+  return new StorageIdTable(start, (current) => replaceDurably(path, canonicalJsonBytes({ ...current })));
 }
 
 /** Keeps the storage IDs in memory, for clusters that end with their process. */
-export const memoryLives = (own = 'in memory'): Lives => new KeptLives({ own, epoch: 0, others: {} }, async () => {});
+export const memoryStorageIds = (own = 'in memory'): StorageIds =>
+  new StorageIdTable({ own, epoch: 0, others: {} }, async () => {});
 
-class KeptLives implements Lives {
-  readonly #write: (now: Kept) => Promise<void>;
-  #now: Kept;
-  #durable: Kept;
+class StorageIdTable implements StorageIds {
+  readonly #write: (current: StoredIds) => Promise<void>;
+  #current: StoredIds;
+  #durable: StoredIds;
   #writing: Promise<void> | null = null;
 
-  constructor(start: Kept, write: (now: Kept) => Promise<void>) {
-    this.#now = this.#durable = start;
+  constructor(start: StoredIds, write: (current: StoredIds) => Promise<void>) {
+    this.#current = this.#durable = start;
     this.#write = write;
   }
 
   get own(): string {
-    return this.#now.own;
+    return this.#current.own;
   }
 
   get epoch(): number {
-    return this.#now.epoch;
+    return this.#current.epoch;
   }
 
-  get forgotten(): number {
-    return this.#now.forgotten ?? 0;
+  get stateLostInEpoch(): number {
+    return this.#current.forgotten ?? 0;
   }
 
-  recognises(epoch: number, member: NodeId, life: string): boolean {
-    const others = epoch > this.#now.epoch ? {} : this.#now.others;
-    if (Object.hasOwn(others, member)) return others[member] === life;
-    this.#change({ epoch: Math.max(epoch, this.#now.epoch), others: { ...others, [member]: life } });
+  matches(epoch: number, member: NodeId, id: string): boolean {
+    const others = epoch > this.#current.epoch ? {} : this.#current.others;
+    if (Object.hasOwn(others, member)) return others[member] === id;
+    this.#change({ epoch: Math.max(epoch, this.#current.epoch), others: { ...others, [member]: id } });
     return true;
   }
 
-  noteForgotten(epoch: number): void {
-    if (epoch !== this.forgotten) this.#change({ forgotten: epoch });
+  markStateLost(epoch: number): void {
+    if (epoch !== this.stateLostInEpoch) this.#change({ forgotten: epoch });
   }
 
   async flush(): Promise<void> {
-    while (this.#durable !== this.#now)
+    while (this.#durable !== this.#current)
       await (this.#writing ??= this.#writeNewest().finally(() => (this.#writing = null)));
   }
 
   async #writeNewest(): Promise<void> {
-    const now = this.#now;
-    await this.#write(now);
-    this.#durable = now;
+    const current = this.#current;
+    await this.#write(current);
+    this.#durable = current;
   }
 
-  #change(changed: Partial<Kept>): void {
-    this.#now = { ...this.#now, ...changed };
+  #change(changed: Partial<StoredIds>): void {
+    this.#current = { ...this.#current, ...changed };
     // Write once for all changes of this turn. A failure resurfaces at the log's next flush, which calls `flush` first.
     queueMicrotask(() => void this.flush().catch(() => {}));
   }

@@ -1,12 +1,12 @@
 import type { NodeId } from '@hypersync/interface';
 
 /** Capacity for all senders together, in bytes. */
-const ROOM = 64 * 1024 * 1024;
+const CAPACITY = 64 * 1024 * 1024;
 /** Bytes charged per message in addition to its payload. */
 const MESSAGE_COST = 256;
 /** A message smaller than this may keep a whole 64 KiB frame alive, so it is copied when the queue is long. */
-const SMALL = 4096;
-const CROWDED = ROOM / 64;
+const SMALL_MESSAGE = 4096;
+const COPY_THRESHOLD = CAPACITY / 64;
 
 /**
  * Shares the memory for queued messages among their senders. Each sender may hold at most as much as is still free
@@ -15,28 +15,28 @@ const CROWDED = ROOM / 64;
  */
 export class InboxQuota {
   readonly #held = new Map<NodeId, number>();
-  #all = 0;
+  #total = 0;
   /** Number of messages dropped for lack of space. */
   dropped = 0;
 
-  enter(from: NodeId, { length }: Uint8Array): boolean {
+  acquire(from: NodeId, { length }: Uint8Array): boolean {
     const held = (this.#held.get(from) ?? 0) + length + MESSAGE_COST;
-    if (held > ROOM - this.#all) {
+    if (held > CAPACITY - this.#total) {
       this.dropped++;
       return false;
     }
     this.#held.set(from, held);
-    this.#all += length + MESSAGE_COST;
+    this.#total += length + MESSAGE_COST;
     return true;
   }
 
-  leave(from: NodeId, { length }: Uint8Array): void {
+  release(from: NodeId, { length }: Uint8Array): void {
     this.#held.set(from, this.#held.get(from)! - length - MESSAGE_COST);
-    this.#all -= length + MESSAGE_COST;
+    this.#total -= length + MESSAGE_COST;
   }
 
   /** Returns the bytes to queue: a copy if the view would keep a much larger buffer alive. */
-  toKeep(bytes: Uint8Array): Uint8Array {
-    return this.#all > CROWDED && bytes.length < SMALL ? bytes.slice() : bytes;
+  retain(bytes: Uint8Array): Uint8Array {
+    return this.#total > COPY_THRESHOLD && bytes.length < SMALL_MESSAGE ? bytes.slice() : bytes;
   }
 }

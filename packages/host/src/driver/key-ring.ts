@@ -44,7 +44,7 @@ export function keyRingFrom(
  * @param keyless The members without a public key.
  * @throws HS-2056 if a required key is missing.
  */
-export function demandKeys(
+export function requirePublicKeys(
   { id: mechanism, authentication }: Pick<Descriptor, 'id' | 'authentication'>,
   keyless: readonly NodeId[],
 ): void {
@@ -79,7 +79,7 @@ export function publicKeyOf(privateKey: KeyObject): string {
 }
 
 /** Whether this node's private key matches the public key that the other members have for it. */
-export async function isRecognised(keys: KeyRing, self: NodeId): Promise<boolean> {
+export async function hasMatchingKey(keys: KeyRing, self: NodeId): Promise<boolean> {
   const message = toUtf8('hypersync: is this my key?');
   const signature = await keys.sign(self, message).catch(() => null);
   return signature !== null && keys.verify(self, message, signature);

@@ -29,8 +29,8 @@ import {
   type Token,
   type VersionVector,
 } from '@hypersync/interface';
-import { OpenCalls } from '@hypersync/network';
-import { giveBack } from '../primitives/buffer-memory.ts';
+import { PendingCalls } from '@hypersync/network';
+import { freeBuffer } from '../primitives/buffer-memory.ts';
 import { Alarm, endOfTurn, type Time } from '../primitives/time.ts';
 import type { Realm } from '../sandbox/plugin-worker.ts';
 import type { Disk } from '../storage/disk.ts';
@@ -59,12 +59,12 @@ export interface NodePort {
  * Receives the outcome of one request, exactly once. It may be called synchronously or in the middle of a step's
  * effects, so it must not throw or call the driver.
  */
-export interface TicketHolder {
+export interface OutcomeListener {
   resolve(outcome: Outcome): void;
 }
 
 /** Promise wrapper around {@link OutcomeListener}. Use it only on low-volume paths. */
-export function outcomeOf(request: (holder: TicketHolder) => void): Promise<Outcome> {
+export function outcomeOf(request: (listener: OutcomeListener) => void): Promise<Outcome> {
   return new Promise((resolve) => request({ resolve }));
 }
 
@@ -72,7 +72,7 @@ export interface NodeOptions {
   readonly realm: Realm;
   readonly init: MechanismInit;
   /** Whether the mechanism gets the wall time with every batch of inputs. */
-  readonly tellsTime: boolean;
+  readonly wantsWallTime: boolean;
   readonly disk: Disk;
   readonly keys: KeyRing;
   readonly time: Time;
@@ -83,13 +83,13 @@ export interface NodeOptions {
 const BATCH_BYTES = 1024 * 1024;
 const BATCH_INPUTS = 4096;
 const REQUEST_BYTES = 1024 * 1024 * 1024;
-const MAX_TICKETS = 65_536;
+const MAX_PENDING = 65_536;
 const MAX_GATED = 65_536;
 /**
  * Limit on consecutive steps that ask for a deadline that has already passed. A mechanism that kept doing so would
  * occupy a core forever.
  */
-const MOST_HURRIED = 1000;
+const MAX_OVERDUE_STEPS = 1000;
 
 /**
  * Runs one incarnation of a mechanism. The mechanism is a state machine without I/O: each step takes a batch of inputs
@@ -120,12 +120,12 @@ export class NodeDriver {
   /** Timers, completed writes and crypto operations, and control messages. They go before all other inputs. */
   readonly #urgent: Input[] = [];
   readonly #normal: Input[] = [];
-  readonly #tickets = new OpenCalls<TicketHolder>();
+  readonly #pending = new PendingCalls<OutcomeListener>();
   #gated: { after: Token; send: Send }[] = [];
   readonly #inbox = new InboxQuota();
   #nextTicket: Ticket = 1;
   #now: Micros;
-  #hurried = 0;
+  #overdueSteps = 0;
   readonly #alarm: Alarm;
   #stepping = false;
   #flushing = false;
@@ -159,8 +159,8 @@ export class NodeDriver {
     return this.#inbox.dropped;
   }
 
-  get openTickets(): number {
-    return this.#tickets.size;
+  get pendingRequests(): number {
+    return this.#pending.size;
   }
 
   /**
@@ -173,14 +173,14 @@ export class NodeDriver {
     encodeInit(this.#writer, this.#options.init, this.#options.disk.image());
     const reply = await this.#options.realm.call('create', this.#writer.take(), true);
     this.#started = true;
-    this.#perform(readReply(reply));
+    this.#applyEffects(readReply(reply));
     this.#wake();
   }
 
   /** Queues a message, or drops it like a congested network if the sender is over its quota. */
   receive(from: NodeId, bytes: Uint8Array, lane: Lane): void {
-    if (!this.#inbox.enter(from, bytes)) return;
-    this.#push({ t: 'message', from, bytes: this.#inbox.toKeep(bytes) }, lane === 'control');
+    if (!this.#inbox.acquire(from, bytes)) return;
+    this.#push({ t: 'message', from, bytes: this.#inbox.retain(bytes) }, lane === 'control');
   }
 
   /**
@@ -188,14 +188,14 @@ export class NodeDriver {
    *
    * @param after Under causal consistency, the writes that this node must have seen first.
    */
-  propose(holder: TicketHolder, op: Op, session: number, sequence: number, after?: VersionVector): void {
+  propose(listener: OutcomeListener, op: Op, session: number, sequence: number, after?: VersionVector): void {
     const input = { t: 'propose', ticket: this.#nextTicket++, op, session, sequence } as const;
-    this.#submit(holder, after === undefined ? input : { ...input, after });
+    this.#submit(listener, after === undefined ? input : { ...input, after });
   }
 
-  read(holder: TicketHolder, level: ReadLevel, key: string, after?: VersionVector): void {
+  read(listener: OutcomeListener, level: ReadLevel, key: string, after?: VersionVector): void {
     const input = { t: 'read', ticket: this.#nextTicket++, level, key } as const;
-    this.#submit(holder, after === undefined ? input : { ...input, after });
+    this.#submit(listener, after === undefined ? input : { ...input, after });
   }
 
   /**
@@ -204,7 +204,7 @@ export class NodeDriver {
    * @param lost Permanently lost members, for which the mechanism must not wait.
    */
   seal(sign: StopSign, lost: readonly NodeId[] = []): Promise<Outcome> {
-    return outcomeOf((holder) => this.#submit(holder, { t: 'stop', ticket: this.#nextTicket++, sign, lost }));
+    return outcomeOf((listener) => this.#submit(listener, { t: 'stop', ticket: this.#nextTicket++, sign, lost }));
   }
 
   /**
@@ -212,11 +212,13 @@ export class NodeDriver {
    * who takes over its duties.
    */
   transfer(to: NodeId | null): Promise<Outcome> {
-    return outcomeOf((holder) => this.#submit(holder, { t: 'transfer', ticket: this.#nextTicket++, to }));
+    return outcomeOf((listener) => this.#submit(listener, { t: 'transfer', ticket: this.#nextTicket++, to }));
   }
 
   reconfigure(membership: Membership): Promise<Outcome> {
-    return outcomeOf((holder) => this.#submit(holder, { t: 'reconfigure', ticket: this.#nextTicket++, membership }));
+    return outcomeOf((listener) =>
+      this.#submit(listener, { t: 'reconfigure', ticket: this.#nextTicket++, membership }),
+    );
   }
 
   /** Passes on the failure detector's suspicion level for a peer. */
@@ -244,15 +246,15 @@ export class NodeDriver {
     this.#urgent.length = 0;
     this.#normal.length = 0;
     this.#gated = [];
-    for (const ticket of this.#tickets.ids()) this.#resolve(ticket, { kind: 'unknown' });
+    for (const ticket of this.#pending.ids()) this.#resolve(ticket, { kind: 'unknown' });
   }
 
-  #submit(holder: TicketHolder, input: Extract<Input, { ticket: Ticket }>): void {
-    if (this.#ended !== null || this.#tickets.size >= MAX_TICKETS) {
+  #submit(listener: OutcomeListener, input: Extract<Input, { ticket: Ticket }>): void {
+    if (this.#ended !== null || this.#pending.size >= MAX_PENDING) {
       const reason = this.#ended === null ? 'overloaded' : 'no-quorum';
-      return holder.resolve({ kind: 'rejected', reason, retryable: true, hint: null });
+      return listener.resolve({ kind: 'rejected', reason, retryable: true, hint: null });
     }
-    this.#tickets.set(input.ticket, holder);
+    this.#pending.set(input.ticket, listener);
     this.#push(input, false);
   }
 
@@ -275,7 +277,7 @@ export class NodeDriver {
         await endOfTurn();
         if (this.#ended !== null) break;
         const reply = await this.#step();
-        if (this.#ended === null) this.#perform(readReply(reply));
+        if (this.#ended === null) this.#applyEffects(readReply(reply));
       }
     } catch (thrown) {
       this.#fail(errorFrom(thrown));
@@ -290,11 +292,11 @@ export class NodeDriver {
   }
 
   #step(): Promise<Uint8Array> {
-    const { realm, time, tellsTime } = this.#options;
+    const { realm, time, wantsWallTime } = this.#options;
     this.#now = Math.max(this.#now, time.monotonic());
     this.#writer.reset();
     encodeNow(this.#writer, this.#now);
-    if (tellsTime) {
+    if (wantsWallTime) {
       const { at, uncertainty } = time.wall();
       encodeInput(this.#writer, { t: 'clock', earliest: at - uncertainty, latest: at + uncertainty });
     }
@@ -309,8 +311,8 @@ export class NodeDriver {
     for (const input of queue) {
       if (taken >= BATCH_INPUTS || this.#writer.length >= BATCH_BYTES) break;
       this.#write(input);
-      if (input.t === 'message') this.#inbox.leave(input.from, input.bytes);
-      else if (input.t === 'compact') giveBack(input.state);
+      if (input.t === 'message') this.#inbox.release(input.from, input.bytes);
+      else if (input.t === 'compact') freeBuffer(input.state);
       taken++;
     }
     queue.splice(0, taken);
@@ -332,7 +334,7 @@ export class NodeDriver {
   }
 
   /** Carries out steps 1 to 8 of the class comment. */
-  #perform(reply: StepReply): void {
+  #applyEffects(reply: StepReply): void {
     const { effects } = reply;
     const { port } = this.#options;
     this.#persist(effects);
@@ -349,7 +351,7 @@ export class NodeDriver {
       this.#status = reply.status;
       port.status(reply.status);
     }
-    this.#arm(reply.deadline);
+    this.#setDeadline(reply.deadline);
     port.stepped();
   }
 
@@ -390,9 +392,9 @@ export class NodeDriver {
   #gate(send: Send, after: Token): void {
     const { disk, port } = this.#options;
     if (after <= disk.durable) return port.send(send.to, send.bytes, send.lane);
-    if (after > disk.newest) throw this.#broke(`a message depends on token ${after}, which was never persisted`);
+    if (after > disk.newest) throw this.#violation(`a message depends on token ${after}, which was never persisted`);
     if (this.#gated.length >= MAX_GATED)
-      throw this.#broke('too many messages are waiting for writes to become durable');
+      throw this.#violation('too many messages are waiting for writes to become durable');
     this.#gated.push({ after, send });
   }
 
@@ -413,19 +415,19 @@ export class NodeDriver {
   }
 
   #resolve(ticket: Ticket, outcome: Outcome): void {
-    const holder = this.#tickets.take(ticket);
-    if (holder === undefined) throw this.#broke(`request ${ticket} was answered twice or was never submitted`);
-    holder.resolve(outcome);
+    const listener = this.#pending.take(ticket);
+    if (listener === undefined) throw this.#violation(`request ${ticket} was answered twice or was never submitted`);
+    listener.resolve(outcome);
   }
 
-  #arm(deadline: Micros | null): void {
-    this.#hurried = deadline !== null && deadline <= this.#now ? this.#hurried + 1 : 0;
-    if (this.#hurried > MOST_HURRIED)
-      throw this.#broke(`it still asks for the expired deadline ${deadline} after ${MOST_HURRIED} steps`);
+  #setDeadline(deadline: Micros | null): void {
+    this.#overdueSteps = deadline !== null && deadline <= this.#now ? this.#overdueSteps + 1 : 0;
+    if (this.#overdueSteps > MAX_OVERDUE_STEPS)
+      throw this.#violation(`it still asks for the expired deadline ${deadline} after ${MAX_OVERDUE_STEPS} steps`);
     if (this.#ended === null) this.#alarm.set(deadline);
   }
 
-  #broke(what: string): HyperSyncError {
+  #violation(what: string): HyperSyncError {
     return new HyperSyncError(
       codes.pluginViolatedInterface,
       `The mechanism on node "${this.id}" violated the interface: ${what}.`,

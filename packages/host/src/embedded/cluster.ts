@@ -2,11 +2,11 @@ import { codes, HyperSyncError, isHyperSyncError, type Random } from '@hypersync
 import type { Descriptor, NodeId, ReadLevel, Status } from '@hypersync/interface';
 import { SessionPool } from '@hypersync/network';
 import type { NodeEvent } from '../epoch/node-event.ts';
-import { askersOf } from '../migration/compatibility.ts';
+import { requiredAuthorizers } from '../migration/compatibility.ts';
 import type { MigrationPlan, MigrationTarget } from '../migration/coordinator.ts';
 import type { Node } from '../node/node.ts';
 import type { EventStream, Lagged } from '../primitives/event-stream.ts';
-import type { News } from '../primitives/notifier.ts';
+import type { ChangeNotifier } from '../primitives/notifier.ts';
 import type { CallOptions, Committed, ReadAnswer } from '../requests/calls.ts';
 import { DEFAULT_TIMEOUT_MS } from '../requests/retry.ts';
 import type { KeyValue } from '../state/key-value.ts';
@@ -38,29 +38,29 @@ export interface ClusterReport {
 }
 
 /** @internal */
-export interface ClusterParts {
+export interface ClusterDeps {
   readonly nodes: ReadonlyMap<NodeId, { readonly node: Node; readonly machine: KeyValue }>;
   /** The event stream, notifier and source of randomness are shared by all nodes. */
   readonly events: EventStream<NodeEvent>;
-  readonly news: News;
+  readonly notifier: ChangeNotifier;
   readonly random: Random;
 }
 
 /** A cluster whose nodes all run in this process, with in-memory transport and storage. Created by `startCluster`. */
 export class Cluster {
-  readonly #parts: ClusterParts;
+  readonly #deps: ClusterDeps;
   readonly #sessions: SessionPool;
   #turn = 0;
   #stopped = false;
 
   /** @internal */
-  constructor(parts: ClusterParts) {
-    this.#parts = parts;
-    this.#sessions = new SessionPool(parts.random);
+  constructor(deps: ClusterDeps) {
+    this.#deps = deps;
+    this.#sessions = new SessionPool(deps.random);
   }
 
   get nodes(): readonly NodeId[] {
-    return [...this.#parts.nodes.keys()];
+    return [...this.#deps.nodes.keys()];
   }
 
   /** The descriptor of the current mechanism. */
@@ -71,13 +71,15 @@ export class Cluster {
   /** Calls {@link Node.propose}. Unless a node is specified, fails over to another node if the first one stops. */
   propose(proposal: Proposal, options: ClusterCallOptions = {}): Promise<Committed> {
     return this.#sessions.use((id, sequence) =>
-      this.#ask(options, (node, timeoutMs) => node.propose(proposal, { timeoutMs, session: { id, sequence } })),
+      this.#callWithFailover(options, (node, timeoutMs) =>
+        node.propose(proposal, { timeoutMs, session: { id, sequence } }),
+      ),
     );
   }
 
   /** Calls {@link Node.read}, choosing the node as `propose` does. */
   read(key: string, options: ClusterCallOptions & { readonly level?: ReadLevel } = {}): Promise<ReadAnswer> {
-    return this.#ask(options, (node, timeoutMs) => node.read(key, { ...options, timeoutMs }));
+    return this.#callWithFailover(options, (node, timeoutMs) => node.read(key, { ...options, timeoutMs }));
   }
 
   /** Returns the status of every node. A node that cannot answer is reported with its error. */
@@ -104,7 +106,7 @@ export class Cluster {
    * the number it missed.
    */
   events(): AsyncIterableIterator<NodeEvent | Lagged> {
-    return this.#parts.events.subscribe();
+    return this.#deps.events.subscribe();
   }
 
   /**
@@ -113,7 +115,7 @@ export class Cluster {
    */
   state(node: NodeId): { readonly applied: number } & Pick<KeyValue, 'recent' | 'read'> {
     const { applied } = this.#node(node).member.state;
-    const { machine } = this.#parts.nodes.get(node)!;
+    const { machine } = this.#deps.nodes.get(node)!;
     return { applied, recent: machine.recent, read: (key) => machine.read(key) };
   }
 
@@ -124,7 +126,10 @@ export class Cluster {
   async migrate(target: MigrationTarget, options: { readonly allowWeaker?: boolean } = {}): Promise<MigrationPlan> {
     const first = this.#choose(undefined);
     const others = this.#all.filter((node) => node !== first && node.fault === null);
-    const asked = [first, ...others].slice(0, askersOf(first.descriptor, first.epoch.members, first.epoch.config));
+    const asked = [first, ...others].slice(
+      0,
+      requiredAuthorizers(first.descriptor, first.epoch.members, first.epoch.config),
+    );
     const [plan] = await Promise.all(asked.map((node) => node.migration.start(target, options)));
     await this.until(
       () => this.#all.every(({ fault, epoch }) => fault !== null || epoch.number >= plan!.to.number),
@@ -140,20 +145,20 @@ export class Cluster {
 
   /** Waits for `condition`, checking it after every step of any node. Resolves to false on timeout. */
   until(condition: () => boolean, timeoutMs: number): Promise<boolean> {
-    return this.#parts.news.until(condition, timeoutMs);
+    return this.#deps.notifier.until(condition, timeoutMs);
   }
 
   /** Waits for pending requests for at most `drainMs` (default 1,000), then stops all nodes and their workers. */
   async stop(options: { readonly drainMs?: number } = {}): Promise<void> {
     if (this.#stopped) return;
     this.#stopped = true;
-    const busy = (): boolean => this.#all.some(({ member }) => member.driver.openTickets > 0);
+    const busy = (): boolean => this.#all.some(({ member }) => member.driver.pendingRequests > 0);
     await this.until(() => !busy(), options.drainMs ?? 1000);
     await Promise.all(this.#all.map((node) => node.stop({ drainMs: 0 })));
   }
 
   get #all(): readonly Node[] {
-    return [...this.#parts.nodes.values()].map(({ node }) => node);
+    return [...this.#deps.nodes.values()].map(({ node }) => node);
   }
 
   /** A running node that considers itself the leader, or else the leader known to the first node. */
@@ -161,7 +166,10 @@ export class Cluster {
     return this.#all.find((node) => node.leader === node.id && node.fault === null)?.id ?? this.#all[0]!.leader;
   }
 
-  async #ask<T>(options: ClusterCallOptions, call: (node: Node, timeoutMs: number) => Promise<T>): Promise<T> {
+  async #callWithFailover<T>(
+    options: ClusterCallOptions,
+    call: (node: Node, timeoutMs: number) => Promise<T>,
+  ): Promise<T> {
     const deadline = performance.now() + (options.timeoutMs ?? DEFAULT_TIMEOUT_MS);
     for (;;) {
       const node = this.#choose(options.node);
@@ -169,8 +177,9 @@ export class Cluster {
         return await call(node, Math.max(1, deadline - performance.now()));
       } catch (error) {
         // Retry on another node if this one has stopped. The session ID prevents a second effect.
-        const gone = isHyperSyncError(error) && error.code === codes.nodeNotRunning && options.node === undefined;
-        if (!gone || performance.now() >= deadline) throw error;
+        const canFailOver =
+          isHyperSyncError(error) && error.code === codes.nodeNotRunning && options.node === undefined;
+        if (!canFailOver || performance.now() >= deadline) throw error;
       }
     }
   }
@@ -186,7 +195,7 @@ export class Cluster {
   }
 
   #node(id: NodeId): Node {
-    const node = this.#parts.nodes.get(id)?.node;
+    const node = this.#deps.nodes.get(id)?.node;
     if (node !== undefined) return node;
     throw new HyperSyncError(codes.nodeNotRunning, `The cluster has no node "${id}".`, {
       hint: `Its nodes are: ${this.nodes.join(', ')}.`,

@@ -97,7 +97,7 @@ async function everyNodeShows(
  */
 async function agreeNearby(cluster: Cluster, deadline: number, dimension: number): Promise<number> {
   const events = cluster.events();
-  const inputs = cluster.nodes.map((_, i) => pointBeside(dimension, i / cluster.nodes.length));
+  const inputs = cluster.nodes.map((_, i) => pointNearOrigin(dimension, i / cluster.nodes.length));
   await Promise.all(cluster.nodes.map((node, i) => cluster.propose(inputs[i]!, { node, timeoutMs: left(deadline) })));
   const decided = new Map<NodeId, readonly number[]>();
   for await (const event of events) {
@@ -109,23 +109,23 @@ async function agreeNearby(cluster: Cluster, deadline: number, dimension: number
   if (axes === 0) throw disagreement(cluster, 'an output is not a point');
   for (let axis = 0; axis < axes; axis++) {
     const [least, most] = range(outputs.map((output) => output[axis] ?? Number.NaN));
-    if (!(most - least <= NEAR)) throw disagreement(cluster, 'the outputs are too far apart');
+    if (!(most - least <= TOLERANCE)) throw disagreement(cluster, 'the outputs are too far apart');
     if (axes !== dimension) continue;
     const [low, high] = range(inputs.map((input) => input[axis]!));
-    if (!(least >= low - NEAR && most <= high + NEAR))
+    if (!(least >= low - TOLERANCE && most <= high + TOLERANCE))
       throw disagreement(cluster, 'an output is outside the range of the inputs');
   }
   return decided.size;
 }
 
 /** Tolerance for outputs: larger than any default epsilon, and smaller than the distance between the inputs. */
-const NEAR = 0.05;
+const TOLERANCE = 0.05;
 
 /**
  * Returns a point near the origin. Curved spaces read it as a direction from their base point, so they accept it too.
  */
-function pointBeside(dimension: number, aside: number): readonly number[] {
-  return Array.from({ length: dimension }, (_, axis) => (axis === 0 ? 0.4 * aside : 0));
+function pointNearOrigin(dimension: number, offset: number): readonly number[] {
+  return Array.from({ length: dimension }, (_, axis) => (axis === 0 ? 0.4 * offset : 0));
 }
 
 function range(values: readonly number[]): readonly [number, number] {

@@ -96,7 +96,7 @@ async function agreement(host: Host, mechanism: string, nodes: number, deadline:
   if (descriptor.timing === 'synchronous-slots') {
     try {
       const half = performance.now() + left(deadline) / 2;
-      return await attempt(host, mechanism, nodes, half, inQuickMotion(entry.config));
+      return await attempt(host, mechanism, nodes, half, withShortTimers(entry.config));
     } catch (thrown) {
       if (errorFrom(thrown).exitCode === ERRORS[codes.pluginDescriptorMismatch].exit) throw thrown;
     }
@@ -105,7 +105,7 @@ async function agreement(host: Host, mechanism: string, nodes: number, deadline:
 }
 
 /** Divides every duration of at least 100 ms by ten. This is safe because in-process messages take microseconds. */
-function inQuickMotion(config: Readonly<Record<string, unknown>>): Record<string, unknown> {
+function withShortTimers(config: Readonly<Record<string, unknown>>): Record<string, unknown> {
   const times = Object.entries(config).filter(([key, value]) => key.endsWith('Ms') && Number(value) >= 100);
   return Object.fromEntries(times.map(([key, value]) => [key, Math.ceil(Number(value) / 10)]));
 }

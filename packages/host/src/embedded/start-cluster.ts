@@ -5,14 +5,14 @@ import { memoryStorage } from '../datadir/node-storage.ts';
 import { createKeyRing } from '../driver/key-ring.ts';
 import type { ClusterMember, Epoch } from '../epoch/epoch.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
-import type { NodeParts } from '../lifecycle/deps.ts';
+import type { NodeDeps } from '../lifecycle/deps.ts';
 import { Node } from '../node/node.ts';
 import { checkConfig, plainConfig } from '../plugins/config.ts';
 import type { Host } from '../plugins/host.ts';
 import { checkNodes } from '../plugins/node-limits.ts';
 import { realmSource } from '../plugins/realms.ts';
 import { EventStream } from '../primitives/event-stream.ts';
-import { News } from '../primitives/notifier.ts';
+import { ChangeNotifier } from '../primitives/notifier.ts';
 import { systemTime, type Time } from '../primitives/time.ts';
 import { DEFAULT_LIMITS, type PluginLimits } from '../sandbox/plugin-worker.ts';
 import { KeyValue } from '../state/key-value.ts';
@@ -60,7 +60,7 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   const realms = realmSource(host.parts, { ...DEFAULT_LIMITS, ...options.limits }, options.workers ?? 'per-node');
   const shared = {
     events: new EventStream<NodeEvent>(options.eventBuffer ?? 10_000),
-    news: new News(),
+    notifier: new ChangeNotifier(),
     random: options.random ?? systemRandom,
   };
   const config = plainConfig({ ...plugin.entry.config, ...options.config });
@@ -70,9 +70,9 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   const nodes = new Map<NodeId, { node: Node; machine: KeyValue }>();
   for (const { id } of members) {
     const machine = new KeyValue();
-    const parts: NodeParts = {
+    const deps: NodeDeps = {
       self: id,
-      founding: { epoch, carried: { kind: 'nothing' } },
+      bootstrap: { epoch, transferred: { kind: 'nothing' } },
       joins: false,
       plugin: (mechanism) => host.plugin(mechanism),
       admit: ({ mechanism, members: wanted }) =>
@@ -85,13 +85,13 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
       machine,
       time: options.time ?? systemTime,
       random: shared.random,
-      heals: false,
+      autoRestart: false,
     };
-    nodes.set(id, { node: new Node(parts, shared.events, shared.news), machine });
+    nodes.set(id, { node: new Node(deps, shared.events, shared.notifier), machine });
   }
   const all = [...nodes.values()].map(({ node }) => node);
   try {
-    await eachOf(all, realms.atOnce, (node) => node.load());
+    await eachOf(all, realms.concurrency, (node) => node.load());
     await checkConfig(plugin, all[0]!.member.realm, config, members.length);
     await Promise.all(all.map((node) => node.run()));
   } catch (error) {
@@ -107,15 +107,15 @@ function membersOf({ nodes, weights }: ClusterOptions): readonly ClusterMember[]
   const members = names.map((id) => ({ id, address: '', weight: weights?.[id] ?? 1, publicKey: '' }));
   for (const { id, weight } of members) {
     if (!/^[a-z0-9._-]{1,64}$/.test(id))
-      throw wrongMember(`${JSON.stringify(id.slice(0, 80))} is not a valid node name`);
+      throw invalidNodes(`${JSON.stringify(id.slice(0, 80))} is not a valid node name`);
     if (!Number.isSafeInteger(weight) || weight < 1 || weight > 2 ** 32)
-      throw wrongMember(`node "${id}" has the invalid weight ${weight}`);
+      throw invalidNodes(`node "${id}" has the invalid weight ${weight}`);
   }
-  if (new Set(names).size !== names.length) throw wrongMember('a node name is used twice');
+  if (new Set(names).size !== names.length) throw invalidNodes('a node name is used twice');
   return members.sort((a, b) => (a.id < b.id ? -1 : 1));
 }
 
-function wrongMember(what: string): HyperSyncError {
+function invalidNodes(what: string): HyperSyncError {
   return new HyperSyncError(codes.invalidConfiguration, `The list of nodes is invalid: ${what}.`, {
     hint: 'Names must be unique and have 1 to 64 characters from [a-z0-9._-]. Weights are integers from 1 to 2^32.',
   });
@@ -124,10 +124,10 @@ function wrongMember(what: string): HyperSyncError {
 /**
  * Runs `body` for every item, `concurrency` at a time. The first error is thrown after all running calls have settled.
  */
-async function eachOf<T>(items: readonly T[], atOnce: number, body: (item: T) => Promise<void>): Promise<void> {
+async function eachOf<T>(items: readonly T[], concurrency: number, body: (item: T) => Promise<void>): Promise<void> {
   const waiting = [...items];
   const results = await Promise.allSettled(
-    Array.from({ length: Math.min(atOnce, items.length) }, async () => {
+    Array.from({ length: Math.min(concurrency, items.length) }, async () => {
       for (let item = waiting.shift(); item !== undefined; item = waiting.shift()) await body(item);
     }),
   );

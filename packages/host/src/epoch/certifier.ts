@@ -36,14 +36,14 @@ export interface EpochSignature {
 }
 
 /** This node's view of the epoch to certify. */
-export interface Begun extends Pick<EpochCertificate, 'epoch' | 'mechanism' | 'record' | 'beginning'> {
+export interface EpochToCertify extends Pick<EpochCertificate, 'epoch' | 'mechanism' | 'record' | 'beginning'> {
   readonly members: readonly ClusterMember[];
   /** The plugin module that this node runs. */
   readonly plugin: Uint8Array;
   readonly keys: KeyRing;
 }
 
-export interface NotaryOptions {
+export interface CertifierOptions {
   readonly self: NodeId;
   /** A monotonic clock, in microseconds. */
   readonly now: () => number;
@@ -56,8 +56,8 @@ export interface NotaryOptions {
 }
 
 /** The signatures collected for one epoch. */
-interface Deed {
-  readonly begun: Begun;
+interface Collection {
+  readonly subject: EpochToCertify;
   readonly plugin: string;
   readonly signatures: Map<NodeId, EpochSignature>;
   /** Members whose signature is being verified. Each member gets one verification at a time. */
@@ -86,12 +86,12 @@ export function epochStatement(
  * misbehavior it waits for a larger quorum, but falls back to two thirds after a timeout. A cluster whose members have
  * no keys gets no certificates.
  */
-export class Notary {
-  readonly #options: NotaryOptions;
+export class EpochCertifier {
+  readonly #options: CertifierOptions;
   #quorum: AdaptiveQuorumManager | null = null;
-  #deed: Deed | null = null;
+  #collection: Collection | null = null;
 
-  constructor(options: NotaryOptions) {
+  constructor(options: CertifierOptions) {
     this.#options = options;
   }
 
@@ -102,86 +102,86 @@ export class Notary {
 
   /** The current epoch's certificate with all signatures so far; null until there are enough. */
   get certificate(): EpochCertificate | null {
-    return this.#deed?.issued === true ? this.#write(this.#deed) : null;
+    return this.#collection?.issued === true ? this.#buildCertificate(this.#collection) : null;
   }
 
-  enter(begun: Begun): void {
+  enter(subject: EpochToCertify): void {
     const { self } = this.#options;
-    if (this.#quorum === null) this.#quorum = new AdaptiveQuorumManager(begun.members);
-    else this.#quorum.updateMembers(begun.members);
+    if (this.#quorum === null) this.#quorum = new AdaptiveQuorumManager(subject.members);
+    else this.#quorum.updateMembers(subject.members);
     this.#quorum.updateStability(this.#options.stability());
-    this.#quorum.evaluateThreatLevel(begun.epoch);
-    const plugin = sha512Hex(begun.plugin);
+    this.#quorum.evaluateThreatLevel(subject.epoch);
+    const plugin = sha512Hex(subject.plugin);
     const fresh = { signatures: new Map(), checking: new Set<NodeId>(), own: null, enoughSince: null, issued: false };
-    const deed: Deed = { begun, plugin, ...fresh };
-    this.#deed = deed;
-    if (begun.members.find(({ id }) => id === self)?.publicKey === '') return;
-    const signing = begun.keys.sign(self, epochStatement(begun, plugin)).catch(() => null);
+    const collection: Collection = { subject, plugin, ...fresh };
+    this.#collection = collection;
+    if (subject.members.find(({ id }) => id === self)?.publicKey === '') return;
+    const signing = subject.keys.sign(self, epochStatement(subject, plugin)).catch(() => null);
     void signing.then((signature) => {
       // A member without a signing key leaves the signing to the others.
-      if (signature === null || this.#deed !== deed) return;
-      deed.own = { t: 'vouch', epoch: begun.epoch, beginning: begun.beginning, plugin, signature };
-      for (const { id } of begun.members) this.tell(id);
-      this.#add(deed, { member: self, plugin, signature: toHex(signature) });
+      if (signature === null || this.#collection !== collection) return;
+      collection.own = { t: 'vouch', epoch: subject.epoch, beginning: subject.beginning, plugin, signature };
+      for (const { id } of subject.members) this.sendSignature(id);
+      this.#add(collection, { member: self, plugin, signature: toHex(signature) });
     });
   }
 
   /** Sends our signature to a peer. Call it again whenever the peer may have missed it. */
-  tell(to: NodeId): void {
-    const own = this.#deed?.own ?? null;
+  sendSignature(to: NodeId): void {
+    const own = this.#collection?.own ?? null;
     if (own !== null && to !== this.#options.self) this.#options.send(to, own);
   }
 
   receive(from: NodeId, { epoch, beginning, plugin, signature }: Extract<PeerMessage, { t: 'vouch' }>): void {
-    const deed = this.#deed;
-    if (deed === null || epoch !== deed.begun.epoch || beginning !== deed.begun.beginning) return;
+    const collection = this.#collection;
+    if (collection === null || epoch !== collection.subject.epoch || beginning !== collection.subject.beginning) return;
     if (!DIGEST.test(plugin)) return;
-    if (deed.signatures.has(from) || deed.checking.has(from)) return;
-    if (!deed.begun.members.some(({ id }) => id === from)) return;
-    deed.checking.add(from);
-    void deed.begun.keys.verify(from, epochStatement(deed.begun, plugin), signature).then((valid) => {
-      deed.checking.delete(from);
-      if (!valid || this.#deed !== deed) return;
+    if (collection.signatures.has(from) || collection.checking.has(from)) return;
+    if (!collection.subject.members.some(({ id }) => id === from)) return;
+    collection.checking.add(from);
+    void collection.subject.keys.verify(from, epochStatement(collection.subject, plugin), signature).then((valid) => {
+      collection.checking.delete(from);
+      if (!valid || this.#collection !== collection) return;
       // The peer may have entered the epoch after us, in which case it dropped our signature.
-      this.tell(from);
-      this.#add(deed, { member: from, plugin, signature: toHex(signature) });
+      this.sendSignature(from);
+      this.#add(collection, { member: from, plugin, signature: toHex(signature) });
     });
   }
 
   /** Takes note of proven misbehavior, which raises the quorum that certificates wait for. */
-  saw({ culprit, kind, provable }: Misbehaviour): void {
-    const deed = this.#deed;
-    if (!provable || deed === null || this.#quorum?.reportDetection(culprit, kind) !== true) return;
-    this.#quorum.evaluateThreatLevel(deed.begun.epoch);
+  recordEvidence({ culprit, kind, provable }: Misbehaviour): void {
+    const collection = this.#collection;
+    if (!provable || collection === null || this.#quorum?.reportDetection(culprit, kind) !== true) return;
+    this.#quorum.evaluateThreatLevel(collection.subject.epoch);
   }
 
-  #add(deed: Deed, signature: EpochSignature): void {
-    deed.signatures.set(signature.member, signature);
-    this.#consider(deed);
+  #add(collection: Collection, signature: EpochSignature): void {
+    collection.signatures.set(signature.member, signature);
+    this.#issueIfReady(collection);
   }
 
-  #consider(deed: Deed): void {
-    if (deed.issued || this.#deed !== deed) return;
+  #issueIfReady(collection: Collection): void {
+    if (collection.issued || this.#collection !== collection) return;
     const { now, later, certified } = this.#options;
-    const waited = deed.enoughSince === null ? 0 : now() - deed.enoughSince;
-    const { reached, confidence } = this.#quorum!.checkQuorum(weightOf(deed), waited);
+    const waited = collection.enoughSince === null ? 0 : now() - collection.enoughSince;
+    const { reached, confidence } = this.#quorum!.checkQuorum(weightOf(collection), waited);
     if (reached) {
-      deed.issued = true;
-      certified(this.#write(deed));
-    } else if (confidence !== null && deed.enoughSince === null) {
-      deed.enoughSince = now();
-      later(() => this.#consider(deed), DEFAULT_ADAPTIVE_QUORUM.fallbackAfter / 1000 + 1);
+      collection.issued = true;
+      certified(this.#buildCertificate(collection));
+    } else if (confidence !== null && collection.enoughSince === null) {
+      collection.enoughSince = now();
+      later(() => this.#issueIfReady(collection), DEFAULT_ADAPTIVE_QUORUM.fallbackAfter / 1000 + 1);
     }
   }
 
-  #write(deed: Deed): EpochCertificate {
-    const { epoch, mechanism, record, beginning } = deed.begun;
-    const confidence = this.#quorum!.checkQuorum(weightOf(deed)).confidence ?? 'normal';
-    const signatures = [...deed.signatures.values()].sort((a, b) => (a.member < b.member ? -1 : 1));
+  #buildCertificate(collection: Collection): EpochCertificate {
+    const { epoch, mechanism, record, beginning } = collection.subject;
+    const confidence = this.#quorum!.checkQuorum(weightOf(collection)).confidence ?? 'normal';
+    const signatures = [...collection.signatures.values()].sort((a, b) => (a.member < b.member ? -1 : 1));
     return { epoch, mechanism, record, beginning, confidence, signatures };
   }
 }
 
-function weightOf({ begun, signatures }: Deed): number {
-  return begun.members.reduce((sum, { id, weight }) => sum + (signatures.has(id) ? weight : 0), 0);
+function weightOf({ subject, signatures }: Collection): number {
+  return subject.members.reduce((sum, { id, weight }) => sum + (signatures.has(id) ? weight : 0), 0);
 }

@@ -31,15 +31,15 @@ export function convictedIn(sealed: Uint8Array, members: readonly Named[]): read
  */
 export function readmitted(
   convictions: readonly Convicted[],
-  present: readonly Named[],
+  current: readonly Named[],
   next: readonly Named[],
 ): readonly Convicted[] {
   const isAmong = (members: readonly Named[], { member, publicKey }: Convicted): boolean =>
     members.some((one) => one.id === member || (publicKey !== '' && one.publicKey === publicKey));
-  return convictions.filter((convicted) => isAmong(next, convicted) && !isAmong(present, convicted));
+  return convictions.filter((convicted) => isAmong(next, convicted) && !isAmong(current, convicted));
 }
 
-export function tellConviction({ member, offence, epoch }: Conviction): string {
+export function describeConviction({ member, offence, epoch }: Conviction): string {
   return `node "${member}", convicted of ${offence} in epoch ${epoch}`;
 }
 

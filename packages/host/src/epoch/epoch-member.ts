@@ -21,19 +21,19 @@ import type { Realm } from '../sandbox/plugin-worker.ts';
 import { DEFAULT_KEY, readCoordinates } from '../state/operations.ts';
 import type { ReplicatedState } from '../state/replicated-state.ts';
 import type { Disk } from '../storage/disk.ts';
-import type { Beginning } from './epoch.ts';
+import type { Genesis } from './epoch.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
-import { holdsState, imageFrom } from './state-import.ts';
+import { importState, storesOwnState } from './state-import.ts';
 
 export type RealmRecorder = (realm: Realm, plugin: AdmittedPlugin, epoch: number) => Promise<Realm>;
 
 /** The dependencies of an {@link EpochMember}. */
-export interface MemberParts {
+export interface MemberDeps {
   readonly plugin: AdmittedPlugin;
   readonly keys: KeyRing;
   readonly time: Time;
   /** The previous epoch's `dedupSince`, if this process took part in that epoch. */
-  readonly remembersSince?: number | undefined;
+  readonly dedupSince?: number | undefined;
   /** Returns 32 random bits to seed an incarnation. */
   readonly seed: () => number;
   /** Loads the plugin into a new realm, which lasts for one incarnation. */
@@ -65,15 +65,15 @@ const NO_CERTIFICATE = new Uint8Array();
  * and the driver, and keeps the disk's contents and the application state.
  */
 export class EpochMember {
-  readonly beginning: Beginning;
+  readonly genesis: Genesis;
   readonly state: ReplicatedState;
   readonly self: NodeId;
   /**
    * Retries can be deduplicated only for operations first sent after this time (`performance.now()`). State that is
    * transferred as key-value entries arrives without the deduplication table.
    */
-  readonly remembersSince: number;
-  readonly deps: MemberParts;
+  readonly dedupSince: number;
+  readonly deps: MemberDeps;
   #driver: NodeDriver | null = null;
   #realm: Realm | null = null;
   #disk: Disk | null = null;
@@ -83,19 +83,19 @@ export class EpochMember {
   /** The certificates of the most recent decisions, by log index. */
   readonly #certificates = new Map<number, Uint8Array>();
   readonly #schedule: SnapshotSchedule;
-  #handingOver = false;
+  #transferring = false;
 
-  constructor(self: NodeId, beginning: Beginning, state: ReplicatedState, parts: MemberParts) {
+  constructor(self: NodeId, genesis: Genesis, state: ReplicatedState, deps: MemberDeps) {
     this.self = self;
-    this.beginning = beginning;
+    this.genesis = genesis;
     this.state = state;
-    this.deps = parts;
-    const { members, number } = beginning.epoch;
-    const remembersAll = number === 1 || beginning.carried.kind === 'application';
-    this.remembersSince = remembersAll ? (parts.remembersSince ?? Number.NEGATIVE_INFINITY) : performance.now();
-    const isFree = parts.plugin.descriptor.faults.model === 'crash';
-    const place = isFree ? members.findIndex(({ id }) => id === self) : 0;
-    const stateBytes = beginning.carried.kind === 'application' ? beginning.carried.snapshot.length : 0;
+    this.deps = deps;
+    const { members, number } = genesis.epoch;
+    const keepsDedupTable = number === 1 || genesis.transferred.kind === 'application';
+    this.dedupSince = keepsDedupTable ? (deps.dedupSince ?? Number.NEGATIVE_INFINITY) : performance.now();
+    const canStagger = deps.plugin.descriptor.faults.model === 'crash';
+    const place = canStagger ? members.findIndex(({ id }) => id === self) : 0;
+    const stateBytes = genesis.transferred.kind === 'application' ? genesis.transferred.snapshot.length : 0;
     this.#schedule = new SnapshotSchedule({ place, members: members.length, stateBytes });
   }
 
@@ -140,16 +140,16 @@ export class EpochMember {
    */
   async load(): Promise<void> {
     const { plugin, keys, time, openRealm, openDisk, record } = this.deps;
-    const { number } = this.beginning.epoch;
+    const { number } = this.genesis.epoch;
     this.#realm = await openRealm(plugin);
     if (record !== undefined) this.#realm = await record(this.#realm, plugin, number);
     const init = this.#init();
     this.#disk = await openDisk(number);
-    if (this.#disk.image().size === 0) await this.#inherit(init);
+    if (this.#disk.image().size === 0) await this.#importState(init);
     this.#driver = new NodeDriver({
       realm: this.#realm,
       init,
-      tellsTime: wantsClock(plugin.descriptor),
+      wantsWallTime: wantsClock(plugin.descriptor),
       disk: this.#disk,
       keys,
       time,
@@ -206,7 +206,7 @@ export class EpochMember {
   }
 
   #init(): MechanismInit {
-    const { number, members, config } = this.beginning.epoch;
+    const { number, members, config } = this.genesis.epoch;
     return {
       self: this.self,
       members: members.map(({ id, weight }) => ({ id, weight })),
@@ -222,11 +222,11 @@ export class EpochMember {
    * Writes the transferred state to an empty disk, so that a mechanism that stores its own state finds it there as if
    * it had written it.
    */
-  async #inherit(init: MechanismInit): Promise<void> {
-    const { carried } = this.beginning;
-    if (!holdsState(this.descriptor) || (carried.kind !== 'own' && carried.kind !== 'keyed')) return;
-    const { number } = this.beginning.epoch;
-    const image = await imageFrom(this.realm, carried, init);
+  async #importState(init: MechanismInit): Promise<void> {
+    const { transferred } = this.genesis;
+    if (!storesOwnState(this.descriptor) || (transferred.kind !== 'own' && transferred.kind !== 'keyed')) return;
+    const { number } = this.genesis.epoch;
+    const image = await importState(this.realm, transferred, init);
     if (image === null) {
       const { id } = this.deps.plugin;
       throw new HyperSyncError(
@@ -294,10 +294,10 @@ export class EpochMember {
   #compactAfter(index: number, value: Uint8Array): void {
     const isDue = this.#schedule.decided(index, value);
     const takesSnapshots = this.descriptor.capabilities.snapshot === 'log' && this.state.complete;
-    if (!takesSnapshots || !isDue || this.#handsOver()) return;
+    if (!takesSnapshots || !isDue || this.#deferForTransfer()) return;
     const snapshot = this.state.snapshot();
     this.#schedule.took(snapshot);
-    this.#handingOver = false;
+    this.#transferring = false;
     this.driver.compact(index, snapshot);
   }
 
@@ -305,13 +305,13 @@ export class EpochMember {
    * Returns whether a due snapshot must wait. A leader that would stall on a large snapshot transfers its leadership
    * first.
    */
-  #handsOver(): boolean {
-    const { driver, self, descriptor, beginning } = this;
-    const isMissed = driver.lastStatus?.leader === self && beginning.epoch.members.length > 1;
+  #deferForTransfer(): boolean {
+    const { driver, self, descriptor, genesis } = this;
+    const leadsOthers = driver.lastStatus?.leader === self && genesis.epoch.members.length > 1;
     const { isLarge, isLate } = this.#schedule;
-    if (!isMissed || descriptor.capabilities.transfer !== true || !isLarge || isLate) return false;
-    if (!this.#handingOver) void driver.transfer(null);
-    this.#handingOver = true;
+    if (!leadsOthers || descriptor.capabilities.transfer !== true || !isLarge || isLate) return false;
+    if (!this.#transferring) void driver.transfer(null);
+    this.#transferring = true;
     return true;
   }
 

@@ -46,7 +46,7 @@ export interface Epoch {
  * - `own`: the sealed state of the same mechanism.
  * - `keyed`: key-value entries, between any other pair.
  */
-export type Carried =
+export type TransferredState =
   | { readonly kind: 'nothing' }
   | { readonly kind: 'awaited' }
   | { readonly kind: 'application'; readonly snapshot: Uint8Array }
@@ -57,9 +57,9 @@ export type Carried =
  * An epoch's record and initial state: everything that a member must store durably before it takes part. Files,
  * messages and certificates call it the epoch's "beginning".
  */
-export interface Beginning {
+export interface Genesis {
   readonly epoch: Epoch;
-  readonly carried: Carried;
+  readonly transferred: TransferredState;
   /**
    * The convictions of all earlier epochs, oldest first. They are carried forward because the logs with the evidence
    * are deleted. The default is none.
@@ -68,8 +68,8 @@ export interface Beginning {
 }
 
 /** The genesis of an epoch, together with this member's own contribution to it. */
-export interface Entrance {
-  readonly beginning: Beginning;
+export interface EpochEntry {
+  readonly genesis: Genesis;
   /**
    * This member's final state of the previous epoch, if members may differ. It is proposed as the initial state. Null
    * if there is nothing to offer.
@@ -121,25 +121,25 @@ const isPlain = (value: unknown): boolean => ['string', 'number', 'boolean'].inc
  * Encodes a genesis for storage, transfer and hashing: the epoch record as canonical JSON, the index of the state's
  * kind in `KINDS`, the state if that kind has one, and the convictions if there are any.
  */
-export function encodeBeginning({ epoch, carried, convictions = [] }: Beginning): Uint8Array {
+export function encodeGenesis({ epoch, transferred, convictions = [] }: Genesis): Uint8Array {
   const writer = new BorderWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
   writer.bytes(encodeEpoch(epoch));
-  writer.byte(KINDS.indexOf(carried.kind));
-  if (carried.kind === 'application') writer.bytes(carried.snapshot);
-  if (carried.kind === 'own') writer.bytes(carried.state);
-  if (carried.kind === 'keyed') encodeEntries(writer, carried.entries);
+  writer.byte(KINDS.indexOf(transferred.kind));
+  if (transferred.kind === 'application') writer.bytes(transferred.snapshot);
+  if (transferred.kind === 'own') writer.bytes(transferred.state);
+  if (transferred.kind === 'keyed') encodeEntries(writer, transferred.entries);
   if (convictions.length > 0) writeConvictions(writer, convictions);
   return writer.written().slice();
 }
 
-export function decodeBeginning(bytes: Uint8Array, source: string): Beginning {
+export function decodeGenesis(bytes: Uint8Array, source: string): Genesis {
   try {
     const reader = new BorderReader(bytes, true);
     const epoch = decodeEpoch(reader.bytes(), source);
-    const carried = readCarried(reader, KINDS[reader.byte()]);
+    const transferred = readTransferredState(reader, KINDS[reader.byte()]);
     const convictions = reader.atEnd ? undefined : readConvictions(reader);
     reader.end();
-    return { epoch, carried, convictions };
+    return { epoch, transferred, convictions };
   } catch (cause) {
     throw new HyperSyncError(codes.invalidEpoch, `${source} does not contain a valid initial state of an epoch.`, {
       cause,
@@ -147,7 +147,7 @@ export function decodeBeginning(bytes: Uint8Array, source: string): Beginning {
   }
 }
 
-function readCarried(reader: BorderReader, kind: Carried['kind'] | undefined): Carried {
+function readTransferredState(reader: BorderReader, kind: TransferredState['kind'] | undefined): TransferredState {
   switch (kind) {
     case 'nothing':
     case 'awaited':

@@ -2,7 +2,7 @@ import type { Descriptor, FaultBounds, Member } from '@hypersync/interface';
 import type { PlainConfig } from '../plugins/config.ts';
 
 /** The members of an epoch, and the faults that its mechanism and configuration tolerate. */
-export interface Electorate {
+export interface FaultModel {
   readonly members: readonly Member[];
   readonly faults: FaultBounds;
   readonly config: PlainConfig;
@@ -15,15 +15,18 @@ export function faultyStores(config: PlainConfig): number {
 }
 
 /** Whether more members satisfy the predicate than may be Byzantine, so that at least one of them is honest. */
-export function isHonest({ members, faults, config }: Electorate, says: (member: Member) => boolean): boolean {
-  const saying = members.filter(says);
-  if (faults.model === 'crash') return saying.length > faultyStores(config);
+export function includesHonestMember(
+  { members, faults, config }: FaultModel,
+  predicate: (member: Member) => boolean,
+): boolean {
+  const matching = members.filter(predicate);
+  if (faults.model === 'crash') return matching.length > faultyStores(config);
   const weigh = (some: readonly Member[]): number => some.reduce((sum, { weight }) => sum + weight, 0);
-  return weigh(saying) * faults.safety.denominator >= faults.safety.numerator * weigh(members);
+  return weigh(matching) * faults.safety.denominator >= faults.safety.numerator * weigh(members);
 }
 
 /** Whether an epoch ends only after every member has reported its final position or has been declared lost. */
-export function endsWithAll({ guarantee }: Descriptor): boolean {
+export function needsAllToSeal({ guarantee }: Descriptor): boolean {
   return guarantee === 'causal' || guarantee === 'convergent';
 }
 
@@ -31,6 +34,6 @@ export function endsWithAll({ guarantee }: Descriptor): boolean {
  * Whether all members end an epoch with the same state. With registers, unacknowledged writes may have reached only
  * some members. With approximate agreement, outputs are close but not equal.
  */
-export function endsAlike({ guarantee }: Descriptor): boolean {
+export function sealsSameState({ guarantee }: Descriptor): boolean {
   return guarantee !== 'register' && guarantee !== 'approximate';
 }

@@ -117,27 +117,27 @@ export function decodePeerMessage(bytes: Uint8Array): PeerMessage | null {
 }
 
 /** The length of a SHA-512 digest in hex. Storage IDs are shorter. */
-const MARK_CHARACTERS = 128;
+const MAX_DIGEST_LENGTH = 128;
 
 /**
  * Reads a digest or storage ID. The length is bounded because the receiver keeps these values, some of them on disk.
  */
-function mark(reader: BorderReader): string {
+function readBoundedText(reader: BorderReader): string {
   const text = reader.text();
-  if (text.length > MARK_CHARACTERS) throw new RangeError('digest or storage ID is too long');
+  if (text.length > MAX_DIGEST_LENGTH) throw new RangeError('digest or storage ID is too long');
   return text;
 }
 
 function read(reader: BorderReader, t: PeerMessage['t'] | undefined): PeerMessage {
   switch (t) {
     case 'at':
-      return { t, epoch: reader.uint(), digest: mark(reader), runs: reader.byte() === 1 };
+      return { t, epoch: reader.uint(), digest: readBoundedText(reader), runs: reader.byte() === 1 };
     case 'want':
-      return { t, digest: mark(reader), offset: reader.uint() };
+      return { t, digest: readBoundedText(reader), offset: reader.uint() };
     case 'part':
       return {
         t,
-        digest: mark(reader),
+        digest: readBoundedText(reader),
         offset: reader.uint(),
         total: reader.uint(),
         bytes: reader.bytes(),
@@ -149,7 +149,7 @@ function read(reader: BorderReader, t: PeerMessage['t'] | undefined): PeerMessag
     case 'over':
       return { t };
     case 'life':
-      return { t, epoch: reader.uint(), record: mark(reader), life: mark(reader) };
+      return { t, epoch: reader.uint(), record: readBoundedText(reader), life: readBoundedText(reader) };
     case 'forgot':
       return { t, epoch: reader.uint() };
     case 'vouch':

@@ -14,7 +14,7 @@ import type { Realm } from '../sandbox/plugin-worker.ts';
  * Whether the mechanism stores the data itself. Under total order the application does, and approximate agreement has
  * only a point.
  */
-export function holdsState({ guarantee }: Descriptor): boolean {
+export function storesOwnState({ guarantee }: Descriptor): boolean {
   return guarantee !== 'total-order' && guarantee !== 'approximate';
 }
 
@@ -22,7 +22,7 @@ export function holdsState({ guarantee }: Descriptor): boolean {
  * Has the plugin convert transferred state into the disk contents with which a member starts an epoch. Returns null if
  * the plugin cannot import that state.
  */
-export async function imageFrom(
+export async function importState(
   realm: Realm,
   inheritance: Inheritance,
   init: MechanismInit,
@@ -32,7 +32,7 @@ export async function imageFrom(
   return decodeImageReply(await realm.call('inherit', writer.written()));
 }
 
-export function tooMuchFor(mechanism: string): HyperSyncError {
+export function importError(mechanism: string): HyperSyncError {
   return new HyperSyncError(
     codes.migrationNotPossible,
     `Mechanism "${mechanism}" cannot import the cluster's current state.`,

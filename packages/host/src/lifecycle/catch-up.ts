@@ -1,27 +1,27 @@
 import { concatBytes, errorFrom, LIMITS, sha512Hex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import type { Greeting } from '@hypersync/network';
-import type { Lives } from '../datadir/storage-ids.ts';
-import { decodeBeginning, encodeBeginning, encodeEpoch, type Beginning, type Epoch } from '../epoch/epoch.ts';
+import type { HandshakeMessage } from '@hypersync/network';
+import type { StorageIds } from '../datadir/storage-ids.ts';
+import { decodeGenesis, encodeEpoch, encodeGenesis, type Epoch, type Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { isHonest, type Electorate } from '../epoch/fault-model.ts';
+import { includesHonestMember, type FaultModel } from '../epoch/fault-model.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import { encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../epoch/peer-messages.ts';
-import type { NodeParts } from './deps.ts';
-import type { Rehearsal } from './preload.ts';
+import type { NodeDeps } from './deps.ts';
+import type { Preloader } from './preload.ts';
 
-type Life = Extract<PeerMessage, { t: 'life' }>;
+type Handshake = Extract<PeerMessage, { t: 'life' }>;
 
 /** Size of one chunk of a genesis transfer. */
 const PART_BYTES = 256 * 1024;
-const TELL_EVERY_MS = 100;
-const LOOK_MS = 1_000;
+const ANNOUNCE_INTERVAL_MS = 100;
+const POLL_MS = 1_000;
 /** After this long without a chunk, the request is repeated. After `GIVE_UP_MS`, another peer is asked. */
-const REMIND_MS = 3_000;
+const RESEND_MS = 3_000;
 const GIVE_UP_MS = 10_000;
 /** Delay before fetching again a genesis that this node could not use. It doubles with each attempt. */
 const FIRST_RETRY_MS = 5_000;
-const LAST_RETRY_MS = 600_000;
+const MAX_RETRY_MS = 600_000;
 
 /** How long a lagging member gets to finish its epoch normally before it fetches the next epoch's genesis. */
 export const GRACE_MS = 1_000;
@@ -35,16 +35,16 @@ export interface CatchUpOptions {
    * Called with the encoded genesis of a later epoch that enough peers have announced. Resolves to false if it is
    * malformed or this node cannot run it.
    */
-  readonly adopt: (from: NodeId, beginning: Uint8Array) => Promise<boolean>;
-  readonly lives: Lives;
+  readonly adopt: (from: NodeId, genesis: Uint8Array) => Promise<boolean>;
+  readonly storageIds: StorageIds;
   /** Whether this node's mechanism is running. */
-  readonly runs: () => boolean;
+  readonly isRunning: () => boolean;
   /** Called when enough members report that this node used a different data directory earlier in the epoch. */
-  readonly forgot: (epoch: number) => void;
+  readonly onStateLost: (epoch: number) => void;
 }
 
 /** The epoch that this node is in. */
-export interface OwnEpoch extends Electorate {
+export interface OwnEpoch extends FaultModel {
   readonly self: NodeId;
   readonly epoch: number;
   /** Digest of the epoch record, which is the same on every member. */
@@ -57,12 +57,12 @@ export interface OwnEpoch extends Electorate {
 
 export function ownEpoch({
   self,
-  beginning,
+  genesis,
   descriptor,
 }: EpochMember): OwnEpoch & { readonly members: Epoch['members'] } {
-  const { number: epoch, members, config } = beginning.epoch;
-  const bytes = encodeBeginning(beginning);
-  const [record, digest] = [sha512Hex(encodeEpoch(beginning.epoch)), sha512Hex(bytes)];
+  const { number: epoch, members, config } = genesis.epoch;
+  const bytes = encodeGenesis(genesis);
+  const [record, digest] = [sha512Hex(encodeEpoch(genesis.epoch)), sha512Hex(bytes)];
   return { self, epoch, record, digest, bytes, members, config, faults: descriptor.faults };
 }
 
@@ -86,23 +86,23 @@ interface Fetch {
  */
 export class CatchUp {
   readonly #options: CatchUpOptions;
-  readonly #claims = new Map<NodeId, Extract<PeerMessage, { t: 'at' }>>();
+  readonly #announcements = new Map<NodeId, Extract<PeerMessage, { t: 'at' }>>();
   /** The first and the latest handshake of each peer for an epoch that this node has not entered yet. */
-  readonly #livesAhead = new Map<NodeId, readonly [Life, Life]>();
-  readonly #strangers = new Set<NodeId>();
+  readonly #earlyHandshakes = new Map<NodeId, readonly [Handshake, Handshake]>();
+  readonly #mismatched = new Set<NodeId>();
   /** Members that rejoined this epoch with lost state, and members that report the same of this node. */
-  readonly #forgetful = new Set<NodeId>();
-  readonly #reminders = new Set<NodeId>();
+  readonly #lostState = new Set<NodeId>();
+  readonly #reportingOurLoss = new Set<NodeId>();
   /** Peers that sent data other than what they announced. They are not asked again in this epoch. */
-  readonly #useless = new Set<NodeId>();
+  readonly #badSources = new Set<NodeId>();
   /** Peers that did not answer a download request. Others are asked first. */
-  readonly #silent = new Set<NodeId>();
+  readonly #unresponsive = new Set<NodeId>();
   /** Peers in a later epoch for which a grace period is running. */
   readonly #ahead = new Set<NodeId>();
   /** When we last announced our epoch to each peer. It limits the rate of announcements to a busy lagging peer. */
-  readonly #told = new Map<NodeId, number>();
+  readonly #announcedAt = new Map<NodeId, number>();
   #own: OwnEpoch | null = null;
-  #greeting: Greeting | null = null;
+  #handshake: HandshakeMessage | null = null;
   #fetch: Fetch | null = null;
   /** Digest of the genesis that was passed to `adopt`, and that the node will enter as soon as it can. */
   #adopted: string | null = null;
@@ -118,35 +118,37 @@ export class CatchUp {
     this.#fetch = null;
     this.#adopted = null;
     this.#retryMs = FIRST_RETRY_MS;
-    for (const gone of [this.#strangers, this.#forgetful, this.#reminders, this.#useless, this.#silent]) gone.clear();
-    const life = { t: 'life', epoch: own.epoch, record: own.record, life: this.#options.lives.own } as const;
-    this.#greeting = { channel: PEER_CHANNEL, bytes: encodePeerMessage(life) };
+    for (const set of [this.#mismatched, this.#lostState, this.#reportingOurLoss, this.#badSources, this.#unresponsive])
+      set.clear();
+    const life = { t: 'life', epoch: own.epoch, record: own.record, life: this.#options.storageIds.own } as const;
+    this.#handshake = { channel: PEER_CHANNEL, bytes: encodePeerMessage(life) };
     // Peers that entered this epoch before us have already sent their handshake and will not repeat it.
-    for (const [peer, lives] of this.#livesAhead) for (const said of lives) this.#recognise(own, peer, said);
+    for (const [peer, storageIds] of this.#earlyHandshakes)
+      for (const handshake of storageIds) this.#checkHandshake(own, peer, handshake);
   }
 
   /** The handshake message. It precedes all mechanism messages, so that a peer knows whether to accept them. */
-  get greeting(): Greeting | null {
-    return this.#greeting;
+  get handshake(): HandshakeMessage | null {
+    return this.#handshake;
   }
 
   /** Announces our epoch to a peer. */
-  tell(to: NodeId): void {
+  announce(to: NodeId): void {
     if (this.#own === null) return;
-    this.#told.set(to, this.#options.now());
+    this.#announcedAt.set(to, this.#options.now());
     const { epoch, digest } = this.#own;
-    this.#options.send(to, { t: 'at', epoch, digest, runs: this.#options.runs() });
+    this.#options.send(to, { t: 'at', epoch, digest, runs: this.#options.isRunning() });
   }
 
   /** Announces our epoch to a peer that is in another one, with a rate limit. */
-  meet(peer: NodeId): void {
-    if (this.#options.now() - (this.#told.get(peer) ?? -Infinity) >= TELL_EVERY_MS) this.tell(peer);
+  announceThrottled(peer: NodeId): void {
+    if (this.#options.now() - (this.#announcedAt.get(peer) ?? -Infinity) >= ANNOUNCE_INTERVAL_MS) this.announce(peer);
   }
 
   /** The members of our epoch that have not announced it or a later one. */
   get behind(): readonly NodeId[] {
     const { self, epoch, members } = this.#own ?? { self: '', epoch: 0, members: [] };
-    return members.map(({ id }) => id).filter((id) => id !== self && (this.#claims.get(id)?.epoch ?? 0) < epoch);
+    return members.map(({ id }) => id).filter((id) => id !== self && (this.#announcements.get(id)?.epoch ?? 0) < epoch);
   }
 
   /**
@@ -157,8 +159,8 @@ export class CatchUp {
     const { self, epoch, digest, members } = this.#own ?? { self: '', epoch: 0, digest: '', members: [] };
     const others = members.map(({ id }) => id).filter((id) => id !== self);
     const claimed = (id: NodeId): boolean | null => {
-      const claim = this.#claims.get(id);
-      return claim?.epoch === epoch ? claim.digest === digest : null;
+      const announcement = this.#announcements.get(id);
+      return announcement?.epoch === epoch ? announcement.digest === digest : null;
     };
     return Object.fromEntries(others.map((id) => [id, claimed(id)]));
   }
@@ -170,17 +172,17 @@ export class CatchUp {
    *   configured differently.
    * - `forgetful`: it rejoined the epoch with a different data directory.
    */
-  doubtOf(peer: NodeId): 'stranger' | 'forgetful' | null {
-    if (this.#strangers.has(peer)) return 'stranger';
-    return this.#forgetful.has(peer) ? 'forgetful' : null;
+  reasonToIgnore(peer: NodeId): 'stranger' | 'forgetful' | null {
+    if (this.#mismatched.has(peer)) return 'stranger';
+    return this.#lostState.has(peer) ? 'forgetful' : null;
   }
 
   /** Returns why a reachable member is not participating, or null if no reason is known. */
   absenceOf(peer: NodeId): string | null {
-    const doubt = this.doubtOf(peer);
-    if (doubt === 'stranger') return 'it belongs to another cluster or is configured differently';
-    if (doubt === 'forgetful') return 'it rejoined with a different data directory';
-    return this.#claims.get(peer)?.runs === false ? 'its mechanism is not running' : null;
+    const reason = this.reasonToIgnore(peer);
+    if (reason === 'stranger') return 'it belongs to another cluster or is configured differently';
+    if (reason === 'forgetful') return 'it rejoined with a different data directory';
+    return this.#announcements.get(peer)?.runs === false ? 'its mechanism is not running' : null;
   }
 
   receive(from: NodeId, message: Extract<PeerMessage, { t: 'at' | 'want' | 'part' | 'life' | 'forgot' }>): void {
@@ -188,37 +190,40 @@ export class CatchUp {
     if (own === null) return;
     switch (message.t) {
       case 'at':
-        this.#claims.set(from, message);
-        if (message.epoch < own.epoch) this.meet(from);
+        this.#announcements.set(from, message);
+        if (message.epoch < own.epoch) this.announceThrottled(from);
         // Repeat the notice: the lane for it may not have been connected when the peer's handshake arrived.
-        if (this.#forgetful.has(from)) this.#options.send(from, { t: 'forgot', epoch: own.epoch });
-        if (message.epoch > own.epoch) this.#hear(own, from);
+        if (this.#lostState.has(from)) this.#options.send(from, { t: 'forgot', epoch: own.epoch });
+        if (message.epoch > own.epoch) this.#onLaterEpoch(own, from);
         return;
       case 'life':
-        return message.epoch > own.epoch ? this.#keepLife(from, message) : this.#recognise(own, from, message);
+        return message.epoch > own.epoch
+          ? this.#keepHandshake(from, message)
+          : this.#checkHandshake(own, from, message);
       case 'forgot':
-        if (message.epoch !== own.epoch || this.#strangers.has(from)) return;
-        this.#reminders.add(from);
-        if (isHonest(own, ({ id }) => this.#reminders.has(id))) this.#options.forgot(own.epoch);
+        if (message.epoch !== own.epoch || this.#mismatched.has(from)) return;
+        this.#reportingOurLoss.add(from);
+        if (includesHonestMember(own, ({ id }) => this.#reportingOurLoss.has(id))) this.#options.onStateLost(own.epoch);
         return;
       case 'want':
         return this.#serve(own, from, message.digest, message.offset);
       case 'part':
-        return this.#take(from, message);
+        return this.#receiveChunk(from, message);
     }
   }
 
-  #keepLife(from: NodeId, said: Life): void {
-    const [first = said] = this.#livesAhead.get(from) ?? [];
-    if (said.epoch >= first.epoch) this.#livesAhead.set(from, [said.epoch === first.epoch ? first : said, said]);
+  #keepHandshake(from: NodeId, handshake: Handshake): void {
+    const [first = handshake] = this.#earlyHandshakes.get(from) ?? [];
+    if (handshake.epoch >= first.epoch)
+      this.#earlyHandshakes.set(from, [handshake.epoch === first.epoch ? first : handshake, handshake]);
   }
 
-  #recognise({ epoch, record, members }: OwnEpoch, from: NodeId, said: Life): void {
-    if (said.epoch !== epoch || !members.some(({ id }) => id === from)) return;
-    if (said.record !== record) return void this.#strangers.add(from);
-    this.#strangers.delete(from);
-    if (this.#options.lives.recognises(epoch, from, said.life)) return void this.#forgetful.delete(from);
-    this.#forgetful.add(from);
+  #checkHandshake({ epoch, record, members }: OwnEpoch, from: NodeId, handshake: Handshake): void {
+    if (handshake.epoch !== epoch || !members.some(({ id }) => id === from)) return;
+    if (handshake.record !== record) return void this.#mismatched.add(from);
+    this.#mismatched.delete(from);
+    if (this.#options.storageIds.matches(epoch, from, handshake.life)) return void this.#lostState.delete(from);
+    this.#lostState.add(from);
     this.#options.send(from, { t: 'forgot', epoch });
   }
 
@@ -226,82 +231,86 @@ export class CatchUp {
    * Handles the announcement of a later epoch. A joining node follows at once; a member first waits out the grace
    * period.
    */
-  #hear(own: OwnEpoch, from: NodeId): void {
-    if (own.epoch === 0) return this.#follow(own, from);
+  #onLaterEpoch(own: OwnEpoch, from: NodeId): void {
+    if (own.epoch === 0) return this.#fetchIfTrusted(own, from);
     if (this.#ahead.has(from)) return;
     this.#ahead.add(from);
     this.#options.later(() => {
       this.#ahead.delete(from);
-      if (this.#own !== null) this.#follow(this.#own, from);
+      if (this.#own !== null) this.#fetchIfTrusted(this.#own, from);
     }, GRACE_MS);
   }
 
   /** Call when the adopted genesis could not be entered and will not be retried, so that it can be fetched again. */
-  missed(): void {
+  adoptionFailed(): void {
     this.#adopted = null;
   }
 
-  #follow(own: OwnEpoch, from: NodeId): void {
-    const claim = this.#claims.get(from);
-    if (claim === undefined || claim.epoch <= own.epoch) return;
-    const { digest } = claim;
+  #fetchIfTrusted(own: OwnEpoch, from: NodeId): void {
+    const announcement = this.#announcements.get(from);
+    if (announcement === undefined || announcement.epoch <= own.epoch) return;
+    const { digest } = announcement;
     if (this.#fetch?.digest === digest || this.#adopted === digest) return;
-    if (isHonest(own, ({ id }) => !this.#strangers.has(id) && this.#claims.get(id)?.digest === digest))
-      this.#ask(digest);
+    if (
+      includesHonestMember(own, ({ id }) => !this.#mismatched.has(id) && this.#announcements.get(id)?.digest === digest)
+    )
+      this.#startFetch(digest);
   }
 
-  #ask(digest: string): void {
+  #startFetch(digest: string): void {
     const source = this.#sourceOf(digest);
     if (source === null) return void (this.#fetch = null);
     const fetch: Fetch = { digest, source, parts: [], length: 0, silentMs: 0 };
     this.#fetch = fetch;
-    this.#want(fetch);
-    this.#options.later(() => this.#look(fetch), LOOK_MS);
+    this.#requestChunk(fetch);
+    this.#options.later(() => this.#poll(fetch), POLL_MS);
   }
 
   /** Chooses a peer that has announced the digest, preferring one that has not timed out. */
   #sourceOf(digest: string): NodeId | null {
-    const vouching = [...this.#claims].filter(([id, claim]) => claim.digest === digest && !this.#useless.has(id));
-    const sources = vouching.map(([id]) => id);
-    const answering = sources.find((id) => !this.#silent.has(id));
-    if (answering === undefined) this.#silent.clear();
+    const announcing = [...this.#announcements].filter(
+      ([id, announcement]) => announcement.digest === digest && !this.#badSources.has(id),
+    );
+    const sources = announcing.map(([id]) => id);
+    const answering = sources.find((id) => !this.#unresponsive.has(id));
+    if (answering === undefined) this.#unresponsive.clear();
     return answering ?? sources[0] ?? null;
   }
 
-  #want({ source, digest, length }: Fetch): void {
+  #requestChunk({ source, digest, length }: Fetch): void {
     this.#options.send(source, { t: 'want', digest, offset: length });
   }
 
-  #look(fetch: Fetch): void {
+  #poll(fetch: Fetch): void {
     if (this.#fetch !== fetch) return;
-    fetch.silentMs += LOOK_MS;
+    fetch.silentMs += POLL_MS;
     if (fetch.silentMs >= GIVE_UP_MS) {
-      this.#silent.add(fetch.source);
-      if (this.#sourceOf(fetch.digest) !== fetch.source) return this.#ask(fetch.digest);
+      this.#unresponsive.add(fetch.source);
+      if (this.#sourceOf(fetch.digest) !== fetch.source) return this.#startFetch(fetch.digest);
       fetch.silentMs = 0;
     }
-    if (fetch.silentMs % REMIND_MS === 0) this.#want(fetch);
-    this.#options.later(() => this.#look(fetch), LOOK_MS);
+    if (fetch.silentMs % RESEND_MS === 0) this.#requestChunk(fetch);
+    this.#options.later(() => this.#poll(fetch), POLL_MS);
   }
 
   #serve({ bytes, digest: ours }: OwnEpoch, to: NodeId, digest: string, offset: number): void {
-    if (digest !== ours || offset >= bytes.length) return this.tell(to);
+    if (digest !== ours || offset >= bytes.length) return this.announce(to);
     const part = bytes.subarray(offset, offset + PART_BYTES);
     this.#options.send(to, { t: 'part', digest, offset, total: bytes.length, bytes: part });
   }
 
-  #take(from: NodeId, { digest, offset, total, bytes }: Extract<PeerMessage, { t: 'part' }>): void {
+  #receiveChunk(from: NodeId, { digest, offset, total, bytes }: Extract<PeerMessage, { t: 'part' }>): void {
     const fetch = this.#fetch;
     if (fetch === null || fetch.source !== from || fetch.digest !== digest || fetch.length !== offset) return;
     // Require full-sized chunks. Otherwise a peer could stall the download indefinitely by sending single bytes.
     const isWhole = bytes.length > 0 && bytes.length === Math.min(PART_BYTES, total - offset);
-    if (!isWhole || total > LIMITS.beginningBytes) return this.#blame(fetch);
+    if (!isWhole || total > LIMITS.beginningBytes) return this.#rejectSource(fetch);
     fetch.parts.push(bytes);
     fetch.length += bytes.length;
     fetch.silentMs = 0;
-    if (fetch.length < total) return this.#want(fetch);
+    if (fetch.length < total) return this.#requestChunk(fetch);
     const whole = concatBytes(fetch.parts);
-    if (sha512Hex(whole) !== digest) return this.#blame(fetch);
+    if (sha512Hex(whole) !== digest) return this.#rejectSource(fetch);
     this.#fetch = null;
     this.#adopted = digest;
     void this.#options.adopt(from, whole).then((usable) => {
@@ -314,15 +323,15 @@ export class CatchUp {
     const again = (): void => {
       if (this.#adopted !== digest) return;
       this.#adopted = null;
-      this.#ask(digest);
+      this.#startFetch(digest);
     };
     this.#options.later(again, this.#retryMs);
-    this.#retryMs = Math.min(2 * this.#retryMs, LAST_RETRY_MS);
+    this.#retryMs = Math.min(2 * this.#retryMs, MAX_RETRY_MS);
   }
 
-  #blame({ source, digest }: Fetch): void {
-    this.#useless.add(source);
-    this.#ask(digest);
+  #rejectSource({ source, digest }: Fetch): void {
+    this.#badSources.add(source);
+    this.#startFetch(digest);
   }
 }
 
@@ -330,28 +339,28 @@ export class CatchUp {
  * Decodes a downloaded genesis and checks that this node can run it. The check precedes storing it, because a stored
  * epoch is resumed at every restart. On failure, emits an event and returns null.
  */
-export async function offeredBeginning(
+export async function validateGenesis(
   from: NodeId,
   bytes: Uint8Array,
-  { self, plugin, admit }: Pick<NodeParts, 'self' | 'plugin' | 'admit'>,
-  rehearsal: Pick<Rehearsal, 'check'>,
+  { self, plugin, admit }: Pick<NodeDeps, 'self' | 'plugin' | 'admit'>,
+  preloader: Pick<Preloader, 'check'>,
   emit: (event: NodeEvent) => void,
-): Promise<Beginning | null> {
-  let beginning: Beginning;
+): Promise<Genesis | null> {
+  let genesis: Genesis;
   try {
-    beginning = decodeBeginning(bytes, `The data from node "${from}"`);
+    genesis = decodeGenesis(bytes, `The data from node "${from}"`);
   } catch {
     const report = { culprit: from, kind: 'no-beginning', provable: false, proof: new Uint8Array() };
     emit({ type: 'evidence', node: self, report });
     return null;
   }
-  const { epoch } = beginning;
+  const { epoch } = genesis;
   // This node will not run an epoch of which it is not a member, so there is nothing to check.
-  if (!epoch.members.some(({ id }) => id === self)) return beginning;
+  if (!epoch.members.some(({ id }) => id === self)) return genesis;
   try {
     admit(epoch, null);
-    await rehearsal.check(plugin(epoch.mechanism), epoch);
-    return beginning;
+    await preloader.check(plugin(epoch.mechanism), epoch);
+    return genesis;
   } catch (thrown) {
     emit({ type: 'node-failed', node: self, error: errorFrom(thrown) });
     return null;

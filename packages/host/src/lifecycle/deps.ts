@@ -3,23 +3,23 @@ import type { NodeId } from '@hypersync/interface';
 import type { Transport, TransportHandlers } from '@hypersync/network';
 import type { NodeStorage } from '../datadir/node-storage.ts';
 import type { KeyRing } from '../driver/key-ring.ts';
-import type { Beginning, ClusterMember, Epoch } from '../epoch/epoch.ts';
+import type { ClusterMember, Epoch, Genesis } from '../epoch/epoch.ts';
 import type { RealmRecorder } from '../epoch/epoch-member.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import type { MigrationMessage } from '../epoch/peer-messages.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
-import type { News } from '../primitives/notifier.ts';
+import type { ChangeNotifier } from '../primitives/notifier.ts';
 import type { Time } from '../primitives/time.ts';
-import type { Patience } from '../requests/retry.ts';
+import type { RetryPolicy } from '../requests/retry.ts';
 import type { Realm } from '../sandbox/plugin-worker.ts';
 import type { StateMachine } from '../state/state-machine.ts';
 import type { Traces } from '../telemetry/traces.ts';
 
 /** The dependencies and settings of a node. */
-export interface NodeParts {
+export interface NodeDeps {
   readonly self: NodeId;
   /** The cluster's first epoch, used if the node has never run. */
-  readonly founding: Beginning;
+  readonly bootstrap: Genesis;
   /** Instead of bootstrapping, a new node waits until the members of `bootstrap` add it to their current epoch. */
   readonly joins: boolean;
   readonly plugin: (mechanism: string) => AdmittedPlugin;
@@ -45,18 +45,18 @@ export interface NodeParts {
    * Called synchronously with every event, in order and before other subscribers. It must return quickly and must not
    * throw.
    */
-  readonly witness?: (event: NodeEvent) => void;
+  readonly onEvent?: (event: NodeEvent) => void;
   /** Whether a failed mechanism is restarted from its durable state. */
-  readonly heals: boolean;
-  readonly patience?: Patience;
+  readonly autoRestart: boolean;
+  readonly retryPolicy?: RetryPolicy;
   /** Exports request spans. */
   readonly traces?: Traces;
 }
 
 /** The callbacks through which the epoch manager reports to its node. */
-export interface EpochsEvents {
+export interface EpochManagerEvents {
   readonly emit: (event: NodeEvent) => void;
-  readonly news: News;
+  readonly notifier: ChangeNotifier;
   /** Receives peers' migration messages. */
   readonly peerMessage: (from: NodeId, message: MigrationMessage) => void;
 }

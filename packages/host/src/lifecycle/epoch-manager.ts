@@ -1,84 +1,84 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { NodeId, Sealed } from '@hypersync/interface';
 import type { PeerState, Transport, TransportHandlers } from '@hypersync/network';
-import { Notary } from '../epoch/certifier.ts';
-import type { Beginning, ClusterMember, Entrance, Epoch } from '../epoch/epoch.ts';
+import { EpochCertifier } from '../epoch/certifier.ts';
+import type { ClusterMember, Epoch, EpochEntry, Genesis } from '../epoch/epoch.ts';
 import { EpochMember, type MemberEvents } from '../epoch/epoch-member.ts';
 import { encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../epoch/peer-messages.ts';
-import { orElse } from '../primitives/or-else.ts';
-import { CatchUp, GRACE_MS, offeredBeginning, ownEpoch, type OwnEpoch } from './catch-up.ts';
-import type { EpochsEvents, NodeParts } from './deps.ts';
+import { cleanUpOnError } from '../primitives/or-else.ts';
+import { CatchUp, GRACE_MS, ownEpoch, validateGenesis, type OwnEpoch } from './catch-up.ts';
+import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 import { EpochReports } from './epoch-reports.ts';
-import { LastEpoch } from './last-epoch.ts';
+import { PreviousEpoch } from './last-epoch.ts';
 import { PeerRouter } from './peer-router.ts';
 import {
-  contactsOf,
-  DISOWNED_MS,
-  forgotten,
-  isDisowned,
+  isPresumedRemoved,
   isRefusal,
-  noMemberSince,
+  peerAddresses,
+  PRESUMED_REMOVED_MS,
+  removedError,
   sendToMembers,
   stabilityOf,
+  stateLostError,
 } from './peers.ts';
-import { rehearse } from './preflight.ts';
-import { Rehearsal } from './preload.ts';
-import { bringState, entranceTo, stateAt } from './state-transfer.ts';
+import { preflight } from './preflight.ts';
+import { Preloader } from './preload.ts';
+import { nextEpochEntry, proposeInitialState, stateAt } from './state-transfer.ts';
 import { Supervisor } from './supervisor.ts';
 
 /**
  * Takes a node from epoch to epoch. One epoch is current at a time; the previous one keeps running while a slower peer
  * may need it.
  */
-export class Epochs {
-  readonly #parts: NodeParts;
-  readonly #events: EpochsEvents;
+export class EpochManager {
+  readonly #deps: NodeDeps;
+  readonly #events: EpochManagerEvents;
   readonly #reports: EpochReports;
-  readonly #rehearsal: Rehearsal;
-  readonly #last: LastEpoch;
+  readonly #preloader: Preloader;
+  readonly #previous: PreviousEpoch;
   readonly #router: PeerRouter;
   readonly #supervisor: Supervisor;
   /** Collects the members' signatures on each epoch's genesis. */
-  readonly notary: Notary;
+  readonly certifier: EpochCertifier;
   #transport: Transport | null = null;
   #member: EpochMember | null = null;
   #catchUp: CatchUp | null = null;
-  #offer: Entrance['offer'] = null;
+  #offer: EpochEntry['offer'] = null;
   #invited: readonly ClusterMember[] = [];
   /**
    * The latest epoch that this node has stored as entered. The application state belongs to it even if loading it
    * failed.
    */
-  #begun = 0;
+  #storedEpoch = 0;
   #entering = false;
   #excluded: HyperSyncError | null = null;
   /** The value of `#excluded` if removal was only inferred from peers' refusals. Such an exclusion can be lifted. */
-  #disowned: HyperSyncError | null = null;
+  #presumedRemoved: HyperSyncError | null = null;
   #ended: HyperSyncError | null = null;
 
-  constructor(parts: NodeParts, events: EpochsEvents) {
-    this.#parts = parts;
+  constructor(deps: NodeDeps, events: EpochManagerEvents) {
+    this.#deps = deps;
     this.#events = events;
-    this.#reports = new EpochReports(parts.self, events.emit);
-    const { openRealm, storage } = parts;
-    this.#rehearsal = new Rehearsal({ openRealm, openDisk: (epoch) => storage.openDisk(epoch) });
-    this.#last = new LastEpoch(storage);
-    this.notary = new Notary({
-      self: parts.self,
-      now: () => parts.time.monotonic(),
+    this.#reports = new EpochReports(deps.self, events.emit);
+    const { openRealm, storage } = deps;
+    this.#preloader = new Preloader({ openRealm, openDisk: (epoch) => storage.openDisk(epoch) });
+    this.#previous = new PreviousEpoch(storage);
+    this.certifier = new EpochCertifier({
+      self: deps.self,
+      now: () => deps.time.monotonic(),
       later: (callback, ms) => void setTimeout(callback, ms).unref(),
       send: (to, message) => this.send(to, message),
       stability: () => stabilityOf(this.peers),
-      certified: (certificate) => events.emit({ type: 'certificate', node: parts.self, certificate }),
+      certified: (certificate) => events.emit({ type: 'certificate', node: deps.self, certificate }),
     });
     this.#router = new PeerRouter({
       current: () => this.#member,
-      previous: () => this.#last.member,
+      previous: () => this.#previous.member,
       catchUp: () => this.#catchUp,
-      certifier: this.notary,
+      certifier: this.certifier,
       reports: this.#reports,
       migration: events.peerMessage,
-      epochAnnounced: () => this.#letPreviousGoSoon(),
+      epochAnnounced: () => this.#dropPreviousSoon(),
     });
     this.#supervisor = new Supervisor({
       isCurrent: (member) => member === this.#member,
@@ -89,24 +89,24 @@ export class Epochs {
 
   /** Resumes the latest stored epoch, bootstraps the first epoch, or waits to join. Then opens the transport. */
   async start(): Promise<void> {
-    const { storage, founding, joins, network } = this.#parts;
+    const { storage, bootstrap, joins, network } = this.#deps;
     const known = await storage.latest();
-    const entrance = known ?? (joins ? null : { beginning: founding, offer: null });
-    if (known === null && entrance !== null) await storage.begin(entrance);
-    this.#offer = entrance?.offer ?? null;
-    const member = entrance === null ? null : await this.#load(entrance.beginning);
+    const entry = known ?? (joins ? null : { genesis: bootstrap, offer: null });
+    if (known === null && entry !== null) await storage.begin(entry);
+    this.#offer = entry?.offer ?? null;
+    const member = entry === null ? null : await this.#load(entry.genesis);
     const handlers: TransportHandlers = {
       message: (from, channel, bytes, lane) => this.#router.receive(from, channel, bytes, lane),
       suspicion: (peer, phi) => {
         this.#member?.driver.suspect(peer, phi);
-        this.#events.news.tell();
+        this.#events.notifier.notify();
       },
       changed: (peer) => this.#onPeer(peer),
-      greeting: () => this.#catchUp?.greeting ?? null,
+      greeting: () => this.#catchUp?.handshake ?? null,
     };
-    this.#transport = await orElse(network(handlers), async (error) => member?.end(error));
-    if (member === null) this.#wait(founding);
-    else this.#become(member);
+    this.#transport = await cleanUpOnError(network(handlers), async (error) => member?.end(error));
+    if (member === null) this.#waitToJoin(bootstrap);
+    else this.#switchTo(member);
   }
 
   /**
@@ -116,13 +116,13 @@ export class Epochs {
   async run(): Promise<void> {
     if (this.#member === null) return;
     const member = this.#member;
-    const { number } = member.beginning.epoch;
-    if (this.#parts.storage.lives.forgotten === number) return this.#forgot(number);
-    const over = (): boolean => member !== this.#member || this.ended !== null;
-    const options = { session: this.#chance() + 1, news: this.#events.news, over };
+    const { number } = member.genesis.epoch;
+    if (this.#deps.storage.storageIds.stateLostInEpoch === number) return this.#onStateLost(number);
+    const cancelled = (): boolean => member !== this.#member || this.ended !== null;
+    const options = { session: this.#randomSeed() + 1, notifier: this.#events.notifier, cancelled };
     // Offer our state even if the start fails: the mechanism will be restarted, and no other member may have a state to
     // offer.
-    await member.run().finally(() => void bringState(member, this.#offer, options));
+    await member.run().finally(() => void proposeInitialState(member, this.#offer, options));
   }
 
   /** Connects to prospective members so that they can be asked about a migration. An empty list disconnects them. */
@@ -149,7 +149,7 @@ export class Epochs {
   get member(): EpochMember {
     if (this.#member !== null) return this.#member;
     const what = this.#transport === null ? 'has not started' : 'is waiting to be added to the cluster';
-    throw new HyperSyncError(codes.nodeNotRunning, `Node "${this.#parts.self}" ${what}.`);
+    throw new HyperSyncError(codes.nodeNotRunning, `Node "${this.#deps.self}" ${what}.`);
   }
 
   get isMember(): boolean {
@@ -166,19 +166,19 @@ export class Epochs {
   }
 
   /** What the other members have announced about their epochs. */
-  get others(): Pick<CatchUp, 'behind' | 'agreement' | 'absenceOf'> {
+  get peerEpochs(): Pick<CatchUp, 'behind' | 'agreement' | 'absenceOf'> {
     return this.#catchUp ?? { behind: [], agreement: {}, absenceOf: () => null };
   }
 
   async restart(): Promise<void> {
     await this.member.restart();
-    this.#tellAll();
-    this.#events.emit({ type: 'node-restarted', node: this.#parts.self });
+    this.#announceToAll();
+    this.#events.emit({ type: 'node-restarted', node: this.#deps.self });
   }
 
   /** Checks that this node could enter the epoch and preloads its mechanism. Throws the reason if it could not. */
-  rehearse(epoch: Epoch): Promise<void> {
-    return rehearse(epoch, this.#member, this.#parts, this.#rehearsal);
+  preflight(epoch: Epoch): Promise<void> {
+    return preflight(epoch, this.#member, this.#deps, this.#preloader);
   }
 
   send(to: NodeId, message: PeerMessage): boolean {
@@ -190,37 +190,37 @@ export class Epochs {
     if (this.#ended !== null) return;
     this.#ended = reason;
     await this.#supervisor.stop();
-    await Promise.all([this.#member?.end(reason), this.#last.member?.end(reason), this.#rehearsal.drop()]);
+    await Promise.all([this.#member?.end(reason), this.#previous.member?.end(reason), this.#preloader.drop()]);
     await this.#transport?.close({ drainMs });
   }
 
-  async #load(beginning: Beginning): Promise<EpochMember> {
-    const { self, plugin, machine, keys, time, record } = this.#parts;
-    const { epoch } = beginning;
-    const member: EpochMember = new EpochMember(self, beginning, stateAt(beginning, machine), {
+  async #load(genesis: Genesis): Promise<EpochMember> {
+    const { self, plugin, machine, keys, time, record } = this.#deps;
+    const { epoch } = genesis;
+    const member: EpochMember = new EpochMember(self, genesis, stateAt(genesis, machine), {
       plugin: plugin(epoch.mechanism),
       keys: keys(epoch.members),
       time,
-      seed: this.#chance,
-      remembersSince: this.#member?.remembersSince,
-      openRealm: (wanted) => this.#rehearsal.openRealm(wanted),
+      seed: this.#randomSeed,
+      dedupSince: this.#member?.dedupSince,
+      openRealm: (wanted) => this.#preloader.openRealm(wanted),
       ...(record === undefined ? {} : { record }),
-      openDisk: (number) => this.#rehearsal.openDisk(number),
+      openDisk: (number) => this.#preloader.openDisk(number),
       send: (to, bytes, lane) => sendToMembers(this.#transport, epoch, to, bytes, lane),
       events: this.#eventsOf(() => member),
     });
     // On failure, close what was opened so far, which would block the next attempt.
-    await orElse(member.load(), (error) => member.end(error));
+    await cleanUpOnError(member.load(), (error) => member.end(error));
     return member;
   }
 
   #eventsOf(member: () => EpochMember): MemberEvents {
-    const node = this.#parts.self;
-    const { emit, news } = this.#events;
+    const node = this.#deps.self;
+    const { emit, notifier } = this.#events;
     return {
       decided: (decision, applied) => emit({ type: 'decision', node, decision, applied }),
       evidence: (report) => {
-        this.notary.saw(report);
+        this.certifier.recordEvidence(report);
         this.#reports.evidence(report);
       },
       membership: (membership) => emit({ type: 'membership', node, membership }),
@@ -228,7 +228,7 @@ export class Epochs {
       status: (status) => {
         if (member() === this.#member) this.#reports.status(status);
       },
-      stepped: () => news.tell(),
+      stepped: () => notifier.notify(),
       failed: (error) => this.#onFailure(member(), error),
     };
   }
@@ -237,130 +237,132 @@ export class Epochs {
    * Drops the previous epoch once all members have entered this one. It waits out a grace period first, because removed
    * members learn of their removal in the previous epoch.
    */
-  #letPreviousGoSoon(): void {
-    const present = this.#member;
-    const isDue = (): boolean => present === this.#member && this.#ended === null;
-    if (this.#catchUp?.behind.length === 0) setTimeout(() => isDue() && this.#letPreviousGo(), GRACE_MS).unref();
+  #dropPreviousSoon(): void {
+    const current = this.#member;
+    const isDue = (): boolean => current === this.#member && this.#ended === null;
+    if (this.#catchUp?.behind.length === 0) setTimeout(() => isDue() && this.#dropPrevious(), GRACE_MS).unref();
   }
 
   #onPeer(peer: PeerState): void {
-    this.#events.emit({ type: 'peer', node: this.#parts.self, peer });
+    this.#events.emit({ type: 'peer', node: this.#deps.self, peer });
     if (peer.connected) {
       // A peer accepts this node, so it has not been removed after all.
-      if (this.#excluded !== null && this.#excluded === this.#disowned) this.#excluded = null;
-      this.#catchUp?.tell(peer.id);
-      this.notary.tell(peer.id);
-    } else if (isRefusal(peer)) setTimeout(() => this.#lookAround(), DISOWNED_MS).unref();
-    this.#events.news.tell();
+      if (this.#excluded !== null && this.#excluded === this.#presumedRemoved) this.#excluded = null;
+      this.#catchUp?.announce(peer.id);
+      this.certifier.sendSignature(peer.id);
+    } else if (isRefusal(peer)) setTimeout(() => this.#checkRemoval(), PRESUMED_REMOVED_MS).unref();
+    this.#events.notifier.notify();
   }
 
-  #lookAround(): void {
-    if (this.#excluded !== null || !isDisowned(this.#member, this.peers)) return;
-    this.#disowned = noMemberSince(this.#parts.self, null);
-    this.#exclude(this.#disowned);
+  #checkRemoval(): void {
+    if (this.#excluded !== null || !isPresumedRemoved(this.#member, this.peers)) return;
+    this.#presumedRemoved = removedError(this.#deps.self, null);
+    this.#exclude(this.#presumedRemoved);
   }
 
   /**
    * Waits to join a first epoch. Until then, trusts the configured members within the configured mechanism's fault
    * bounds.
    */
-  #wait({ epoch: { members, mechanism, config } }: Beginning): void {
-    const { self, plugin } = this.#parts;
+  #waitToJoin({ epoch: { members, mechanism, config } }: Genesis): void {
+    const { self, plugin } = this.#deps;
     this.invite(members);
     const peers = members.filter(({ id }) => id !== self);
     const none = { epoch: 0, record: '', digest: '', bytes: new Uint8Array() };
-    this.#follow({ ...none, self, members: peers, config, faults: plugin(mechanism).descriptor.faults });
+    this.#trackEpoch({ ...none, self, members: peers, config, faults: plugin(mechanism).descriptor.faults });
   }
 
-  #follow(own: OwnEpoch): void {
+  #trackEpoch(own: OwnEpoch): void {
     this.#catchUp ??= new CatchUp({
-      now: () => this.#parts.time.monotonic() / 1000,
+      now: () => this.#deps.time.monotonic() / 1000,
       later: (callback, ms) => void setTimeout(callback, ms).unref(),
       send: (to, message) => this.send(to, message),
       adopt: (from, bytes) => this.#adopt(from, bytes),
-      lives: this.#parts.storage.lives,
-      runs: () => this.#member?.driver.ended === null,
-      forgot: (epoch) => this.#forgot(epoch),
+      storageIds: this.#deps.storage.storageIds,
+      isRunning: () => this.#member?.driver.ended === null,
+      onStateLost: (epoch) => this.#onStateLost(epoch),
     });
     this.#catchUp.enter(own);
   }
 
   async #adopt(from: NodeId, bytes: Uint8Array): Promise<boolean> {
-    const beginning = await offeredBeginning(from, bytes, this.#parts, this.#rehearsal, this.#events.emit);
-    if (beginning !== null) this.#enter(async () => ({ beginning, offer: null }));
-    return beginning !== null;
+    const genesis = await validateGenesis(from, bytes, this.#deps, this.#preloader, this.#events.emit);
+    if (genesis !== null) this.#enter(async () => ({ genesis, offer: null }));
+    return genesis !== null;
   }
 
-  #become(member: EpochMember): void {
+  #switchTo(member: EpochMember): void {
     const own = ownEpoch(member);
     const { epoch, members } = own;
-    const { mechanism } = member.beginning.epoch;
-    const { self, plugin, keys } = this.#parts;
+    const { mechanism } = member.genesis.epoch;
+    const { self, plugin, keys } = this.#deps;
     this.#invited = [];
     this.#excluded = null;
     this.#reports.begin();
     this.#member = member;
     this.#connect();
-    this.#follow(own);
-    this.#letPreviousGoSoon();
-    this.#tellAll();
+    this.#trackEpoch(own);
+    this.#dropPreviousSoon();
+    this.#announceToAll();
     this.#router.epochEntered();
-    this.#events.emit({ type: 'epoch', node: self, epoch, mechanism, convictions: member.beginning.convictions });
+    this.#events.emit({ type: 'epoch', node: self, epoch, mechanism, convictions: member.genesis.convictions });
     const { module } = plugin(mechanism);
-    const { record, digest: beginning } = own;
-    this.notary.enter({ epoch, mechanism, record, beginning, members, plugin: module, keys: keys(members) });
-    this.#events.news.tell();
+    const { record, digest } = own;
+    this.certifier.enter({ epoch, mechanism, record, beginning: digest, members, plugin: module, keys: keys(members) });
+    this.#events.notifier.notify();
   }
 
-  #tellAll(): void {
-    for (const { id } of this.peers) this.#catchUp?.tell(id);
+  #announceToAll(): void {
+    for (const { id } of this.peers) this.#catchUp?.announce(id);
   }
 
   /** Connects to the members of the current epoch, of the previous one while it runs, and to prospective members. */
   #connect(): void {
-    const known = [this.#last.member, this.#member].flatMap((one) => one?.beginning.epoch.members ?? []);
-    this.#transport?.connect(contactsOf([...known, ...this.#invited], this.#parts));
+    const known = [this.#previous.member, this.#member].flatMap((one) => one?.genesis.epoch.members ?? []);
+    this.#transport?.connect(peerAddresses([...known, ...this.#invited], this.#deps));
   }
 
   #onSealed(member: EpochMember, end: Sealed): void {
     this.#reports.sealed(end);
-    this.#enter(async () => (member === this.#member ? entranceTo(member, end, this.#parts, this.#rehearsal) : null));
+    this.#enter(async () =>
+      member === this.#member ? nextEpochEntry(member, end, this.#deps, this.#preloader) : null,
+    );
   }
 
   /**
    * Queues a transition to the epoch that `find` returns. It stores the genesis, loads the new mechanism and then
    * switches, so after a crash at any point the node resumes in either the old or the new epoch.
    */
-  #enter(find: () => Promise<Entrance | null>): void {
+  #enter(find: () => Promise<EpochEntry | null>): void {
     const change = async (): Promise<void> => {
-      const entrance = await find();
-      if (entrance === null || entrance.beginning.epoch.number < this.#begun) return;
-      const { beginning } = entrance;
-      const { number, members } = beginning.epoch;
-      if (this.#ended !== null || number <= (this.#member?.beginning.epoch.number ?? 0)) return;
-      if (!members.some(({ id }) => id === this.#parts.self))
-        return this.#exclude(noMemberSince(this.#parts.self, number));
-      await this.#parts.storage.begin(entrance);
-      this.#begun = number;
-      this.#offer = entrance.offer;
+      const entry = await find();
+      if (entry === null || entry.genesis.epoch.number < this.#storedEpoch) return;
+      const { genesis } = entry;
+      const { number, members } = genesis.epoch;
+      if (this.#ended !== null || number <= (this.#member?.genesis.epoch.number ?? 0)) return;
+      if (!members.some(({ id }) => id === this.#deps.self))
+        return this.#exclude(removedError(this.#deps.self, number));
+      await this.#deps.storage.begin(entry);
+      this.#storedEpoch = number;
+      this.#offer = entry.offer;
       const last = this.#member;
       // A member that missed the end of its epoch could still deliver decisions that the new genesis already includes,
       // so it is stopped.
       this.#entering = true;
       if (last?.sealed === false)
         await last.retire(new HyperSyncError(codes.clusterStopped, `The cluster has moved on to epoch ${number}.`));
-      const entered = await this.#load(beginning);
-      this.#letPreviousGo();
-      this.#last.member = last?.sealed === true ? last : null;
-      this.#become(entered);
+      const entered = await this.#load(genesis);
+      this.#dropPrevious();
+      this.#previous.member = last?.sealed === true ? last : null;
+      this.#switchTo(entered);
       await this.run().catch((thrown: unknown) => this.#onFailure(entered, errorFrom(thrown)));
     };
     const failed = (thrown: unknown): void => {
       this.#fail(errorFrom(thrown));
       // The previous epoch has ended, so retrying is the only way forward. The cause, such as a full disk, may be
       // temporary.
-      if (this.#parts.heals) this.#supervisor.scheduleTransition(() => this.#enter(find));
-      else this.#catchUp?.missed();
+      if (this.#deps.autoRestart) this.#supervisor.scheduleTransition(() => this.#enter(find));
+      else this.#catchUp?.adoptionFailed();
     };
     this.#supervisor.enqueue(() =>
       change()
@@ -369,9 +371,9 @@ export class Epochs {
     );
   }
 
-  #forgot(epoch: number): void {
-    const error = forgotten(this.#parts.self, epoch);
-    this.#parts.storage.lives.noteForgotten(epoch);
+  #onStateLost(epoch: number): void {
+    const error = stateLostError(this.#deps.self, epoch);
+    this.#deps.storage.storageIds.markStateLost(epoch);
     this.#member?.retire(error).catch((thrown: unknown) => this.#fail(errorFrom(thrown)));
     this.#exclude(error);
   }
@@ -383,24 +385,24 @@ export class Epochs {
     this.#fail(error);
   }
 
-  #letPreviousGo(): void {
-    const isConnected = this.#last.member !== null;
-    const present = this.#member?.beginning.epoch.number ?? 0;
-    this.#last.drop(present).catch((thrown: unknown) => this.#fail(errorFrom(thrown)));
+  #dropPrevious(): void {
+    const isConnected = this.#previous.member !== null;
+    const current = this.#member?.genesis.epoch.number ?? 0;
+    this.#previous.drop(current).catch((thrown: unknown) => this.#fail(errorFrom(thrown)));
     if (isConnected) this.#connect();
   }
 
   #onFailure(member: EpochMember, error: HyperSyncError): void {
     if (member !== this.#member) return;
     this.#fail(error);
-    this.#tellAll();
-    if (this.#parts.heals) this.#supervisor.scheduleRestart(member);
+    this.#announceToAll();
+    if (this.#deps.autoRestart) this.#supervisor.scheduleRestart(member);
   }
 
-  readonly #chance = (): number => new DataView(this.#parts.random.bytes(4).buffer).getUint32(0);
+  readonly #randomSeed = (): number => new DataView(this.#deps.random.bytes(4).buffer).getUint32(0);
 
   #fail(error: HyperSyncError): void {
-    this.#events.emit({ type: 'node-failed', node: this.#parts.self, error });
-    this.#events.news.tell();
+    this.#events.emit({ type: 'node-failed', node: this.#deps.self, error });
+    this.#events.notifier.notify();
   }
 }

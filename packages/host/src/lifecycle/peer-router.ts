@@ -1,5 +1,5 @@
 import type { Lane, NodeId } from '@hypersync/interface';
-import type { Notary } from '../epoch/certifier.ts';
+import type { EpochCertifier } from '../epoch/certifier.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { decodePeerMessage, PEER_CHANNEL, type MigrationMessage } from '../epoch/peer-messages.ts';
 import { GRACE_MS, type CatchUp } from './catch-up.ts';
@@ -12,8 +12,8 @@ export interface PeerRoutes {
   /** Its member in the previous epoch, while that is still running for slower peers. */
   readonly previous: () => EpochMember | null;
   readonly catchUp: () => CatchUp | null;
-  readonly certifier: Pick<Notary, 'receive'>;
-  readonly reports: Pick<EpochReports, 'doubt'>;
+  readonly certifier: Pick<EpochCertifier, 'receive'>;
+  readonly reports: Pick<EpochReports, 'peerIgnored'>;
   readonly migration: (from: NodeId, message: MigrationMessage) => void;
   /** Called after a peer has announced which epoch it is in. */
   readonly epochAnnounced: () => void;
@@ -41,16 +41,16 @@ export class PeerRouter {
   receive(from: NodeId, channel: number, bytes: Uint8Array, lane: Lane): void {
     if (channel === PEER_CHANNEL) return this.#receiveControl(from, bytes);
     const catchUp = this.#routes.catchUp();
-    if (catchUp !== null && catchUp.doubtOf(from) !== null) return;
+    if (catchUp !== null && catchUp.reasonToIgnore(from) !== null) return;
     const current = this.#routes.current();
     const previous = this.#routes.previous();
-    const member = [current, previous].find((one) => one?.beginning.epoch.number === channel);
+    const member = [current, previous].find((one) => one?.genesis.epoch.number === channel);
     member?.receive(from, bytes, lane);
-    if (channel - 1 === current?.beginning.epoch.number) this.#early.keep(from, channel, bytes, lane);
+    if (channel - 1 === current?.genesis.epoch.number) this.#early.keep(from, channel, bytes, lane);
     // Announce our epoch to a peer that is in another one. A peer in the previous epoch first gets a grace period, in
     // which it may finish that epoch by itself.
     const graceExpired = performance.now() - this.#enteredAt > GRACE_MS;
-    if (member == null || (member === previous && graceExpired)) catchUp?.meet(from);
+    if (member == null || (member === previous && graceExpired)) catchUp?.announceThrottled(from);
   }
 
   #receiveControl(from: NodeId, bytes: Uint8Array): void {
@@ -61,15 +61,15 @@ export class PeerRouter {
     if (message.t === 'vouch') return certifier.receive(from, message);
     const catchUp = this.#routes.catchUp();
     catchUp?.receive(from, message);
-    const doubt = message.t === 'life' ? catchUp?.doubtOf(from) : null;
-    if (doubt != null) reports.doubt(doubt, from);
+    const reason = message.t === 'life' ? catchUp?.reasonToIgnore(from) : null;
+    if (reason != null) reports.peerIgnored(reason, from);
     if (message.t === 'at') epochAnnounced();
   }
 }
 
 /** Limits per sender, sized for the first few messages of a mechanism. */
-const MOST_MESSAGES = 64;
-const MOST_BYTES = 256 * 1024;
+const MAX_MESSAGES = 64;
+const MAX_BYTES = 256 * 1024;
 
 type Message = readonly [from: NodeId, epoch: number, bytes: Uint8Array, lane: Lane];
 
@@ -84,7 +84,7 @@ export class EarlyMessages {
   keep(from: NodeId, epoch: number, bytes: Uint8Array, lane: Lane): void {
     const kept = this.#bySender.get(from) ?? [];
     const size = kept.reduce((sum, message) => sum + message[2].length, bytes.length);
-    if (kept.length < MOST_MESSAGES && size <= MOST_BYTES)
+    if (kept.length < MAX_MESSAGES && size <= MAX_BYTES)
       this.#bySender.set(from, [...kept, [from, epoch, bytes.slice(), lane]]);
   }
 

@@ -4,16 +4,16 @@ import type { Lane, NodeId } from '@hypersync/interface';
 import type { PeerAddress, PeerState, Transport } from '@hypersync/network';
 import type { ClusterMember, Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { isHonest } from '../epoch/fault-model.ts';
-import type { NodeParts } from './deps.ts';
+import { includesHonestMember } from '../epoch/fault-model.ts';
+import type { NodeDeps } from './deps.ts';
 
 /**
  * Returns the address of each other member, without duplicates. A locally configured address overrides the one in the
  * epoch record.
  */
-export function contactsOf(
+export function peerAddresses(
   members: readonly ClusterMember[],
-  { self, addressOf }: Pick<NodeParts, 'self' | 'addressOf'>,
+  { self, addressOf }: Pick<NodeDeps, 'self' | 'addressOf'>,
 ): readonly PeerAddress[] {
   const peers = new Map(members.map(({ id, address }) => [id, { id, address: addressOf(id) ?? address }]));
   peers.delete(self);
@@ -35,12 +35,14 @@ export function sendToMembers(
 
 /** Summarizes current network conditions: the share of connected members and the median round-trip time. */
 export function stabilityOf(peers: readonly PeerState[]): Stability {
-  const here = peers.filter(({ connected }) => connected);
-  const ways = here.flatMap(({ roundTrip }) => (roundTrip === null ? [] : [roundTrip])).sort((a, b) => a - b);
+  const reachable = peers.filter(({ connected }) => connected);
+  const roundTrips = reachable
+    .flatMap(({ roundTrip }) => (roundTrip === null ? [] : [roundTrip]))
+    .sort((a, b) => a - b);
   return {
-    averageUptime: Math.floor((WHOLE * (here.length + 1)) / (peers.length + 1)),
-    partitionEvents: peers.length - here.length,
-    latency: ways[ways.length >> 1] ?? 0,
+    averageUptime: Math.floor((WHOLE * (reachable.length + 1)) / (peers.length + 1)),
+    partitionEvents: peers.length - reachable.length,
+    latency: roundTrips[roundTrips.length >> 1] ?? 0,
   };
 }
 
@@ -49,19 +51,19 @@ export function stabilityOf(peers: readonly PeerState[]): Stability {
  *
  * @param epoch The first epoch without it; null if the removal was inferred from peers' refusals.
  */
-export function noMemberSince(self: NodeId, epoch: number | null): HyperSyncError {
-  const since = epoch === null ? 'the other members do not recognize it' : `it was removed in epoch ${epoch}`;
-  return new HyperSyncError(codes.nodeNotInCluster, `Node "${self}" is no longer a member of the cluster: ${since}.`);
+export function removedError(self: NodeId, epoch: number | null): HyperSyncError {
+  const reason = epoch === null ? 'the other members do not recognize it' : `it was removed in epoch ${epoch}`;
+  return new HyperSyncError(codes.nodeNotInCluster, `Node "${self}" is no longer a member of the cluster: ${reason}.`);
 }
 
 /** Returns the error for a node that rejoined an epoch after losing its state. */
-export function forgotten(self: NodeId, epoch: number): HyperSyncError {
+export function stateLostError(self: NodeId, epoch: number): HyperSyncError {
   const message = `Node "${self}" took part in epoch ${epoch} with a different data directory, so its votes and log for that epoch are lost.`;
   return new HyperSyncError(codes.storageCorrupt, message, { details: { node: self, epoch } });
 }
 
 /** How long after a refusal to wait before presuming removal. A peer that is just starting briefly refuses everyone. */
-export const DISOWNED_MS = 10_000;
+export const PRESUMED_REMOVED_MS = 10_000;
 
 /** Whether the peer refused this node because it is not a member. */
 export const isRefusal = ({ problem }: PeerState): boolean => problem?.startsWith(codes.peerNotAMember) === true;
@@ -70,13 +72,13 @@ export const isRefusal = ({ problem }: PeerState): boolean => problem?.startsWit
  * Whether this node was presumably removed while it was offline: no peer is connected, and enough members refuse it as
  * a non-member.
  */
-export function isDisowned(
-  member: Pick<EpochMember, 'beginning' | 'descriptor'> | null,
+export function isPresumedRemoved(
+  member: Pick<EpochMember, 'genesis' | 'descriptor'> | null,
   peers: readonly PeerState[],
 ): boolean {
   if (member === null) return false;
-  const { beginning, descriptor } = member;
+  const { genesis, descriptor } = member;
   const refusing = new Set(peers.filter(isRefusal).map(({ id }) => id));
   if (refusing.size === 0 || peers.some(({ connected }) => connected)) return false;
-  return isHonest({ ...beginning.epoch, faults: descriptor.faults }, ({ id }) => refusing.has(id));
+  return includesHonestMember({ ...genesis.epoch, faults: descriptor.faults }, ({ id }) => refusing.has(id));
 }

@@ -1,25 +1,25 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { BorderWriter, encodeInit, type Inheritance, type KeyedValues, type MechanismInit } from '@hypersync/interface';
 import type { Epoch } from '../epoch/epoch.ts';
-import { imageFrom, tooMuchFor } from '../epoch/state-import.ts';
+import { importError, importState } from '../epoch/state-import.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import { checkConfig } from '../plugins/config.ts';
 import type { Realm } from '../sandbox/plugin-worker.ts';
 import type { Disk } from '../storage/disk.ts';
 
 /** How long preloaded resources are kept for an epoch that does not start. */
-const KEPT_MS = 60_000;
+const EXPIRY_MS = 60_000;
 
-export interface RehearsalParts {
+export interface PreloaderDeps {
   readonly openRealm: (plugin: AdmittedPlugin) => Promise<Realm>;
   readonly openDisk: (epoch: number) => Promise<Disk>;
 }
 
-interface HeldRealm {
+interface PreloadedRealm {
   readonly plugin: AdmittedPlugin;
   readonly opening: Promise<Realm>;
   /** The warm-up run in this realm, once it has started. */
-  practice: Promise<unknown> | null;
+  warmUp: Promise<unknown> | null;
 }
 
 /**
@@ -27,16 +27,16 @@ interface HeldRealm {
  * blocked during the switch, so it must not wait for the disk or the JIT compiler. The next epoch then uses the
  * preloaded realm and log.
  */
-export class Rehearsal {
-  readonly #parts: RehearsalParts;
-  #realm: HeldRealm | null = null;
+export class Preloader {
+  readonly #deps: PreloaderDeps;
+  #realm: PreloadedRealm | null = null;
   #disk: { readonly epoch: number; readonly opening: Promise<Disk> } | null = null;
   #expiry: NodeJS.Timeout | undefined;
   /** The latest epoch that is running or about to run. */
   #running = 0;
 
-  constructor(parts: RehearsalParts) {
-    this.#parts = parts;
+  constructor(deps: PreloaderDeps) {
+    this.#deps = deps;
   }
 
   /**
@@ -47,16 +47,16 @@ export class Rehearsal {
    * @throws HS-2015 if it rejects the configuration.
    * @throws HS-2024 to HS-2027 if the log cannot be created.
    */
-  async hold(plugin: AdmittedPlugin, epoch: Epoch): Promise<void> {
+  async preload(plugin: AdmittedPlugin, epoch: Epoch): Promise<void> {
     // The request arrived after the migration had finished.
     if (epoch.number <= this.#running) return;
-    const held = await this.#holdRealm(plugin, epoch);
-    await this.#unlessLost(
-      held,
-      (held.practice ??= held.opening.then((realm) => realm.call('rehearse', practiceOf(epoch)))),
+    const preloaded = await this.#preloadRealm(plugin, epoch);
+    await this.#discardOnError(
+      preloaded,
+      (preloaded.warmUp ??= preloaded.opening.then((realm) => realm.call('rehearse', warmUpRequest(epoch)))),
     );
     // Create a log only for the next epoch, so that a peer cannot fill the disk by naming others.
-    if (epoch.number === this.#running + 1) await this.#holdDisk(epoch.number);
+    if (epoch.number === this.#running + 1) await this.#preloadDisk(epoch.number);
   }
 
   /**
@@ -64,15 +64,15 @@ export class Rehearsal {
    *
    * @throws HS-2053 if it cannot, and the errors of `check`.
    */
-  async inherit(plugin: AdmittedPlugin, epoch: Epoch, entries: readonly KeyedValues[]): Promise<void> {
-    if (!(await this.takes(plugin, epoch, { kind: 'keyed', entries }))) throw tooMuchFor(plugin.id);
+  async requireImport(plugin: AdmittedPlugin, epoch: Epoch, entries: readonly KeyedValues[]): Promise<void> {
+    if (!(await this.canImport(plugin, epoch, { kind: 'keyed', entries }))) throw importError(plugin.id);
   }
 
   /** Whether the mechanism can start the epoch with this state. Throws the errors of `check`. */
-  async takes(plugin: AdmittedPlugin, epoch: Epoch, inheritance: Inheritance): Promise<boolean> {
-    const held = await this.#holdRealm(plugin, epoch);
-    const image = held.opening.then((realm) => imageFrom(realm, inheritance, initOf(epoch)));
-    return (await this.#unlessLost(held, image)) !== null;
+  async canImport(plugin: AdmittedPlugin, epoch: Epoch, inheritance: Inheritance): Promise<boolean> {
+    const preloaded = await this.#preloadRealm(plugin, epoch);
+    const image = preloaded.opening.then((realm) => importState(realm, inheritance, initOf(epoch)));
+    return (await this.#discardOnError(preloaded, image)) !== null;
   }
 
   /**
@@ -80,24 +80,24 @@ export class Rehearsal {
    * log.
    */
   async check(plugin: AdmittedPlugin, epoch: Epoch): Promise<void> {
-    await this.#holdRealm(plugin, epoch);
+    await this.#preloadRealm(plugin, epoch);
   }
 
   /** Returns the preloaded realm if it holds this plugin, otherwise a new one. */
   async openRealm(plugin: AdmittedPlugin): Promise<Realm> {
-    const held = this.#realm;
-    if (held?.plugin !== plugin) return this.#parts.openRealm(plugin);
+    const preloaded = this.#realm;
+    if (preloaded?.plugin !== plugin) return this.#deps.openRealm(plugin);
     this.#realm = null;
-    return held.opening;
+    return preloaded.opening;
   }
 
   /** Returns the preloaded disk if it belongs to this epoch, otherwise opens the epoch's disk. */
   async openDisk(epoch: number): Promise<Disk> {
     this.#running = epoch;
-    const held = this.#disk;
-    if (held?.epoch !== epoch) return this.#parts.openDisk(epoch);
+    const preloaded = this.#disk;
+    if (preloaded?.epoch !== epoch) return this.#deps.openDisk(epoch);
     this.#disk = null;
-    return held.opening;
+    return preloaded.opening;
   }
 
   async drop(): Promise<void> {
@@ -110,58 +110,58 @@ export class Rehearsal {
     );
     const realm = this.#realm;
     this.#realm = null;
-    await Promise.all([released(realm, reason), closed(disk?.opening)]);
+    await Promise.all([releaseRealm(realm, reason), closeDisk(disk?.opening)]);
   }
 
-  async #holdRealm(plugin: AdmittedPlugin, epoch: Epoch): Promise<HeldRealm> {
+  async #preloadRealm(plugin: AdmittedPlugin, epoch: Epoch): Promise<PreloadedRealm> {
     clearTimeout(this.#expiry);
-    this.#expiry = setTimeout(() => void this.drop(), KEPT_MS).unref();
+    this.#expiry = setTimeout(() => void this.drop(), EXPIRY_MS).unref();
     const last = this.#realm;
-    const held = last?.plugin === plugin ? last : { plugin, opening: this.#parts.openRealm(plugin), practice: null };
-    this.#realm = held;
+    const preloaded = last?.plugin === plugin ? last : { plugin, opening: this.#deps.openRealm(plugin), warmUp: null };
+    this.#realm = preloaded;
     // Avoid an unhandled rejection before the promise is awaited below.
-    held.opening.catch(() => {});
-    if (held !== last)
-      await released(
+    preloaded.opening.catch(() => {});
+    if (preloaded !== last)
+      await releaseRealm(
         last,
         new HyperSyncError(codes.clusterStopped, 'The preloaded plugin was replaced for another migration.'),
       );
-    const realm = await this.#unlessLost(held, held.opening);
+    const realm = await this.#discardOnError(preloaded, preloaded.opening);
     await checkConfig(plugin, realm, epoch.config, epoch.members.length);
-    return held;
+    return preloaded;
   }
 
   /**
    * Awaits `work`, and discards the realm if it fails. Configuration checks bypass this, because a rejected
    * configuration leaves the realm usable.
    */
-  async #unlessLost<T>(held: HeldRealm, work: Promise<T>): Promise<T> {
+  async #discardOnError<T>(preloaded: PreloadedRealm, work: Promise<T>): Promise<T> {
     try {
       return await work;
     } catch (error) {
-      if (this.#realm === held) this.#realm = null;
-      await released(held, error as HyperSyncError);
+      if (this.#realm === preloaded) this.#realm = null;
+      await releaseRealm(preloaded, error as HyperSyncError);
       throw error;
     }
   }
 
-  async #holdDisk(epoch: number): Promise<void> {
+  async #preloadDisk(epoch: number): Promise<void> {
     if (epoch <= this.#running) return;
     const last = this.#disk;
-    const held = last?.epoch === epoch ? last : { epoch, opening: this.#parts.openDisk(epoch) };
-    this.#disk = held;
-    held.opening.catch(() => {});
-    if (held !== last) await closed(last?.opening);
+    const preloaded = last?.epoch === epoch ? last : { epoch, opening: this.#deps.openDisk(epoch) };
+    this.#disk = preloaded;
+    preloaded.opening.catch(() => {});
+    if (preloaded !== last) await closeDisk(last?.opening);
     try {
-      await held.opening;
+      await preloaded.opening;
     } catch (error) {
-      if (this.#disk === held) this.#disk = null;
+      if (this.#disk === preloaded) this.#disk = null;
       throw error;
     }
   }
 }
 
-function practiceOf(epoch: Epoch): Uint8Array {
+function warmUpRequest(epoch: Epoch): Uint8Array {
   const writer = new BorderWriter(Number.MAX_SAFE_INTEGER, 4096);
   encodeInit(writer, initOf(epoch), new Map());
   return writer.written();
@@ -171,11 +171,11 @@ function initOf({ number, members, config }: Epoch): MechanismInit {
   return { self: members[0]?.id ?? '', members, epoch: number, seed: 1, now: 0, config, applied: 0 };
 }
 
-async function released(held: HeldRealm | null, reason: HyperSyncError): Promise<void> {
-  await held?.opening.then((realm) => realm.release(reason)).catch(() => {});
+async function releaseRealm(preloaded: PreloadedRealm | null, reason: HyperSyncError): Promise<void> {
+  await preloaded?.opening.then((realm) => realm.release(reason)).catch(() => {});
 }
 
 /** Closes an unused disk and ignores errors. */
-async function closed(disk: Promise<Disk> | undefined): Promise<void> {
+async function closeDisk(disk: Promise<Disk> | undefined): Promise<void> {
   await disk?.then((one) => one.close()).catch(() => {});
 }

@@ -2,60 +2,62 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { decodeEntriesReply, type Descriptor, type KeyedValues, type Sealed } from '@hypersync/interface';
 import { outcomeOf } from '../driver/node-driver.ts';
 import { convictedIn } from '../epoch/convictions.ts';
-import { decodeEpoch, type Beginning, type Carried, type Entrance, type Epoch } from '../epoch/epoch.ts';
+import { decodeEpoch, type Epoch, type EpochEntry, type Genesis, type TransferredState } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { endsAlike } from '../epoch/fault-model.ts';
-import { holdsState } from '../epoch/state-import.ts';
-import type { News } from '../primitives/notifier.ts';
-import { offerOf } from '../state/awaited-state.ts';
+import { sealsSameState } from '../epoch/fault-model.ts';
+import { storesOwnState } from '../epoch/state-import.ts';
+import type { ChangeNotifier } from '../primitives/notifier.ts';
+import { encodeOffer } from '../state/awaited-state.ts';
 import { DEFAULT_KEY } from '../state/operations.ts';
 import { ReplicatedState } from '../state/replicated-state.ts';
 import type { StateMachine } from '../state/state-machine.ts';
-import type { NodeParts } from './deps.ts';
-import type { Rehearsal } from './preload.ts';
+import type { NodeDeps } from './deps.ts';
+import type { Preloader } from './preload.ts';
 
 /**
  * Builds the entry into the next epoch from the record in the stop sign and this member's final state. Writes since the
  * preflight may have grown the state beyond what the next mechanism can import. All members then reach that same
  * conclusion, and the new epoch keeps the old mechanism, configuration and members.
  */
-export async function entranceTo(
+export async function nextEpochEntry(
   member: EpochMember,
   end: Sealed,
-  { plugin: pluginOf }: Pick<NodeParts, 'plugin'>,
-  rehearsal: Pick<Rehearsal, 'takes'>,
-): Promise<Entrance> {
+  { plugin: pluginOf }: Pick<NodeDeps, 'plugin'>,
+  preloader: Pick<Preloader, 'canImport'>,
+): Promise<EpochEntry> {
   const wanted = decodeEpoch(end.sign.metadata, "The migration's stop sign");
   const plugin = pluginOf(wanted.mechanism);
-  const entrance = await entranceOf(member, end, wanted, plugin.descriptor);
-  const { carried } = entrance.beginning;
-  const inherits = holdsState(plugin.descriptor) && (carried.kind === 'keyed' || carried.kind === 'own');
-  if (!inherits || !endsAlike(member.descriptor) || (await rehearsal.takes(plugin, wanted, carried))) return entrance;
-  return entranceOf(member, end, { ...member.beginning.epoch, number: wanted.number }, member.descriptor);
+  const entry = await buildEntry(member, end, wanted, plugin.descriptor);
+  const { transferred } = entry.genesis;
+  const imports = storesOwnState(plugin.descriptor) && (transferred.kind === 'keyed' || transferred.kind === 'own');
+  if (!imports || !sealsSameState(member.descriptor) || (await preloader.canImport(plugin, wanted, transferred)))
+    return entry;
+  return buildEntry(member, end, { ...member.genesis.epoch, number: wanted.number }, member.descriptor);
 }
 
-async function entranceOf(member: EpochMember, end: Sealed, epoch: Epoch, to: Descriptor): Promise<Entrance> {
+async function buildEntry(member: EpochMember, end: Sealed, epoch: Epoch, to: Descriptor): Promise<EpochEntry> {
   const from = member.descriptor;
-  const before = member.beginning;
+  const before = member.genesis;
   const convicted = from.guarantee === 'total-order' ? convictedIn(end.state, before.epoch.members) : [];
   // Members convicted by evidence in the log lose their vote from this epoch on.
   const members = epoch.members.filter(({ id }) => !convicted.some((one) => one.member === id));
   const next = { epoch: { ...epoch, members }, convictions: [...(before.convictions ?? []), ...convicted] };
-  if (endsAlike(from)) return { beginning: { ...next, carried: await carry(member, end.state, to) }, offer: null };
+  if (sealsSameState(from))
+    return { genesis: { ...next, transferred: await transferState(member, end.state, to) }, offer: null };
   if (from.id === to.id && from.guarantee === 'register')
-    return { beginning: { ...next, carried: { kind: 'own', state: end.state } }, offer: null };
+    return { genesis: { ...next, transferred: { kind: 'own', state: end.state } }, offer: null };
   const offer = from.guarantee === 'approximate' ? member.lastOutput : await entriesOf(member, end.state);
   const kind = to.guarantee === 'total-order' ? 'awaited' : 'nothing';
-  return { beginning: { ...next, carried: { kind } }, offer };
+  return { genesis: { ...next, transferred: { kind } }, offer };
 }
 
 /** Returns the application state at the start of an epoch. */
-export function stateAt({ epoch, carried }: Beginning, machine: StateMachine): ReplicatedState {
+export function stateAt({ epoch, transferred }: Genesis, machine: StateMachine): ReplicatedState {
   const state = new ReplicatedState(machine);
   state.enter(epoch.number);
-  if (carried.kind === 'application') state.restore(0, carried.snapshot);
-  if (carried.kind === 'keyed') machine.load?.(carried.entries);
-  if (carried.kind === 'awaited') state.await();
+  if (transferred.kind === 'application') state.restore(0, transferred.snapshot);
+  if (transferred.kind === 'keyed') machine.load?.(transferred.entries);
+  if (transferred.kind === 'awaited') state.awaitOffer();
   return state;
 }
 
@@ -64,7 +66,7 @@ export function stateAt({ epoch, carried }: Beginning, machine: StateMachine): R
  *
  * @throws HS-2053 if it lacks the required method.
  */
-export function checkForm(machine: StateMachine, from: Descriptor, to: Descriptor): void {
+export function checkTransferSupport(machine: StateMachine, from: Descriptor, to: Descriptor): void {
   const [ordered, orders] = [from, to].map(({ guarantee }) => guarantee === 'total-order');
   const able = ordered === orders || (ordered ? 'entries' in machine : 'load' in machine);
   if (able) return;
@@ -73,7 +75,7 @@ export function checkForm(machine: StateMachine, from: Descriptor, to: Descripto
   throw new HyperSyncError(codes.migrationNotPossible, what);
 }
 
-async function carry(member: EpochMember, sealed: Uint8Array, to: Descriptor): Promise<Carried> {
+async function transferState(member: EpochMember, sealed: Uint8Array, to: Descriptor): Promise<TransferredState> {
   const from = member.descriptor;
   if (from.guarantee === 'total-order') {
     if (to.guarantee === 'total-order') return { kind: 'application', snapshot: member.state.snapshot() };
@@ -97,7 +99,7 @@ export async function entriesOf(member: EpochMember, sealed: Uint8Array): Promis
  * Returns the first input for approximate agreement: the point that the previous epoch left under the default key, if
  * any.
  */
-export function firstReading(entries: readonly KeyedValues[]): readonly number[] | null {
+export function initialInput(entries: readonly KeyedValues[]): readonly number[] | null {
   const value = entries.find(({ key }) => key === DEFAULT_KEY)?.values.at(-1);
   return value === undefined ? null : readPoint(value);
 }
@@ -115,22 +117,22 @@ function readPoint(value: Uint8Array): readonly number[] | null {
 const RETRY_MS = 50;
 /** Initial chunk size for an offered state. It is halved while the mechanism rejects chunks as too large. */
 const PART_BYTES = 256 * 1024;
-const LEAST_BYTES = 64;
+const MIN_PART_BYTES = 64;
 
 /**
  * Proposes this member's final state of the previous epoch, if the new epoch must agree on its initial state. Returns
  * when the offer is committed, a state has been chosen, or `cancelled` returns true.
  */
-export async function bringState(
+export async function proposeInitialState(
   member: EpochMember,
   offer: readonly KeyedValues[] | null,
-  options: { readonly session: number; readonly news: News; readonly over: () => boolean },
+  options: { readonly session: number; readonly notifier: ChangeNotifier; readonly cancelled: () => boolean },
 ): Promise<void> {
-  const { carried } = member.beginning;
+  const { transferred } = member.genesis;
   if (member.descriptor.guarantee === 'approximate') {
-    const reading = firstReading(carried.kind === 'keyed' ? carried.entries : (offer ?? []));
-    if (reading !== null)
-      await outcomeOf((holder) => member.driver.propose(holder, { kind: 'input', value: reading }, 0, 0));
+    const input = initialInput(transferred.kind === 'keyed' ? transferred.entries : (offer ?? []));
+    if (input !== null)
+      await outcomeOf((listener) => member.driver.propose(listener, { kind: 'input', value: input }, 0, 0));
     return;
   }
   // This member did not see the previous epoch end. It must not offer an empty state, which would complete first and
@@ -138,17 +140,17 @@ export async function bringState(
   if (offer === null) return;
   let { session } = options;
   let partBytes = PART_BYTES;
-  let parts = offerOf(offer, partBytes);
+  let parts = encodeOffer(offer, partBytes);
   for (let sequence = 1; sequence <= parts.length;) {
-    if (member.state.complete || options.over()) return;
+    if (member.state.complete || options.cancelled()) return;
     const op = { kind: 'append', value: parts[sequence - 1]! } as const;
-    const outcome = await outcomeOf((holder) => member.driver.propose(holder, op, session, sequence));
+    const outcome = await outcomeOf((listener) => member.driver.propose(listener, op, session, sequence));
     if (outcome.kind === 'committed') sequence++;
-    else if (outcome.kind === 'rejected' && outcome.reason === 'too-large' && partBytes > LEAST_BYTES) {
+    else if (outcome.kind === 'rejected' && outcome.reason === 'too-large' && partBytes > MIN_PART_BYTES) {
       // Start over with smaller chunks, as a new offer under a new session.
       partBytes /= 2;
-      parts = offerOf(offer, partBytes);
+      parts = encodeOffer(offer, partBytes);
       [session, sequence] = [session + 1, 1];
-    } else await options.news.next(RETRY_MS);
+    } else await options.notifier.next(RETRY_MS);
   }
 }

@@ -1,6 +1,6 @@
 import { errorFrom, type HyperSyncError } from '@hypersync/base';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { Healer } from '../primitives/restart-backoff.ts';
+import { RestartBackoff } from '../primitives/restart-backoff.ts';
 
 export interface SupervisorOptions {
   /** Whether this is the node's member in the current epoch. */
@@ -17,8 +17,8 @@ export interface SupervisorOptions {
  */
 export class Supervisor {
   readonly #options: SupervisorOptions;
-  readonly #restartBackoff = new Healer();
-  readonly #transitionBackoff = new Healer();
+  readonly #restartBackoff = new RestartBackoff();
+  readonly #transitionBackoff = new RestartBackoff();
   #queue: Promise<void> = Promise.resolve();
   #stopped = false;
 
@@ -33,12 +33,12 @@ export class Supervisor {
 
   /** Restarts a failed mechanism after a backoff, unless its member has been replaced or retired by then. */
   scheduleRestart(member: EpochMember): void {
-    if (!this.#stopped) this.#restartBackoff.after(async () => this.enqueue(() => this.#restart(member)));
+    if (!this.#stopped) this.#restartBackoff.schedule(async () => this.enqueue(() => this.#restart(member)));
   }
 
   /** Calls `retry` after a backoff, to attempt a failed epoch transition again. */
   scheduleTransition(retry: () => void): void {
-    if (!this.#stopped) this.#transitionBackoff.after(async () => retry());
+    if (!this.#stopped) this.#transitionBackoff.schedule(async () => retry());
   }
 
   /** Cancels the scheduled retries and resolves when the queued tasks have finished. */

@@ -75,7 +75,7 @@ export function clusterMetrics(node: Node, report: NodeReport): readonly Family[
       'Latency of flushing the write-ahead log to disk.',
       record.syncLatencies.distribution(),
     ),
-    single('gauge', 'hypersync_open_calls', 'Number of proposals and reads in flight.', driver.openTickets),
+    single('gauge', 'hypersync_open_calls', 'Number of proposals and reads in flight.', driver.pendingRequests),
     single(
       'counter',
       'hypersync_inbox_dropped_messages_total',

@@ -2,7 +2,7 @@ import { WeightedVotingSystem, WHOLE, type Metric } from '@hypersync/governance'
 import { stabilityOf } from '../lifecycle/peers.ts';
 import type { Node } from '../node/node.ts';
 import type { Latencies } from '../telemetry/latencies.ts';
-import type { Noted } from '../telemetry/node-stats.ts';
+import type { NumberedEvent } from '../telemetry/node-stats.ts';
 
 const seconds = (): number => performance.now() / 1000;
 
@@ -10,7 +10,7 @@ const seconds = (): number => performance.now() / 1000;
  * Computes one node's governance metrics under a Byzantine mechanism: voting weights, the adaptive quorum, signature
  * checks and equivocations. They are informational and do not affect what the mechanism decides.
  */
-export class Oversight {
+export class GovernanceMetrics {
   readonly #node: Node;
   #epoch = 0;
   #voting = new WeightedVotingSystem();
@@ -26,8 +26,8 @@ export class Oversight {
    * use them.
    */
   metrics(): readonly Metric[] {
-    this.#enter();
-    for (const noted of this.#node.record.noted) if (noted.number > this.#seen) this.#consider(noted);
+    this.#resetForEpoch();
+    for (const noted of this.#node.record.noted) if (noted.number > this.#seen) this.#process(noted);
     this.#measure();
     return [
       ...this.#voting.metrics(),
@@ -38,7 +38,7 @@ export class Oversight {
   }
 
   /** Resets the voting system in a new epoch, with each member's configured weight as its stake. */
-  #enter(): void {
+  #resetForEpoch(): void {
     const { number, members } = this.#node.epoch;
     if (number === this.#epoch) return;
     this.#epoch = number;
@@ -50,7 +50,7 @@ export class Oversight {
     this.#voting.calculateWeights();
   }
 
-  #consider({ number, event }: Noted): void {
+  #process({ number, event }: NumberedEvent): void {
     this.#seen = number;
     if (event.type !== 'evidence' || !event.report.provable) return;
     this.#voting.updateReputation(event.report.culprit, 0);

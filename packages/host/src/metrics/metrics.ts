@@ -5,7 +5,7 @@ import { reportOf } from '../node/report.ts';
 import type { Host } from '../plugins/host.ts';
 import { clusterMetrics } from './cluster-metrics.ts';
 import type { Family, Sample } from './family.ts';
-import { Oversight } from './governance-metrics.ts';
+import { GovernanceMetrics } from './governance-metrics.ts';
 import { installationMetrics } from './installation-metrics.ts';
 import type * as Prometheus from '@prometheus-io/client';
 
@@ -24,7 +24,7 @@ export class Metrics {
   readonly #options: MetricsOptions;
   /** The process metrics. Their collection starts with the first scrape. */
   #process: Promise<Prometheus.Registry> | null = null;
-  #oversight: { readonly node: Node; readonly of: Oversight } | null = null;
+  #governanceMetrics: { readonly node: Node; readonly of: GovernanceMetrics } | null = null;
 
   constructor(options: MetricsOptions) {
     this.#options = options;
@@ -54,8 +54,8 @@ export class Metrics {
   /** Governance metrics exist only under the Byzantine fault model. */
   #governance(node: Node): readonly Family[] {
     if (node.descriptor.faults.model !== 'byzantine') return [];
-    if (this.#oversight?.node !== node) this.#oversight = { node, of: new Oversight(node) };
-    return this.#oversight.of.metrics().map(familyOf);
+    if (this.#governanceMetrics?.node !== node) this.#governanceMetrics = { node, of: new GovernanceMetrics(node) };
+    return this.#governanceMetrics.of.metrics().map(familyOf);
   }
 }
 
@@ -63,7 +63,7 @@ export class Metrics {
  * Default metrics of the client library that break Prometheus naming rules: gauges ending in `_total`, and names
  * containing a type.
  */
-const AGAINST_CONVENTION = [
+const MISNAMED_METRICS = [
   'active_handles_total',
   'active_requests_total',
   'active_resources_total',
@@ -75,7 +75,7 @@ async function processMetrics(): Promise<Prometheus.Registry> {
   const { collectDefaultMetrics, Registry } = await import('@prometheus-io/client');
   const register = new Registry();
   collectDefaultMetrics({ register, prefix: 'hypersync_', eventLoopUtilizationTimeout: 1000 });
-  for (const name of AGAINST_CONVENTION) register.removeSingleMetric(`hypersync_nodejs_${name}`);
+  for (const name of MISNAMED_METRICS) register.removeSingleMetric(`hypersync_nodejs_${name}`);
   return register;
 }
 

@@ -1,5 +1,5 @@
 import type { Descriptor, Guarantee, Member } from '@hypersync/interface';
-import { endsAlike, faultyStores } from '../epoch/fault-model.ts';
+import { faultyStores, sealsSameState } from '../epoch/fault-model.ts';
 import type { PlainConfig } from '../plugins/config.ts';
 
 /**
@@ -9,7 +9,7 @@ import type { PlainConfig } from '../plugins/config.ts';
  * - `consent`: guarantees or data are lost, so the operator must approve.
  * - `refused`: the migration is impossible.
  */
-export type Move =
+export type MigrationAssessment =
   | { readonly kind: 'direct' }
   | { readonly kind: 'consent'; readonly losses: readonly string[] }
   | { readonly kind: 'refused'; readonly reason: string };
@@ -37,7 +37,7 @@ const LOST: Readonly<Record<Exclude<Guarantee, 'approximate'>, string>> = {
  * relayed migration requests, so the request must go directly to members with more than a third of the voting weight,
  * or to more members than `faultyStores`.
  */
-export function askersOf(
+export function requiredAuthorizers(
   { faults }: Pick<Descriptor, 'faults'>,
   members: readonly Member[],
   config: PlainConfig = {},
@@ -51,22 +51,22 @@ export function askersOf(
 }
 
 /** Whether the mechanism can make progress with only the `available` members. */
-export function canGoOn(
+export function hasQuorum(
   { faults }: Pick<Descriptor, 'faults'>,
   config: PlainConfig,
   members: readonly Member[],
-  here: readonly Member[],
+  available: readonly Member[],
 ): boolean {
-  const [total, present] = [weightOf(members), weightOf(here)];
-  const lying = faultyStores(config);
-  const heaviest = members.toSorted((a, b) => b.weight - a.weight).slice(0, lying);
-  if (lying > 0) return 2 * present > total + weightOf(heaviest);
+  const [total, availableWeight] = [weightOf(members), weightOf(available)];
+  const byzantine = faultyStores(config);
+  const heaviest = members.toSorted((a, b) => b.weight - a.weight).slice(0, byzantine);
+  if (byzantine > 0) return 2 * availableWeight > total + weightOf(heaviest);
   const most = largerQuorum(config, 'readQuorum', 'writeQuorum', members.length);
-  if (most !== null) return here.length >= most;
+  if (most !== null) return available.length >= most;
   const percent = largerQuorum(config, 'readPercent', 'writePercent', 100);
-  if (percent !== null) return present * 100 >= percent * total;
+  if (percent !== null) return availableWeight * 100 >= percent * total;
   const { numerator, denominator } = faults.liveness;
-  return present === total || (total - present) * denominator < numerator * total;
+  return availableWeight === total || (total - availableWeight) * denominator < numerator * total;
 }
 
 /**
@@ -89,19 +89,19 @@ const weightOf = (members: readonly Member[]): number => members.reduce((sum, { 
  * Determines whether a migration between two mechanisms is possible and what it loses. The result depends only on the
  * descriptors, so it is the same on every node. The table in the migration guide is generated from it.
  */
-export function judgeMove(from: Descriptor, to: Descriptor): Move {
+export function assessMigration(from: Descriptor, to: Descriptor): MigrationAssessment {
   if (from.capabilities.stop === 'none')
     return { kind: 'refused', reason: `Mechanism "${from.id}" does not support ending an epoch` };
-  const apart = !endsAlike(from) && to.guarantee !== 'total-order' && to.guarantee !== from.guarantee;
-  if (apart) {
+  const cannotReconcile = !sealsSameState(from) && to.guarantee !== 'total-order' && to.guarantee !== from.guarantee;
+  if (cannotReconcile) {
     const reason = `Members running "${from.id}" may end with different values, which only a total-order mechanism can reconcile. Migrate to one of those first`;
     return { kind: 'refused', reason };
   }
-  const losses = [...lostPromises(from, to), ...lostState(from, to), ...lostTolerance(from, to)];
+  const losses = [...lostGuarantees(from, to), ...lostState(from, to), ...lostTolerance(from, to)];
   return losses.length === 0 ? { kind: 'direct' } : { kind: 'consent', losses };
 }
 
-function lostPromises(from: Descriptor, to: Descriptor): readonly string[] {
+function lostGuarantees(from: Descriptor, to: Descriptor): readonly string[] {
   if (from.guarantee === 'approximate' || STRENGTH[to.guarantee] >= STRENGTH[from.guarantee]) return [];
   return [LOST[from.guarantee]];
 }
@@ -119,6 +119,6 @@ function lostState(from: Descriptor, to: Descriptor): readonly string[] {
 }
 
 function lostTolerance(from: Descriptor, to: Descriptor): readonly string[] {
-  const lies = from.faults.model === 'byzantine' && to.faults.model === 'crash';
-  return lies ? ['Byzantine fault tolerance'] : [];
+  const losesTolerance = from.faults.model === 'byzantine' && to.faults.model === 'crash';
+  return losesTolerance ? ['Byzantine fault tolerance'] : [];
 }

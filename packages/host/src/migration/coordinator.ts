@@ -1,12 +1,12 @@
 import { canonicalJson, codes, HyperSyncError, isHyperSyncError, type JsonValue } from '@hypersync/base';
 import type { Descriptor, Member, NodeId } from '@hypersync/interface';
-import { readmitted, tellConviction } from '../epoch/convictions.ts';
+import { describeConviction, readmitted } from '../epoch/convictions.ts';
 import { decodeEpoch, encodeEpoch, type Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { endsAlike, endsWithAll, faultyStores, isHonest } from '../epoch/fault-model.ts';
+import { faultyStores, includesHonestMember, needsAllToSeal, sealsSameState } from '../epoch/fault-model.ts';
 import type { MigrationMessage, PeerMessage } from '../epoch/peer-messages.ts';
-import type { News } from '../primitives/notifier.ts';
-import { askersOf, canGoOn, judgeMove, type Move } from './compatibility.ts';
+import type { ChangeNotifier } from '../primitives/notifier.ts';
+import { assessMigration, hasQuorum, requiredAuthorizers, type MigrationAssessment } from './compatibility.ts';
 
 /** The mechanism, settings and members that the next epoch should have. */
 export interface MigrationTarget {
@@ -27,7 +27,7 @@ export interface MigrationPlan {
   /** Members that are unreachable and not part of the next epoch. The current epoch ends without them. */
   readonly lost: readonly NodeId[];
   /** Whether the migration is possible in principle, and what it loses. */
-  readonly move: Move;
+  readonly move: MigrationAssessment;
   /** The minimum number of members that must each receive the request from the operator. */
   readonly askers: number;
   /** Each member's preflight result: empty if it is ready, otherwise the reason, worded to follow the member's name. */
@@ -50,16 +50,16 @@ export type MigrationPhase = 'idle' | 'preparing' | 'sealing' | 'draining';
  * A peer's reachability. `pending` means that it is neither connected nor suspected, as just after a start or a brief
  * silence.
  */
-export type Presence = 'here' | 'awaited' | 'gone';
+export type Presence = 'connected' | 'pending' | 'unreachable';
 
-export interface MigrationParts {
+export interface MigrationDeps {
   readonly self: NodeId;
   readonly member: () => EpochMember;
   /** Why this node no longer participates; otherwise null. */
   readonly ended: () => HyperSyncError | null;
   readonly behind: () => readonly NodeId[];
   readonly agreement: () => Readonly<Record<NodeId, boolean | null>>;
-  readonly news: News;
+  readonly notifier: ChangeNotifier;
   readonly send: (to: NodeId, message: PeerMessage) => boolean;
   readonly presence: (member: NodeId) => Presence;
   /** Connects to prospective members. An empty list disconnects them. */
@@ -68,55 +68,55 @@ export interface MigrationParts {
   readonly descriptorOf: (mechanism: string) => Descriptor;
   readonly defaultsOf: (mechanism: string) => Epoch['config'];
   /** Runs this node's preflight checks for an epoch, and throws the first problem found. */
-  readonly rehearse: (epoch: Epoch) => Promise<void>;
+  readonly preflight: (epoch: Epoch) => Promise<void>;
 }
 
 /** Slightly longer than the longest reconnect backoff. */
 const CONNECT_MS = 6_000;
 const PREPARE_MS = 10_000;
 const RETRY_MS = 100;
-const AWAY = 'is unreachable';
+const UNREACHABLE = 'is unreachable';
 /** Limit on unanswered `prepare` requests from one member. */
-const MOST_QUESTIONS = 4;
+const MAX_PENDING_PER_PEER = 4;
 /**
  * How long a peer's `prepare` keeps the phase at `preparing`. It must expire, because a peer that crashes never sends
  * `over`.
  */
-const HEARD_MS = CONNECT_MS + PREPARE_MS;
+const PEER_PREPARE_TTL_MS = CONNECT_MS + PREPARE_MS;
 
 /**
  * Migrates a running cluster to its next epoch; any member can coordinate. Until the stop sign is decided, nothing has
  * changed and the migration can be abandoned. After that, each member completes it independently of the coordinator.
  */
 export class Migration {
-  readonly #parts: MigrationParts;
+  readonly #deps: MigrationDeps;
   /** This node's pending `prepare` requests by ID, with the answers so far. */
-  readonly #asked = new Map<number, { readonly epoch: Uint8Array; readonly answers: Map<NodeId, string> }>();
+  readonly #requests = new Map<number, { readonly epoch: Uint8Array; readonly answers: Map<NodeId, string> }>();
   /** Number of unanswered `prepare` requests from each peer. They are handled one at a time. */
-  readonly #questions = new Map<NodeId, number>();
+  readonly #pendingByPeer = new Map<NodeId, number>();
   #answering = Promise.resolve();
   #lastId = 0;
   #phase: 'idle' | 'preparing' | 'sealing' = 'idle';
-  #isGivenUp = false;
+  #isCancelled = false;
   /** The time and epoch number of each peer's latest `prepare`. */
-  readonly #heard = new Map<NodeId, { readonly at: number; readonly epoch: number }>();
+  readonly #peerPrepares = new Map<NodeId, { readonly at: number; readonly epoch: number }>();
   /** Peers that were sent `prepare` and not yet `over`. */
-  readonly #told = new Set<NodeId>();
+  readonly #contacted = new Set<NodeId>();
 
-  constructor(parts: MigrationParts) {
-    this.#parts = parts;
+  constructor(deps: MigrationDeps) {
+    this.#deps = deps;
   }
 
   /** The current phase as this node sees it, also when another node coordinates. */
   get phase(): MigrationPhase {
     if (this.#phase !== 'idle') return this.#phase;
-    const { sealed, beginning } = this.#parts.member();
+    const { sealed, genesis } = this.#deps.member();
     if (sealed) return 'sealing';
-    const isAsked = this.#heard
+    const isPeerPreparing = this.#peerPrepares
       .values()
-      .some(({ at, epoch }) => epoch > beginning.epoch.number && performance.now() - at < HEARD_MS);
-    if (isAsked) return 'preparing';
-    return this.#parts.behind().length > 0 ? 'draining' : 'idle';
+      .some(({ at, epoch }) => epoch > genesis.epoch.number && performance.now() - at < PEER_PREPARE_TTL_MS);
+    if (isPeerPreparing) return 'preparing';
+    return this.#deps.behind().length > 0 ? 'draining' : 'idle';
   }
 
   /**
@@ -124,7 +124,7 @@ export class Migration {
    * yet. `hypersync migrate verify` shows this.
    */
   get agreement(): Readonly<Record<NodeId, boolean | null>> {
-    return this.#parts.agreement();
+    return this.#deps.agreement();
   }
 
   /**
@@ -132,13 +132,13 @@ export class Migration {
    * proposed.
    */
   cancel(): boolean {
-    this.#isGivenUp = this.#phase === 'preparing';
-    return this.#isGivenUp;
+    this.#isCancelled = this.#phase === 'preparing';
+    return this.#isCancelled;
   }
 
   /** The members that have not entered the current epoch yet, as far as this node knows. */
   get behind(): readonly NodeId[] {
-    return this.#parts.behind();
+    return this.#deps.behind();
   }
 
   /**
@@ -147,45 +147,45 @@ export class Migration {
    * @throws HS-2054 if this node is already coordinating a migration.
    */
   async plan(target: MigrationTarget): Promise<MigrationPlan> {
-    this.#demandIdle();
+    this.#requireIdle();
     try {
       return await this.#plan(target, Number.POSITIVE_INFINITY);
     } finally {
-      if (this.#phase === 'idle') this.#letGo();
+      if (this.#phase === 'idle') this.#endPreparation();
     }
   }
 
-  #letGo(): void {
-    for (const other of this.#told) this.#parts.send(other, { t: 'over' });
-    this.#told.clear();
-    this.#parts.invite([]);
+  #endPreparation(): void {
+    for (const other of this.#contacted) this.#deps.send(other, { t: 'over' });
+    this.#contacted.clear();
+    this.#deps.invite([]);
   }
 
-  #demandIdle(): void {
+  #requireIdle(): void {
     if (this.#phase !== 'idle')
       throw new HyperSyncError(codes.migrationSuperseded, 'This node is already coordinating a migration.');
   }
 
   async #plan(target: MigrationTarget, until: number): Promise<MigrationPlan> {
-    const { beginning, descriptor } = this.#parts.member();
-    const present = beginning.epoch;
-    const { mechanism, members: wanted = present.members } = target;
-    const base = mechanism === present.mechanism ? present.config : this.#parts.defaultsOf(mechanism);
+    const { genesis, descriptor } = this.#deps.member();
+    const current = genesis.epoch;
+    const { mechanism, members: wanted = current.members } = target;
+    const base = mechanism === current.mechanism ? current.config : this.#deps.defaultsOf(mechanism);
     const config = { ...base, ...target.config };
-    const to = { number: present.number + 1, mechanism, config, members: wanted };
-    const members = await this.#rehearseAll(to, present, until);
-    const goesOn = new Set(to.members.map(({ id }) => id));
-    const lost = Object.keys(members).filter((id) => members[id] === AWAY && !goesOn.has(id));
-    const next = this.#parts.descriptorOf(to.mechanism);
-    const back = readmitted(beginning.convictions ?? [], present.members, to.members);
-    const move = withLosses(judgeMove(descriptor, next), [
-      ...lostWith(lost, descriptor),
-      ...lostToOneWord(descriptor, present.config, next),
-      ...back.map((convicted) => `the exclusion of ${tellConviction(convicted)}`),
+    const to = { number: current.number + 1, mechanism, config, members: wanted };
+    const members = await this.#preflightAll(to, current, until);
+    const nextIds = new Set(to.members.map(({ id }) => id));
+    const lost = Object.keys(members).filter((id) => members[id] === UNREACHABLE && !nextIds.has(id));
+    const next = this.#deps.descriptorOf(to.mechanism);
+    const returning = readmitted(genesis.convictions ?? [], current.members, to.members);
+    const move = withLosses(assessMigration(descriptor, next), [
+      ...lostWithMembers(lost, descriptor),
+      ...lostInTransfer(descriptor, current.config, next),
+      ...returning.map((convicted) => `the exclusion of ${describeConviction(convicted)}`),
     ]);
-    const problem = move.kind === 'refused' ? move.reason : this.#inTheWay(members, lost, present, to);
-    const askers = askersOf(descriptor, present.members, present.config);
-    const from = { epoch: present.number, mechanism: present.mechanism };
+    const problem = move.kind === 'refused' ? move.reason : this.#findObstacle(members, lost, current, to);
+    const askers = requiredAuthorizers(descriptor, current.members, current.config);
+    const from = { epoch: current.number, mechanism: current.mechanism };
     return { from, to, lost, move, askers, members, problem };
   }
 
@@ -207,12 +207,12 @@ export class Migration {
     target: MigrationTarget,
     options: { readonly allowWeaker?: boolean; readonly timeoutMs?: number } = {},
   ): Promise<MigrationPlan> {
-    this.#demandIdle();
+    this.#requireIdle();
     const until = performance.now() + (options.timeoutMs ?? 30_000);
     this.#phase = 'preparing';
-    this.#isGivenUp = false;
+    this.#isCancelled = false;
     try {
-      await this.#stateIsHere(until);
+      await this.#awaitInitialState(until);
       const plan = await this.#plan(target, until);
       if (plan.problem !== null)
         throw new HyperSyncError(codes.migrationNotPossible, `${plan.problem}.`, { details: { plan } });
@@ -220,16 +220,16 @@ export class Migration {
         const what = `Migrating from "${plan.from.mechanism}" to "${plan.to.mechanism}" loses: ${plan.move.losses.join('; ')}.`;
         throw new HyperSyncError(codes.migrationNeedsConsent, what, { details: { losses: plan.move.losses } });
       }
-      if (this.#isGivenUp)
+      if (this.#isCancelled)
         throw new HyperSyncError(codes.migrationCancelled, 'The migration was cancelled before the epoch ended.');
       this.#phase = 'sealing';
       await this.#seal(plan, until);
-      await this.#stateIsHere(until);
+      await this.#awaitInitialState(until);
       return plan;
     } finally {
-      this.#letGo();
+      this.#endPreparation();
       this.#phase = 'idle';
-      this.#parts.news.tell();
+      this.#deps.notifier.notify();
     }
   }
 
@@ -239,10 +239,10 @@ export class Migration {
    *
    * @throws HS-2017 on timeout.
    */
-  async #stateIsHere(until: number): Promise<void> {
-    const { member } = this.#parts;
+  async #awaitInitialState(until: number): Promise<void> {
+    const { member } = this.#deps;
     if (await this.#until(() => member().state.complete, until - performance.now())) return;
-    const { number } = member().beginning.epoch;
+    const { number } = member().genesis.epoch;
     throw new HyperSyncError(
       codes.requestTimeout,
       `Epoch ${number} has not finished importing the state of the previous epoch.`,
@@ -251,8 +251,8 @@ export class Migration {
 
   /** Waits for a condition; resolves to false on timeout. If the node stops or is excluded first, throws the reason. */
   async #until(condition: () => boolean, timeoutMs: number): Promise<boolean> {
-    const { ended, news } = this.#parts;
-    const isOver = await news.until(() => ended() !== null || condition(), timeoutMs);
+    const { ended, notifier } = this.#deps;
+    const isOver = await notifier.until(() => ended() !== null || condition(), timeoutMs);
     if (!isOver || condition()) return isOver;
     throw ended()!;
   }
@@ -260,44 +260,45 @@ export class Migration {
   /** Handles a peer's migration message. */
   receive(from: NodeId, message: MigrationMessage): void {
     if (message.t === 'prepare') return this.#queue(from, message);
-    if (message.t === 'over') this.#heard.delete(from);
-    else this.#asked.get(message.id)?.answers.set(from, message.problem);
-    this.#parts.news.tell();
+    if (message.t === 'over') this.#peerPrepares.delete(from);
+    else this.#requests.get(message.id)?.answers.set(from, message.problem);
+    this.#deps.notifier.notify();
   }
 
   /**
    * @internal Repeats unanswered `prepare` requests to a peer that has reconnected. The request or its answer may have
    * been lost with the old connection.
    */
-  askAgain(peer: NodeId): void {
-    for (const [id, { epoch, answers }] of this.#asked)
-      if (this.#told.has(peer) && !answers.has(peer)) this.#parts.send(peer, { t: 'prepare', id, epoch });
+  resendPrepare(peer: NodeId): void {
+    for (const [id, { epoch, answers }] of this.#requests)
+      if (this.#contacted.has(peer) && !answers.has(peer)) this.#deps.send(peer, { t: 'prepare', id, epoch });
   }
 
-  async #rehearseAll(to: Epoch, present: Epoch, until: number): Promise<Record<NodeId, string>> {
-    const { self, send, presence } = this.#parts;
+  async #preflightAll(to: Epoch, current: Epoch, until: number): Promise<Record<NodeId, string>> {
+    const { self, send, presence } = this.#deps;
     const answers = new Map<NodeId, string>();
-    const known = new Set(present.members.map((member) => member.id));
+    const known = new Set(current.members.map((member) => member.id));
     const newcomers = to.members.filter((member) => !known.has(member.id));
-    const everybody = [...known, ...newcomers.map((member) => member.id)].sort();
-    if (newcomers.length > 0) this.#parts.invite(newcomers);
-    const others = everybody.filter((member) => member !== self);
+    const all = [...known, ...newcomers.map((member) => member.id)].sort();
+    if (newcomers.length > 0) this.#deps.invite(newcomers);
+    const others = all.filter((member) => member !== self);
     // Always wait for a new member to connect. It may reuse the name of a removed member that still counts as
     // unreachable.
-    const isAwaited = (id: NodeId): boolean => (known.has(id) ? presence(id) === 'awaited' : presence(id) !== 'here');
+    const isAwaited = (id: NodeId): boolean =>
+      known.has(id) ? presence(id) === 'pending' : presence(id) !== 'connected';
     await this.#waitFor(() => others.filter(isAwaited), CONNECT_MS, until);
     const id = ++this.#lastId;
     const epoch = encodeEpoch(to);
-    this.#asked.set(id, { epoch, answers });
+    this.#requests.set(id, { epoch, answers });
     for (const other of others) {
-      this.#told.add(other);
+      this.#contacted.add(other);
       send(other, { t: 'prepare', id, epoch });
     }
-    if (everybody.includes(self)) answers.set(self, await this.#problemWith(to));
+    if (all.includes(self)) answers.set(self, await this.#problemWith(to));
     // Do not wait for members that have disconnected: they did not get the request or cannot answer it.
-    const silent = (): NodeId[] => others.filter((other) => !answers.has(other) && presence(other) === 'here');
-    await this.#waitFor(silent, PREPARE_MS, until).finally(() => this.#asked.delete(id));
-    return Object.fromEntries(everybody.map((member) => [member, answers.get(member) ?? AWAY]));
+    const silent = (): NodeId[] => others.filter((other) => !answers.has(other) && presence(other) === 'connected');
+    await this.#waitFor(silent, PREPARE_MS, until).finally(() => this.#requests.delete(id));
+    return Object.fromEntries(all.map((member) => [member, answers.get(member) ?? UNREACHABLE]));
   }
 
   /**
@@ -305,10 +306,10 @@ export class Migration {
    *
    * @throws HS-2017 if the caller's deadline passes first.
    */
-  async #waitFor(missing: () => readonly NodeId[], patienceMs: number, until: number): Promise<void> {
+  async #waitFor(missing: () => readonly NodeId[], waitMs: number, until: number): Promise<void> {
     const leftMs = until - performance.now();
-    const areHere = await this.#until(() => missing().length === 0, Math.min(patienceMs, leftMs));
-    if (!areHere && leftMs < patienceMs)
+    const allAnswered = await this.#until(() => missing().length === 0, Math.min(waitMs, leftMs));
+    if (!allAnswered && leftMs < waitMs)
       throw new HyperSyncError(
         codes.requestTimeout,
         `The migration did not start because these members did not answer in time: ${missing().join(', ')}. Nothing has changed.`,
@@ -319,56 +320,56 @@ export class Migration {
    * Returns what prevents the migration, or null. Both the current and the next epoch need a quorum among the ready
    * members.
    */
-  #inTheWay(
+  #findObstacle(
     members: Readonly<Record<NodeId, string>>,
     lost: readonly NodeId[],
-    present: Epoch,
+    current: Epoch,
     to: Epoch,
   ): string | null {
     // Ignore objections from departing members. Otherwise a Byzantine member, or one with a full disk, could never be
     // removed.
-    const goesOn = new Set(to.members.map(({ id }) => id));
-    const unable = Object.entries(members).filter(([id, problem]) => problem !== '' && goesOn.has(id));
-    const said = unable.map(([id, problem]) => `Node "${id}" ${problem}`).join('; ');
-    const refusal = unable.find(([, problem]) => problem !== AWAY);
-    if (refusal !== undefined) return said;
-    const unknown = unable.filter(([id]) => !present.members.some((member) => member.id === id));
+    const nextIds = new Set(to.members.map(({ id }) => id));
+    const notReady = Object.entries(members).filter(([id, problem]) => problem !== '' && nextIds.has(id));
+    const reasons = notReady.map(([id, problem]) => `Node "${id}" ${problem}`).join('; ');
+    const refusal = notReady.find(([, problem]) => problem !== UNREACHABLE);
+    if (refusal !== undefined) return reasons;
+    const unknown = notReady.filter(([id]) => !current.members.some((member) => member.id === id));
     if (unknown.length > 0)
       return `These new members do not answer: ${unknown.map(([id]) => id).join(', ')}. Start each of them with "join: true" before adding it`;
-    const { descriptor } = this.#parts.member();
-    if (endsWithAll(descriptor) && unable.length > 0)
-      return `${said}. An epoch of "${descriptor.id}" can end only with all of its members, so remove any member that is permanently lost`;
-    const away = new Set([...lost, ...unable.map(([id]) => id)]);
-    const here = (members: Epoch['members']): Epoch['members'] => members.filter(({ id }) => !away.has(id));
-    const next = this.#parts.descriptorOf(to.mechanism);
-    const stays = ({ id }: Member): boolean => !away.has(id) && goesOn.has(id);
-    const hasNewcomers = to.members.some(({ id }) => !present.members.some((member) => member.id === id));
-    if (hasNewcomers && !isHonest({ ...present, faults: descriptor.faults }, stays))
+    const { descriptor } = this.#deps.member();
+    if (needsAllToSeal(descriptor) && notReady.length > 0)
+      return `${reasons}. An epoch of "${descriptor.id}" can end only with all of its members, so remove any member that is permanently lost`;
+    const unavailable = new Set([...lost, ...notReady.map(([id]) => id)]);
+    const available = (members: Epoch['members']): Epoch['members'] => members.filter(({ id }) => !unavailable.has(id));
+    const next = this.#deps.descriptorOf(to.mechanism);
+    const stays = ({ id }: Member): boolean => !unavailable.has(id) && nextIds.has(id);
+    const hasNewcomers = to.members.some(({ id }) => !current.members.some((member) => member.id === id));
+    if (hasNewcomers && !includesHonestMember({ ...current, faults: descriptor.faults }, stays))
       return 'Too few current members remain to transfer the state to the new ones. Add the new members first, then remove the old ones';
     const enough =
-      canGoOn(descriptor, present.config, present.members, here(present.members)) &&
-      canGoOn(next, to.config, to.members, here(to.members));
-    return enough ? null : `${said}. The remaining members do not form a quorum`;
+      hasQuorum(descriptor, current.config, current.members, available(current.members)) &&
+      hasQuorum(next, to.config, to.members, available(to.members));
+    return enough ? null : `${reasons}. The remaining members do not form a quorum`;
   }
 
   #queue(from: NodeId, { id, epoch }: Extract<PeerMessage, { t: 'prepare' }>): void {
-    const waiting = this.#questions.get(from) ?? 0;
-    if (waiting >= MOST_QUESTIONS) return this.#answer(from, id, 'has too many pending migration requests');
-    this.#questions.set(from, waiting + 1);
+    const waiting = this.#pendingByPeer.get(from) ?? 0;
+    if (waiting >= MAX_PENDING_PER_PEER) return this.#answer(from, id, 'has too many pending migration requests');
+    this.#pendingByPeer.set(from, waiting + 1);
     this.#answering = this.#answering.then(async () => {
       this.#answer(from, id, await this.#problemWithProposal(from, epoch));
-      this.#questions.set(from, this.#questions.get(from)! - 1);
+      this.#pendingByPeer.set(from, this.#pendingByPeer.get(from)! - 1);
     });
   }
 
   #answer(to: NodeId, id: number, problem: string): void {
-    this.#parts.send(to, { t: 'ready', id, problem: problem.slice(0, 1000).toWellFormed() });
+    this.#deps.send(to, { t: 'ready', id, problem: problem.slice(0, 1000).toWellFormed() });
   }
 
   async #problemWithProposal(from: NodeId, bytes: Uint8Array): Promise<string> {
     try {
       const epoch = decodeEpoch(bytes, `The migration request from node "${from}"`);
-      this.#heard.set(from, { at: performance.now(), epoch: epoch.number });
+      this.#peerPrepares.set(from, { at: performance.now(), epoch: epoch.number });
       return await this.#problemWith(epoch);
     } catch (thrown) {
       return (thrown as Error).message;
@@ -377,7 +378,7 @@ export class Migration {
 
   async #problemWith(epoch: Epoch): Promise<string> {
     try {
-      await this.#parts.rehearse(epoch);
+      await this.#deps.preflight(epoch);
       return '';
     } catch (thrown) {
       return isHyperSyncError(thrown) ? `reports ${thrown.code}: ${thrown.message}` : `failed: ${String(thrown)}`;
@@ -385,12 +386,12 @@ export class Migration {
   }
 
   async #seal({ to, lost, askers }: MigrationPlan, until: number): Promise<void> {
-    const { self, member, ended } = this.#parts;
+    const { self, member, ended } = this.#deps;
     const sign = { nextEpoch: to.number, metadata: encodeEpoch(to) };
     const stays = to.members.some(({ id }) => id === self);
     const mayConvict = member().descriptor.faults.model !== 'crash';
     const arrived = (): boolean =>
-      member().beginning.epoch.number >= to.number || (!stays && ended()?.code === codes.nodeNotInCluster);
+      member().genesis.epoch.number >= to.number || (!stays && ended()?.code === codes.nodeNotInCluster);
     while (!arrived() && performance.now() < until) {
       const inTime = this.#until(arrived, until - performance.now()).then(() => null);
       const outcome = await Promise.race([member().driver.seal(sign, lost), inTime]);
@@ -408,7 +409,7 @@ export class Migration {
       const others = askers > 1 ? `: the operator must send the request directly to at least ${askers} members` : '';
       throw new HyperSyncError(codes.requestTimeout, `Epoch ${to.number - 1} did not end in time${others}.`);
     }
-    const now = member().beginning.epoch;
+    const now = member().genesis.epoch;
     const members = to.members.filter(({ id }) => !mayConvict || now.members.some((one) => one.id === id));
     const wanted = canonicalJson({ ...to, number: now.number, members } as unknown as JsonValue);
     // Later epochs count too: the others may have gone through several while this node was unreachable.
@@ -420,14 +421,14 @@ export class Migration {
   }
 }
 
-function withLosses(move: Move, more: readonly string[]): Move {
+function withLosses(move: MigrationAssessment, more: readonly string[]): MigrationAssessment {
   if (more.length === 0 || move.kind === 'refused') return move;
   return { kind: 'consent', losses: [...(move.kind === 'consent' ? move.losses : []), ...more] };
 }
 
 /** Under causal or eventual consistency, writes that only the lost members had received are lost with them. */
-function lostWith(lost: readonly NodeId[], from: Descriptor): readonly string[] {
-  return lost.length === 0 || !endsWithAll(from)
+function lostWithMembers(lost: readonly NodeId[], from: Descriptor): readonly string[] {
+  return lost.length === 0 || !needsAllToSeal(from)
     ? []
     : [`writes known only to the removed members (${lost.join(', ')})`];
 }
@@ -436,7 +437,7 @@ function lostWith(lost: readonly NodeId[], from: Descriptor): readonly string[] 
  * Byzantine stores are outvoted within an epoch, but the next epoch adopts the first complete offer, which comes from a
  * single member.
  */
-function lostToOneWord(from: Descriptor, config: Epoch['config'], to: Descriptor): readonly string[] {
-  const isOneWord = faultyStores(config) > 0 && !endsAlike(from) && to.guarantee === 'total-order';
-  return isOneWord ? ['protection against Byzantine stores during the state transfer'] : [];
+function lostInTransfer(from: Descriptor, config: Epoch['config'], to: Descriptor): readonly string[] {
+  const trustsOneOffer = faultyStores(config) > 0 && !sealsSameState(from) && to.guarantee === 'total-order';
+  return trustsOneOffer ? ['protection against Byzantine stores during the state transfer'] : [];
 }

@@ -1,9 +1,9 @@
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { demandKeys, publicKeyOf } from '../driver/key-ring.ts';
+import { publicKeyOf, requirePublicKeys } from '../driver/key-ring.ts';
 import type { Epoch } from '../epoch/epoch.ts';
-import type { NodeParts } from '../lifecycle/deps.ts';
+import type { NodeDeps } from '../lifecycle/deps.ts';
 import type { Host } from '../plugins/host.ts';
 import { checkGrowth, checkNodes } from '../plugins/node-limits.ts';
 import { systemTime } from '../primitives/time.ts';
@@ -20,7 +20,7 @@ export interface PeerOptions {
 }
 
 /** The initial members of a cluster, from the point of view of one of them. */
-export interface Founders {
+export interface BootstrapOptions {
   readonly nodeId: NodeId;
   /** This node's voting weight. @default 1 */
   readonly weight?: number;
@@ -37,13 +37,13 @@ export interface Founders {
  * Returns the check that an epoch satisfies this installation's license and node limits, and has the public keys that
  * it needs.
  */
-export function admission(host: Host): NodeParts['admit'] {
+export function admission(host: Host): NodeDeps['admit'] {
   return ({ mechanism, members }, from) => {
     const plugin = host.plugin(mechanism);
     if (from !== null && members.length > from) checkGrowth(host.limits, systemTime.wall().at / 1000);
     checkNodes(members.length, plugin.entry, host.limits, from === null ? 'present' : 'work');
     const keyless = members.filter(({ publicKey }) => publicKey === '').map(({ id }) => id);
-    demandKeys(plugin.descriptor, keyless);
+    requirePublicKeys(plugin.descriptor, keyless);
   };
 }
 
@@ -52,7 +52,7 @@ export function admission(host: Host): NodeParts['admit'] {
  *
  * @throws HS-1007 if it is not an Ed25519 key.
  */
-export function signingKeyOf({ signingKey: pem }: Founders): KeyObject | null {
+export function signingKeyOf({ signingKey: pem }: BootstrapOptions): KeyObject | null {
   const signingKey = pem === undefined ? null : createPrivateKey(pem);
   if (signingKey !== null && signingKey.asymmetricKeyType !== 'ed25519')
     throw new HyperSyncError(codes.invalidConfiguration, 'The signing key is not an Ed25519 key.');
@@ -63,7 +63,7 @@ export function signingKeyOf({ signingKey: pem }: Founders): KeyObject | null {
  * Returns the initial member list, which must be identical on all members. It is sorted by ID and omits addresses,
  * because those may differ from node to node.
  */
-export function membersOf(options: Founders): Epoch['members'] {
+export function membersOf(options: BootstrapOptions): Epoch['members'] {
   const { nodeId, peers, weight = 1 } = options;
   const signingKey = signingKeyOf(options);
   const self = { id: nodeId, address: '', weight, publicKey: signingKey === null ? '' : publicKeyOf(signingKey) };

@@ -1,39 +1,39 @@
 import type { NodeId } from '@hypersync/interface';
 import type { Transport } from '@hypersync/network';
 import type { KeyRing } from '../driver/key-ring.ts';
-import type { NodeParts } from '../lifecycle/deps.ts';
+import type { NodeDeps } from '../lifecycle/deps.ts';
 import type { Disk } from '../storage/disk.ts';
-import type { NodeRecord } from '../telemetry/node-stats.ts';
+import type { NodeStats } from '../telemetry/node-stats.ts';
 
 /** Wraps a node's dependencies to measure network traffic, disk flush latency and signature verification. */
-export function observedParts(parts: NodeParts, record: NodeRecord): NodeParts {
-  const { network, storage, keys, time } = parts;
+export function instrument(deps: NodeDeps, stats: NodeStats): NodeDeps {
+  const { network, storage, keys, time } = deps;
   const seconds = (): number => time.monotonic() / 1_000_000;
   return {
-    ...parts,
+    ...deps,
     network: async (handlers) =>
-      observedTransport(
+      instrumentTransport(
         await network({
           ...handlers,
           message: (from, channel, bytes, lane) => {
-            record.trafficWith(from).receivedBytes += bytes.length;
+            stats.trafficWith(from).receivedBytes += bytes.length;
             handlers.message(from, channel, bytes, lane);
           },
         }),
-        record,
+        stats,
       ),
-    keys: (members) => observedKeys(keys(members), record, seconds),
+    keys: (members) => instrumentKeys(keys(members), stats, seconds),
     storage: {
-      lives: storage.lives,
+      storageIds: storage.storageIds,
       latest: () => storage.latest(),
-      begin: (entrance) => storage.begin(entrance),
+      begin: (entry) => storage.begin(entry),
       retire: (before) => storage.retire(before),
-      openDisk: async (epoch) => observedDisk(await storage.openDisk(epoch), record, seconds),
+      openDisk: async (epoch) => instrumentDisk(await storage.openDisk(epoch), stats, seconds),
     },
   };
 }
 
-function observedTransport(transport: Transport, record: NodeRecord): Transport {
+function instrumentTransport(transport: Transport, stats: NodeStats): Transport {
   return {
     self: transport.self,
     connect: (peers) => transport.connect(peers),
@@ -41,25 +41,25 @@ function observedTransport(transport: Transport, record: NodeRecord): Transport 
     close: (options) => transport.close(options),
     send(to: NodeId, channel, bytes, lane) {
       const sent = transport.send(to, channel, bytes, lane);
-      if (sent) record.trafficWith(to).sentBytes += bytes.length;
+      if (sent) stats.trafficWith(to).sentBytes += bytes.length;
       return sent;
     },
   };
 }
 
-function observedKeys(keys: KeyRing, record: NodeRecord, seconds: () => number): KeyRing {
+function instrumentKeys(keys: KeyRing, stats: NodeStats, seconds: () => number): KeyRing {
   return {
     sign: (self, message) => keys.sign(self, message),
     async verify(signer, message, signature) {
       const began = seconds();
       const valid = await keys.verify(signer, message, signature);
-      record.signatures.checked(valid, began, seconds());
+      stats.signatures.checked(valid, began, seconds());
       return valid;
     },
   };
 }
 
-function observedDisk(disk: Disk, record: NodeRecord, seconds: () => number): Disk {
+function instrumentDisk(disk: Disk, stats: NodeStats, seconds: () => number): Disk {
   return {
     get newest() {
       return disk.newest;
@@ -71,7 +71,7 @@ function observedDisk(disk: Disk, record: NodeRecord, seconds: () => number): Di
     async flush() {
       const began = seconds();
       const tokens = await disk.flush();
-      record.syncLatencies.add(seconds() - began);
+      stats.syncLatencies.add(seconds() - began);
       return tokens;
     },
     image: () => disk.image(),

@@ -6,19 +6,19 @@ import type { EpochCertificate } from '../epoch/certifier.ts';
 import type { Convicted } from '../epoch/convictions.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { endsWithAll } from '../epoch/fault-model.ts';
+import { needsAllToSeal } from '../epoch/fault-model.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
-import type { NodeParts } from '../lifecycle/deps.ts';
-import { Epochs } from '../lifecycle/epoch-manager.ts';
+import type { NodeDeps } from '../lifecycle/deps.ts';
+import { EpochManager } from '../lifecycle/epoch-manager.ts';
 import { exportState } from '../lifecycle/state-export.ts';
 import { Migration, type Presence } from '../migration/coordinator.ts';
 import { plainConfig } from '../plugins/config.ts';
 import type { EventStream, Lagged } from '../primitives/event-stream.ts';
-import type { News } from '../primitives/notifier.ts';
+import type { ChangeNotifier } from '../primitives/notifier.ts';
 import {
-  Proposing,
-  Reading,
-  type Callee,
+  ProposeCall,
+  ReadCall,
+  type CallContext,
   type Caller,
   type CallOptions,
   type Committed,
@@ -26,12 +26,12 @@ import {
   type ReadAnswer,
   type ReadOptions,
 } from '../requests/calls.ts';
-import { ask, DEFAULT_PATIENCE } from '../requests/retry.ts';
+import { DEFAULT_RETRY_POLICY, submitWithRetries } from '../requests/retry.ts';
 import type { Proposal } from '../state/operations.ts';
 import type { SavedState } from '../state/saved-state.ts';
-import { NodeRecord } from '../telemetry/node-stats.ts';
+import { NodeStats } from '../telemetry/node-stats.ts';
 import type { Traces } from '../telemetry/traces.ts';
-import { observedParts } from './instrument.ts';
+import { instrument } from './instrument.ts';
 
 /**
  * One node of a cluster, across all its epochs. Created by `createNode`, or by `startCluster` for an in-process
@@ -39,55 +39,55 @@ import { observedParts } from './instrument.ts';
  */
 export class Node {
   readonly id: NodeId;
-  readonly #heals: boolean;
-  readonly #callee: Callee;
-  readonly #epochs: Epochs;
+  readonly #autoRestart: boolean;
+  readonly #context: CallContext;
+  readonly #epochs: EpochManager;
   readonly #events: EventStream<NodeEvent>;
-  readonly #news: News;
+  readonly #notifier: ChangeNotifier;
   readonly #sessions: SessionPool;
   /** Starts migrations and answers other members' migration requests. */
   readonly migration: Migration;
   /** The node's statistics and recent events since it started. */
-  readonly record: NodeRecord;
-  readonly #witness: (event: NodeEvent) => void;
+  readonly record: NodeStats;
+  readonly #onEvent: (event: NodeEvent) => void;
   readonly #traces: Traces | undefined;
-  readonly #release: NodeParts['release'];
+  readonly #release: NodeDeps['release'];
 
   /** @internal The nodes of an embedded cluster share `events` and `notifier`. */
-  constructor(parts: NodeParts, events: EventStream<NodeEvent>, news: News) {
-    this.id = parts.self;
-    this.#heals = parts.heals;
-    this.#sessions = new SessionPool(parts.random);
+  constructor(deps: NodeDeps, events: EventStream<NodeEvent>, notifier: ChangeNotifier) {
+    this.id = deps.self;
+    this.#autoRestart = deps.autoRestart;
+    this.#sessions = new SessionPool(deps.random);
     this.#events = events;
-    this.#news = news;
-    this.record = new NodeRecord(parts.time);
-    const { attemptMs, retries } = parts.patience ?? DEFAULT_PATIENCE;
+    this.#notifier = notifier;
+    this.record = new NodeStats(deps.time);
+    const { attemptMs, retries } = deps.retryPolicy ?? DEFAULT_RETRY_POLICY;
     const timeoutMs = attemptMs * (1 + retries);
-    this.#callee = { attemptMs, timeoutMs, news, record: this.record, member: () => this.#runningMember() };
-    this.#witness = parts.witness ?? (() => undefined);
-    this.#traces = parts.traces;
-    this.#release = parts.release;
-    this.#epochs = new Epochs(observedParts(parts, this.record), {
+    this.#context = { attemptMs, timeoutMs, notifier, record: this.record, member: () => this.#runningMember() };
+    this.#onEvent = deps.onEvent ?? (() => undefined);
+    this.#traces = deps.traces;
+    this.#release = deps.release;
+    this.#epochs = new EpochManager(instrument(deps, this.record), {
       emit: (event) => {
         this.emit(event);
-        if (event.type === 'peer' && event.peer.connected) this.migration.askAgain(event.peer.id);
+        if (event.type === 'peer' && event.peer.connected) this.migration.resendPrepare(event.peer.id);
       },
-      news: this.#news,
+      notifier: this.#notifier,
       peerMessage: (from, message) => this.migration.receive(from, message),
     });
     this.migration = new Migration({
       self: this.id,
       member: () => this.member,
       ended: () => this.ended,
-      behind: () => this.#epochs.others.behind,
-      agreement: () => this.#epochs.others.agreement,
-      news,
+      behind: () => this.#epochs.peerEpochs.behind,
+      agreement: () => this.#epochs.peerEpochs.agreement,
+      notifier,
       send: (to, message) => this.#epochs.send(to, message),
-      descriptorOf: (mechanism) => parts.plugin(mechanism).descriptor,
-      defaultsOf: (mechanism) => plainConfig(parts.plugin(mechanism).entry.config),
+      descriptorOf: (mechanism) => deps.plugin(mechanism).descriptor,
+      defaultsOf: (mechanism) => plainConfig(deps.plugin(mechanism).entry.config),
       presence: (member) => presenceOf(this.peers.find(({ id }) => id === member)),
       invite: (members) => this.#epochs.invite(members),
-      rehearse: (epoch) => this.#epochs.rehearse(epoch),
+      preflight: (epoch) => this.#epochs.preflight(epoch),
     });
   }
 
@@ -128,22 +128,22 @@ export class Node {
 
   /** The record of the current epoch. */
   get epoch(): Epoch {
-    return this.member.beginning.epoch;
+    return this.member.genesis.epoch;
   }
 
   /** Members proved to have misbehaved in earlier epochs, oldest first. The epoch's `certificate` covers this list. */
   get convictions(): readonly Convicted[] {
-    return this.member.beginning.convictions ?? [];
+    return this.member.genesis.convictions ?? [];
   }
 
   /** The current epoch's certificate; null until enough members have signed, or if members have no keys. */
   get certificate(): EpochCertificate | null {
-    return this.#epochs.notary.certificate;
+    return this.#epochs.certifier.certificate;
   }
 
   /** @internal The adaptive quorum for epoch certificates; null before the first epoch. */
   get quorum(): AdaptiveQuorumManager | null {
-    return this.#epochs.notary.quorum;
+    return this.#epochs.certifier.quorum;
   }
 
   /** The descriptor of the current mechanism. */
@@ -158,7 +158,7 @@ export class Node {
 
   /** Returns why a reachable member is not participating, or null if no reason is known. */
   absenceOf(peer: NodeId): string | null {
-    return this.#epochs.others.absenceOf(peer);
+    return this.#epochs.peerEpochs.absenceOf(peer);
   }
 
   /** The last leader known to this node; null if there is none. */
@@ -187,9 +187,12 @@ export class Node {
    * @throws HS-2020 or HS-2021 if the node is not running or has been stopped.
    */
   propose(proposal: Proposal, options: ProposeOptions = {}): Promise<Committed> {
-    const proposeIn = (session: Proposing['session']): Promise<Committed> =>
+    const proposeIn = (session: ProposeCall['session']): Promise<Committed> =>
       new Promise((resolve, reject) =>
-        ask(new Proposing(this.#callee, { resolve, reject }, proposal, session, options), this.#callee),
+        submitWithRetries(
+          new ProposeCall(this.#context, { resolve, reject }, proposal, session, options),
+          this.#context,
+        ),
       );
     const { session } = options;
     return this.#traced('propose', options, () =>
@@ -200,8 +203,8 @@ export class Node {
   /** @internal Callback form of `propose`, for the client service, where thousands of requests are in flight. */
   proposeFor(caller: Caller<Committed>, proposal: Proposal, options: ProposeOptions): void {
     const { session } = options;
-    if (session === undefined || this.#traces !== undefined) tell(caller, this.propose(proposal, options));
-    else ask(new Proposing(this.#callee, caller, proposal, session, options), this.#callee);
+    if (session === undefined || this.#traces !== undefined) settle(caller, this.propose(proposal, options));
+    else submitWithRetries(new ProposeCall(this.#context, caller, proposal, session, options), this.#context);
   }
 
   /**
@@ -210,14 +213,16 @@ export class Node {
    */
   read(key: string, options: ReadOptions = {}): Promise<ReadAnswer> {
     const read = (): Promise<ReadAnswer> =>
-      new Promise((resolve, reject) => ask(new Reading(this.#callee, { resolve, reject }, key, options), this.#callee));
+      new Promise((resolve, reject) =>
+        submitWithRetries(new ReadCall(this.#context, { resolve, reject }, key, options), this.#context),
+      );
     return this.#traced('read', options, read);
   }
 
   /** @internal Callback form of `read`, for the client service. */
   readFor(caller: Caller<ReadAnswer>, key: string, options: ReadOptions): void {
-    if (this.#traces !== undefined) tell(caller, this.read(key, options));
-    else ask(new Reading(this.#callee, caller, key, options), this.#callee);
+    if (this.#traces !== undefined) settle(caller, this.read(key, options));
+    else submitWithRetries(new ReadCall(this.#context, caller, key, options), this.#context);
   }
 
   /**
@@ -229,9 +234,9 @@ export class Node {
    */
   async entries(options: CallOptions = {}): Promise<SavedState> {
     const mechanism = this.descriptor.id;
-    if (endsWithAll(this.descriptor)) return { mechanism, ...(await exportState(this.member)) };
+    if (needsAllToSeal(this.descriptor)) return { mechanism, ...(await exportState(this.member)) };
     await this.read('', options);
-    const { descriptor, beginning, state } = this.member;
+    const { descriptor, genesis, state } = this.member;
     const entries = descriptor.guarantee === 'total-order' ? state.machine.entries?.() : undefined;
     if (entries === undefined)
       throw new HyperSyncError(
@@ -241,7 +246,7 @@ export class Node {
           hint: 'Migrate to a total-order mechanism first. A custom state machine must also implement entries().',
         },
       );
-    const position = { class: 'total-order', epoch: beginning.epoch.number, index: state.applied } as const;
+    const position = { class: 'total-order', epoch: genesis.epoch.number, index: state.applied } as const;
     return { mechanism: descriptor.id, position, entries };
   }
 
@@ -260,7 +265,7 @@ export class Node {
 
   /** Waits for `condition`, checking it after every step of this node. Resolves to false on timeout. */
   until(condition: () => boolean, timeoutMs: number): Promise<boolean> {
-    return this.#news.until(condition, timeoutMs);
+    return this.#notifier.until(condition, timeoutMs);
   }
 
   /** Stops the mechanism as a crash would, losing unflushed writes, and restarts it from its durable state. */
@@ -275,9 +280,9 @@ export class Node {
    */
   async stop(options: { readonly drainMs?: number } = {}): Promise<void> {
     const drainMs = options.drainMs ?? 1000;
-    if (drainMs > 0) await this.#leaveInOrder(drainMs);
+    if (drainMs > 0) await this.#drain(drainMs);
     await this.#epochs.end(new HyperSyncError(codes.clusterStopped, `Node "${this.id}" has been stopped.`), drainMs);
-    this.#news.tell();
+    this.#notifier.notify();
     this.record.close();
     this.#events.close();
     this.#release?.();
@@ -286,7 +291,7 @@ export class Node {
   /** @internal Publishes an event to the statistics, the `witness` callback and all subscribers. */
   emit(event: NodeEvent): void {
     this.record.saw(event);
-    this.#witness(event);
+    this.#onEvent(event);
     this.#events.push(event);
   }
 
@@ -301,25 +306,25 @@ export class Node {
   #runningMember(): EpochMember {
     if (this.ended !== null) throw this.ended;
     const { member, fault } = this;
-    if (fault === null || this.#heals) return member;
+    if (fault === null || this.#autoRestart) return member;
     throw new HyperSyncError(codes.nodeNotRunning, `Node "${this.id}" is not running: ${fault.message}`);
   }
 
-  async #leaveInOrder(drainMs: number): Promise<void> {
+  async #drain(drainMs: number): Promise<void> {
     if (!this.isMember) return;
     const { driver, descriptor } = this.member;
     if (driver.ended !== null) return;
     const { leader, transfer } = descriptor.capabilities;
-    const isMissed = !leader || this.leader === this.id;
-    if (isMissed && this.epoch.members.length > 1 && transfer === true) {
+    const shouldTransfer = !leader || this.leader === this.id;
+    if (shouldTransfer && this.epoch.members.length > 1 && transfer === true) {
       void driver.transfer(null);
-      await this.#news.until(() => this.leader !== this.id, drainMs);
+      await this.#notifier.until(() => this.leader !== this.id, drainMs);
     }
-    await this.#news.until(() => driver.openTickets === 0, drainMs);
+    await this.#notifier.until(() => driver.pendingRequests === 0, drainMs);
   }
 }
 
-function tell<T>(caller: Caller<T>, answer: Promise<T>): void {
+function settle<T>(caller: Caller<T>, answer: Promise<T>): void {
   answer.then(
     (value) => caller.resolve(value),
     (error: unknown) => caller.reject(error),
@@ -328,7 +333,7 @@ function tell<T>(caller: Caller<T>, answer: Promise<T>): void {
 
 /** A disconnected peer counts as unreachable only once the failure detector suspects it. */
 function presenceOf(peer: PeerState | undefined): Presence {
-  if (peer === undefined) return 'awaited';
-  if (peer.connected) return 'here';
-  return peer.suspected ? 'gone' : 'awaited';
+  if (peer === undefined) return 'pending';
+  if (peer.connected) return 'connected';
+  return peer.suspected ? 'unreachable' : 'pending';
 }

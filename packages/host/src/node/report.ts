@@ -1,6 +1,6 @@
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
-import { canGoOn } from '../migration/compatibility.ts';
+import { hasQuorum } from '../migration/compatibility.ts';
 import type { MigrationPhase } from '../migration/coordinator.ts';
 import type { Node } from './node.ts';
 
@@ -40,7 +40,7 @@ export interface NodeReport {
 export async function reportOf(node: Node): Promise<NodeReport> {
   const { descriptor, epoch, member, leader } = node;
   const fault = node.ended ?? node.fault;
-  const peers = new Map(node.peers.map((peer) => [peer.id, partOf(node, peer)]));
+  const peers = new Map(node.peers.map((peer) => [peer.id, withAbsence(node, peer)]));
   const members = epoch.members.map(({ id, weight }) => ({ id, weight, peer: peers.get(id) ?? null }));
   return {
     node: node.id,
@@ -57,18 +57,18 @@ export async function reportOf(node: Node): Promise<NodeReport> {
   };
 }
 
-function partOf(node: Node, peer: PeerState): PeerState {
+function withAbsence(node: Node, peer: PeerState): PeerState {
   const absence = peer.connected ? node.absenceOf(peer.id) : null;
   return absence === null ? peer : { ...peer, connected: false, problem: absence };
 }
 
 /** Computes the worst case, in which the members with the most weight fail first. */
 function mayStillFail({ id: self, descriptor, epoch, fault }: Node, members: readonly MemberReport[]): number {
-  const here = members.filter(({ id, peer }) => (id === self ? fault === null : peer?.connected === true));
-  const falling = here.toSorted((a, b) => b.weight - a.weight);
-  const worksWithout = (count: number): boolean => canGoOn(descriptor, epoch.config, members, falling.slice(count));
+  const available = members.filter(({ id, peer }) => (id === self ? fault === null : peer?.connected === true));
+  const byWeight = available.toSorted((a, b) => b.weight - a.weight);
+  const worksWithout = (count: number): boolean => hasQuorum(descriptor, epoch.config, members, byWeight.slice(count));
   if (!worksWithout(0)) return -1;
   let failed = 0;
-  while (failed < here.length && worksWithout(failed + 1)) failed++;
+  while (failed < available.length && worksWithout(failed + 1)) failed++;
   return failed;
 }

@@ -50,7 +50,7 @@ export async function checkConfig(
 }
 
 /** Limit on pending validations per host. */
-const MOST_OPEN = 8;
+const MAX_PENDING = 8;
 
 interface Queue {
   open: number;
@@ -68,29 +68,29 @@ const queues = new WeakMap<Host, Queue>();
  * @throws HS-2007 to HS-2011 if the plugin fails.
  * @throws HS-2305 if too many validations are pending.
  */
-export async function judgeConfig(
+export async function validateMechanismConfig(
   host: Host,
   mechanism: string,
   config: Readonly<Record<string, unknown>>,
   nodes: number,
 ): Promise<readonly ConfigProblem[]> {
   const plugin = host.plugin(mechanism);
-  return inTurn(host, () => ask(host, plugin, config, nodes));
+  return enqueue(host, () => validateInSandbox(host, plugin, config, nodes));
 }
 
 /** Runs validations one at a time, because each needs a worker thread with enough memory for a whole mechanism. */
-function inTurn<T>(host: Host, question: () => Promise<T>): Promise<T> {
+function enqueue<T>(host: Host, task: () => Promise<T>): Promise<T> {
   const queue = queues.get(host) ?? { open: 0, last: Promise.resolve() };
   queues.set(host, queue);
-  if (queue.open === MOST_OPEN)
-    throw new HyperSyncError(codes.rateLimited, `Too many configuration checks are pending (limit: ${MOST_OPEN}).`);
+  if (queue.open === MAX_PENDING)
+    throw new HyperSyncError(codes.rateLimited, `Too many configuration checks are pending (limit: ${MAX_PENDING}).`);
   queue.open++;
-  const answer = queue.last.then(question).finally(() => queue.open--);
+  const answer = queue.last.then(task).finally(() => queue.open--);
   queue.last = answer.catch(() => {});
   return answer;
 }
 
-async function ask(
+async function validateInSandbox(
   host: Host,
   plugin: AdmittedPlugin,
   config: Readonly<Record<string, unknown>>,

@@ -2,7 +2,7 @@ import { codes, fromUtf8, HyperSyncError, isHyperSyncError, systemClock } from '
 import type { MechanismFacts, TierManifest } from '@hypersync/manifest';
 import { loadGeneration, nodeFileSystem, openStore, type FileSystem, type VerifiedGeneration } from '@hypersync/store';
 import type { TrustAnchor } from '@hypersync/trust';
-import type { RuntimeParts } from '../sandbox/plugin-worker.ts';
+import type { SandboxCode } from '../sandbox/plugin-worker.ts';
 import { admitPlugin, type AdmittedPlugin } from './admission.ts';
 import { readNodeLimits, type NodeLimits } from './node-limits.ts';
 
@@ -25,7 +25,7 @@ export interface Host {
   /** Releases the generation so that `hyper-install gc` may remove it. Running clusters are not affected. */
   close(): void;
   /** The verified code of the sandbox. */
-  readonly parts: RuntimeParts;
+  readonly parts: SandboxCode;
 }
 
 /** A summary of an installed mechanism plugin. */
@@ -53,7 +53,7 @@ export async function openHost(options: {
   readonly generation?: number;
   readonly fs?: FileSystem;
   /** The sandbox code. The default is `worker.mjs` and `prelude.mjs` of the verified runtime. */
-  readonly parts?: RuntimeParts;
+  readonly parts?: SandboxCode;
 }): Promise<Host> {
   const { root, anchor, generation, parts, fs = nodeFileSystem } = options;
   if (anchor === null)
@@ -62,15 +62,15 @@ export async function openHost(options: {
       'This runtime has no trust anchor, because it was not published by a vendor.',
     );
   const verified = await loadGeneration({ root, anchor, fs, ...(generation === undefined ? {} : { generation }) });
-  const host = await admitGeneration(verified, parts ?? partsOf(verified));
-  return fs === nodeFileSystem ? { ...host, close: hold(root, verified.id) } : host;
+  const host = await admitGeneration(verified, parts ?? sandboxCodeOf(verified));
+  return fs === nodeFileSystem ? { ...host, close: pinGeneration(root, verified.id) } : host;
 }
 
 /**
  * Locks the generation against `hyper-install gc`. A user without write access to the installation cannot take the
  * lock. The host then runs without it, since the verified bytes are already in memory.
  */
-function hold(root: string, generation: number): () => void {
+function pinGeneration(root: string, generation: number): () => void {
   try {
     return openStore({ root, fs: nodeFileSystem, clock: systemClock }).use(generation);
   } catch (error) {
@@ -82,7 +82,7 @@ function hold(root: string, generation: number): () => void {
 /** Builds a host from a verified generation. This is the second half of `openHost`. */
 export async function admitGeneration(
   verified: Pick<VerifiedGeneration, 'id' | 'manifest' | 'plugins' | 'license' | 'licenseKeys' | 'latestSignedTime'>,
-  parts: RuntimeParts,
+  parts: SandboxCode,
 ): Promise<Host> {
   const { manifest } = verified;
   const plugins = new Map<string, AdmittedPlugin>();
@@ -115,7 +115,7 @@ export async function admitGeneration(
 }
 
 /** Takes the worker and the prelude from the verified bytes, so that the code that runs is the code that was hashed. */
-function partsOf({ runtimeFiles, manifest }: VerifiedGeneration): RuntimeParts {
+function sandboxCodeOf({ runtimeFiles, manifest }: VerifiedGeneration): SandboxCode {
   const text = (path: string): string => {
     const bytes = runtimeFiles.get(path);
     if (bytes === undefined) {

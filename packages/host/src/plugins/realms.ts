@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os';
 import type { HyperSyncError } from '@hypersync/base';
-import { PluginWorker, type PluginLimits, type Realm, type RuntimeParts } from '../sandbox/plugin-worker.ts';
+import { PluginWorker, type PluginLimits, type Realm, type SandboxCode } from '../sandbox/plugin-worker.ts';
 import { checkModule, type AdmittedPlugin } from './admission.ts';
 
 /** Creates sandbox realms and owns the worker threads that they run in. */
@@ -14,7 +14,7 @@ export interface RealmSource {
   /** Terminates all realms that are still open. */
   end(reason: HyperSyncError): Promise<void>;
   /** The recommended number of realms to open concurrently. */
-  readonly atOnce: number;
+  readonly concurrency: number;
 }
 
 /**
@@ -23,7 +23,7 @@ export interface RealmSource {
  * @param workers `per-node` starts a worker for each realm, so that a fault affects only that realm. `shared` uses one
  * worker for all, which starts faster.
  */
-export function realmSource(parts: RuntimeParts, limits: PluginLimits, workers: 'per-node' | 'shared'): RealmSource {
+export function realmSource(parts: SandboxCode, limits: PluginLimits, workers: 'per-node' | 'shared'): RealmSource {
   if (workers === 'shared') return sharedWorker(() => new PluginWorker(parts, limits));
   const open = new Set<PluginWorker>();
   const end = async (worker: PluginWorker, reason: HyperSyncError): Promise<void> => {
@@ -31,7 +31,7 @@ export function realmSource(parts: RuntimeParts, limits: PluginLimits, workers: 
     await worker.terminate(reason);
   };
   return {
-    atOnce: Math.max(2, availableParallelism()),
+    concurrency: Math.max(2, availableParallelism()),
     end: async (reason) => void (await Promise.all([...open].map((worker) => end(worker, reason)))),
     async open(plugin) {
       const worker = new PluginWorker(parts, limits);
@@ -58,7 +58,7 @@ function sharedWorker(start: () => PluginWorker): RealmSource {
   let worker: PluginWorker | null = null;
   let users = 0;
   return {
-    atOnce: 1,
+    concurrency: 1,
     end: async (reason) => worker?.terminate(reason),
     async open(plugin) {
       if (worker === null || worker.ended !== null) {

@@ -8,6 +8,6 @@
  * Frees the underlying buffer now, if the view covers all of it. The caller must be its only owner: all views of it
  * become empty.
  */
-export function giveBack(bytes: Uint8Array): void {
+export function freeBuffer(bytes: Uint8Array): void {
   if (bytes.length === bytes.buffer.byteLength) (bytes.buffer as ArrayBuffer).transfer(0);
 }

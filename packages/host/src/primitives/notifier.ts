@@ -1,9 +1,9 @@
 /** A condition variable: it wakes callers that wait for some state to change. */
-export class News {
+export class ChangeNotifier {
   readonly #waiting = new Set<() => void>();
 
   /** Wakes all waiters. */
-  tell(): void {
+  notify(): void {
     if (this.#waiting.size === 0) return;
     const waiting = [...this.#waiting];
     this.#waiting.clear();

@@ -1,11 +1,14 @@
 import { errorFrom, type HyperSyncError } from '@hypersync/base';
 
 /** Awaits a promise. If it rejects, runs `cleanUp` and then rethrows. */
-export async function orElse<T>(promised: Promise<T>, undo: (error: HyperSyncError) => Promise<void>): Promise<T> {
+export async function cleanUpOnError<T>(
+  promise: Promise<T>,
+  cleanUp: (error: HyperSyncError) => Promise<void>,
+): Promise<T> {
   try {
-    return await promised;
+    return await promise;
   } catch (thrown) {
-    await undo(errorFrom(thrown));
+    await cleanUp(errorFrom(thrown));
     throw thrown;
   }
 }

@@ -1,17 +1,17 @@
 const FIRST_MS = 100;
-const LAST_MS = 60_000;
+const MAX_MS = 60_000;
 
 /**
  * Schedules retries with exponential backoff, from 100 ms up to 60 s. The delay resets after 60 s without a failure.
  */
-export class Healer {
+export class RestartBackoff {
   #waitMs = FIRST_MS;
   #failedAt = -Infinity;
   #timer: NodeJS.Timeout | null = null;
 
-  after(start: () => Promise<void>): void {
+  schedule(start: () => Promise<void>): void {
     const now = performance.now();
-    this.#waitMs = now - this.#failedAt < LAST_MS ? Math.min(2 * this.#waitMs, LAST_MS) : FIRST_MS;
+    this.#waitMs = now - this.#failedAt < MAX_MS ? Math.min(2 * this.#waitMs, MAX_MS) : FIRST_MS;
     this.#failedAt = now;
     this.#timer = setTimeout(() => void start(), this.#waitMs);
   }

@@ -4,14 +4,14 @@ import { codes, HyperSyncError, type Random } from '@hypersync/base';
 import { openAuditLog } from '../audit/audit-log.ts';
 import { keepEpochs, lockDataFolder, moveKeptEpochs } from '../datadir/durable-storage.ts';
 import type { Epoch } from '../epoch/epoch.ts';
-import { admission, membersOf, type Founders } from '../node/bootstrap.ts';
+import { admission, membersOf, type BootstrapOptions } from '../node/bootstrap.ts';
 import type { Host } from '../plugins/host.ts';
 import { KeyValue } from '../state/key-value.ts';
 import type { StateMachine } from '../state/state-machine.ts';
-import { refound, salvage } from './salvage.ts';
+import { bootstrapRecovered, salvage } from './salvage.ts';
 
 /** Describes the surviving member. `peers` are the other members of the recovered cluster. */
-export interface RecoverOptions extends Founders {
+export interface RecoverOptions extends BootstrapOptions {
   readonly host: Host;
   readonly dataDir: string;
   readonly random?: Random;
@@ -37,19 +37,19 @@ export async function recoverNode(
     throw new HyperSyncError(codes.invalidEpoch, `The data directory ${dataDir} contains no epoch to recover.`);
   await using opened = new AsyncDisposableStack();
   opened.defer(await lockDataFolder(dataDir));
-  const remains = await salvage(host, dataDir, self, machine);
+  const salvaged = await salvage(host, dataDir, self, machine);
   // Put the addresses into the epoch record: old members that follow into this epoch have none configured for the new
   // ones.
   const addresses = new Map(peers.map(({ id, address }) => [id, address]));
   const members = membersOf(options).map((member) => ({ ...member, address: addresses.get(member.id) ?? '' }));
-  const founding = { ...remains.epoch, members };
-  admission(host)(founding, members.length);
+  const bootstrap = { ...salvaged.epoch, members };
+  admission(host)(bootstrap, members.length);
   const audit = await openAuditLog({ directory: join(dataDir, 'audit'), node: self });
   opened.defer(() => audit.close());
-  const facts = { from: remains.epoch.number, mechanism: founding.mechanism, members: members.map(({ id }) => id) };
+  const facts = { from: salvaged.epoch.number, mechanism: bootstrap.mechanism, members: members.map(({ id }) => id) };
   await audit.record({ by: 'local', event: 'cluster.recovering', facts });
   const kept = await keepEpochs(dataDir);
-  const epoch = await refound(remains, { dataDir, founding, self }, random);
+  const epoch = await bootstrapRecovered(salvaged, { dataDir, bootstrap, self }, random);
   await moveKeptEpochs(dataDir, epoch.number);
   await audit.record({ by: 'local', event: 'cluster.recovered', facts: { ...facts, epoch: epoch.number, kept } });
   return { epoch, kept };

@@ -5,25 +5,25 @@ import { claimForMachine, durableStorage } from '../datadir/durable-storage.ts';
 import { memoryStorage } from '../datadir/node-storage.ts';
 import { createKeyRing } from '../driver/key-ring.ts';
 import type { NodeDriver } from '../driver/node-driver.ts';
-import type { Beginning, Entrance, Epoch } from '../epoch/epoch.ts';
-import { canGoOn } from '../migration/compatibility.ts';
+import type { Epoch, EpochEntry, Genesis } from '../epoch/epoch.ts';
+import { hasQuorum } from '../migration/compatibility.ts';
 import { Node } from '../node/node.ts';
 import type { Host } from '../plugins/host.ts';
 import { realmSource, type RealmSource } from '../plugins/realms.ts';
 import { EventStream } from '../primitives/event-stream.ts';
-import { News } from '../primitives/notifier.ts';
+import { ChangeNotifier } from '../primitives/notifier.ts';
 import { systemTime } from '../primitives/time.ts';
 import { DEFAULT_LIMITS } from '../sandbox/plugin-worker.ts';
 import { KeyValue } from '../state/key-value.ts';
 import type { StateMachine } from '../state/state-machine.ts';
 import { MemoryDisk } from '../storage/memory-disk.ts';
-import { standIn } from './simulated-member.ts';
+import { simulateMember } from './simulated-member.ts';
 
 /**
  * How far a recovery advances the epoch number: further than the survivor can have lagged. Members follow peers in a
  * later epoch, so a returning old member could otherwise make the recovered cluster discard its new writes.
  */
-const FENCE = 100_000;
+const EPOCH_JUMP = 100_000;
 
 /**
  * Atomically starts a new epoch from the result of `salvage`, in the salvaged data directory or an empty one. The epoch
@@ -32,14 +32,14 @@ const FENCE = 100_000;
  *
  * @throws HS-2051 if the directory is in a different epoch.
  */
-export async function refound(
-  { epoch, ...left }: Beginning,
-  { dataDir, founding, self }: { readonly dataDir: string; readonly founding: Epoch; readonly self: NodeId },
+export async function bootstrapRecovered(
+  { epoch, ...left }: Genesis,
+  { dataDir, bootstrap, self }: { readonly dataDir: string; readonly bootstrap: Epoch; readonly self: NodeId },
   random: Random = systemRandom,
 ): Promise<Epoch> {
   const storage = await durableStorage(dataDir, self);
   const latest = await storage.latest();
-  if (latest !== null && latest.beginning.epoch.number !== epoch.number)
+  if (latest !== null && latest.genesis.epoch.number !== epoch.number)
     throw new HyperSyncError(
       codes.dataDirectoryMismatch,
       `The data directory ${dataDir} already contains the data of a node.`,
@@ -47,8 +47,8 @@ export async function refound(
         hint: 'Use an empty data directory, or move the existing one away.',
       },
     );
-  const next = { ...founding, number: epoch.number + FENCE + Buffer.from(random.bytes(2)).readUInt16BE() };
-  await storage.begin({ beginning: { ...left, epoch: next }, offer: null });
+  const next = { ...bootstrap, number: epoch.number + EPOCH_JUMP + Buffer.from(random.bytes(2)).readUInt16BE() };
+  await storage.begin({ genesis: { ...left, epoch: next }, offer: null });
   return next;
 }
 
@@ -66,15 +66,15 @@ export async function salvage(
   dataDir: string,
   self: NodeId,
   machine: StateMachine = new KeyValue(),
-): Promise<Beginning> {
+): Promise<Genesis> {
   const storage = await durableStorage(dataDir, self);
-  const entrance = await storage.latest();
-  if (entrance === null)
+  const entry = await storage.latest();
+  if (entry === null)
     throw new HyperSyncError(codes.invalidEpoch, `The data directory ${dataDir} contains no epoch to recover.`);
   await claimForMachine(dataDir, machine, false);
-  const last = entrance.beginning;
+  const last = entry.genesis;
   const { descriptor } = host.plugin(last.epoch.mechanism);
-  if (descriptor.guarantee !== 'total-order') throw holdsItself(descriptor.id);
+  if (descriptor.guarantee !== 'total-order') throw notTotalOrder(descriptor.id);
   if (descriptor.faults.model !== 'crash') {
     const what = `A cluster running "${descriptor.id}" cannot be recovered from one member, because that member may be Byzantine.`;
     throw new HyperSyncError(codes.migrationNotPossible, what, {
@@ -84,13 +84,13 @@ export async function salvage(
   const disk = await storage.openDisk(last.epoch.number);
   const image = disk.image();
   await disk.close();
-  const snapshot = await decideAll(host, { self, entrance, image, machine });
-  return { ...last, carried: { kind: 'application', snapshot } };
+  const snapshot = await commitWholeLog(host, { self, entry, image, machine });
+  return { ...last, transferred: { kind: 'application', snapshot } };
 }
 
 interface Survivor {
   readonly self: NodeId;
-  readonly entrance: Entrance;
+  readonly entry: EpochEntry;
   readonly image: DurableImage;
   readonly machine: StateMachine;
 }
@@ -102,20 +102,20 @@ const DECIDE_MS = 60_000;
  * survivor cannot simply run as a cluster of one, because a mechanism may store its membership in the log, as Raft
  * does.
  */
-async function decideAll(host: Host, survivor: Survivor): Promise<Uint8Array> {
-  const { epoch } = survivor.entrance.beginning;
+async function commitWholeLog(host: Host, survivor: Survivor): Promise<Uint8Array> {
+  const { epoch } = survivor.entry.genesis;
   const plugin = host.plugin(epoch.mechanism);
   const [network, realms] = [new MemoryNetwork(), realmSource(host.parts, DEFAULT_LIMITS, 'per-node')];
   const node = nodeInMemory(host, survivor, network, realms);
-  const standIns: NodeDriver[] = [];
+  const simulated: NodeDriver[] = [];
   const { promise: failure, reject: failed } = Promise.withResolvers<never>();
   failure.catch(() => {});
   try {
     const common = { epoch, plugin, image: survivor.image, network, failed };
     for (const self of missingForQuorum(plugin.descriptor, epoch, survivor.self))
-      standIns.push(standIn({ ...common, self, realm: await realms.open(plugin) }));
+      simulated.push(simulateMember({ ...common, self, realm: await realms.open(plugin) }));
     await node.start();
-    for (const driver of standIns) await driver.start();
+    for (const driver of simulated) await driver.start();
     let isOver = false;
     const last = node.propose(new Uint8Array(), { timeoutMs: DECIDE_MS }).finally(() => (isOver = true));
     // If the log ends with a stop sign, the majority was lost during a migration, and the proposal will never commit.
@@ -124,7 +124,7 @@ async function decideAll(host: Host, survivor: Survivor): Promise<Uint8Array> {
     return node.member.state.snapshot();
   } finally {
     const reason = new HyperSyncError(codes.clusterStopped, 'Salvaging the local state has finished.');
-    for (const driver of standIns) driver.stop(reason);
+    for (const driver of simulated) driver.stop(reason);
     await node.stop({ drainMs: 0 });
     await realms.end(reason);
   }
@@ -132,24 +132,24 @@ async function decideAll(host: Host, survivor: Survivor): Promise<Uint8Array> {
 
 function missingForQuorum(descriptor: Descriptor, { members, config }: Epoch, self: NodeId): readonly NodeId[] {
   const here = members.filter(({ id }) => id === self);
-  for (const other of members) if (other.id !== self && !canGoOn(descriptor, config, members, here)) here.push(other);
+  for (const other of members) if (other.id !== self && !hasQuorum(descriptor, config, members, here)) here.push(other);
   return here.slice(1).map(({ id }) => id);
 }
 
 function nodeInMemory(host: Host, survivor: Survivor, network: MemoryNetwork, realms: RealmSource): Node {
-  const { self, entrance, image, machine } = survivor;
+  const { self, entry, image, machine } = survivor;
   const keys = createKeyRing([self]);
   return new Node(
     {
       self,
-      founding: entrance.beginning,
+      bootstrap: entry.genesis,
       joins: false,
       plugin: (mechanism) => host.plugin(mechanism),
       admit: () => {},
       openRealm: realms.open,
       storage: {
         ...memoryStorage(),
-        latest: async () => entrance,
+        latest: async () => entry,
         begin: () =>
           Promise.reject(
             new HyperSyncError(codes.clusterStopped, 'A node that is being salvaged cannot enter another epoch.'),
@@ -162,14 +162,14 @@ function nodeInMemory(host: Host, survivor: Survivor, network: MemoryNetwork, re
       machine,
       time: systemTime,
       random: systemRandom,
-      heals: false,
+      autoRestart: false,
     },
     new EventStream(1000),
-    new News(),
+    new ChangeNotifier(),
   );
 }
 
-function holdsItself(mechanism: string): HyperSyncError {
+function notTotalOrder(mechanism: string): HyperSyncError {
   return new HyperSyncError(
     codes.migrationNotPossible,
     `Mechanism "${mechanism}" stores the state on every member itself, and does not support recovery.`,

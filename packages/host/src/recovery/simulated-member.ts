@@ -9,7 +9,7 @@ import { systemTime } from '../primitives/time.ts';
 import type { Realm } from '../sandbox/plugin-worker.ts';
 import { MemoryDisk } from '../storage/memory-disk.ts';
 
-export interface StandInOptions {
+export interface SimulatedMemberOptions {
   readonly self: NodeId;
   readonly epoch: Epoch;
   readonly plugin: AdmittedPlugin;
@@ -26,7 +26,15 @@ const ignore = (): void => {};
  * Simulates a lost member in memory, with a copy of the survivor's disk. Returns its driver, not yet started. It has no
  * state machine, so it never takes a snapshot that could replace the survivor's state.
  */
-export function standIn({ self, epoch, plugin, realm, image, network, failed }: StandInOptions): NodeDriver {
+export function simulateMember({
+  self,
+  epoch,
+  plugin,
+  realm,
+  image,
+  network,
+  failed,
+}: SimulatedMemberOptions): NodeDriver {
   const { number, members, config } = epoch;
   const transport = network.open(self, {
     message: (from, channel, bytes, lane) => {
@@ -40,7 +48,7 @@ export function standIn({ self, epoch, plugin, realm, image, network, failed }: 
   const driver = new NodeDriver({
     realm,
     init: { self, members, epoch: number, seed, now: systemTime.monotonic(), config, applied: 0 },
-    tellsTime: wantsClock(plugin.descriptor),
+    wantsWallTime: wantsClock(plugin.descriptor),
     disk: new MemoryDisk(image),
     keys: createKeyRing([self]),
     time: systemTime,

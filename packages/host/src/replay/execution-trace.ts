@@ -4,7 +4,7 @@ import type { Decision, Input, Outcome, Position, StepReply } from '@hypersync/i
 export type DescribeMessage = (bytes: Uint8Array) => Promise<string>;
 
 /** Describes one input to a mechanism as a line of the execution trace. */
-export async function tellInput(input: Input, describe: DescribeMessage): Promise<string> {
+export async function describeInput(input: Input, describe: DescribeMessage): Promise<string> {
   switch (input.t) {
     case 'time':
       return 'timer fired';
@@ -36,34 +36,34 @@ export async function tellInput(input: Input, describe: DescribeMessage): Promis
 }
 
 /** Describes a step's effects as lines of the execution trace. */
-export async function tellReply({ effects, status }: StepReply, describe: DescribeMessage): Promise<string[]> {
+export async function describeReply({ effects, status }: StepReply, describe: DescribeMessage): Promise<string[]> {
   const { persist, send, crypto, deliver, resolve, evidence, install, sealed, membership } = effects;
-  const told = persist.map(({ token, writes }) => `starts write ${token} with ${count(writes.length, 'change')}`);
+  const lines = persist.map(({ token, writes }) => `starts write ${token} with ${count(writes.length, 'change')}`);
   for (const { to, bytes, after } of send)
-    told.push(
+    lines.push(
       `sends to ${to === 'all' ? to : quoted(to)}${after === undefined ? '' : ` after write ${after}`}: ${await describe(bytes)}`,
     );
-  told.push(...crypto.map(({ op, token }) => `starts crypto operation ${token}: ${op}`));
-  if (install !== null) told.push(`installs a snapshot up to decision ${install.index}`);
-  told.push(...deliver.map(tellDecision));
-  told.push(...resolve.map(({ ticket, outcome }) => `answers request ${ticket}: ${tellOutcome(outcome)}`));
-  told.push(...evidence.map(({ culprit, kind }) => `reports misbehavior by "${culprit}": ${kind}`));
-  if (membership !== null) told.push(`changes the voters to ${membership.voters.map(({ id }) => id).join(', ')}`);
-  if (sealed !== null) told.push(`ends the epoch; epoch ${sealed.sign.nextEpoch} is next`);
+  lines.push(...crypto.map(({ op, token }) => `starts crypto operation ${token}: ${op}`));
+  if (install !== null) lines.push(`installs a snapshot up to decision ${install.index}`);
+  lines.push(...deliver.map(describeDecision));
+  lines.push(...resolve.map(({ ticket, outcome }) => `answers request ${ticket}: ${describeOutcome(outcome)}`));
+  lines.push(...evidence.map(({ culprit, kind }) => `reports misbehavior by "${culprit}": ${kind}`));
+  if (membership !== null) lines.push(`changes the voters to ${membership.voters.map(({ id }) => id).join(', ')}`);
+  if (sealed !== null) lines.push(`ends the epoch; epoch ${sealed.sign.nextEpoch} is next`);
   if (status !== null)
-    told.push(`is ${status.role}${status.leader === null ? '' : `, with leader "${status.leader}"`}`);
-  return told;
+    lines.push(`is ${status.role}${status.leader === null ? '' : `, with leader "${status.leader}"`}`);
+  return lines;
 }
 
-function tellDecision({ position, proposer, key, value }: Decision): string {
+function describeDecision({ position, proposer, key, value }: Decision): string {
   const what = `${key === '' ? '' : `${quoted(key)}, `}${count(value.length, 'byte')} from "${proposer}"`;
-  return `decides ${placeOf(position)}: ${what}`;
+  return `decides ${formatPosition(position)}: ${what}`;
 }
 
-function tellOutcome(outcome: Outcome): string {
+function describeOutcome(outcome: Outcome): string {
   switch (outcome.kind) {
     case 'committed':
-      return `committed as ${placeOf(outcome.position)}`;
+      return `committed as ${formatPosition(outcome.position)}`;
     case 'values':
       return count(outcome.values.length, 'value');
     case 'rejected':
@@ -74,6 +74,6 @@ function tellOutcome(outcome: Outcome): string {
 }
 
 /** Formats a position without its class and epoch. */
-const placeOf = ({ class: _class, epoch: _epoch, ...place }: Position): string => JSON.stringify(place);
+const formatPosition = ({ class: _class, epoch: _epoch, ...place }: Position): string => JSON.stringify(place);
 const quoted = (key: string): string => JSON.stringify(key);
 const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`;

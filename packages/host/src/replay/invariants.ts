@@ -10,7 +10,7 @@ export type Decided = Map<string, { readonly node: string; readonly digest: stri
  * Checks one incarnation's outputs against the interface's invariants, as far as one node can observe them. Given other
  * members' decisions, it also checks agreement. Each violation is returned as one readable line.
  */
-export class Promises {
+export class InvariantChecker {
   readonly #self: string;
   readonly #decided: Decided | null;
   readonly #open = new Set<Ticket>();
@@ -28,64 +28,64 @@ export class Promises {
 
   check(inputs: readonly Input[], { effects, status }: StepReply): string[] {
     for (const input of inputs) if ('ticket' in input) this.#open.add(input.ticket);
-    const broken = [...this.#tokens(effects), ...this.#decisions(effects), ...this.#answers(effects)];
+    const violations = [...this.#tokens(effects), ...this.#decisions(effects), ...this.#answers(effects)];
     if (effects.sealed !== null) {
-      if (this.#sealed) broken.push('ends the epoch twice');
+      if (this.#sealed) violations.push('ends the epoch twice');
       this.#sealed = true;
     }
     if (status !== null) {
-      if (status.term < this.#term) broken.push(`decreases its term from ${this.#term} to ${status.term}`);
+      if (status.term < this.#term) violations.push(`decreases its term from ${this.#term} to ${status.term}`);
       this.#term = status.term;
     }
-    return broken;
+    return violations;
   }
 
   #tokens({ persist, crypto, send }: Effects): string[] {
-    const broken: string[] = [];
+    const violations: string[] = [];
     for (const token of [...persist, ...crypto].map((effect) => effect.token).sort((a, b) => a - b)) {
-      if (token <= this.#token) broken.push(`uses operation ID ${token} after ${this.#token}`);
+      if (token <= this.#token) violations.push(`uses operation ID ${token} after ${this.#token}`);
       this.#token = token;
     }
     this.#persisted = persist.at(-1)?.token ?? this.#persisted;
     for (const { to, after = 0 } of send)
       if (after > this.#persisted)
-        broken.push(`sends a message to "${to}" that depends on write ${after}, which it never started`);
-    return broken;
+        violations.push(`sends a message to "${to}" that depends on write ${after}, which it never started`);
+    return violations;
   }
 
   #decisions({ deliver, install }: Effects): string[] {
-    const broken: string[] = [];
+    const violations: string[] = [];
     if (install !== null) this.#applied = install.index;
     for (const decision of deliver) {
       const { position } = decision;
-      if (this.#sealed) broken.push('delivers a decision after the end of the epoch');
+      if (this.#sealed) violations.push('delivers a decision after the end of the epoch');
       if (position.class !== 'total-order') continue;
       if (position.index !== this.#applied + 1)
-        broken.push(`delivers decision ${position.index} after decision ${this.#applied}`);
+        violations.push(`delivers decision ${position.index} after decision ${this.#applied}`);
       this.#applied = position.index;
-      broken.push(...this.#agreement(`${position.epoch}/${position.index}`, decision));
+      violations.push(...this.#agreement(`${position.epoch}/${position.index}`, decision));
     }
-    return broken;
+    return violations;
   }
 
-  #agreement(place: string, { session, sequence, key, value }: Decision): string[] {
+  #agreement(logPosition: string, { session, sequence, key, value }: Decision): string[] {
     if (this.#decided === null) return [];
     const digest = sha256Hex(Buffer.concat([Buffer.from(JSON.stringify([session, sequence, key])), value]));
-    const other = this.#decided.get(place);
-    if (other === undefined) this.#decided.set(place, { node: this.#self, digest });
+    const other = this.#decided.get(logPosition);
+    if (other === undefined) this.#decided.set(logPosition, { node: this.#self, digest });
     return other === undefined || other.digest === digest
       ? []
-      : [`disagrees with node "${other.node}" on decision ${place}`];
+      : [`disagrees with node "${other.node}" on decision ${logPosition}`];
   }
 
   #answers({ resolve }: Effects): string[] {
-    const broken: string[] = [];
+    const violations: string[] = [];
     for (const { ticket, outcome } of resolve) {
-      if (!this.#open.delete(ticket)) broken.push(`answers request ${ticket} twice, or without having received it`);
+      if (!this.#open.delete(ticket)) violations.push(`answers request ${ticket} twice, or without having received it`);
       const committed =
         outcome.kind === 'committed' && outcome.position.class === 'total-order' ? outcome.position.index : 0;
-      if (committed > this.#applied) broken.push(`reports decision ${committed} as committed before delivering it`);
+      if (committed > this.#applied) violations.push(`reports decision ${committed} as committed before delivering it`);
     }
-    return broken;
+    return violations;
   }
 }

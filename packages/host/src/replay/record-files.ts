@@ -6,7 +6,7 @@ import { nodeLogFiles } from '../storage/node-log-files.ts';
  * Limit on the size of a file to read, because a recording may come from an untrusted source. Nodes write much smaller
  * files.
  */
-const MOST_PART_BYTES = 1024 * 1024 * 1024;
+const MAX_PART_BYTES = 1024 * 1024 * 1024;
 
 /**
  * The file operations that recording needs. Nothing is fsynced, because losing a recording in a power failure is
@@ -35,7 +35,7 @@ export const nodeRecordFiles: RecordFiles = {
   list: (folder) => readdir(folder),
   size: async (path) => (await stat(path)).size,
   append: (path, bytes) => appendFile(path, bytes, { mode: 0o600 }),
-  read: (path) => nodeLogFiles.read(path, MOST_PART_BYTES),
+  read: (path) => nodeLogFiles.read(path, MAX_PART_BYTES),
   remove: (path) => rm(path),
 };
 

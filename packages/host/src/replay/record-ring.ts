@@ -50,7 +50,7 @@ export class RecordRing {
       this.#older.push(this.#newest);
       this.#newest = newPart(this.#options, this.#newest.incarnation, this.#newest.part + 1);
     }
-    await this.#makeRoom(head.length + chunk.length);
+    await this.#evict(head.length + chunk.length);
     if (this.#newest.bytes === 0) await this.#write(files, head);
     await this.#write(files, chunk);
   }
@@ -60,7 +60,7 @@ export class RecordRing {
     this.#newest.bytes += bytes.length;
   }
 
-  async #makeRoom(wanted: number): Promise<void> {
+  async #evict(wanted: number): Promise<void> {
     const { incarnation } = this.#newest;
     const left = (): number => this.#older.reduce((rest, { bytes }) => rest - bytes, this.#options.maxBytes);
     while (left() - this.#newest.bytes < wanted) {

@@ -19,10 +19,10 @@ export interface RecordOptions {
 
 const MAX_BYTES = 64 * 1024 * 1024;
 /** Entries are batched up to this time or size, because one write per entry would dominate the cost of recording. */
-const GATHER_MS = 50;
-const GATHER_BYTES = 256 * 1024;
+const BATCH_MS = 50;
+const BATCH_BYTES = 256 * 1024;
 /** Limit on the bytes queued for a slow disk. */
-const WAITING_BYTES = 16 * 1024 * 1024;
+const MAX_QUEUED_BYTES = 16 * 1024 * 1024;
 
 /**
  * Wraps a realm to record its `create` and `step` requests, with a checksum of each reply. The recording keeps the
@@ -40,12 +40,12 @@ export async function recordRealm(realm: Realm, plugin: AdmittedPlugin, options:
   let calls = 0;
   let released = false;
   return {
-    async call(operation, request, moves) {
-      if (operation !== 'create' && operation !== 'step') return realm.call(operation, request, moves);
+    async call(operation, request, transfer) {
+      if (operation !== 'create' && operation !== 'step') return realm.call(operation, request, transfer);
       const call = calls++;
       recorder.add({ t: 'asked', call, request });
       try {
-        const reply = await realm.call(operation, request, moves);
+        const reply = await realm.call(operation, request, transfer);
         recorder.add({ t: 'answered', call, length: reply.length, checksum: crc32(reply) });
         return reply;
       } catch (thrown) {
@@ -69,8 +69,8 @@ export async function recordRealm(realm: Realm, plugin: AdmittedPlugin, options:
 class Recorder {
   readonly #ring: RecordRing;
   readonly #onFailure: (error: HyperSyncError) => void;
-  readonly #gatherBytes: number;
-  readonly #gathered = new BorderWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
+  readonly #batchBytes: number;
+  readonly #batch = new BorderWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
   #waiting: Buffer[] = [];
   #waitingBytes = 0;
   #timer: NodeJS.Timeout | null = null;
@@ -80,15 +80,15 @@ class Recorder {
   constructor(ring: RecordRing, onFailure: (error: HyperSyncError) => void) {
     this.#ring = ring;
     this.#onFailure = onFailure;
-    this.#gatherBytes = Math.min(GATHER_BYTES, ring.maxBytes / 32);
+    this.#batchBytes = Math.min(BATCH_BYTES, ring.maxBytes / 32);
   }
 
   add(entry: RecordEntry): void {
     const bytes = entry.t === 'asked' ? entry.request.length : 0;
-    if (this.#failed || bytes > this.#ring.maxBytes / 4 || bytes + this.#waitingBytes > WAITING_BYTES) return;
-    writeEntry(this.#gathered, entry);
-    if (this.#gathered.length >= this.#gatherBytes) this.#write();
-    else this.#timer ??= setTimeout(() => this.#write(), GATHER_MS).unref();
+    if (this.#failed || bytes > this.#ring.maxBytes / 4 || bytes + this.#waitingBytes > MAX_QUEUED_BYTES) return;
+    writeEntry(this.#batch, entry);
+    if (this.#batch.length >= this.#batchBytes) this.#write();
+    else this.#timer ??= setTimeout(() => this.#write(), BATCH_MS).unref();
   }
 
   async end(): Promise<void> {
@@ -99,9 +99,9 @@ class Recorder {
   #write(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
-    if (this.#gathered.length === 0) return;
-    const chunk = encodeChunk(this.#gathered.written());
-    this.#gathered.reset();
+    if (this.#batch.length === 0) return;
+    const chunk = encodeChunk(this.#batch.written());
+    this.#batch.reset();
     this.#waiting.push(chunk);
     this.#waitingBytes += chunk.length;
     this.#writing ??= this.#writeWaiting();

@@ -15,10 +15,10 @@ import {
   PluginWorker,
   type PluginLimits,
   type Realm,
-  type RuntimeParts,
+  type SandboxCode,
 } from '../sandbox/plugin-worker.ts';
-import { tellInput, tellReply, type DescribeMessage } from './execution-trace.ts';
-import { Promises, type Decided } from './invariants.ts';
+import { describeInput, describeReply, type DescribeMessage } from './execution-trace.ts';
+import { InvariantChecker, type Decided } from './invariants.ts';
 import { readRecord, type RecordedCall } from './read-record.ts';
 import { nodeRecordFiles, type RecordReader } from './record-files.ts';
 
@@ -28,7 +28,7 @@ export interface ReplayOptions {
   /** The plugin module, which must be byte-identical to the recorded one. */
   readonly module: Uint8Array;
   /** The code of the sandbox; see {@link Host.parts}. */
-  readonly parts: RuntimeParts;
+  readonly parts: SandboxCode;
   /** The incarnation to replay, counted from 1. The default is the newest. */
   readonly incarnation?: number;
   readonly limits?: PluginLimits;
@@ -72,19 +72,19 @@ export async function* replayRecord(options: ReplayOptions): AsyncGenerator<Repl
     // Describe messages in a separate realm, so that doing so cannot affect the replay.
     const describe = describer(await worker.open(head.plugin, module));
     let expected: number | null = 0;
-    let promises: Promises | null = null;
+    let invariants: InvariantChecker | null = null;
     for await (const recorded of calls) {
-      const { inputs, begins, ...given } = await readRequest(recorded, describe);
-      if (begins !== null) promises = new Promises(begins, options.decided);
+      const { inputs, initial, ...given } = await readRequest(recorded, describe);
+      if (initial !== null) invariants = new InvariantChecker(initial, options.decided);
       if (recorded.call !== expected) {
         expected = null;
         yield { ...given, verdict: 'unchecked', broken: [] };
         continue;
       }
-      const { verdict, reply, fault } = await askAgain(realm, recorded);
+      const { verdict, reply, fault } = await replayCall(realm, recorded);
       expected = verdict === 'same' ? expected + 1 : null;
-      const answer = reply === null ? fault : await tellReply(reply, describe);
-      const broken = reply === null ? [] : (promises?.check(inputs, reply) ?? []);
+      const answer = reply === null ? fault : await describeReply(reply, describe);
+      const broken = reply === null ? [] : (invariants?.check(inputs, reply) ?? []);
       yield { ...given, verdict, story: [...given.story, ...answer], broken };
     }
   } finally {
@@ -95,7 +95,7 @@ export async function* replayRecord(options: ReplayOptions): AsyncGenerator<Repl
 interface Request extends Pick<ReplayedCall, 'call' | 'now' | 'story'> {
   readonly inputs: readonly Input[];
   /** The mechanism's initial parameters; null except in the first call. */
-  readonly begins: MechanismInit | null;
+  readonly initial: MechanismInit | null;
 }
 
 async function readRequest({ call, request }: RecordedCall, describe: DescribeMessage): Promise<Request> {
@@ -105,32 +105,37 @@ async function readRequest({ call, request }: RecordedCall, describe: DescribeMe
     const story = [
       `node "${init.self}" starts in epoch ${init.epoch} with members ${members} and ${image.size} durable keys`,
     ];
-    return { call, now: init.now, story, inputs: [], begins: init };
+    return { call, now: init.now, story, inputs: [], initial: init };
   }
   const { now, inputs } = decodeInputs(request);
   const story: string[] = [];
-  for (const input of inputs) story.push(await tellInput(input, describe));
-  return { call, now, story, inputs, begins: null };
+  for (const input of inputs) story.push(await describeInput(input, describe));
+  return { call, now, story, inputs, initial: null };
 }
 
-interface Again {
+interface CallResult {
   readonly verdict: ReplayedCall['verdict'];
   /** Null if the plugin failed, in which case `fault` describes the failure. */
   readonly reply: StepReply | null;
   readonly fault: readonly string[];
 }
 
-async function askAgain(realm: Realm, { call, request, end }: RecordedCall): Promise<Again> {
-  const judge = (same: boolean): Again['verdict'] => (end === null ? 'unchecked' : same ? 'same' : 'different');
+async function replayCall(realm: Realm, { call, request, end }: RecordedCall): Promise<CallResult> {
+  const verdictOf = (same: boolean): CallResult['verdict'] =>
+    end === null ? 'unchecked' : same ? 'same' : 'different';
   let reply: Uint8Array;
   try {
     reply = await realm.call(call === 0 ? 'create' : 'step', request);
   } catch (thrown) {
     const { code, message } = errorFrom(thrown);
-    return { verdict: judge(end?.t === 'failed' && end.code === code), reply: null, fault: [`${code}: ${message}`] };
+    return {
+      verdict: verdictOf(end?.t === 'failed' && end.code === code),
+      reply: null,
+      fault: [`${code}: ${message}`],
+    };
   }
   const same = end?.t === 'answered' && end.length === reply.length && end.checksum === crc32(reply);
-  return { verdict: judge(same), reply: decodeEffects(reply), fault: [] };
+  return { verdict: verdictOf(same), reply: decodeEffects(reply), fault: [] };
 }
 
 /**

@@ -10,11 +10,11 @@ import {
   type SessionToken,
   type VersionVector,
 } from '@hypersync/interface';
-import type { TicketHolder } from '../driver/node-driver.ts';
+import type { OutcomeListener } from '../driver/node-driver.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { readable, toLevel, toOp, type Proposal } from '../state/operations.ts';
-import type { NodeRecord } from '../telemetry/node-stats.ts';
-import type { Answer, Question, Respondent } from './retry.ts';
+import type { NodeStats } from '../telemetry/node-stats.ts';
+import type { RequestTarget, RetryableRequest, Success } from './retry.ts';
 
 export interface CallOptions {
   /**
@@ -80,10 +80,10 @@ export interface Caller<T> {
 }
 
 /** The state shared by all calls on a node. */
-export interface Callee extends Respondent {
+export interface CallContext extends RequestTarget {
   /** Default timeout for a call, in ms. */
   readonly timeoutMs: number;
-  readonly record: NodeRecord;
+  readonly record: NodeStats;
 }
 
 /** The outcome when the client has seen a later epoch. It is retryable because this node will catch up. */
@@ -91,95 +91,95 @@ const BEHIND: Outcome = { kind: 'rejected', reason: 'superseded', retryable: tru
 
 const NO_CERTIFICATE = new Uint8Array();
 
-export class Proposing implements Question {
+export class ProposeCall implements RetryableRequest {
   readonly what = 'propose';
   readonly session: NonNullable<ProposeOptions['session']>;
   readonly repeats: number | undefined;
   readonly timeoutMs: number;
   readonly until: number;
-  readonly #callee: Callee;
+  readonly #context: CallContext;
   readonly #caller: Caller<Committed>;
   readonly #proposal: Proposal;
   readonly #after: SessionToken | undefined;
   readonly #began: number;
-  #wasPut = false;
+  #wasSubmitted = false;
 
   constructor(
-    callee: Callee,
+    context: CallContext,
     caller: Caller<Committed>,
     proposal: Proposal,
-    session: Proposing['session'],
+    session: ProposeCall['session'],
     options: ProposeOptions,
   ) {
     this.session = session;
     this.repeats = options.repeats;
-    this.timeoutMs = options.timeoutMs ?? callee.timeoutMs;
+    this.timeoutMs = options.timeoutMs ?? context.timeoutMs;
     this.until = performance.now() + this.timeoutMs;
-    this.#callee = callee;
+    this.#context = context;
     this.#caller = caller;
     this.#proposal = proposal;
     this.#after = options.after;
-    this.#began = callee.record.clock();
+    this.#began = context.record.clock();
   }
 
-  put(member: EpochMember, holder: TicketHolder): void {
-    const after = neededBy(member, this.#after);
-    if (after === null) return holder.resolve(BEHIND);
+  submit(member: EpochMember, listener: OutcomeListener): void {
+    const after = causalDependencies(member, this.#after);
+    if (after === null) return listener.resolve(BEHIND);
     const op = toOp(member.descriptor, this.#proposal);
     // Check the quota only on the first attempt. After that, the write may already have taken effect.
-    if (!this.#wasPut) demandRoom(member, op);
-    this.#wasPut = true;
-    member.driver.propose(holder, op, this.session.id, this.session.sequence, after);
+    if (!this.#wasSubmitted) checkStateQuota(member, op);
+    this.#wasSubmitted = true;
+    member.driver.propose(listener, op, this.session.id, this.session.sequence, after);
   }
 
-  answered(member: EpochMember, outcome: Answer, attempts: number): void {
-    if (outcome.kind !== 'committed') throw odd(member, this, outcome);
+  answered(member: EpochMember, outcome: Success, attempts: number): void {
+    if (outcome.kind !== 'committed') throw unexpectedOutcome(member, this, outcome);
     const { position } = outcome;
     const isOrdered = position.class === 'total-order';
     const answer = isOrdered ? member.state.answer(this.session.id, this.session.sequence) : null;
     const certificate = isOrdered ? member.certificateOf(position.index) : NO_CERTIFICATE;
-    this.#callee.record.committed(this.#began);
+    this.#context.record.committed(this.#began);
     this.#caller.resolve({ position, node: member.self, attempts, answer, certificate });
   }
 
   failed(error: unknown): void {
-    this.#callee.record.notCommitted(error);
+    this.#context.record.notCommitted(error);
     this.#caller.reject(error);
   }
 }
 
-export class Reading implements Question {
+export class ReadCall implements RetryableRequest {
   readonly what = 'read';
   readonly timeoutMs: number;
   readonly until: number;
-  readonly #callee: Callee;
+  readonly #context: CallContext;
   readonly #caller: Caller<ReadAnswer>;
   readonly #key: string;
   readonly #options: ReadOptions;
   readonly #began: number;
 
-  constructor(callee: Callee, caller: Caller<ReadAnswer>, key: string, options: ReadOptions) {
-    this.timeoutMs = options.timeoutMs ?? callee.timeoutMs;
+  constructor(context: CallContext, caller: Caller<ReadAnswer>, key: string, options: ReadOptions) {
+    this.timeoutMs = options.timeoutMs ?? context.timeoutMs;
     this.until = performance.now() + this.timeoutMs;
-    this.#callee = callee;
+    this.#context = context;
     this.#caller = caller;
     this.#key = key;
     this.#options = options;
-    this.#began = callee.record.clock();
+    this.#began = context.record.clock();
   }
 
-  put(member: EpochMember, holder: TicketHolder): void {
-    const after = neededBy(member, this.#options.after);
-    if (after === null) return holder.resolve(BEHIND);
-    member.driver.read(holder, toLevel(member.descriptor, this.#options.level), this.#key, after);
+  submit(member: EpochMember, listener: OutcomeListener): void {
+    const after = causalDependencies(member, this.#options.after);
+    if (after === null) return listener.resolve(BEHIND);
+    member.driver.read(listener, toLevel(member.descriptor, this.#options.level), this.#key, after);
   }
 
-  answered(member: EpochMember, outcome: Answer): void {
-    if (outcome.kind !== 'values') throw odd(member, this, outcome);
+  answered(member: EpochMember, outcome: Success): void {
+    if (outcome.kind !== 'values') throw unexpectedOutcome(member, this, outcome);
     const { position } = outcome;
     const isOrdered = position.class === 'total-order';
     const values = isOrdered ? member.state.machine.read(this.#key) : readable(member.descriptor, outcome.values);
-    this.#callee.record.wasRead(this.#began);
+    this.#context.record.wasRead(this.#began);
     this.#caller.resolve({ node: member.self, position, values });
   }
 
@@ -192,12 +192,12 @@ export class Reading implements Question {
  * Returns the writes that the member must have seen first. That is undefined without causal consistency or a token, and
  * null if the token is from a later epoch.
  */
-function neededBy(member: EpochMember, after: SessionToken | undefined): VersionVector | undefined | null {
+function causalDependencies(member: EpochMember, after: SessionToken | undefined): VersionVector | undefined | null {
   const isNeeded = after !== undefined && member.descriptor.guarantee === 'causal';
-  return isNeeded ? afterIn(after, member.beginning.epoch.number) : undefined;
+  return isNeeded ? afterIn(after, member.genesis.epoch.number) : undefined;
 }
 
-function odd({ self: node }: EpochMember, { what }: Question, { kind }: Answer): HyperSyncError {
+function unexpectedOutcome({ self: node }: EpochMember, { what }: RetryableRequest, { kind }: Success): HyperSyncError {
   return new HyperSyncError(
     codes.pluginViolatedInterface,
     `The mechanism on node "${node}" answered a ${what} request with the unexpected outcome "${kind}".`,
@@ -211,7 +211,7 @@ function odd({ self: node }: EpochMember, { what }: Question, { kind }: Answer):
  * The share of the snapshot size limit that the state may use. The rest is for writes in flight and the deduplication
  * table.
  */
-const SHARE = 3 / 4;
+const QUOTA_SHARE = 3 / 4;
 
 /**
  * Rejects a write that would grow the state beyond its quota, as etcd does. A state too large for a snapshot would stop
@@ -219,9 +219,9 @@ const SHARE = 3 / 4;
  *
  * @throws HS-2060 if the quota would be exceeded.
  */
-export function demandRoom({ state, beginning }: EpochMember, op: Op): void {
+export function checkStateQuota({ state, genesis }: EpochMember, op: Op): void {
   if (op.kind !== 'append') return;
-  const quota = Math.floor(SHARE * Number(beginning.epoch.config['maxSnapshotBytes'] ?? LIMITS.beginningBytes));
+  const quota = Math.floor(QUOTA_SHARE * Number(genesis.epoch.config['maxSnapshotBytes'] ?? LIMITS.beginningBytes));
   if (state.machine.outgrows?.(op.value, quota) === true)
     throw new HyperSyncError(codes.stateFull, `The write would grow the state beyond its quota of ${quota} bytes.`, {
       details: { quota },

@@ -1,9 +1,9 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { Outcome } from '@hypersync/interface';
 import { Deadline, type Waiter } from '@hypersync/network';
-import type { TicketHolder } from '../driver/node-driver.ts';
+import type { OutcomeListener } from '../driver/node-driver.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import type { News } from '../primitives/notifier.ts';
+import type { ChangeNotifier } from '../primitives/notifier.ts';
 
 export const DEFAULT_TIMEOUT_MS = 10_000;
 
@@ -11,25 +11,25 @@ export const DEFAULT_TIMEOUT_MS = 10_000;
  * The retry policy for calls without their own timeout. An attempt is repeated after `attemptMs` without an answer, at
  * most `retries` times.
  */
-export interface Patience {
+export interface RetryPolicy {
   readonly attemptMs: number;
   readonly retries: number;
 }
 
-export const DEFAULT_PATIENCE: Patience = { attemptMs: DEFAULT_TIMEOUT_MS, retries: 0 };
+export const DEFAULT_RETRY_POLICY: RetryPolicy = { attemptMs: DEFAULT_TIMEOUT_MS, retries: 0 };
 /** Longest wait before retrying after a retryable rejection. A state change on the node triggers the retry sooner. */
 const RETRY_MS = 25;
 /** Allowance for a retry's transit time from the client, which is added to its reported age. */
-const ON_ITS_WAY_MS = 1000;
+const TRANSIT_MS = 1000;
 
 /** A successful outcome. */
-export type Answer = Extract<Outcome, { kind: 'committed' | 'values' }>;
+export type Success = Extract<Outcome, { kind: 'committed' | 'values' }>;
 
 /**
  * A proposal or read to be retried. It ends with one call of `answered` that does not throw, or with one call of
  * `failed`.
  */
-export interface Question {
+export interface RetryableRequest {
   readonly what: 'propose' | 'read';
   /** Time in ms since an earlier attempt, made elsewhere, that may have taken effect. */
   readonly repeats?: number | undefined;
@@ -40,20 +40,20 @@ export interface Question {
   /** The original timeout, in ms. */
   readonly timeoutMs: number;
   /** Submits one attempt. */
-  put(member: EpochMember, holder: TicketHolder): void;
+  submit(member: EpochMember, listener: OutcomeListener): void;
   /** Called on success. Under total order, the member has applied the answer's log position by then. */
-  answered(member: EpochMember, answer: Answer, attempts: number): void;
+  answered(member: EpochMember, answer: Success, attempts: number): void;
   failed(error: unknown): void;
 }
 
 /** The parts of a node that the retry loop uses. */
-export interface Respondent {
+export interface RequestTarget {
   readonly attemptMs: number;
   /**
    * Returns the member for the next attempt, which changes with the epoch. Throws if the node cannot serve requests.
    */
   readonly member: () => EpochMember;
-  readonly news: News;
+  readonly notifier: ChangeNotifier;
 }
 
 /**
@@ -65,65 +65,65 @@ export interface Respondent {
  * - any error that the request throws;
  * - any error that `target.member` throws, or HS-2059 instead if an earlier attempt may have taken effect.
  */
-export function ask(question: Question, respondent: Respondent): void {
-  new Inquiry(question, respondent).attempt();
+export function submitWithRetries(request: RetryableRequest, target: RequestTarget): void {
+  new RetryLoop(request, target).attempt();
 }
 
 /**
  * The retry loop of one request. It is a class instead of an async function because, with thousands of requests in
  * flight, the frames, promises and closures took a quarter of a busy leader's CPU time.
  */
-class Inquiry {
-  readonly #question: Question;
-  readonly #respondent: Respondent;
+class RetryLoop {
+  readonly #request: RetryableRequest;
+  readonly #target: RequestTarget;
   #attempts = 0;
   #last: Outcome | null = null;
   /** When the first attempt that may have taken effect was made; null if there is none. */
   #since: number | null;
 
-  constructor(question: Question, respondent: Respondent) {
-    this.#question = question;
-    this.#respondent = respondent;
-    this.#since = question.repeats === undefined ? null : performance.now() - question.repeats - ON_ITS_WAY_MS;
+  constructor(request: RetryableRequest, target: RequestTarget) {
+    this.#request = request;
+    this.#target = target;
+    this.#since = request.repeats === undefined ? null : performance.now() - request.repeats - TRANSIT_MS;
   }
 
   attempt(): void {
     let attempt: Attempt | undefined;
     try {
-      const question = this.#question;
+      const request = this.#request;
       const began = performance.now();
-      const left = question.until - began;
-      if (left <= 0) throw this.#unanswered();
+      const left = request.until - began;
+      if (left <= 0) throw this.#timeoutError();
       this.#attempts++;
-      const asked = this.#member(this.#since !== null);
-      if (!asked.state.complete) return this.#attemptAfterNews(left);
-      const isRepeatable = this.#isRepeatable(asked);
-      const since = question.what === 'propose' ? this.#since : null;
-      if (since !== null && !(isRepeatable && recognises(asked, since, question))) throw uncertain(asked);
-      attempt = new Attempt(this, asked, began, isRepeatable ? Math.min(this.#respondent.attemptMs, left) : left);
-      question.put(asked, attempt);
+      const member = this.#member(this.#since !== null);
+      if (!member.state.complete) return this.#attemptAfterChange(left);
+      const isRepeatable = this.#isRepeatable(member);
+      const since = request.what === 'propose' ? this.#since : null;
+      if (since !== null && !(isRepeatable && canDeduplicate(member, since, request))) throw outcomeUnknown(member);
+      attempt = new Attempt(this, member, began, isRepeatable ? Math.min(this.#target.attemptMs, left) : left);
+      request.submit(member, attempt);
     } catch (thrown) {
       attempt?.end();
-      this.#question.failed(thrown);
+      this.#request.failed(thrown);
     }
   }
 
   /** Handles an attempt's outcome, which is null if the attempt timed out. */
-  heard({ asked, began }: Attempt, outcome: Outcome | null): void {
+  onOutcome({ member, began }: Attempt, outcome: Outcome | null): void {
     try {
       this.#last = outcome;
-      if (outcome?.kind === 'committed' || outcome?.kind === 'values') return this.#answer(asked, outcome);
+      if (outcome?.kind === 'committed' || outcome?.kind === 'values') return this.#answer(member, outcome);
       if (outcome?.kind === 'rejected') {
-        if (!outcome.retryable) throw this.#rejected(asked, outcome.reason);
+        if (!outcome.retryable) throw this.#rejected(member, outcome.reason);
       } else {
-        if (!this.#isRepeatable(asked)) throw outcome === null ? this.#unanswered() : uncertain(asked);
+        if (!this.#isRepeatable(member)) throw outcome === null ? this.#timeoutError() : outcomeUnknown(member);
         this.#since ??= began;
       }
       if (outcome === null) return this.attempt();
       // Start waiting after the current step, so that the step's own notification does not trigger the retry.
-      queueMicrotask(() => this.#attemptAfterNews(Math.min(RETRY_MS, this.#question.until - performance.now())));
+      queueMicrotask(() => this.#attemptAfterChange(Math.min(RETRY_MS, this.#request.until - performance.now())));
     } catch (thrown) {
-      this.#question.failed(thrown);
+      this.#request.failed(thrown);
     }
   }
 
@@ -131,44 +131,44 @@ class Inquiry {
    * Completes the request once this member has applied the decision. The leader's answer can arrive before the decision
    * does.
    */
-  #answer(asked: EpochMember, answer: Answer): void {
+  #answer(member: EpochMember, answer: Success): void {
     const { position } = answer;
-    if (position.class === 'total-order' && asked.state.applied < position.index)
-      this.#answerAfter(position.index, asked, answer).catch((error: unknown) => this.#question.failed(error));
-    else this.#question.answered(asked, answer, this.#attempts);
+    if (position.class === 'total-order' && member.state.applied < position.index)
+      this.#answerAfter(position.index, member, answer).catch((error: unknown) => this.#request.failed(error));
+    else this.#request.answered(member, answer, this.#attempts);
   }
 
-  async #answerAfter(index: number, asked: EpochMember, answer: Answer): Promise<void> {
-    const left = this.#question.until - performance.now();
-    if (!(await this.#respondent.news.until(() => asked.state.applied >= index, left)))
-      throw new HyperSyncError(codes.requestTimeout, `Node "${asked.self}" did not apply decision ${index} in time.`);
-    this.#question.answered(asked, answer, this.#attempts);
+  async #answerAfter(index: number, member: EpochMember, answer: Success): Promise<void> {
+    const left = this.#request.until - performance.now();
+    if (!(await this.#target.notifier.until(() => member.state.applied >= index, left)))
+      throw new HyperSyncError(codes.requestTimeout, `Node "${member.self}" did not apply decision ${index} in time.`);
+    this.#request.answered(member, answer, this.#attempts);
   }
 
-  #attemptAfterNews(atMostMs: number): void {
-    void this.#respondent.news.next(atMostMs).then(() => this.attempt());
+  #attemptAfterChange(atMostMs: number): void {
+    void this.#target.notifier.next(atMostMs).then(() => this.attempt());
   }
 
   /** Reads can always be retried. Writes can be retried only under total order, which deduplicates them. */
   #isRepeatable({ descriptor }: EpochMember): boolean {
-    return this.#question.what === 'read' || descriptor.guarantee === 'total-order';
+    return this.#request.what === 'read' || descriptor.guarantee === 'total-order';
   }
 
   #member(mayHaveEffect: boolean): EpochMember {
-    const { member } = this.#respondent;
-    return mayHaveEffect && this.#question.what === 'propose' ? stillMember(member) : member();
+    const { member } = this.#target;
+    return mayHaveEffect && this.#request.what === 'propose' ? memberForRetry(member) : member();
   }
 
   #rejected({ self }: EpochMember, reason: string): HyperSyncError {
-    const { what } = this.#question;
-    if (this.#since !== null && what === 'propose') return refusedRepetition(reason);
+    const { what } = this.#request;
+    if (this.#since !== null && what === 'propose') return retryRejected(reason);
     return new HyperSyncError(codes.operationRejected, `Node "${self}" rejected the ${what} request: ${reason}.`, {
       details: { node: self, reason },
     });
   }
 
-  #unanswered(): HyperSyncError {
-    const [{ what, timeoutMs }, last] = [this.#question, this.#last];
+  #timeoutError(): HyperSyncError {
+    const [{ what, timeoutMs }, last] = [this.#request, this.#last];
     const why = last?.kind === 'rejected' ? `; the last attempt was rejected with "${last.reason}"` : '';
     return new HyperSyncError(codes.requestTimeout, `The ${what} request timed out after ${timeoutMs} ms${why}.`, {
       details: { mechanism: this.#member(true).descriptor.id, last },
@@ -180,47 +180,47 @@ class Inquiry {
  * One attempt. It reports the outcome or the timeout to its retry loop, whichever comes first. After a timeout the
  * request stays pending in the driver, and its outcome is ignored.
  */
-class Attempt implements TicketHolder, Waiter {
-  readonly asked: EpochMember;
+class Attempt implements OutcomeListener, Waiter {
+  readonly member: EpochMember;
   readonly began: number;
   readonly #deadline: Deadline;
-  readonly #place: number;
-  #inquiry: Inquiry | null;
+  readonly #slot: number;
+  #loop: RetryLoop | null;
 
-  constructor(inquiry: Inquiry, asked: EpochMember, began: number, waitMs: number) {
-    this.asked = asked;
+  constructor(loop: RetryLoop, member: EpochMember, began: number, waitMs: number) {
+    this.member = member;
     this.began = began;
-    this.#inquiry = inquiry;
+    this.#loop = loop;
     this.#deadline = Deadline.after(waitMs);
-    this.#place = this.#deadline.enter(this);
+    this.#slot = this.#deadline.enter(this);
   }
 
   resolve(outcome: Outcome): void {
-    this.end()?.heard(this, outcome);
+    this.end()?.onOutcome(this, outcome);
   }
 
   late(): void {
-    this.end()?.heard(this, null);
+    this.end()?.onOutcome(this, null);
   }
 
   /** Ends the attempt and returns its retry loop, or null if it had already ended. */
-  end(): Inquiry | null {
-    const inquiry = this.#inquiry;
-    if (inquiry !== null) this.#deadline.leave(this.#place);
-    this.#inquiry = null;
-    return inquiry;
+  end(): RetryLoop | null {
+    const loop = this.#loop;
+    if (loop !== null) this.#deadline.leave(this.#slot);
+    this.#loop = null;
+    return loop;
   }
 }
 
-function recognises({ remembersSince, state }: EpochMember, since: number, { session }: Question): boolean {
-  return since >= remembersSince && state.recognises(since, session);
+function canDeduplicate({ dedupSince, state }: EpochMember, since: number, { session }: RetryableRequest): boolean {
+  return since >= dedupSince && state.canDeduplicate(since, session);
 }
 
 /**
  * Gets the member for retrying a write that may have taken effect. An exclusion from the cluster becomes HS-2059, so
  * that the client does not conclude that the write failed.
  */
-function stillMember(member: () => EpochMember): EpochMember {
+function memberForRetry(member: () => EpochMember): EpochMember {
   try {
     return member();
   } catch (thrown) {
@@ -231,12 +231,12 @@ function stillMember(member: () => EpochMember): EpochMember {
   }
 }
 
-function refusedRepetition(reason: string): HyperSyncError {
+function retryRejected(reason: string): HyperSyncError {
   const message = `The write may have taken effect, although its retry was rejected: ${reason}.`;
   return new HyperSyncError(codes.writeOutcomeUnknown, message, { details: { retryable: false } });
 }
 
-function uncertain({ self, descriptor }: EpochMember): HyperSyncError {
+function outcomeUnknown({ self, descriptor }: EpochMember): HyperSyncError {
   const message = `The write may have taken effect, and it cannot be retried because mechanism "${descriptor.id}" could apply it twice.`;
   return new HyperSyncError(codes.writeOutcomeUnknown, message, { details: { node: self, retryable: false } });
 }

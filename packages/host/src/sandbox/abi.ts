@@ -1,6 +1,6 @@
 /**
- * @file The ABI between the host and the prelude at the sandbox boundary. The two are bundled separately but ship in
- * the same runtime, so the ABI needs no version. Requests and replies use the binary codec of `@hypersync/interface`
+ * @file The ABI between the worker and the prelude at the sandbox boundary. The two are bundled separately but ship in
+ * the same runtime, so the ABI has no version. Requests and replies use the binary codec of `@hypersync/interface`
  * (`BorderWriter` and `BorderReader`).
  */
 

@@ -2,12 +2,12 @@ import { Worker } from 'node:worker_threads';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { BorderReader } from '@hypersync/interface';
 import { OPERATIONS, REPLY, type Operation } from './abi.ts';
-import { Hatch } from './shared-memory-channel.ts';
+import { SharedMemoryChannel } from './shared-memory-channel.ts';
 import type { LoadProblem } from './vm-context.ts';
 import { WORKER_EXIT, type WorkerReply, type WorkerRequest, type WorkerSetup } from './worker-protocol.ts';
 
 /** The trusted code of the sandbox. When it comes from an installation, it is verified along with the plugins. */
-export interface RuntimeParts {
+export interface SandboxCode {
   /** The worker's entry point: a file URL, or the source text of a self-contained module. */
   readonly worker: URL | string;
   /** The prelude, as the source text of a self-contained module. */
@@ -71,18 +71,18 @@ export class PluginWorker {
   readonly #worker: Worker;
   readonly #limits: PluginLimits;
   readonly #waiting = new Map<number, Waiting>();
-  readonly #hatch = new Hatch();
+  readonly #channel = new SharedMemoryChannel();
   #watchdog: NodeJS.Timeout | null = null;
   #lastId = 0;
   #nextSlot = 1;
   #ended: HyperSyncError | null = null;
 
-  constructor(parts: RuntimeParts, limits: PluginLimits) {
+  constructor(parts: SandboxCode, limits: PluginLimits) {
     this.#limits = limits;
     const setup: WorkerSetup = {
       prelude: parts.prelude,
       externalBytes: limits.buffersMb * 1024 * 1024,
-      hatch: this.#hatch.memory,
+      hatch: this.#channel.memory,
     };
     this.#worker = new Worker(entryOf(parts.worker), {
       execArgv: ['--experimental-vm-modules', '--disable-warning=ExperimentalWarning'],
@@ -118,7 +118,7 @@ export class PluginWorker {
       );
     }
     return {
-      call: (operation, request, moves = false) => this.#call(name, slot, operation, request, moves),
+      call: (operation, request, transfer = false) => this.#call(name, slot, operation, request, transfer),
       release: async () => this.#close(slot),
     };
   }
@@ -138,20 +138,20 @@ export class PluginWorker {
     slot: number,
     operation: Operation,
     bytes: Uint8Array,
-    moves: boolean,
+    transfer: boolean,
   ): Promise<Uint8Array> {
     const call = { id: this.#newId(), slot, operation: OPERATIONS[operation], bytes };
-    const isFree = this.#ended === null && this.#waiting.size === 0;
-    const atOnce = isFree && operation === 'step' ? this.#hatch.ask(call) : 'closed';
-    if (typeof atOnce !== 'string') return contentOf(atOnce, name, operation);
+    const isIdle = this.#ended === null && this.#waiting.size === 0;
+    const fastReply = isIdle && operation === 'step' ? this.#channel.call(call) : 'closed';
+    if (typeof fastReply !== 'string') return contentOf(fastReply, name, operation);
     const { stepTimeoutMs, loadTimeoutMs } = this.#limits;
     const limitMs = (operation === 'create' ? loadTimeoutMs : stepTimeoutMs) + Math.ceil(bytes.length / BYTES_PER_MS);
-    if (atOnce === 'closed') {
-      const own = moves ? bytes : new Uint8Array(bytes);
+    if (fastReply === 'closed') {
+      const own = transfer ? bytes : new Uint8Array(bytes);
       this.#post({ t: 'call', ...call, bytes: own }, own);
     }
     const reply = await this.#replyTo(call.id, `The ${operation} call to plugin "${name}"`, limitMs);
-    if (reply.t !== 'bytes') throw broken(name, operation, 'it produced no reply');
+    if (reply.t !== 'bytes') throw callFailed(name, operation, 'it produced no reply');
     return contentOf(reply.bytes, name, operation);
   }
 
@@ -166,10 +166,10 @@ export class PluginWorker {
     return this.#lastId;
   }
 
-  #post(request: WorkerRequest, moved?: Uint8Array): void {
+  #post(request: WorkerRequest, transferred?: Uint8Array): void {
     if (this.#ended !== null) return;
-    this.#hatch.posted();
-    this.#worker.postMessage(request, moved === undefined ? [] : [moved.buffer as ArrayBuffer]);
+    this.#channel.beforePost();
+    this.#worker.postMessage(request, transferred === undefined ? [] : [transferred.buffer as ArrayBuffer]);
   }
 
   #replyTo(id: number, what: string, limitMs: number): Promise<WorkerReply> {
@@ -226,7 +226,7 @@ export interface Realm {
    *
    * @param transfer The caller gives up the request's buffer, so it may be transferred instead of copied.
    */
-  readonly call: (operation: Operation, request: Uint8Array, moves?: boolean) => Promise<Uint8Array>;
+  readonly call: (operation: Operation, request: Uint8Array, transfer?: boolean) => Promise<Uint8Array>;
   /** Closes the realm. If that also terminates its worker, pending calls are rejected with `reason`. */
   readonly release: (reason: HyperSyncError) => Promise<void>;
 }
@@ -241,7 +241,7 @@ function contentOf(reply: Uint8Array, name: string, operation: Operation): Uint8
   if (kind === REPLY.ok) return reply.subarray(1);
   const said = new BorderReader(reply.subarray(1), false).text();
   const how = kind === REPLY.threw ? 'it threw an exception' : 'its reply violates the interface';
-  throw broken(name, operation, `${how}: ${JSON.stringify(said)}`);
+  throw callFailed(name, operation, `${how}: ${JSON.stringify(said)}`);
 }
 
 function entryOf(worker: URL | string): URL {
@@ -250,7 +250,7 @@ function entryOf(worker: URL | string): URL {
     : new URL(`data:text/javascript;base64,${Buffer.from(worker).toString('base64')}`);
 }
 
-function broken(name: string, operation: Operation, why: string): HyperSyncError {
+function callFailed(name: string, operation: Operation, why: string): HyperSyncError {
   return new HyperSyncError(
     codes.pluginViolatedInterface,
     `Plugin "${name}" failed in its ${operation} call: ${why}.`,

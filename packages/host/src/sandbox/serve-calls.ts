@@ -1,14 +1,14 @@
 import type { MessagePort } from 'node:worker_threads';
-import { giveBack } from '../primitives/buffer-memory.ts';
-import { Hatch, type HatchCall } from './shared-memory-channel.ts';
+import { freeBuffer } from '../primitives/buffer-memory.ts';
+import { SharedMemoryChannel, type ChannelCall } from './shared-memory-channel.ts';
 import type { WorkerReply, WorkerRequest } from './worker-protocol.ts';
 
-export interface WorkerDuties {
+export interface WorkerHandlers {
   /**
    * Runs a call without retaining the request. Returns a view that is valid until the next call, or null if not even an
    * error reply was written.
    */
-  readonly call: (call: HatchCall) => Uint8Array<ArrayBuffer> | null;
+  readonly call: (call: ChannelCall) => Uint8Array<ArrayBuffer> | null;
   readonly manage: (request: Exclude<WorkerRequest, { t: 'call' }>) => WorkerReply;
 }
 
@@ -22,8 +22,8 @@ const LARGE_REPLY = 4 * 1024 * 1024;
  * The worker side of a `PluginWorker`. It answers requests in order, whether they arrive as messages or through shared
  * memory.
  */
-export function serveCalls(port: MessagePort, memory: SharedArrayBuffer, { call, manage }: WorkerDuties): void {
-  const hatch = new Hatch(memory);
+export function serveCalls(port: MessagePort, memory: SharedArrayBuffer, { call, manage }: WorkerHandlers): void {
+  const channel = new SharedMemoryChannel(memory);
   let isOpening = false;
 
   const post = (id: number, reply: Uint8Array<ArrayBuffer> | null): void => {
@@ -33,16 +33,16 @@ export function serveCalls(port: MessagePort, memory: SharedArrayBuffer, { call,
   };
 
   port.on('message', (request: WorkerRequest) => {
-    hatch.heard();
+    channel.messageReceived();
     if (request.t === 'call') {
       post(request.id, call(request));
-      giveBack(request.bytes);
+      freeBuffer(request.bytes);
     } else port.postMessage(manage(request));
     if (isOpening) return;
     isOpening = true;
     setImmediate(() => {
       isOpening = false;
-      hatch.serve(call, post);
+      channel.serve(call, post);
     });
   });
 }

@@ -15,9 +15,9 @@ const CLOSED = 0;
 /** State: the worker is waiting for a call. The body holds its reply to the last call, if any. */
 const OPEN = 1;
 /** State: the main thread has written a call and is waiting for the reply. */
-const ASKED = 2;
+const CALLED = 2;
 /** State: the main thread has stopped waiting and expects the reply as a message. */
-const LEFT = 3;
+const ABANDONED = 3;
 
 /** Larger steps are better run in parallel with the main thread. */
 const REQUEST_BYTES = 32 * 1024;
@@ -27,7 +27,7 @@ const CALLER_WAITS_MS = 2;
 /** The longest that the worker stays out of its event loop, which must run to detect unhandled rejections. */
 const WORKER_WAITS_MS = 50;
 
-export interface HatchCall {
+export interface ChannelCall {
   /** The call ID, a 31-bit integer. */
   readonly id: number;
   readonly slot: number;
@@ -35,11 +35,11 @@ export interface HatchCall {
   readonly bytes: Uint8Array;
 }
 
-export class Hatch {
+export class SharedMemoryChannel {
   readonly memory: SharedArrayBuffer;
   readonly #head: Int32Array;
   readonly #body: Uint8Array;
-  #heard = 0;
+  #received = 0;
 
   constructor(memory = new SharedArrayBuffer(4 * HEAD_WORDS + REPLY_BYTES)) {
     this.memory = memory;
@@ -53,7 +53,7 @@ export class Hatch {
    * @returns The reply's bytes, allocated from Node's buffer pool; `closed` if the call must be sent as a message; or
    * `later` if it was accepted and the reply will arrive as a message.
    */
-  ask({ id, slot, operation, bytes }: HatchCall, waitMs = CALLER_WAITS_MS): Uint8Array | 'closed' | 'later' {
+  call({ id, slot, operation, bytes }: ChannelCall, waitMs = CALLER_WAITS_MS): Uint8Array | 'closed' | 'later' {
     const head = this.#head;
     if (bytes.length > REQUEST_BYTES || Atomics.load(head, STATE) !== OPEN) return 'closed';
     head[SLOT] = slot;
@@ -61,10 +61,10 @@ export class Hatch {
     head[LENGTH] = bytes.length;
     head[ID] = id;
     this.#body.set(bytes);
-    if (!this.#change(OPEN, ASKED)) return 'closed';
+    if (!this.#change(OPEN, CALLED)) return 'closed';
     // A late notification for the previous call can wake us early. That only makes this call use the slow path.
-    Atomics.wait(head, STATE, ASKED, waitMs);
-    if (this.#change(ASKED, LEFT) || head[LENGTH] < 0) return 'later';
+    Atomics.wait(head, STATE, CALLED, waitMs);
+    if (this.#change(CALLED, ABANDONED) || head[LENGTH] < 0) return 'later';
     const { buffer, byteOffset, length } = Buffer.from(this.#body.subarray(0, head[LENGTH]));
     return new Uint8Array(buffer, byteOffset, length);
   }
@@ -73,14 +73,14 @@ export class Hatch {
    * Call on the main thread before posting a message, because the worker reads no messages while it waits here. Calling
    * it afterwards could close the channel that the message has just reopened.
    */
-  posted(): void {
+  beforePost(): void {
     Atomics.add(this.#head, POSTED, 1);
     this.#change(OPEN, CLOSED);
   }
 
   /** Call in the worker for each message received. */
-  heard(): void {
-    this.#heard = (this.#heard + 1) | 0;
+  messageReceived(): void {
+    this.#received = (this.#received + 1) | 0;
   }
 
   /**
@@ -90,14 +90,14 @@ export class Hatch {
    * @param post Sends a reply that is null, too large or late.
    */
   serve<Reply extends Uint8Array | null>(
-    answer: (call: HatchCall) => Reply,
+    answer: (call: ChannelCall) => Reply,
     post: (id: number, reply: Reply) => void,
     forMs = WORKER_WAITS_MS,
   ): void {
     const head = this.#head;
     const until = performance.now() + forMs;
     Atomics.store(head, STATE, OPEN);
-    while (this.#isAsked(until)) {
+    while (this.#waitForCall(until)) {
       const id = head[ID]!;
       const bytes = this.#body.subarray(0, head[LENGTH]);
       const reply = answer({ id, slot: head[SLOT]!, operation: head[OPERATION]!, bytes });
@@ -107,18 +107,18 @@ export class Hatch {
       // Close in the same atomic step. Otherwise a caller that always beats `#waitForCall` could keep the worker here
       // forever.
       const next = performance.now() < until ? OPEN : CLOSED;
-      const isAwaited = this.#change(ASKED, next);
+      const isAwaited = this.#change(CALLED, next);
       if (!isAwaited) Atomics.store(head, STATE, next);
       if (!isAwaited || !fits) post(id, reply);
     }
   }
 
   /** Waits for a call. Returns false if the channel closed instead. */
-  #isAsked(until: number): boolean {
+  #waitForCall(until: number): boolean {
     const head = this.#head;
     // The worker opens before it reads `POSTED`, and the main thread increments `POSTED` before it closes, so at least
     // one of them sees the other.
-    while (Atomics.load(head, STATE) === OPEN && Atomics.load(head, POSTED) === this.#heard) {
+    while (Atomics.load(head, STATE) === OPEN && Atomics.load(head, POSTED) === this.#received) {
       if (Atomics.wait(head, STATE, OPEN, until - performance.now()) === 'timed-out') break;
     }
     return !this.#change(OPEN, CLOSED) && Atomics.load(head, STATE) !== CLOSED;

@@ -18,7 +18,7 @@ export type LoadProblem =
   | 'no-default-export';
 
 export type Opened =
-  | { readonly problem: null; readonly confinement: Confinement }
+  | { readonly problem: null; readonly sandbox: Sandbox }
   | { readonly problem: LoadProblem; readonly said: string };
 
 /**
@@ -27,7 +27,7 @@ export type Opened =
  */
 const DYNAMIC_IMPORT = /\bimport(?:\s|\/\*[\s\S]*?\*\/|\/\/[^\n\r\u2028\u2029]*)*[(.]/;
 
-export class Confinement {
+export class Sandbox {
   readonly #prelude: PreludeExports;
   #inbox: Uint8Array;
   #outbox: Uint8Array<ArrayBuffer>;
@@ -46,14 +46,14 @@ export class Confinement {
     });
     const trusted = evaluate(prelude, context);
     if (trusted.problem !== null) return { problem: 'prelude-failed', said: '' };
-    const confinement = new Confinement(trusted.namespace as PreludeExports);
+    const sandbox = new Sandbox(trusted.namespace as PreludeExports);
     if (DYNAMIC_IMPORT.test(plugin)) return { problem: 'dynamic-import', said: '' };
     const loaded = evaluate(plugin, context);
     if (loaded.problem !== null) {
-      return { problem: loaded.problem, said: loaded.thrown === null ? '' : confinement.#explain(loaded.thrown.value) };
+      return { problem: loaded.problem, said: loaded.thrown === null ? '' : sandbox.#explain(loaded.thrown.value) };
     }
-    if (confinement.#prelude.adopt(loaded.namespace) !== 0) return { problem: 'no-default-export', said: '' };
-    return { problem: null, confinement };
+    if (sandbox.#prelude.adopt(loaded.namespace) !== 0) return { problem: 'no-default-export', said: '' };
+    return { problem: null, sandbox };
   }
 
   /**

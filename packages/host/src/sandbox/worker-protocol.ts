@@ -1,4 +1,8 @@
-import type { HatchCall } from './shared-memory-channel.ts';
+/**
+ * @file The messages between the main thread and a plugin worker. The worker's code comes from the opened generation,
+ * which can be of another release (`hypersync replay --generation`), so these field names must stay compatible.
+ */
+import type { ChannelCall } from './shared-memory-channel.ts';
 import type { LoadProblem } from './vm-context.ts';
 
 /** The `workerData` of a plugin worker. */
@@ -14,7 +18,7 @@ export interface WorkerSetup {
 /** A message from the main thread to the worker. `slot` identifies a realm. Byte arrays are transferred. */
 export type WorkerRequest =
   | { readonly t: 'open'; readonly id: number; readonly slot: number; readonly plugin: Uint8Array }
-  | ({ readonly t: 'call' } & HatchCall)
+  | ({ readonly t: 'call' } & ChannelCall)
   | { readonly t: 'close'; readonly id: number; readonly slot: number };
 
 export type WorkerReply =

@@ -4,8 +4,8 @@
  */
 import { getHeapStatistics, queryObjects } from 'node:v8';
 import { parentPort, workerData } from 'node:worker_threads';
-import { serveCalls, type WorkerDuties } from './serve-calls.ts';
-import { Confinement } from './vm-context.ts';
+import { serveCalls, type WorkerHandlers } from './serve-calls.ts';
+import { Sandbox } from './vm-context.ts';
 import { WORKER_EXIT, type WorkerReply, type WorkerSetup } from './worker-protocol.ts';
 
 // Ignore the error value. It may come from the plugin, and inspecting it could run the plugin's getters or inspect
@@ -14,7 +14,7 @@ process.on('unhandledRejection', () => process.exit(WORKER_EXIT.surfaced));
 process.on('uncaughtException', () => process.exit(WORKER_EXIT.surfaced));
 
 const setup = workerData as WorkerSetup;
-const realms = new Map<number, Confinement>();
+const realms = new Map<number, Sandbox>();
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 serveCalls(parentPort!, setup.hatch, {
@@ -35,17 +35,17 @@ function holdsTooMuch(): boolean {
   const isOver = (): boolean => getHeapStatistics().external_memory > setup.externalBytes;
   if (!isOver()) return false;
   // `queryObjects` forces a full garbage collection.
-  queryObjects(Confinement, { format: 'count' });
+  queryObjects(Sandbox, { format: 'count' });
   return isOver();
 }
 
-function manage(request: Parameters<WorkerDuties['manage']>[0]): WorkerReply {
+function manage(request: Parameters<WorkerHandlers['manage']>[0]): WorkerReply {
   const { id, slot } = request;
   switch (request.t) {
     case 'open': {
       const opened = open(request.plugin);
       if (opened.problem !== null) return { t: 'refused', id, problem: opened.problem, said: opened.said };
-      realms.set(slot, opened.confinement);
+      realms.set(slot, opened.sandbox);
       return { t: 'done', id };
     }
     case 'close':
@@ -54,12 +54,12 @@ function manage(request: Parameters<WorkerDuties['manage']>[0]): WorkerReply {
   }
 }
 
-function open(plugin: Uint8Array): ReturnType<typeof Confinement.open> {
+function open(plugin: Uint8Array): ReturnType<typeof Sandbox.open> {
   let text: string;
   try {
     text = utf8.decode(plugin);
   } catch {
     return { problem: 'not-a-module', said: '' };
   }
-  return Confinement.open(setup.prelude, text);
+  return Sandbox.open(setup.prelude, text);
 }

@@ -1,33 +1,33 @@
 import { codes, HyperSyncError, type JsonValue } from '@hypersync/base';
 import type { NodeId, Op } from '@hypersync/interface';
-import type { ClientHandler, ClientNews, CommittedAnswer, Place, ProposeRequest } from '@hypersync/network';
+import type { ClientHandler, ClientWatchEvent, CommittedAnswer, LogPosition, ProposeRequest } from '@hypersync/network';
 import type { AuditLog } from '../audit/audit-log.ts';
 import type { Node } from '../node/node.ts';
 import { reportOf } from '../node/report.ts';
 import type { PlainConfig } from '../plugins/config.ts';
 import type { Committed, ReadAnswer, ReadOptions } from '../requests/calls.ts';
 import { proposed, type Proposal } from '../state/operations.ts';
-import { tellEvent } from '../telemetry/event-texts.ts';
-import type { JournalReader, Watched } from '../telemetry/watch-buffer.ts';
+import { describeEvent } from '../telemetry/event-texts.ts';
+import type { WatchItem, WatchReader } from '../telemetry/watch-buffer.ts';
 import { migrateFor } from './migrate-for.ts';
-import { Solitude } from './quorum-watchdog.ts';
+import { QuorumWatchdog } from './quorum-watchdog.ts';
 
 /** Adapts a node to the handler interface of `openClientService`. Administrative actions are recorded in `audit`. */
 export function clientHandler(node: Node, audit: AuditLog | null = null): ClientHandler {
-  const solitude = new Solitude(node);
+  const watchdog = new QuorumWatchdog(node);
   return {
     propose(request) {
-      const call = solitude.call(committedAnswer);
+      const call = watchdog.call(committedAnswer);
       node.proposeFor(call, proposalOf(request), request);
       return call.answer;
     },
     read(request) {
-      const call = solitude.call(asItIs);
+      const call = watchdog.call(identity);
       // The current mechanism validates the read level.
       node.readFor(call, request.key, request as ReadOptions);
       return call.answer;
     },
-    watch: (from) => newsOf(node, from),
+    watch: (from) => watchEventsOf(node, from),
     status: async () => plain({ ...(await reportOf(node)), forwardsTo: forwardsTo(node) }),
     admin: (command, body, { name: by }) => administer(node, command, body, { by, audit }),
   };
@@ -45,7 +45,7 @@ function committedAnswer({ position, answer, certificate, node }: Committed): Co
   return { position, result: answer, certificate, node };
 }
 
-const asItIs = (answer: ReadAnswer): ReadAnswer => answer;
+const identity = (answer: ReadAnswer): ReadAnswer => answer;
 
 function proposalOf({ key, value, kind, expected, seen }: ProposeRequest): Proposal {
   if (kind === 'publish') return { kind, value };
@@ -62,25 +62,25 @@ function proposalOf({ key, value, kind, expected, seen }: ProposeRequest): Propo
  * Maps watch events to the client protocol. It is not an async generator, because a generator cannot be ended while it
  * awaits.
  */
-function newsOf(node: Node, from: Place | null): AsyncIterableIterator<ClientNews> {
+function watchEventsOf(node: Node, from: LogPosition | null): AsyncIterableIterator<ClientWatchEvent> {
   const watched = watchNode(node, from);
-  const told = ({ done, value }: IteratorResult<Watched>): IteratorResult<ClientNews> =>
-    done === true ? { done, value: undefined } : { done: false, value: newsFrom(node, value) };
+  const convert = ({ done, value }: IteratorResult<WatchItem>): IteratorResult<ClientWatchEvent> =>
+    done === true ? { done, value: undefined } : { done: false, value: toClientEvent(node, value) };
   return {
     [Symbol.asyncIterator]() {
       return this;
     },
-    next: async () => told(await watched.next()),
-    return: async () => told(await watched.return()),
+    next: async () => convert(await watched.next()),
+    return: async () => convert(await watched.return()),
   };
 }
 
-function newsFrom(node: Node, event: Watched): ClientNews {
+function toClientEvent(node: Node, event: WatchItem): ClientWatchEvent {
   if (event.type === 'bearing') return event;
-  if (event.type !== 'decision') return { type: 'event', event: plain(tellEvent(event)) };
+  if (event.type !== 'decision') return { type: 'event', event: plain(describeEvent(event)) };
   const { position, proposer, certificate } = event.decision;
-  const said = proposed(node.descriptor, event.decision);
-  return { type: 'decision', position, proposer, certificate, applied: event.applied, ...said };
+  const proposal = proposed(node.descriptor, event.decision);
+  return { type: 'decision', position, proposer, certificate, applied: event.applied, ...proposal };
 }
 
 interface MigrationBody {
@@ -122,7 +122,7 @@ function plain(value: unknown): JsonValue {
  *
  * @throws HS-2020 if the node is not a member yet.
  */
-export function watchNode({ descriptor, epoch, member, record }: Node, from: Place | null): JournalReader {
+export function watchNode({ descriptor, epoch, member, record }: Node, from: LogPosition | null): WatchReader {
   const ordered = descriptor.guarantee === 'total-order';
   const present = { epoch: epoch.number, index: ordered ? member.state.applied + 1 : 1 };
   return record.journal.read(from, present, ordered);

@@ -3,22 +3,22 @@ import type { Node } from '../node/node.ts';
 import { systemTime, type Time } from '../primitives/time.ts';
 import type { Caller } from '../requests/calls.ts';
 
-const LOOK_MS = 250;
+const CHECK_MS = 250;
 /** Number of consecutive failed checks before calls are rejected. Together they take longer than an election. */
-const PATIENCE_LOOKS = 6;
+const MAX_FAILED_CHECKS = 6;
 
 /**
  * Rejects pending client calls when the node has had no quorum for 1.5 s, so that clients fail over. The node may be
  * partitioned from a cluster that is still working. A rejected operation may still take effect later.
  */
-export class Solitude {
+export class QuorumWatchdog {
   readonly #node: Pick<Node, 'id' | 'isReady'>;
   readonly #time: Time;
   /** The sentinel of the circular list of pending calls, between the newest and the oldest. */
-  readonly #seam = new Link();
-  #isLooking = false;
+  readonly #sentinel = new Link();
+  #isChecking = false;
   /** Number of consecutive checks that found no quorum. */
-  #alone = 0;
+  #failedChecks = 0;
 
   constructor(node: Pick<Node, 'id' | 'isReady'>, time: Time = systemTime) {
     this.#node = node;
@@ -29,27 +29,27 @@ export class Solitude {
    * Returns a tracked caller to pass to the node. Its `answer` resolves to the mapped result, or rejects with HS-2059
    * on quorum loss.
    */
-  call<Told, Answer>(form: (told: Told) => Answer): Call<Told, Answer> {
-    const call = new Call(form);
-    call.enterBefore(this.#seam);
-    if (!this.#isLooking) this.#lookAgain();
+  call<Result, Answer>(map: (result: Result) => Answer): Call<Result, Answer> {
+    const call = new Call(map);
+    call.insertBefore(this.#sentinel);
+    if (!this.#isChecking) this.#scheduleCheck();
     return call;
   }
 
   /** Schedules the next check while calls are pending. An idle node needs no timer. */
-  #lookAgain(): void {
-    this.#isLooking = this.#seam.newer !== this.#seam;
-    if (this.#isLooking) this.#time.wake(this.#time.monotonic() + LOOK_MS * 1000, () => this.#look());
-    else this.#alone = 0;
+  #scheduleCheck(): void {
+    this.#isChecking = this.#sentinel.newer !== this.#sentinel;
+    if (this.#isChecking) this.#time.wake(this.#time.monotonic() + CHECK_MS * 1000, () => this.#check());
+    else this.#failedChecks = 0;
   }
 
-  #look(): void {
-    this.#alone = this.#node.isReady ? 0 : this.#alone + 1;
-    if (this.#alone >= PATIENCE_LOOKS) {
+  #check(): void {
+    this.#failedChecks = this.#node.isReady ? 0 : this.#failedChecks + 1;
+    if (this.#failedChecks >= MAX_FAILED_CHECKS) {
       const error = new HyperSyncError(codes.noQuorum, `Node "${this.#node.id}" cannot reach a quorum.`);
-      while (this.#seam.newer instanceof Call) this.#seam.newer.reject(error);
+      while (this.#sentinel.newer instanceof Call) this.#sentinel.newer.reject(error);
     }
-    this.#lookAgain();
+    this.#scheduleCheck();
   }
 }
 
@@ -58,7 +58,7 @@ class Link {
   older: Link = this;
   newer: Link = this;
 
-  enterBefore(next: Link): void {
+  insertBefore(next: Link): void {
     this.older = next.older;
     this.newer = next;
     this.older.newer = next.older = this;
@@ -68,33 +68,33 @@ class Link {
    * Unlinks this node and clears its pointers. Otherwise a finished call would keep all later calls from being garbage
    * collected.
    */
-  leave(): void {
+  unlink(): void {
     this.older.newer = this.newer;
     this.newer.older = this.older;
     this.older = this.newer = this;
   }
 }
 
-class Call<Told, Answer> extends Link implements Caller<Told> {
-  readonly #form: (told: Told) => Answer;
+class Call<Result, Answer> extends Link implements Caller<Result> {
+  readonly #map: (result: Result) => Answer;
   readonly #end = Promise.withResolvers<Answer>();
 
-  constructor(form: (told: Told) => Answer) {
+  constructor(map: (result: Result) => Answer) {
     super();
-    this.#form = form;
+    this.#map = map;
   }
 
   get answer(): Promise<Answer> {
     return this.#end.promise;
   }
 
-  resolve(told: Told): void {
-    this.leave();
-    this.#end.resolve(this.#form(told));
+  resolve(result: Result): void {
+    this.unlink();
+    this.#end.resolve(this.#map(result));
   }
 
   reject(error: unknown): void {
-    this.leave();
+    this.unlink();
     this.#end.reject(error);
   }
 }

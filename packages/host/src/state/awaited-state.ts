@@ -10,7 +10,7 @@ const MAX_OFFERS = 256;
  * Splits a member's state into chunks, which it proposes in order under one session. Each chunk is `OFFER`, the number
  * of chunks, the chunk's index, and a slice of the encoded entries.
  */
-export function offerOf(entries: readonly KeyedValues[], partBytes: number): readonly Uint8Array[] {
+export function encodeOffer(entries: readonly KeyedValues[], partBytes: number): readonly Uint8Array[] {
   const writer = new BorderWriter(Number.MAX_SAFE_INTEGER, partBytes);
   encodeEntries(writer, entries);
   const bytes = writer.written();
@@ -32,7 +32,7 @@ export function isOffer(value: Uint8Array): boolean {
  * end an epoch with different states. The first offer that is complete in the next epoch's total order becomes the
  * initial state on all members.
  */
-export class AwaitedState {
+export class OfferCollector {
   readonly #offers = new Map<number, Uint8Array[]>();
 
   /** Processes a decision, and returns the state if it completes an offer. Other values are ignored. */

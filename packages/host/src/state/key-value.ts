@@ -45,7 +45,7 @@ export class KeyValue implements StateMachine {
     const packed = pack(value);
     this.#recent.push(packed);
     this.#recentBytes += value.length;
-    if (this.#recent.length > 2 * RECENT || this.#recentBytes > 2 * RECENT_BYTES) this.#keep(latest(this.#recent));
+    if (this.#recent.length > 2 * RECENT || this.#recentBytes > 2 * RECENT_BYTES) this.#setRecent(latest(this.#recent));
     const write = decodeWrite(value);
     return write === null ? null : this.#perform(write, packed);
   }
@@ -78,8 +78,8 @@ export class KeyValue implements StateMachine {
     const recent = reader.list(() => pack(reader.bytes()));
     const map = new Map(reader.list(() => [reader.text(), pack(reader.bytes())] as const));
     reader.end();
-    this.#keep(recent);
-    this.#hold(map);
+    this.#setRecent(recent);
+    this.#setMap(map);
   }
 
   entries(): readonly KeyedValues[] {
@@ -88,13 +88,13 @@ export class KeyValue implements StateMachine {
 
   /** Replaces the state. If a key has several values, the last one is kept. */
   load(entries: readonly KeyedValues[]): void {
-    this.#keep([]);
-    this.#hold(
+    this.#setRecent([]);
+    this.#setMap(
       new Map(entries.flatMap(({ key, values }) => values.slice(-1).map((value) => [key, pack(value)] as const))),
     );
   }
 
-  #hold(map: Map<string, Packed>): void {
+  #setMap(map: Map<string, Packed>): void {
     this.#map = map;
     this.#mapBytes = map.entries().reduce((sum, [key, value]) => sum + sizeOf(key, value), 0);
   }
@@ -103,7 +103,7 @@ export class KeyValue implements StateMachine {
     return sizeOf(key, value) - sizeOf(key, this.#map.get(key));
   }
 
-  #keep(recent: Packed[]): void {
+  #setRecent(recent: Packed[]): void {
     this.#recent = recent;
     this.#recentBytes = recent.reduce((sum, { length }) => sum + length, 0);
   }

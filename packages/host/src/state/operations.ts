@@ -8,7 +8,7 @@ import {
   type Position,
   type ReadLevel,
 } from '@hypersync/interface';
-import { decodeWrite, demandKey, encodeWrite, type KeyWrite } from '@hypersync/network';
+import { assertValidKey, decodeWrite, encodeWrite, type KeyWrite } from '@hypersync/network';
 
 /**
  * Something to propose: a value, a value under a key, a point, or an operation of the mechanism interface. Strings are
@@ -48,10 +48,10 @@ export const DEFAULT_KEY = 'value';
  */
 export function toOp(descriptor: Descriptor, proposal: Proposal): Op {
   const isKeyed = typeof proposal === 'object' && 'key' in proposal;
-  if (isKeyed) demandKeyOf(proposal); // The key is checked first, because not every string can be encoded.
+  if (isKeyed) checkKey(proposal); // The key is checked first, because not every string can be encoded.
   const op = operationOf(descriptor, proposal);
   const write = isKeyed ? null : writtenBy(op);
-  if (write !== null) demandKeyOf(write);
+  if (write !== null) checkKey(write);
   const kinds: readonly string[] = descriptor.operations;
   if (!kinds.includes(op.kind)) throw unsupported(descriptor, `the operation "${op.kind}"`, kinds);
   const size = 'value' in op && op.value instanceof Uint8Array ? op.value.length : 0;
@@ -65,8 +65,8 @@ export function toOp(descriptor: Descriptor, proposal: Proposal): Op {
 }
 
 /** Validates a key. Deletes have no length limit, so that any existing key can be removed. */
-function demandKeyOf(write: { readonly key: string; readonly value?: unknown }): void {
-  demandKey(write.key, write.value === null ? Number.MAX_SAFE_INTEGER : undefined);
+function checkKey(write: { readonly key: string; readonly value?: unknown }): void {
+  assertValidKey(write.key, write.value === null ? Number.MAX_SAFE_INTEGER : undefined);
 }
 
 /**

@@ -1,6 +1,6 @@
 import { BorderReader, BorderWriter, type Decision } from '@hypersync/interface';
-import { AwaitedState, isOffer } from './awaited-state.ts';
-import { Answers, type Answer } from './dedup-table.ts';
+import { isOffer, OfferCollector } from './awaited-state.ts';
+import { DedupTable, type OperationResult } from './dedup-table.ts';
 import { UNCHANGED } from './key-value.ts';
 import type { StateMachine } from './state-machine.ts';
 
@@ -12,13 +12,13 @@ export class ReplicatedState {
   readonly machine: StateMachine;
   #epoch = 0;
   #applied = 0;
-  #answers = new Answers();
-  #awaited: AwaitedState | null = null;
+  #dedup = new DedupTable();
+  #offers: OfferCollector | null = null;
   /**
    * Whether this epoch started with state offers. Chunks of other offers keep arriving after one has won, and must be
    * skipped.
    */
-  #knowsOffers = false;
+  #expectsOffers = false;
 
   constructor(machine: StateMachine) {
     this.machine = machine;
@@ -39,14 +39,14 @@ export class ReplicatedState {
    * Takes the initial state from the offers in the epoch's first decisions. Until one is complete, other decisions have
    * no effect.
    */
-  await(): void {
-    this.#awaited = new AwaitedState();
-    this.#knowsOffers = true;
+  awaitOffer(): void {
+    this.#offers = new OfferCollector();
+    this.#expectsOffers = true;
   }
 
   /** False while waiting for a complete state offer. */
   get complete(): boolean {
-    return this.#awaited === null;
+    return this.#offers === null;
   }
 
   /**
@@ -63,8 +63,8 @@ export class ReplicatedState {
   }
 
   #perform(index: number, session: number, sequence: number, value: Uint8Array): boolean {
-    if (this.#awaited !== null) this.#await(this.#awaited, session, value);
-    else if (!(this.#knowsOffers && isOffer(value)) && this.#answers.find(session, sequence) === undefined)
+    if (this.#offers !== null) this.#collectOffer(this.#offers, session, value);
+    else if (!(this.#expectsOffers && isOffer(value)) && this.#dedup.find(session, sequence) === undefined)
       return this.#change(index, session, sequence, value);
     return false;
   }
@@ -74,19 +74,19 @@ export class ReplicatedState {
     // its pool alive.
     const command = this.machine.borrows === true ? value : Buffer.from(new Uint8Array(value).buffer);
     const answer = this.machine.apply(command, { epoch: this.#epoch, index });
-    this.#answers.record(session, sequence, answer, performance.now());
+    this.#dedup.record(session, sequence, answer, performance.now());
     return answer !== UNCHANGED;
   }
 
   /** Returns the result of an applied operation; null if it had none or has been evicted. */
-  answer(session: number, sequence: number): Answer {
-    return this.#answers.find(session, sequence) ?? null;
+  answer(session: number, sequence: number): OperationResult {
+    return this.#dedup.find(session, sequence) ?? null;
   }
 
   /** Whether a duplicate would be detected for an operation first sent at `since` (`performance.now()`). */
-  recognises(since: number, session?: { readonly id: number; readonly sequence: number }): boolean {
-    if (since >= this.#answers.forgottenUntil) return true;
-    return session !== undefined && this.#answers.find(session.id, session.sequence) !== undefined;
+  canDeduplicate(since: number, session?: { readonly id: number; readonly sequence: number }): boolean {
+    if (since >= this.#dedup.evictedUntil) return true;
+    return session !== undefined && this.#dedup.find(session.id, session.sequence) !== undefined;
   }
 
   snapshot(): Uint8Array {
@@ -94,7 +94,7 @@ export class ReplicatedState {
     if (!(state instanceof Uint8Array))
       throw new TypeError("the state machine's snapshot() did not return a Uint8Array");
     const head = new BorderWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
-    this.#answers.write(head);
+    this.#dedup.write(head);
     head.uint(state.length);
     // The format is the deduplication table, the state's length and the state. Copy the state once, into a dedicated
     // buffer.
@@ -112,20 +112,20 @@ export class ReplicatedState {
    */
   restore(index: number, snapshot: Uint8Array): void {
     const reader = new BorderReader(snapshot, true);
-    const answers = Answers.read(reader);
+    const dedup = DedupTable.read(reader);
     const state = reader.bytes();
     reader.end();
     this.machine.restore(state);
-    answers.forgottenUntil = this.#answers.forgottenUntil;
-    this.#answers = answers;
+    dedup.evictedUntil = this.#dedup.evictedUntil;
+    this.#dedup = dedup;
     this.#applied = index;
-    this.#awaited = null;
+    this.#offers = null;
   }
 
-  #await(awaited: AwaitedState, session: number, value: Uint8Array): void {
-    const entries = awaited.take(session, value);
+  #collectOffer(offers: OfferCollector, session: number, value: Uint8Array): void {
+    const entries = offers.take(session, value);
     if (entries === null) return;
     this.machine.load?.(entries);
-    this.#awaited = null;
+    this.#offers = null;
   }
 }

@@ -43,7 +43,7 @@ export class SnapshotReader {
   readonly #digest: Hash = createHash('sha256');
   #head: SnapshotHead | null = null;
   #entries = 0;
-  #whole = false;
+  #complete = false;
 
   constructor(source: string) {
     this.#source = source;
@@ -59,38 +59,38 @@ export class SnapshotReader {
    * @throws HS-2029 if the snapshot is truncated.
    */
   end(): SnapshotHead {
-    if (this.#head !== null && this.#whole) return this.#head;
-    throw this.#damaged('is truncated');
+    if (this.#head !== null && this.#complete) return this.#head;
+    throw this.#corrupt('is truncated');
   }
 
   /** Parses one line, given without its line break. Returns null for the header and the trailer. */
   read(line: string): KeyedValues | null {
     const limits = { maxBytes: LIMITS.answerBytes, maxDepth: 8, source: this.#source };
     const value = Object(parseJson(toUtf8(line), limits)) as Readonly<Record<string, JsonValue>>;
-    if (this.#whole) throw this.#damaged('has data after its trailer');
+    if (this.#complete) throw this.#corrupt('has data after its trailer');
     if (typeof value['sha256'] === 'string') return this.#close(value);
     this.#digest.update(`${line}\n`);
     if (this.#head === null) {
       if (value['kind'] !== 'snapshot' || value['schemaVersion'] !== 1)
-        throw this.#damaged('does not start with a valid header');
+        throw this.#corrupt('does not start with a valid header');
       this.#head = value as unknown as SnapshotHead;
       return null;
     }
     const { key, values } = value;
     if (typeof key !== 'string' || !Array.isArray(values))
-      throw this.#damaged(`has an invalid entry in line ${this.#entries + 2}`);
+      throw this.#corrupt(`has an invalid entry in line ${this.#entries + 2}`);
     this.#entries++;
     return { key, values: values.map((text) => new Uint8Array(Buffer.from(String(text), 'base64'))) };
   }
 
   #close({ entries, sha256 }: Readonly<Record<string, JsonValue>>): null {
     if (entries !== this.#entries || sha256 !== this.#digest.digest('hex'))
-      throw this.#damaged('does not match its checksum');
-    this.#whole = true;
+      throw this.#corrupt('does not match its checksum');
+    this.#complete = true;
     return null;
   }
 
-  #damaged(what: string): HyperSyncError {
+  #corrupt(what: string): HyperSyncError {
     return new HyperSyncError(codes.snapshotCorrupt, `The snapshot ${this.#source} ${what}.`, {
       details: { source: this.#source },
     });

@@ -1,5 +1,5 @@
 import type { KeyedValues } from '@hypersync/interface';
-import type { Place } from '@hypersync/network';
+import type { LogPosition } from '@hypersync/network';
 
 /**
  * An application's replicated state machine, driven by a total-order mechanism. It must be deterministic: the same
@@ -8,7 +8,7 @@ import type { Place } from '@hypersync/network';
  */
 export interface StateMachine {
   /** Applies a command and returns the result for the proposer, or null. The state machine may retain `command`. */
-  apply(command: Uint8Array, place: Place): Uint8Array | null;
+  apply(command: Uint8Array, place: LogPosition): Uint8Array | null;
   /** Declares that `apply` never modifies or retains `command`, even in its result. The host then skips copying it. */
   readonly borrows?: true;
   /**

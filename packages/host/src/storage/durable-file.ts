@@ -2,13 +2,13 @@ import { dirname } from 'node:path';
 import type { LogFile, LogFiles } from './log-files.ts';
 import { nodeLogFiles } from './node-log-files.ts';
 import { frame, readRecord, SECTOR } from './record.ts';
-import { damaged, storageError } from './storage-error.ts';
+import { corruptionError, storageError } from './storage-error.ts';
 
 /**
  * Creates or replaces a file atomically. It is written as `<path>.new` and renamed once durable, so a crash never
  * leaves a partial file under its name.
  */
-export async function createWhole(
+export async function createAtomically(
   files: LogFiles,
   path: string,
   fill: (file: LogFile) => Promise<void>,
@@ -23,7 +23,7 @@ export async function createWhole(
   await files.syncFolder(dirname(path));
 }
 
-const PLACE = { sequence: 0, salt: 0 };
+const UNSALTED = { sequence: 0, salt: 0 };
 
 /**
  * Atomically and durably replaces a small file, creating its directory if necessary. Calls for one path must not
@@ -50,7 +50,7 @@ export async function writeDurably(path: string, content: Uint8Array, files: Log
  */
 export async function replaceDurably(path: string, content: Uint8Array, files: LogFiles = nodeLogFiles): Promise<void> {
   try {
-    await createWhole(files, path, (file) => file.write(frame(content, PLACE, Buffer.alloc(0)), 0));
+    await createAtomically(files, path, (file) => file.write(frame(content, UNSALTED, Buffer.alloc(0)), 0));
   } catch (thrown) {
     throw storageError(thrown, `Cannot write ${path}`);
   }
@@ -75,8 +75,8 @@ export async function readDurable(
     throw storageError(thrown, `Cannot read ${path}`);
   }
   const whole = bytes.length > 0 && bytes.length % SECTOR === 0;
-  const found = whole ? readRecord(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), 0, PLACE.salt) : null;
+  const found = whole ? readRecord(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), 0, UNSALTED.salt) : null;
   if (found?.what !== 'record' || found.end !== bytes.length || found.content.length > maxBytes)
-    throw damaged(path, 0, 'its length or checksum is wrong');
+    throw corruptionError(path, 0, 'its length or checksum is wrong');
   return found.content;
 }

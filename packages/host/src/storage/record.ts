@@ -22,13 +22,13 @@ export const SECTOR = 512;
 const MARK = 0xa5;
 const HEADER = 20;
 /** Usable bytes per sector, without the marker. */
-const ROOM = SECTOR - 1;
+const SECTOR_PAYLOAD = SECTOR - 1;
 
 /**
  * A record's sequence number and its file's salt. The salt is random and secret, so stored content cannot imitate a
  * record header.
  */
-export interface RecordPlace {
+export interface RecordIdentity {
   readonly sequence: number;
   readonly salt: number;
 }
@@ -43,7 +43,7 @@ export type Found =
   | { readonly what: 'damaged' };
 
 /** Encodes a record at the start of `into`, or in a new buffer if that is too small. Returns the record's bytes. */
-export function frame(content: Uint8Array, { sequence, salt }: RecordPlace, into: Buffer): Buffer {
+export function frame(content: Uint8Array, { sequence, salt }: RecordIdentity, into: Buffer): Buffer {
   const length = sectorsFor(content.length) * SECTOR;
   const record = into.length >= length ? into.subarray(0, length) : Buffer.allocUnsafeSlow(length);
   record.writeUInt32LE(content.length, 8);
@@ -51,7 +51,7 @@ export function frame(content: Uint8Array, { sequence, salt }: RecordPlace, into
   const source = Buffer.from(content.buffer, content.byteOffset, content.length);
   let taken = 0;
   let at = HEADER;
-  for (let end = ROOM; end < length; end += SECTOR) {
+  for (let end = SECTOR_PAYLOAD; end < length; end += SECTOR) {
     const copied = source.copy(record, at, taken, taken + end - at);
     record.fill(0, at + copied, end);
     record[end] = MARK;
@@ -66,12 +66,12 @@ export function frame(content: Uint8Array, { sequence, salt }: RecordPlace, into
 /** Reads the record at a sector boundary. `bytes` must consist of whole sectors, with unwritten space zeroed. */
 export function readRecord(bytes: Buffer, at: number, salt: number): Found {
   if (!hasHeader(bytes, at, salt)) {
-    if (isZero(bytes, at, at + ROOM)) return { what: 'nothing' };
-    return { what: bytes[at + ROOM] === 0 ? 'torn' : 'damaged' };
+    if (isZero(bytes, at, at + SECTOR_PAYLOAD)) return { what: 'nothing' };
+    return { what: bytes[at + SECTOR_PAYLOAD] === 0 ? 'torn' : 'damaged' };
   }
   const length = bytes.readUInt32LE(at + 8);
   const end = at + sectorsFor(length) * SECTOR;
-  for (let mark = at + ROOM; mark < end; mark += SECTOR) if (!bytes[mark]) return { what: 'torn' };
+  for (let mark = at + SECTOR_PAYLOAD; mark < end; mark += SECTOR) if (!bytes[mark]) return { what: 'torn' };
   if (crc32(bytes.subarray(at + HEADER, end)) !== bytes.readUInt32LE(at + 4)) return { what: 'damaged' };
   return { what: 'record', sequence: bytes.readDoubleLE(at + 12), content: contentOf(bytes, at, length), end };
 }
@@ -84,13 +84,13 @@ export function hasHeader(bytes: Buffer, at: number, salt: number): boolean {
   );
 }
 
-const sectorsFor = (length: number): number => Math.ceil((HEADER + length) / ROOM);
+const sectorsFor = (length: number): number => Math.ceil((HEADER + length) / SECTOR_PAYLOAD);
 
 function contentOf(bytes: Buffer, at: number, length: number): Uint8Array {
   const content = new Uint8Array(length);
   let from = at + HEADER;
   for (let taken = 0; taken < length;) {
-    const end = from - (from % SECTOR) + ROOM;
+    const end = from - (from % SECTOR) + SECTOR_PAYLOAD;
     taken += bytes.copy(content, taken, from, end);
     from = end + 1;
   }

@@ -1,7 +1,7 @@
 import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 
 /** Returns the error for durable data that is missing or corrupt. */
-export function damaged(file: string, offset: number, what: string): HyperSyncError {
+export function corruptionError(file: string, offset: number, what: string): HyperSyncError {
   return new HyperSyncError(codes.storageCorrupt, `${file} is corrupt at byte ${offset}: ${what}.`, {
     details: { file, offset },
   });
@@ -12,9 +12,12 @@ export function damaged(file: string, offset: number, what: string): HyperSyncEr
  *
  * @param context What failed, such as "Cannot read <path>".
  */
-export function storageError(thrown: unknown, doing: string): HyperSyncError {
+export function storageError(thrown: unknown, context: string): HyperSyncError {
   if (isHyperSyncError(thrown)) return thrown;
   const { code, message } = thrown as NodeJS.ErrnoException;
   if (code === undefined) return errorFrom(thrown);
-  return new HyperSyncError(codes.storageFailed, `${doing}: ${message}`, { cause: thrown, details: { system: code } });
+  return new HyperSyncError(codes.storageFailed, `${context}: ${message}`, {
+    cause: thrown,
+    details: { system: code },
+  });
 }

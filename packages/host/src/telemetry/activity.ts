@@ -1,7 +1,7 @@
 import { Latencies } from './latencies.ts';
 
 /** A node's activity during one second. */
-export interface Second {
+export interface ActivitySample {
   /** The start of the second, in ms since the Unix epoch. */
   readonly at: number;
   readonly decisions: number;
@@ -40,7 +40,7 @@ export class Activity {
   /**
    * Returns the complete seconds before `now`, oldest first and including idle ones, but none from before the start.
    */
-  before(now: number): readonly Second[] {
+  before(now: number): readonly ActivitySample[] {
     const last = Math.floor(now / 1000);
     const known = Math.max(0, Math.min(this.#slots.length - 1, last - Math.floor(this.#since / 1000)));
     return Array.from({ length: known }, (_, i) => {

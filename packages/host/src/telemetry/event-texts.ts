@@ -1,11 +1,11 @@
 import type { JsonValue } from '@hypersync/base';
-import { tellConviction } from '../epoch/convictions.ts';
+import { describeConviction } from '../epoch/convictions.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 
 /**
  * An event in readable and structured form. It has the same ID in the log, the audit log, the API and the dashboard.
  */
-export interface ToldEvent {
+export interface EventDescription {
   /** A stable identifier that programs can match on. */
   readonly id: string;
   readonly level: 'info' | 'warn' | 'error';
@@ -13,10 +13,10 @@ export interface ToldEvent {
   readonly facts: Readonly<Record<string, JsonValue>>;
 }
 
-type Telling = Exclude<NodeEvent, { type: 'decision' }>;
+type DescribableEvent = Exclude<NodeEvent, { type: 'decision' }>;
 
 /** Describes any event but a decision, with an ID, a level, a one-line text and structured facts. */
-export function tellEvent(event: Telling): ToldEvent {
+export function describeEvent(event: DescribableEvent): EventDescription {
   switch (event.type) {
     case 'leader': {
       const { leader, term } = event;
@@ -28,7 +28,7 @@ export function tellEvent(event: Telling): ToldEvent {
       };
     }
     case 'epoch':
-      return tellEpoch(event);
+      return describeEpoch(event);
     case 'sealed': {
       const { epoch } = event.end.position;
       return { id: 'epoch.ended', level: 'info', text: `Epoch ${epoch} has ended`, facts: { epoch } };
@@ -38,10 +38,15 @@ export function tellEvent(event: Telling): ToldEvent {
       const who = signatures.map(({ member }) => member).join(', ');
       const text = `Epoch ${epoch} is certified with confidence "${confidence}"; signers: ${who}`;
       // Include the whole certificate, so that the audit log entry serves as proof.
-      return { id: 'epoch.certified', level: 'info', text, facts: event.certificate as unknown as ToldEvent['facts'] };
+      return {
+        id: 'epoch.certified',
+        level: 'info',
+        text,
+        facts: event.certificate as unknown as EventDescription['facts'],
+      };
     }
     case 'peer':
-      return tellPeer(event.peer);
+      return describePeer(event.peer);
     case 'stranger': {
       const text = `Node "${event.peer}" has a different configuration for this epoch; its messages are ignored`;
       return { id: 'peer.stranger', level: 'error', text, facts: { peer: event.peer } };
@@ -73,30 +78,34 @@ export function tellEvent(event: Telling): ToldEvent {
       return { id: 'node.failed', level: 'error', text: `${code}: ${message}`, facts: { code } };
     }
     case 'log-cut':
-      return tellCut(event);
+      return describeTruncation(event);
     case 'node-restarted':
       return { id: 'node.restarted', level: 'info', text: 'The mechanism was restarted', facts: {} };
   }
 }
 
-function tellEpoch({ epoch, mechanism, convictions = [] }: Extract<NodeEvent, { type: 'epoch' }>): ToldEvent {
-  const told = {
+function describeEpoch({
+  epoch,
+  mechanism,
+  convictions = [],
+}: Extract<NodeEvent, { type: 'epoch' }>): EventDescription {
+  const description = {
     id: 'epoch.began',
     level: 'info',
     text: `Epoch ${epoch} started with mechanism "${mechanism}"`,
     facts: { epoch, mechanism },
   } as const;
-  if (convictions.length === 0) return told;
-  const text = `${told.text}; earlier convictions: ${convictions.map(tellConviction).join('; ')}`;
-  return { ...told, text, facts: { ...told.facts, convictions: convictions.map((one) => ({ ...one })) } };
+  if (convictions.length === 0) return description;
+  const text = `${description.text}; earlier convictions: ${convictions.map(describeConviction).join('; ')}`;
+  return { ...description, text, facts: { ...description.facts, convictions: convictions.map((one) => ({ ...one })) } };
 }
 
-function tellCut({ file, offset }: Extract<NodeEvent, { type: 'log-cut' }>): ToldEvent {
+function describeTruncation({ file, offset }: Extract<NodeEvent, { type: 'log-cut' }>): EventDescription {
   const text = `A torn write was truncated at byte ${offset} of ${file}; check the disk unless the node had crashed`;
   return { id: 'log.cut', level: 'warn', text, facts: { file, offset } };
 }
 
-function tellPeer({ id, connected, problem }: Extract<NodeEvent, { type: 'peer' }>['peer']): ToldEvent {
+function describePeer({ id, connected, problem }: Extract<NodeEvent, { type: 'peer' }>['peer']): EventDescription {
   if (connected) return { id: 'peer.connected', level: 'info', text: `Node "${id}" is connected`, facts: { peer: id } };
   const text = `Node "${id}" is unreachable${problem === null ? '' : `: ${problem}`}`;
   return { id: 'peer.lost', level: 'warn', text, facts: { peer: id, problem } };

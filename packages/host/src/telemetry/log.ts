@@ -1,6 +1,6 @@
 import type { NodeId } from '@hypersync/interface';
 import type { NodeEvent } from '../epoch/node-event.ts';
-import { tellEvent } from './event-texts.ts';
+import { describeEvent } from './event-texts.ts';
 
 /** A structured logger, compatible with pino. */
 export interface Log {
@@ -40,7 +40,7 @@ export async function openLog(options: {
 export function logEvents(log: Log): (event: NodeEvent) => void {
   return (event) => {
     if (event.type === 'decision') return;
-    const { id, level, text, facts } = tellEvent(event);
+    const { id, level, text, facts } = describeEvent(event);
     log[level]({ event: id, ...facts }, text);
   };
 }

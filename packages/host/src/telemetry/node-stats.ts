@@ -3,14 +3,14 @@ import type { NodeId } from '@hypersync/interface';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import { EventStream, type Lagged } from '../primitives/event-stream.ts';
 import type { Time } from '../primitives/time.ts';
-import { Activity, type Second } from './activity.ts';
+import { Activity, type ActivitySample } from './activity.ts';
 import { Contradictions } from './contradictions.ts';
 import { Latencies } from './latencies.ts';
 import { Signatures } from './signatures.ts';
-import { Journal } from './watch-buffer.ts';
+import { WatchBuffer } from './watch-buffer.ts';
 
 /** An event other than a decision, with the sequence number and time under which it is shown everywhere. */
-export interface Noted {
+export interface NumberedEvent {
   /** The sequence number, starting at 1 each time the node starts. */
   readonly number: number;
   /** The time in ms since the Unix epoch. */
@@ -27,19 +27,19 @@ export interface Traffic {
 /** How a proposal ended. An `unanswered` proposal timed out and may have taken effect. */
 export type ProposalEnd = 'committed' | 'rejected' | 'unanswered' | 'failed';
 
-const REMEMBERED = 1000;
+const KEPT_EVENTS = 1000;
 const SECONDS = 301;
 
 /**
  * A node's statistics and recent events since it started. Updates are cheap enough for every decision and message. The
  * metrics, the API and the dashboard read them on demand.
  */
-export class NodeRecord {
+export class NodeStats {
   readonly #time: Time;
   readonly #activity: Activity;
-  readonly #stream = new EventStream<Noted>(REMEMBERED);
+  readonly #stream = new EventStream<NumberedEvent>(KEPT_EVENTS);
   readonly #counts = new Map<NodeEvent['type'], number>();
-  #noted: Noted[] = [];
+  #noted: NumberedEvent[] = [];
   #decisions = 0;
   #decidedBytes = 0;
   #lastDecision: number | null = null;
@@ -52,7 +52,7 @@ export class NodeRecord {
   readonly signatures = new Signatures();
   readonly contradictions = new Contradictions();
   /** The history buffer that watches read from. */
-  readonly journal = new Journal();
+  readonly journal = new WatchBuffer();
   readonly traffic = new Map<NodeId, Traffic>();
 
   constructor(time: Time) {
@@ -74,12 +74,12 @@ export class NodeRecord {
   }
 
   /** The most recent events, oldest first. */
-  get noted(): readonly Noted[] {
+  get noted(): readonly NumberedEvent[] {
     return this.#noted;
   }
 
   /** Returns the number of events of a type other than `decision`. */
-  count(type: Noted['event']['type']): number {
+  count(type: NumberedEvent['event']['type']): number {
     return this.#counts.get(type) ?? 0;
   }
 
@@ -99,7 +99,7 @@ export class NodeRecord {
     this.#counts.set(event.type, this.count(event.type) + 1);
     const noted = { number: (this.#noted.at(-1)?.number ?? 0) + 1, at, event };
     this.#noted.push(noted);
-    if (this.#noted.length > 2 * REMEMBERED) this.#noted = this.#noted.slice(-REMEMBERED);
+    if (this.#noted.length > 2 * KEPT_EVENTS) this.#noted = this.#noted.slice(-KEPT_EVENTS);
     this.#stream.push(noted);
   }
 
@@ -127,12 +127,12 @@ export class NodeRecord {
   }
 
   /** Returns the activity of the last five minutes, one sample per second. */
-  seconds(): readonly Second[] {
+  seconds(): readonly ActivitySample[] {
     return this.#activity.before(this.#now());
   }
 
   /** Subscribes to future events other than decisions, until the node stops. */
-  follow(): AsyncIterableIterator<Noted | Lagged> {
+  follow(): AsyncIterableIterator<NumberedEvent | Lagged> {
     return this.#stream.subscribe();
   }
 

@@ -1,7 +1,7 @@
 import type { ErrorCode, JsonValue } from '@hypersync/base';
 import type { Refusal } from '@hypersync/network';
 import { systemTime, type Time } from '../primitives/time.ts';
-import type { ToldEvent } from './event-texts.ts';
+import type { EventDescription } from './event-texts.ts';
 
 const PERIOD_MICROS = 60_000_000;
 
@@ -16,33 +16,33 @@ export type RefusalCounts = () => ReadonlyMap<ErrorCode, Refusal>;
  */
 export function reportRefusals(
   listeners: Readonly<Record<string, RefusalCounts>>,
-  tell: (event: ToldEvent) => void,
+  report: (event: EventDescription) => void,
   time: Time = systemTime,
 ): () => void {
-  const told = new Map<string, number>();
-  const look = (): void => {
+  const reported = new Map<string, number>();
+  const check = (): void => {
     for (const [listener, counts] of Object.entries(listeners)) {
       const facts: Record<string, JsonValue> = {};
       for (const [code, { count, last, from }] of counts()) {
-        const since = count - (told.get(`${listener} ${code}`) ?? 0);
-        told.set(`${listener} ${code}`, count);
+        const since = count - (reported.get(`${listener} ${code}`) ?? 0);
+        reported.set(`${listener} ${code}`, count);
         if (since > 0) facts[code] = { count: since, last, from };
       }
-      if (Object.keys(facts).length > 0) tell(eventOf(listener, facts));
+      if (Object.keys(facts).length > 0) report(eventOf(listener, facts));
     }
   };
   let cancel = (): void => {};
   const wait = (): void => {
-    cancel = time.wake(time.monotonic() + PERIOD_MICROS, () => (look(), wait()));
+    cancel = time.wake(time.monotonic() + PERIOD_MICROS, () => (check(), wait()));
   };
   wait();
   return () => {
     cancel();
-    look();
+    check();
   };
 }
 
-function eventOf(listener: string, facts: ToldEvent['facts']): ToldEvent {
+function eventOf(listener: string, facts: EventDescription['facts']): EventDescription {
   const codes = Object.keys(facts).join(', ');
   return {
     id: `${listener}.refused`,

@@ -9,10 +9,10 @@ const SAMPLED = 1;
  * Rate limit for spans of requests without a trace context. Requests in a sampled trace are always recorded while the
  * buffer has space.
  */
-const OWN_PER_SECOND = 10;
-const MOST_WAITING = 2048;
+const ROOT_SPANS_PER_SECOND = 10;
+const MAX_BUFFERED = 2048;
 const PERIOD_MICROS = 1_000_000;
-const PATIENCE_MS = 5000;
+const EXPORT_TIMEOUT_MS = 5000;
 
 /** Enum values of OTLP; see trace.proto in opentelemetry-proto. */
 const SERVER_KIND = 2;
@@ -50,7 +50,7 @@ export class Traces {
   readonly #time: Time;
   #cancel = (): void => {};
   #waiting: Span[] = [];
-  #ownInSecond = 0;
+  #rootSpans = 0;
   #hasFailed = false;
 
   constructor(options: TracesOptions) {
@@ -71,11 +71,11 @@ export class Traces {
     request: () => Promise<T>,
   ): Promise<T> {
     const [, traceId, parentSpanId, flags = ''] = PARENT.exec(traceparent ?? '') ?? [];
-    const isWanted = traceId === undefined ? this.#mayBegin() : (Number.parseInt(flags, 16) & SAMPLED) === SAMPLED;
+    const isWanted = traceId === undefined ? this.#sampleRoot() : (Number.parseInt(flags, 16) & SAMPLED) === SAMPLED;
     if (!isWanted) return request();
     const start = this.#time.monotonic();
     const end = (facts: Pick<Span, 'attributes' | 'status'>): void => {
-      if (this.#waiting.length >= MOST_WAITING) return;
+      if (this.#waiting.length >= MAX_BUFFERED) return;
       const ids = { traceId: traceId ?? this.#id(16), spanId: this.#id(8) };
       const { at } = this.#time.wall();
       const took = this.#time.monotonic() - start;
@@ -97,7 +97,7 @@ export class Traces {
 
   /** Exports the buffered spans. */
   async flush(): Promise<void> {
-    this.#ownInSecond = 0;
+    this.#rootSpans = 0;
     if (this.#waiting.length === 0) return;
     const spans = this.#waiting;
     this.#waiting = [];
@@ -129,15 +129,15 @@ export class Traces {
 
   async #send(body: string): Promise<void> {
     const headers = { 'content-type': 'application/json' };
-    const signal = AbortSignal.timeout(PATIENCE_MS);
+    const signal = AbortSignal.timeout(EXPORT_TIMEOUT_MS);
     const answer = await fetch(this.#options.endpoint, { method: 'POST', headers, body, signal, redirect: 'error' });
     await answer.body?.cancel();
     if (!answer.ok)
       throw new HyperSyncError(codes.traceExportFailed, `the collector responded with status ${answer.status}`);
   }
 
-  #mayBegin(): boolean {
-    return this.#ownInSecond++ < OWN_PER_SECOND;
+  #sampleRoot(): boolean {
+    return this.#rootSpans++ < ROOT_SPANS_PER_SECOND;
   }
 
   #id(bytes: number): string {

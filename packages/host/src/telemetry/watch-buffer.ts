@@ -7,17 +7,17 @@ import {
   type Decision,
   type Sealed,
 } from '@hypersync/interface';
-import type { Place } from '@hypersync/network';
+import type { LogPosition } from '@hypersync/network';
 import type { NodeEvent } from '../epoch/node-event.ts';
 
 /**
  * A watch cursor, which gives the position of the next decision. It is the first item of a watch, and also marks each
  * gap.
  */
-export interface Bearing {
+export interface WatchCursor {
   readonly type: 'bearing';
   /** The position of the next decision. In an epoch without total order, only the epoch number is meaningful. */
-  readonly next: Place;
+  readonly next: LogPosition;
   /**
    * Whether decisions were skipped between the requested or last delivered position and `next`. The state includes
    * their effects.
@@ -25,21 +25,23 @@ export interface Bearing {
   readonly missed: boolean;
 }
 
-type Other = Exclude<NodeEvent, { type: 'decision' }> | Bearing;
+type NonDecision = Exclude<NodeEvent, { type: 'decision' }> | WatchCursor;
 
 /** An item of a watch: a decision, another node event, or a cursor. */
-export type Watched = Other | { readonly type: 'decision'; readonly decision: Decision; readonly applied: boolean };
+export type WatchItem =
+  | NonDecision
+  | { readonly type: 'decision'; readonly decision: Decision; readonly applied: boolean };
 
 /** One half of the buffer. Entries are numbered from 0 since the node started. */
-interface Volume {
+interface Segment {
   readonly first: number;
   /** The position of the next decision when this segment was started. */
-  readonly opens: Place;
+  readonly opens: LogPosition;
   /**
    * A decision is stored as its offset into `decisions`, or as -1 - offset if it changed nothing. Thousands of objects
    * that each live for seconds would be the garbage collector's worst case.
    */
-  readonly entries: (number | Other)[];
+  readonly entries: (number | NonDecision)[];
   readonly decisions: BorderWriter;
   bytes: number;
 }
@@ -53,13 +55,13 @@ const newWriter = (): BorderWriter => new BorderWriter(Number.MAX_SAFE_INTEGER, 
  * A bounded history of a node's decisions and events, for watches. Each reader has its own position, and a client that
  * reconnects can resume as long as its position is still buffered. A cursor marks each gap.
  */
-export class Journal {
-  #older: Volume | null = null;
-  #newer: Volume = { first: 0, opens: { epoch: 1, index: 1 }, entries: [], decisions: newWriter(), bytes: 0 };
+export class WatchBuffer {
+  #older: Segment | null = null;
+  #newer: Segment = { first: 0, opens: { epoch: 1, index: 1 }, entries: [], decisions: newWriter(), bytes: 0 };
   /** The position of the next decision, unless this node skips some. */
-  #next: Place = this.#newer.opens;
+  #next: LogPosition = this.#newer.opens;
   /** The history has no gaps from entry `number` on, where the first decision is `next`. */
-  #whole = { number: 0, next: this.#next };
+  #contiguous = { number: 0, next: this.#next };
   readonly #waiting = new Set<() => void>();
   #closed = false;
 
@@ -68,7 +70,7 @@ export class Journal {
     else {
       if (event.type === 'sealed') this.#sealed(event.end);
       if (event.type === 'epoch') this.#expect({ epoch: event.epoch, index: 1 });
-      this.#makeRoom(ENTRY_BYTES).entries.push(event);
+      this.#segmentFor(ENTRY_BYTES).entries.push(event);
     }
     this.#wake();
   }
@@ -79,7 +81,7 @@ export class Journal {
    * @param present The position of the node's next decision.
    * @param ordered Whether the mechanism provides total order. Without it, a watch cannot be resumed.
    */
-  read(from: Place | null, present: Place, ordered: boolean): JournalReader {
+  read(from: LogPosition | null, present: LogPosition, ordered: boolean): WatchReader {
     // A snapshot replaced some decisions, and none has been delivered since.
     if (ordered && isBefore(this.#next, present)) {
       this.#expect(present);
@@ -87,14 +89,14 @@ export class Journal {
     }
     const past = this.end;
     if (from === null || !ordered)
-      return new JournalReader(this, { number: past, past, next: present, missed: from !== null });
-    const { number, next } = this.#whole;
-    if (isBefore(from, next)) return new JournalReader(this, { number, past, next, missed: true });
-    return new JournalReader(this, { number: this.#find(from, number), past, next: from, missed: false });
+      return new WatchReader(this, { number: past, past, next: present, missed: from !== null });
+    const { number, next } = this.#contiguous;
+    if (isBefore(from, next)) return new WatchReader(this, { number, past, next, missed: true });
+    return new WatchReader(this, { number: this.#find(from, number), past, next: from, missed: false });
   }
 
   /** The number of the oldest buffered entry, and the position of the next decision at that point. */
-  get oldest(): Pick<Volume, 'first' | 'opens'> {
+  get oldest(): Pick<Segment, 'first' | 'opens'> {
     return this.#older ?? this.#newer;
   }
 
@@ -104,12 +106,12 @@ export class Journal {
   }
 
   /** Returns an entry by number, or undefined if it is not in the buffer. */
-  at(number: number): Watched | undefined {
-    const volume = number < this.#newer.first ? this.#older : this.#newer;
-    const entry = volume?.entries[number - volume.first];
-    if (volume === null || typeof entry !== 'number') return entry as Other | undefined;
+  at(number: number): WatchItem | undefined {
+    const segment = number < this.#newer.first ? this.#older : this.#newer;
+    const entry = segment?.entries[number - segment.first];
+    if (segment === null || typeof entry !== 'number') return entry as NonDecision | undefined;
     const applied = entry >= 0;
-    const reader = new BorderReader(volume.decisions.written().subarray(applied ? entry : -1 - entry), true);
+    const reader = new BorderReader(segment.decisions.written().subarray(applied ? entry : -1 - entry), true);
     return { type: 'decision', decision: readDecision(reader), applied };
   }
 
@@ -135,7 +137,7 @@ export class Journal {
    * Finds by binary search the first entry after all decisions before `from`. Decisions are in order from entry `low`
    * on.
    */
-  #find(from: Place, low: number): number {
+  #find(from: LogPosition, low: number): number {
     const isEarly = (number: number): boolean => {
       for (let at = number; at < this.end; at++) {
         const entry = this.at(at);
@@ -158,11 +160,11 @@ export class Journal {
     const { position, value, certificate } = decision;
     const isOrdered = position.class === 'total-order';
     if (isOrdered) this.#expect(position);
-    const { entries, decisions } = this.#makeRoom(ENTRY_BYTES + value.length + certificate.length);
+    const { entries, decisions } = this.#segmentFor(ENTRY_BYTES + value.length + certificate.length);
     entries.push(applied ? decisions.length : -1 - decisions.length);
     writeDecision(decisions, decision);
     if (isOrdered) this.#next = { epoch: position.epoch, index: position.index + 1 };
-    else this.#whole = { number: this.end, next: { epoch: position.epoch + 1, index: 1 } };
+    else this.#contiguous = { number: this.end, next: { epoch: position.epoch + 1, index: 1 } };
   }
 
   #sealed({ position }: Pick<Sealed, 'position'>): void {
@@ -172,22 +174,22 @@ export class Journal {
   }
 
   /** Sets the position of the next decision, and adds a gap marker if that skips any. */
-  #expect({ epoch, index }: Place): void {
+  #expect({ epoch, index }: LogPosition): void {
     if (!isBefore(this.#next, { epoch, index })) return;
     this.#next = { epoch, index };
-    this.#makeRoom(ENTRY_BYTES).entries.push({ type: 'bearing', next: this.#next, missed: true });
-    this.#whole = { number: this.end, next: this.#next };
+    this.#segmentFor(ENTRY_BYTES).entries.push({ type: 'bearing', next: this.#next, missed: true });
+    this.#contiguous = { number: this.end, next: this.#next };
   }
 
   /** Returns the segment for the next entry. When the newer segment is full, the older one is evicted as a whole. */
-  #makeRoom(bytes: number): Volume {
+  #segmentFor(bytes: number): Segment {
     if (this.#newer.bytes + bytes > LIMITS.journalBytes / 2) {
       const decisions = this.#older?.decisions ?? newWriter();
       decisions.reset();
       this.#older = this.#newer;
       this.#newer = { first: this.end, opens: this.#next, entries: [], decisions, bytes: 0 };
       const { first: number, opens: next } = this.#older;
-      if (this.#whole.number < number) this.#whole = { number, next };
+      if (this.#contiguous.number < number) this.#contiguous = { number, next };
     }
     this.#newer.bytes += bytes;
     return this.#newer;
@@ -203,23 +205,23 @@ export class Journal {
 }
 
 /** The iterator of one watch. It ends when the node stops or `return` is called, even during a pending `next`. */
-export class JournalReader implements AsyncIterableIterator<Watched> {
-  readonly #journal: Journal;
+export class WatchReader implements AsyncIterableIterator<WatchItem> {
+  readonly #buffer: WatchBuffer;
   /** The number of the next entry to read. */
   #number: number;
   /** Entries before this number predate the watch, so only the decisions among them are returned. */
   readonly #past: number;
   /** Decisions before this position are skipped. The client already has them, or has been told of the gap. */
-  readonly #from: Place;
-  #first: Bearing | null;
+  readonly #from: LogPosition;
+  #first: WatchCursor | null;
   #wake = (): void => {};
   #over = false;
 
   constructor(
-    journal: Journal,
-    { number, past, next, missed }: { readonly number: number; readonly past: number } & Omit<Bearing, 'type'>,
+    buffer: WatchBuffer,
+    { number, past, next, missed }: { readonly number: number; readonly past: number } & Omit<WatchCursor, 'type'>,
   ) {
-    this.#journal = journal;
+    this.#buffer = buffer;
     this.#number = number;
     this.#past = past;
     this.#from = next;
@@ -230,45 +232,45 @@ export class JournalReader implements AsyncIterableIterator<Watched> {
     return this;
   }
 
-  async next(): Promise<IteratorResult<Watched>> {
+  async next(): Promise<IteratorResult<WatchItem>> {
     while (!this.#over) {
       const value = this.#read();
       if (value !== null) return { done: false, value };
-      if (this.#journal.closed) break;
-      await new Promise<void>((resolve) => this.#journal.wait((this.#wake = resolve)));
+      if (this.#buffer.closed) break;
+      await new Promise<void>((resolve) => this.#buffer.wait((this.#wake = resolve)));
     }
     return { done: true, value: undefined };
   }
 
-  async return(): Promise<IteratorResult<Watched>> {
+  async return(): Promise<IteratorResult<WatchItem>> {
     this.#over = true;
-    this.#journal.leave(this.#wake);
+    this.#buffer.leave(this.#wake);
     this.#wake();
     return { done: true, value: undefined };
   }
 
   /** Returns the next item, or null if the reader has caught up. */
-  #read(): Watched | null {
+  #read(): WatchItem | null {
     const first = this.#first;
     this.#first = null;
     if (first !== null) return first;
-    const { first: oldest, opens } = this.#journal.oldest;
+    const { first: oldest, opens } = this.#buffer.oldest;
     if (this.#number < oldest) {
       this.#number = oldest;
       return { type: 'bearing', next: opens, missed: true };
     }
-    for (let entry = this.#journal.at(this.#number); entry !== undefined; entry = this.#journal.at(this.#number)) {
+    for (let entry = this.#buffer.at(this.#number); entry !== undefined; entry = this.#buffer.at(this.#number)) {
       const isPast = this.#number++ < this.#past;
-      if (entry.type === 'decision' ? !this.#wasTold(entry.decision) : !isPast) return entry;
+      if (entry.type === 'decision' ? !this.#isSkipped(entry.decision) : !isPast) return entry;
     }
     return null;
   }
 
-  #wasTold({ position }: Decision): boolean {
+  #isSkipped({ position }: Decision): boolean {
     return position.class === 'total-order' && isBefore(position, this.#from);
   }
 }
 
-function isBefore(one: Place, other: Place): boolean {
+function isBefore(one: LogPosition, other: LogPosition): boolean {
   return one.epoch < other.epoch || (one.epoch === other.epoch && one.index < other.index);
 }

@@ -1,6 +1,6 @@
 import { fromUtf8 } from '@hypersync/base';
 import { expect, it } from 'vitest';
-import { askersOf } from '../../src/migration/compatibility.ts';
+import { requiredAuthorizers } from '../../src/migration/compatibility.ts';
 import type { Node } from '../../src/node/node.ts';
 import { inWorld } from './world.ts';
 
@@ -18,7 +18,9 @@ it('where members may lie, one that says that it was asked moves nobody; a secon
     expect(nodes.map((id) => node(id).epoch.number)).toEqual([1, 1, 1, 1]);
 
     await node('b').migration.start(BACK, CONSENT); // the first one’s word still counts
-    expect(await world.news.until(() => nodes.every((id) => node(id).epoch.mechanism === 'raft'), 10_000)).toBe(true);
+    expect(await world.notifier.until(() => nodes.every((id) => node(id).epoch.mechanism === 'raft'), 10_000)).toBe(
+      true,
+    );
     await node('c').propose({ key: 'color', value: 'red' });
   });
 });
@@ -43,16 +45,16 @@ it('quorum with stores that may lie: who alone was asked goes on serving; a seco
   await inWorld({ mechanisms: ['quorum'], nodes }, async (world) => {
     const node = (id: string) => world.node(id);
     await node('a').migration.start({ mechanism: 'quorum', config: { faultyStores: 1 } });
-    expect(await world.news.until(() => nodes.every((id) => node(id).epoch.number === 2), 10_000)).toBe(true);
+    expect(await world.notifier.until(() => nodes.every((id) => node(id).epoch.number === 2), 10_000)).toBe(true);
     const { number, config, members } = node('a').epoch;
-    expect(askersOf(node('a').descriptor, members, config)).toBe(2);
+    expect(requiredAuthorizers(node('a').descriptor, members, config)).toBe(2);
 
     const next = { mechanism: 'quorum' };
     await expect(node('a').migration.start(next, { timeoutMs: 2_000 })).rejects.toMatchObject({ code: 'HS-2017' });
     await node('a').propose({ key: 'color', value: 'blue' });
     expect(nodes.map((id) => node(id).epoch.number)).toEqual([number, number, number, number]);
     await node('b').migration.start(next); // the first one’s word still counts
-    expect(await world.news.until(() => nodes.every((id) => node(id).epoch.number === 3), 10_000)).toBe(true);
+    expect(await world.notifier.until(() => nodes.every((id) => node(id).epoch.number === 3), 10_000)).toBe(true);
     expect((await node('c').read('color')).values.map(fromUtf8)).toEqual(['blue']);
   });
 });
@@ -62,7 +64,7 @@ it('is given up while members are asked, and every member knows that they are, a
   await inWorld({ mechanisms: ['raft', 'paxos'], nodes }, async (world) => {
     const [a, b] = ['a', 'b'].map((id) => world.node(id)) as [Node, Node];
     expect(a.migration.cancel()).toBe(false);
-    const prepares = (is: boolean) => world.news.until(() => (b.migration.phase === 'preparing') === is, 5_000);
+    const prepares = (is: boolean) => world.notifier.until(() => (b.migration.phase === 'preparing') === is, 5_000);
     await a.migration.plan({ mechanism: 'paxos' });
     expect(await prepares(false)).toBe(true);
     const heard = prepares(true);
@@ -71,7 +73,9 @@ it('is given up while members are asked, and every member knows that they are, a
     await expect(start).rejects.toMatchObject({ code: 'HS-2057' });
     expect([a.epoch.number, await heard, await prepares(false)]).toEqual([1, true, true]);
     await a.migration.start({ mechanism: 'paxos' });
-    expect(await world.news.until(() => Object.values(b.migration.agreement).every((same) => same), 10_000)).toBe(true);
+    expect(await world.notifier.until(() => Object.values(b.migration.agreement).every((same) => same), 10_000)).toBe(
+      true,
+    );
     expect([a.migration.cancel(), Object.keys(b.migration.agreement)]).toEqual([false, ['a', 'c']]);
   });
 });

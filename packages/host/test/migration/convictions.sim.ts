@@ -1,7 +1,7 @@
 import type { NodeId } from '@hypersync/interface';
 import { ATTACKERS, type AttackerName } from '@hypersync/testkit/consensus';
 import { describe, expect, it } from 'vitest';
-import { tellEvent } from '../../src/telemetry/event-texts.ts';
+import { describeEvent } from '../../src/telemetry/event-texts.ts';
 import { inWorld, type World } from './world.ts';
 
 const MECHANISMS = ['simple-bft', 'pbft', 'tendermint', 'hotstuff', 'proof-of-stake'];
@@ -37,7 +37,7 @@ async function write(world: World): Promise<void> {
 async function nextMembers(world: World, mechanism: string): Promise<NodeId[][]> {
   const honest = HONEST.map((id) => world.node(id));
   await Promise.all(honest.slice(0, 2).map((node) => node.migration.start({ mechanism }, { timeoutMs: PATIENCE })));
-  expect(await world.news.until(() => honest.every((node) => node.epoch.number === 2), PATIENCE)).toBe(true);
+  expect(await world.notifier.until(() => honest.every((node) => node.epoch.number === 2), PATIENCE)).toBe(true);
   return honest.map((node) => node.epoch.members.map(({ id }) => id));
 }
 
@@ -76,7 +76,7 @@ it('a conviction outlives its epoch, restarts and mechanisms; the convicted is l
     await Promise.all(['b', 'c'].map(start));
     await world.demand(() => world.node('d').epoch.number === 3, PATIENCE, 'd does not follow');
     const told: string[] = [];
-    world.onEvent = (event) => void (event.type === 'epoch' && told.push(tellEvent(event).text));
+    world.onEvent = (event) => void (event.type === 'epoch' && told.push(describeEvent(event).text));
     await world.restart('d');
     expect([world.node('d').convictions, told]).toEqual([convictions, [`Epoch 3: raft; on record: ${verdict}`]]);
 

@@ -1,4 +1,4 @@
-import { endsWithAll } from '../../src/epoch/fault-model.ts';
+import { needsAllToSeal } from '../../src/epoch/fault-model.ts';
 import type { NodeId } from '@hypersync/interface';
 import { Ledger } from './command-ledger.ts';
 import { demandLastEpochOnly, demandOneHistory, demandSameBeginnings, IN_TIME_MS } from './promises.ts';
@@ -98,15 +98,15 @@ class Run {
   /** An operator who asks until it is done, and somebody else when the first one is dead. */
   async #askUntil(isOver: () => boolean, first: NodeId, second: NodeId): Promise<void> {
     const world = this.#world;
-    const needsAll = endsWithAll(world.node(first).descriptor);
+    const needsAll = needsAllToSeal(world.node(first).descriptor);
     const isStuck = (): boolean => needsAll && this.#dead !== null;
     for (let whom = first; !isOver();) {
       if (isStuck()) await this.#revive();
       if (whom === this.#dead) whom = second;
       let isAnswered = false;
       if (!this.#hasArrived(whom)) void this.#ask(whom).then(() => (isAnswered = true));
-      await world.news.until(() => isOver() || isStuck() || isAnswered || whom === this.#dead, 1000);
-      await world.news.until(isOver, 10);
+      await world.notifier.until(() => isOver() || isStuck() || isAnswered || whom === this.#dead, 1000);
+      await world.notifier.until(isOver, 10);
     }
   }
 

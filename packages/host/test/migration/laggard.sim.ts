@@ -23,7 +23,7 @@ it.each(['raft', 'pbft'])(
       let over = false;
       const load = write(() => over);
       const { state } = world.node('c').member;
-      expect(await world.news.until(() => state.applied >= wanted, 30_000)).toBe(true);
+      expect(await world.notifier.until(() => state.applied >= wanted, 30_000)).toBe(true);
       over = true;
       await load;
     });

@@ -48,7 +48,7 @@ export class Load {
       if (done !== null && node.ended === null && !world.isDead(id)) {
         this.acknowledged.push(key);
         this.#times.push(world.simulation.ms);
-        world.news.tell();
+        world.notifier.notify();
       }
       await this.#pause();
     }

@@ -25,7 +25,7 @@ it.each(['crdt'])('%s: a member that died while the epoch ended is removed, and 
     const smaller = { ...again, members: node('a').epoch.members.filter((member) => member.id !== 'c') };
     await expect(node('a').migration.start(smaller)).rejects.toMatchObject({ code: 'HS-2055' }); // what only c had heard of
     await node('a').migration.start(smaller, { allowWeaker: true });
-    expect(await world.news.until(() => node('b').epoch.number === 2, 5_000)).toBe(true);
+    expect(await world.notifier.until(() => node('b').epoch.number === 2, 5_000)).toBe(true);
     expect(performance.now() - asked, 'nobody waits for the dead').toBeLessThan(5_000);
     expect(text((await node('b').read('color')).values[0])).toBe('blue');
     await node('b').propose({ key: 'color', value: 'red' });

@@ -5,7 +5,7 @@ import { OPERATIONS } from '../../src/sandbox/abi.ts';
 import type { KeyRing } from '../../src/driver/key-ring.ts';
 import { memoryStorage, type NodeStorage } from '../../src/datadir/node-storage.ts';
 import type { Realm } from '../../src/sandbox/plugin-worker.ts';
-import { Desk } from '../../src/sandbox/prelude/dispatcher.ts';
+import { Dispatcher } from '../../src/sandbox/prelude/dispatcher.ts';
 import type { Disk } from '../../src/storage/disk.ts';
 import type { Simulation } from './simulation.ts';
 
@@ -35,13 +35,13 @@ export class DataFolder {
     for (const disk of this.#open) await disk.close();
     this.#open.clear();
     return {
-      lives: this.#kept.lives,
+      storageIds: this.#kept.storageIds,
       latest: () => this.#kept.latest(),
-      begin: async (entrance) => {
-        const { number } = entrance.beginning.epoch;
+      begin: async (entry) => {
+        const { number } = entry.genesis.epoch;
         await this.#reach(life, `before it keeps epoch ${number}`);
         this.epochs.add(number);
-        await this.#kept.begin(entrance);
+        await this.#kept.begin(entry);
         await this.#reach(life, `after it kept epoch ${number}`);
       },
       openDisk: (epoch) => this.#openDisk(life, epoch),
@@ -99,7 +99,7 @@ export class DataFolder {
 /** The border without its walls: the same bytes, on this thread. As a worker's, its answers come later, in order, and not after its end. */
 export async function openRealm(simulation: Simulation, plugin: MechanismPlugin): Promise<Realm> {
   await simulation.take('start');
-  const desk = new Desk(plugin);
+  const desk = new Dispatcher(plugin);
   const writer = new BorderWriter(64 * 1024 * 1024);
   let ended: HyperSyncError | null = null;
   let busyUntil = 0;
@@ -107,7 +107,7 @@ export async function openRealm(simulation: Simulation, plugin: MechanismPlugin)
     call: async (operation, request) => {
       if (ended !== null) throw ended;
       writer.reset();
-      desk.ask(OPERATIONS[operation], request)(writer);
+      desk.dispatch(OPERATIONS[operation], request)(writer);
       const reply = writer.written().slice();
       const { clock } = simulation;
       busyUntil = Math.max(busyUntil, clock.now) + simulation.delay('call');

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { dieAt, WAYS, type Way } from './crash-points.ts';
-import { allMoves, tryMove, type Move } from './moves.ts';
+import { allMoves, tryMove, type MigrationAssessment } from './moves.ts';
 import { goRounds, type Rounds } from './rounds.ts';
 import type { Conditions } from './simulation.ts';
 import { storm } from './storms.ts';
@@ -37,7 +37,7 @@ const page = (name: string, command: string, lines: readonly string[]): void => 
 
 async function pairs(conditions: Conditions, between: readonly string[] | undefined): Promise<void> {
   const some = between?.map((pair) => tryMove(...(pair.split(',') as [string, string]), conditions));
-  const moves: Move[] = [];
+  const moves: MigrationAssessment[] = [];
   for await (const move of some ?? allMoves(conditions)) moves.push(move);
   const broken = moves.filter(({ problem }) => problem !== null && problem !== 'refused');
   for (const { from, to, problem } of broken)

@@ -1,4 +1,4 @@
-import { judgeMove } from '../../src/migration/compatibility.ts';
+import { assessMigration } from '../../src/migration/compatibility.ts';
 import type { Node } from '../../src/node/node.ts';
 import { MECHANISMS } from './mechanisms.ts';
 import { IN_TIME_MS } from './promises.ts';
@@ -12,7 +12,7 @@ const text = (value: Uint8Array | undefined): string => new TextDecoder().decode
 /** A point: approximate agreement takes nothing else; gossip has no keys. */
 const POINT = '[0.5,0.25]';
 
-export interface Move {
+export interface MigrationAssessment {
   readonly from: string;
   readonly to: string;
   /** `refused` by the table; null: what was written is there afterwards, and writing goes on; else what went wrong. */
@@ -20,12 +20,12 @@ export interface Move {
 }
 
 /** Every ordered pair of mechanisms, each in a cluster of its own. */
-export async function* allMoves(conditions: Conditions): AsyncGenerator<Move> {
+export async function* allMoves(conditions: Conditions): AsyncGenerator<MigrationAssessment> {
   for (const from of MECHANISMS)
     for (const to of MECHANISMS.filter((id) => id !== from)) yield await tryMove(from, to, conditions);
 }
 
-export async function tryMove(from: string, to: string, conditions: Conditions): Promise<Move> {
+export async function tryMove(from: string, to: string, conditions: Conditions): Promise<MigrationAssessment> {
   const run = inWorld({ ...conditions, mechanisms: [from, to], nodes: NODES }, (world) => move(world, from, to));
   const problem = await run.then(
     ({ value }) => value,
@@ -41,7 +41,7 @@ async function move(world: World, from: string, to: string): Promise<string | nu
   const everybody = NODES.map((id) => world.node(id));
   const writers = isApproximate(from) ? everybody : everybody.slice(0, 1);
   await Promise.all(writers.map((one) => one.propose(sample(from), PATIENCE)));
-  if (judgeMove(descriptorOf(from), descriptorOf(to)).kind === 'refused') return refusalOf(world, to);
+  if (assessMigration(descriptorOf(from), descriptorOf(to)).kind === 'refused') return refusalOf(world, to);
   const there = (): boolean => everybody.every(({ epoch }) => epoch.number === 2);
   await Promise.all([
     world.migrate({ mechanism: to }, { allowWeaker: true, ...PATIENCE }),

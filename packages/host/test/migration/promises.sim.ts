@@ -38,7 +38,7 @@ describe('promises of a migration that load and deaths do not show', () => {
       };
       const lost = node(leader).migration.start({ mechanism: 'raft' });
       lost.catch(() => {});
-      await world.news.until(() => node(leader).migration.phase !== 'preparing', PATIENCE.timeoutMs);
+      await world.notifier.until(() => node(leader).migration.phase !== 'preparing', PATIENCE.timeoutMs);
       await write(majority[0]!, 'red');
       await node(majority[0]!).migration.start({ mechanism: 'paxos' }, PATIENCE);
       await arrive(majority, 2);
@@ -88,7 +88,7 @@ describe('promises of a migration that load and deaths do not show', () => {
       const plugin = sha512Hex(world.installed.host.plugin('tendermint').module);
       const record = sha512Hex(encodeEpoch({ ...node('a').epoch, members }));
       const signatures = ['a', 'b'].map((id) => ({ member: id, plugin }));
-      await world.news.until(() => node('b').certificate !== null, PATIENCE.timeoutMs);
+      await world.notifier.until(() => node('b').certificate !== null, PATIENCE.timeoutMs);
       expect(node('b').certificate).toMatchObject({ epoch: 2, record, signatures });
     });
   });

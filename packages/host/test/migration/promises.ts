@@ -1,6 +1,6 @@
 import { sha512Hex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { encodeBeginning } from '../../src/epoch/epoch.ts';
+import { encodeGenesis } from '../../src/epoch/epoch.ts';
 import type { Ledger } from './command-ledger.ts';
 import type { World } from './world.ts';
 
@@ -9,7 +9,7 @@ export const IN_TIME_MS = 5_000;
 
 /** M3, for members that are in the same epoch. */
 export function demandSameBeginnings(world: World, nodes: readonly NodeId[]): void {
-  world.judge.sameBeginnings(nodes.map((id) => sha512Hex(encodeBeginning(world.node(id).member.beginning))));
+  world.judge.sameBeginnings(nodes.map((id) => sha512Hex(encodeGenesis(world.node(id).member.genesis))));
 }
 
 /** M5, once nobody writes any more; for members with a `Ledger`. */

@@ -2,7 +2,7 @@ import { Prng } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import type { Epoch } from '../../src/epoch/epoch.ts';
 import type { MigrationTarget } from '../../src/migration/coordinator.ts';
-import { askersOf, judgeMove } from '../../src/migration/compatibility.ts';
+import { requiredAuthorizers, assessMigration } from '../../src/migration/compatibility.ts';
 import { Ledger } from './command-ledger.ts';
 import { Load } from './load.ts';
 import { demandLastEpochOnly, demandOneHistory, demandSameBeginnings, IN_TIME_MS } from './promises.ts';
@@ -92,7 +92,7 @@ async function atSomeStep(world: World, act: (node: NodeId) => void): Promise<vo
     before(node, what, about);
     if (!/^sends|flush$/.test(what) && steps-- === 0) act(node);
   };
-  if (await world.news.until(() => steps < 0, 2000)) return;
+  if (await world.notifier.until(() => steps < 0, 2000)) return;
   steps = -1;
   act('a');
 }
@@ -148,7 +148,7 @@ class Operator {
     const descriptorOf = (id: string) => installed.host.plugin(id).descriptor;
     const isLast = this.#leastEpoch < Number.POSITIVE_INFINITY;
     const suits = (id: string): boolean =>
-      isLast ? ORDERED.includes(id) : judgeMove(descriptorOf(mechanism), descriptorOf(id)).kind !== 'refused';
+      isLast ? ORDERED.includes(id) : assessMigration(descriptorOf(mechanism), descriptorOf(id)).kind !== 'refused';
     const { random } = simulation;
     const out = this.#removes && !isLast && random.chance(1, 2) ? random.pick(this.#nodes) : null;
     const members = this.#everybody.filter(({ id }) => id !== out);
@@ -160,7 +160,7 @@ class Operator {
     const { number, members, config } = this.latest;
     const living = this.#nodes.filter((id) => !world.isDead(id)).map((id) => world.node(id));
     const there = world.simulation.random.shuffle(living.filter(({ epoch }) => epoch.number === number));
-    const asked = there.slice(0, there[0] ? askersOf(there[0].descriptor, members, config) : 0);
+    const asked = there.slice(0, there[0] ? requiredAuthorizers(there[0].descriptor, members, config) : 0);
     const options = { allowWeaker: true, timeoutMs: IN_TIME_MS };
     const plans = await Promise.all(asked.map(({ migration }) => migration.start(target, options).catch(() => null)));
     const since = Array.from({ length: this.latest.number - number }, (_, i) =>

@@ -1,14 +1,14 @@
 import type { MechanismPlugin, NodeId } from '@hypersync/interface';
 import type { Transport } from '@hypersync/network';
 import { EventStream } from '../../src/primitives/event-stream.ts';
-import { News } from '../../src/primitives/notifier.ts';
+import { ChangeNotifier } from '../../src/primitives/notifier.ts';
 import type { ClusterMember, Epoch } from '../../src/epoch/epoch.ts';
 import type { Migration, MigrationTarget } from '../../src/migration/coordinator.ts';
-import { askersOf } from '../../src/migration/compatibility.ts';
+import { requiredAuthorizers } from '../../src/migration/compatibility.ts';
 import type { NodeEvent } from '../../src/epoch/node-event.ts';
 import { Node } from '../../src/node/node.ts';
 import { decodePeerMessage, PEER_CHANNEL } from '../../src/epoch/peer-messages.ts';
-import { tellEvent } from '../../src/telemetry/event-texts.ts';
+import { describeEvent } from '../../src/telemetry/event-texts.ts';
 import { KeyValue } from '../../src/state/key-value.ts';
 import type { StateMachine } from '../../src/state/state-machine.ts';
 import { systemTime } from '../../src/primitives/time.ts';
@@ -57,7 +57,7 @@ export async function inWorld<T>(options: WorldOptions, scenario: (world: World)
 export class World {
   readonly simulation: Simulation;
   readonly installed: Installed;
-  readonly news = new News();
+  readonly notifier = new ChangeNotifier();
   /** Sees every event of the honest nodes. */
   readonly judge = new Judge();
   onBoundary: Boundary = () => {};
@@ -104,7 +104,7 @@ export class World {
     this.simulation.note(`${id} dies`);
     this.#lives.get(id)!.isOver = true;
     void this.#transports.get(id)?.close();
-    queueMicrotask(() => this.news.tell());
+    queueMicrotask(() => this.notifier.notify());
   }
 
   /** For this incarnation, until what it returns is called. */
@@ -148,13 +148,13 @@ export class World {
   async migrate(target: MigrationTarget, options: Parameters<Migration['start']>[1]): Promise<void> {
     const nodes = this.#options.nodes.map((id) => this.node(id));
     const [{ descriptor, epoch }] = nodes as [Node];
-    const asked = nodes.slice(0, askersOf(descriptor, epoch.members, epoch.config));
+    const asked = nodes.slice(0, requiredAuthorizers(descriptor, epoch.members, epoch.config));
     await Promise.all(asked.map((node) => node.migration.start(target, options)));
   }
 
   /** Throws `broken`, and where everybody is, unless `condition` holds within so many simulated milliseconds. */
   async demand(condition: () => boolean, withinMs: number, broken: string): Promise<void> {
-    if (await this.news.until(condition, withinMs)) return;
+    if (await this.notifier.until(condition, withinMs)) return;
     const lines = [...this.#nodes].map(async ([id, node]) => {
       const status = await node.status().catch((error: Error) => error.message);
       const where = this.isDead(id) ? 'dead' : `epoch ${node.epoch.number}, ${node.migration.phase}`;
@@ -181,7 +181,7 @@ export class World {
     const node = new Node(
       {
         self: id,
-        founding: { epoch, carried: { kind: 'nothing' } },
+        bootstrap: { epoch, transferred: { kind: 'nothing' } },
         joins: false,
         plugin: (wanted) => host.plugin(wanted),
         admit: () => {},
@@ -193,12 +193,12 @@ export class World {
         machine: machine(),
         time: systemTime,
         random: { bytes: (length) => Uint8Array.from({ length }, () => simulation.random.nextInt(256)) },
-        heals: true,
+        autoRestart: true,
         // An epoch that it begins as it dies is durable, and counts.
-        witness: (event) => void ((life.isOver && event.type !== 'epoch') || this.#saw(event)),
+        onEvent: (event) => void ((life.isOver && event.type !== 'epoch') || this.#saw(event)),
       },
       new EventStream(1),
-      this.news,
+      this.notifier,
     );
     await node.load();
     this.#nodes.set(id, node);
@@ -211,7 +211,7 @@ export class World {
     this.simulation.note(`${id} ${what}${about === undefined ? '' : ` (${about})`}`, letter?.bytes, more);
     this.onBoundary(id, what, about);
     // No node has a reason to tell anybody.
-    if (what.startsWith('after it dropped')) this.news.tell();
+    if (what.startsWith('after it dropped')) this.notifier.notify();
   }
 
   #describe({ channel, bytes }: Letter): string {
@@ -221,7 +221,7 @@ export class World {
 
   #saw(event: NodeEvent): void {
     const { simulation } = this;
-    if (event.type !== 'decision') simulation.note(`${event.node}: ${tellEvent(event).text}`);
+    if (event.type !== 'decision') simulation.note(`${event.node}: ${describeEvent(event).text}`);
     else simulation.note(`${event.node} decides ${JSON.stringify(event.decision.position)}`, event.decision.value);
     try {
       if (this.#options.faulty?.[event.node] === undefined) this.judge.saw(event);

@@ -17,10 +17,10 @@ import {
   type Status,
 } from '@hypersync/interface';
 import { OPERATIONS } from '../abi.ts';
-import { rehearse } from './warm-up.ts';
+import { warmUp } from './warm-up.ts';
 
 /** Dispatches calls to a plugin: it decodes each request, calls the plugin and encodes the reply. */
-export class Desk {
+export class Dispatcher {
   readonly #plugin: MechanismPlugin;
   #mechanism: ConsensusMechanism | null = null;
   #last: Pick<Status, 'role' | 'leader' | 'term' | 'ready'> | null = null;
@@ -32,7 +32,7 @@ export class Desk {
   /**
    * Calls the plugin and returns a function that encodes its result. An exception from either stage is a plugin fault.
    */
-  ask(operation: number, bytes: Uint8Array): (writer: BorderWriter) => void {
+  dispatch(operation: number, bytes: Uint8Array): (writer: BorderWriter) => void {
     const plugin = this.#plugin;
     switch (operation) {
       case OPERATIONS.descriptor: {
@@ -64,15 +64,15 @@ export class Desk {
         return (writer) => encodeEntriesReply(writer, entries);
       }
       case OPERATIONS.rehearse: {
-        rehearse(plugin.descriptor, decodeInit(bytes).init, () => new Desk(plugin));
+        warmUp(plugin.descriptor, decodeInit(bytes).init, () => new Dispatcher(plugin));
         return () => {};
       }
       default:
-        return this.#askMechanism(operation, bytes);
+        return this.#callMechanism(operation, bytes);
     }
   }
 
-  #askMechanism(operation: number, bytes: Uint8Array): (writer: BorderWriter) => void {
+  #callMechanism(operation: number, bytes: Uint8Array): (writer: BorderWriter) => void {
     const live = this.#mechanism;
     if (live === null) throw new TypeError('the mechanism has not been created');
     switch (operation) {
@@ -98,9 +98,9 @@ export class Desk {
     const status = live.status();
     const { role, leader, term, ready } = status;
     const last = this.#last;
-    const news =
+    const changed =
       last === null || last.role !== role || last.leader !== leader || last.term !== term || last.ready !== ready;
-    if (news) this.#last = { role, leader, term, ready };
-    return (writer) => encodeEffects(writer, { deadline, status: news ? status : null, effects });
+    if (changed) this.#last = { role, leader, term, ready };
+    return (writer) => encodeEffects(writer, { deadline, status: changed ? status : null, effects });
   }
 }

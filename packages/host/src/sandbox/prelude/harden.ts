@@ -6,7 +6,7 @@
 import { meterBuffers } from './metered-memory.ts';
 import { installTextCoding } from './text-coding.ts';
 
-const KEPT_GLOBALS = new Set<PropertyKey>(
+const ALLOWED_GLOBALS = new Set<PropertyKey>(
   [
     'globalThis undefined NaN Infinity isFinite isNaN parseFloat parseInt',
     'Object Function Boolean Symbol Number BigInt String Math JSON RegExp Reflect Proxy',
@@ -42,13 +42,13 @@ export function harden(): void {
   removeAmbient();
   meterBuffers(realm);
   for (const name of Reflect.ownKeys(globalThis)) {
-    if (!KEPT_GLOBALS.has(name)) remove(globalThis, name);
+    if (!ALLOWED_GLOBALS.has(name)) remove(globalThis, name);
   }
   installTextCoding(realm);
   allowOverriding();
   freezeAll([globalThis, ...SYNTAX_INTRINSICS]);
   for (const changed of [Math, Array, Uint8Array, String.prototype, Number.prototype, BigInt.prototype])
-    quicken(changed);
+    restoreFastProperties(changed);
 }
 
 /**
@@ -56,7 +56,7 @@ export function harden(): void {
  * not inlined and `Math.min` or `charCodeAt` take four times as long. Enumerating an object that inherits from it
  * undoes that.
  */
-function quicken(changed: object): void {
+function restoreFastProperties(changed: object): void {
   for (const _ in Object.create(changed)) break;
 }
 

@@ -6,19 +6,19 @@
  */
 import { BorderWriter, type MechanismPlugin } from '@hypersync/interface';
 import { BUFFERS_PER_BYTE, MAX_BUFFERS_PER_CALL, MAX_REPLY_BYTES, MAX_SAVED_BUFFERS, REPLY } from '../abi.ts';
-import { Desk } from './dispatcher.ts';
+import { Dispatcher } from './dispatcher.ts';
 import { harden } from './harden.ts';
 import { refill, unused } from './metered-memory.ts';
 
 const NativeBytes = Uint8Array;
 const writer = new BorderWriter(MAX_REPLY_BYTES, 64 * 1024);
-const USUAL_REQUEST = 64 * 1024;
+const DEFAULT_INBOX_BYTES = 64 * 1024;
 /** An inbox larger than this is released after one request. */
-const KEPT_REQUEST = 4 * 1024 * 1024;
-let request = new NativeBytes(USUAL_REQUEST);
-let desk: Desk | null = null;
+const MAX_KEPT_INBOX_BYTES = 4 * 1024 * 1024;
+let request = new NativeBytes(DEFAULT_INBOX_BYTES);
+let dispatcher: Dispatcher | null = null;
 /** Allocation credit carried over from earlier calls, in bytes. */
-let saved = 0;
+let credit = 0;
 
 export let inbox: ArrayBuffer = request.buffer;
 export let outbox: ArrayBuffer = writer.buffer;
@@ -36,7 +36,7 @@ export function adopt(namespace: object): number {
   try {
     const offered = (namespace as { default?: unknown }).default;
     if (typeof offered !== 'object' || offered === null) return -1;
-    desk = new Desk(offered as MechanismPlugin);
+    dispatcher = new Dispatcher(offered as MechanismPlugin);
     return 0;
   } catch {
     return -1;
@@ -48,29 +48,29 @@ export function adopt(namespace: object): number {
  * can catch.
  */
 export function explain(thrown: unknown): number {
-  return refuse(REPLY.threw, thrown);
+  return errorReply(REPLY.threw, thrown);
 }
 
 export function call(operation: number, length: number): number {
   try {
     writer.reset();
     writer.byte(REPLY.ok);
-    saved = Math.min(MAX_SAVED_BUFFERS, saved + BUFFERS_PER_BYTE * length);
-    refill(MAX_BUFFERS_PER_CALL + saved);
-    if (desk === null) throw new TypeError('no plugin is loaded');
-    const answer = desk.ask(operation, new NativeBytes(request.buffer, 0, length));
+    credit = Math.min(MAX_SAVED_BUFFERS, credit + BUFFERS_PER_BYTE * length);
+    refill(MAX_BUFFERS_PER_CALL + credit);
+    if (dispatcher === null) throw new TypeError('no plugin is loaded');
+    const answer = dispatcher.dispatch(operation, new NativeBytes(request.buffer, 0, length));
     try {
       answer(writer);
     } catch (thrown) {
-      return refuse(REPLY.broke, thrown);
+      return errorReply(REPLY.broke, thrown);
     }
     outbox = writer.buffer;
     return writer.length;
   } catch (thrown) {
-    return refuse(REPLY.threw, thrown);
+    return errorReply(REPLY.threw, thrown);
   } finally {
-    saved = Math.min(saved, unused());
-    if (request.length > KEPT_REQUEST) useInbox(USUAL_REQUEST);
+    credit = Math.min(credit, unused());
+    if (request.length > MAX_KEPT_INBOX_BYTES) useInbox(DEFAULT_INBOX_BYTES);
   }
 }
 
@@ -79,7 +79,7 @@ function useInbox(bytes: number): void {
   inbox = request.buffer;
 }
 
-function refuse(how: number, thrown: unknown): number {
+function errorReply(how: number, thrown: unknown): number {
   try {
     writer.reset();
     writer.byte(how);

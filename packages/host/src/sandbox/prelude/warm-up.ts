@@ -15,7 +15,7 @@ import { OPERATIONS } from '../abi.ts';
 
 /** The part of the dispatcher that a warm-up calls. */
 interface CallTarget {
-  ask(operation: number, bytes: Uint8Array): (writer: BorderWriter) => void;
+  dispatch(operation: number, bytes: Uint8Array): (writer: BorderWriter) => void;
 }
 
 /** Enough members for the minimum cluster size of every mechanism. */
@@ -25,11 +25,11 @@ const PROPOSALS = 32;
  * Proposals in flight. Each answer triggers a new proposal at the next member, so that the code of every role gets
  * compiled.
  */
-const AT_ONCE = 8;
+const IN_FLIGHT = 8;
 /** Limit on the steps of all members together. It keeps the warm-up short for a mechanism that decides slowly. */
-const MOST_STEPS = 1_000;
+const MAX_STEPS = 1_000;
 /** The simulated wall time, in microseconds since the Unix epoch. Any time after a chain's genesis works. */
-const TODAY = 1.75e15;
+const WALL_TIME = 1.75e15;
 const VALUE = new Uint8Array(256);
 /**
  * Session IDs must be as large as real ones, because V8 deoptimizes code compiled for small integers at the first large
@@ -45,41 +45,41 @@ const SIGNATURE = new Uint8Array(64).fill(1);
  *
  * @returns The number of proposals answered; 0 unless the mechanism provides total order.
  */
-export function rehearse(descriptor: Descriptor, init: MechanismInit, open: () => CallTarget): number {
+export function warmUp(descriptor: Descriptor, init: MechanismInit, open: () => CallTarget): number {
   if (descriptor.guarantee !== 'total-order') return 0;
-  const troupe = new Troupe(wantsClock(descriptor), { ...init, members: init.members.slice(0, MEMBERS) }, open);
-  while (troupe.answered < PROPOSALS && troupe.steps < MOST_STEPS) if (!troupe.step()) break;
-  return troupe.answered;
+  const cluster = new WarmUpCluster(wantsClock(descriptor), { ...init, members: init.members.slice(0, MEMBERS) }, open);
+  while (cluster.answered < PROPOSALS && cluster.steps < MAX_STEPS) if (!cluster.step()) break;
+  return cluster.answered;
 }
 
-class Troupe {
-  readonly #desks = new Map<NodeId, CallTarget>();
+class WarmUpCluster {
+  readonly #dispatchers = new Map<NodeId, CallTarget>();
   readonly #deadlines = new Map<NodeId, number | null>();
   #waiting: (readonly [NodeId, Input])[] = [];
   readonly #writer = new BorderWriter(1024 * 1024, 64 * 1024);
-  readonly #tellsTime: boolean;
+  readonly #wantsWallTime: boolean;
   #now: number;
   #proposed = 0;
   steps = 0;
   answered = 0;
 
-  constructor(tellsTime: boolean, init: MechanismInit, open: () => CallTarget) {
-    this.#tellsTime = tellsTime;
+  constructor(wantsWallTime: boolean, init: MechanismInit, open: () => CallTarget) {
+    this.#wantsWallTime = wantsWallTime;
     this.#now = init.now;
-    for (const { id } of init.members) this.#desks.set(id, open());
+    for (const { id } of init.members) this.#dispatchers.set(id, open());
     for (const [i, { id }] of init.members.entries()) {
       this.#writer.reset();
       encodeInit(this.#writer, { ...init, self: id, seed: i + 1 }, new Map());
-      this.#ask(id, OPERATIONS.create);
+      this.#call(id, OPERATIONS.create);
     }
-    for (let i = 0; i < AT_ONCE; i++) this.#propose();
+    for (let i = 0; i < IN_FLIGHT; i++) this.#propose();
   }
 
   #propose(): void {
     if (this.#proposed === PROPOSALS) return;
     const ticket = ++this.#proposed;
     const op = { kind: 'append', value: VALUE } as const;
-    const member = [...this.#desks.keys()][ticket % this.#desks.size]!;
+    const member = [...this.#dispatchers.keys()][ticket % this.#dispatchers.size]!;
     this.#waiting.push([member, { t: 'propose', ticket, op, session: SESSION + ticket, sequence: 1 }]);
   }
 
@@ -94,12 +94,12 @@ class Troupe {
     this.steps++;
     this.#writer.reset();
     encodeNow(this.#writer, this.#now);
-    const today = TODAY + this.#now;
-    if (this.#tellsTime) encodeInput(this.#writer, { t: 'clock', earliest: today, latest: today });
+    const wallTime = WALL_TIME + this.#now;
+    if (this.#wantsWallTime) encodeInput(this.#writer, { t: 'clock', earliest: wallTime, latest: wallTime });
     encodeInput(this.#writer, input);
     for (const [to, more] of this.#waiting) if (to === id) encodeInput(this.#writer, more);
     this.#waiting = this.#waiting.filter(([to]) => to !== id);
-    this.#ask(id, OPERATIONS.step);
+    this.#call(id, OPERATIONS.step);
     return true;
   }
 
@@ -111,20 +111,20 @@ class Troupe {
     return [first.id, { t: 'time' }];
   }
 
-  #ask(id: NodeId, operation: number): void {
-    const answer = this.#desks.get(id)!.ask(operation, this.#writer.written().slice());
+  #call(id: NodeId, operation: number): void {
+    const answer = this.#dispatchers.get(id)!.dispatch(operation, this.#writer.written().slice());
     this.#writer.reset();
     answer(this.#writer);
     const { effects, deadline } = decodeEffects(this.#writer.written().slice());
     this.#deadlines.set(id, deadline);
     this.answered += effects.resolve.length;
     effects.resolve.forEach(() => this.#propose());
-    this.#waiting.push(...consequences(id, [...this.#desks.keys()], effects));
+    this.#waiting.push(...resultingInputs(id, [...this.#dispatchers.keys()], effects));
   }
 }
 
 /** Returns the inputs that a fault-free driver, disk and network would produce from these effects. */
-function consequences(id: NodeId, ids: readonly NodeId[], effects: Effects): (readonly [NodeId, Input])[] {
+function resultingInputs(id: NodeId, ids: readonly NodeId[], effects: Effects): (readonly [NodeId, Input])[] {
   const own = (input: Input): readonly [NodeId, Input] => [id, input];
   const others = ids.filter((other) => other !== id);
   return [

@@ -4,11 +4,11 @@ import { BorderWriter } from '@hypersync/interface';
 import { frame, SECTOR } from '../record.ts';
 import { createFile, type LogOptions } from './log.ts';
 import { parseFileName } from './log-format.ts';
-import type { LiveImage } from './memtable.ts';
-import { WriteGatherer } from './write-group.ts';
+import type { Memtable } from './memtable.ts';
+import { WriteGroupBuilder } from './write-group.ts';
 
 /** Limit on a checkpoint's size. It is enforced while the log with the same data still exists. */
-const MOST_BYTES = 1024 * 1024 * 1024;
+const MAX_BYTES = 1024 * 1024 * 1024;
 
 /**
  * A checkpoint record ends with the value that reaches this size. Records are small because each is copied several
@@ -16,8 +16,8 @@ const MOST_BYTES = 1024 * 1024 * 1024;
  */
 const PART_BYTES = 192 * 1024;
 
-export interface ImageTask extends LogOptions {
-  readonly image: LiveImage;
+export interface CheckpointTask extends LogOptions {
+  readonly memtable: Memtable;
   /** The number of the first log segment after the checkpoint. */
   readonly number: number;
   /** The sequence number of the last record before that segment. */
@@ -31,10 +31,10 @@ export interface ImageTask extends LogOptions {
  * some of them get into the checkpoint. That is safe, because recovery replays all records from that segment on, in
  * order.
  */
-export async function writeImage(task: ImageTask): Promise<void> {
-  const { bytes } = task.image;
-  if (bytes > MOST_BYTES) {
-    const message = `The storage in ${task.directory} holds ${bytes} bytes, which exceeds the ${MOST_BYTES} that a mechanism can load.`;
+export async function writeCheckpoint(task: CheckpointTask): Promise<void> {
+  const { bytes } = task.memtable;
+  if (bytes > MAX_BYTES) {
+    const message = `The storage in ${task.directory} holds ${bytes} bytes, which exceeds the ${MAX_BYTES} that a mechanism can load.`;
     throw new HyperSyncError(codes.storageFailed, message, { details: { bytes } });
   }
   await createFile(task, { kind: 'image', number: task.number, prepared: 0 }, async (file, salt) => {
@@ -46,21 +46,21 @@ export async function writeImage(task: ImageTask): Promise<void> {
       await file.write(record, at);
       at += record.length;
     };
-    const gatherer = new WriteGatherer();
+    const builder = new WriteGroupBuilder();
     // Point the memtable at the newly encoded copy, so that a few live values do not keep old buffers alive.
     const writeGathered = (): Promise<void> => {
-      const group = gatherer.take();
-      task.image.apply(group);
+      const group = builder.take();
+      task.memtable.apply(group);
       return write(group.content);
     };
-    let left = task.image.size;
-    for (const [key, value] of task.image.entries()) {
+    let left = task.memtable.size;
+    for (const [key, value] of task.memtable.entries()) {
       // Keys that existed at the start come first. Keys added since then are in the log.
       if (left-- === 0) break;
-      gatherer.add({ op: 'put', key, value });
-      if (gatherer.length >= PART_BYTES) await writeGathered();
+      builder.add({ op: 'put', key, value });
+      if (builder.length >= PART_BYTES) await writeGathered();
     }
-    if (gatherer.length > 0) await writeGathered();
+    if (builder.length > 0) await writeGathered();
     const end = new BorderWriter(SECTOR);
     end.uint(task.after);
     end.uint(task.applied());
@@ -69,7 +69,7 @@ export async function writeImage(task: ImageTask): Promise<void> {
   await removeBefore(task);
 }
 
-async function removeBefore({ files, directory, number }: ImageTask): Promise<void> {
+async function removeBefore({ files, directory, number }: CheckpointTask): Promise<void> {
   for (const name of await files.list(directory))
     if ((parseFileName(name)?.number ?? number) < number) await files.remove(join(directory, name));
 }

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Random } from '@hypersync/base';
-import { createWhole } from '../durable-file.ts';
+import { createAtomically } from '../durable-file.ts';
 import type { LogFile, LogFiles } from '../log-files.ts';
 import { frame, SECTOR } from '../record.ts';
 import { encodeHead, fileName, type FileHead } from './log-format.ts';
@@ -132,7 +132,7 @@ export async function createFile(
   fill: (file: LogFile, salt: number) => Promise<void>,
 ): Promise<number> {
   const salt = Buffer.from(random.bytes(4)).readUInt32LE();
-  await createWhole(files, join(directory, fileName(head)), async (file) => {
+  await createAtomically(files, join(directory, fileName(head)), async (file) => {
     await file.write(encodeHead({ ...head, salt }), 0);
     await fill(file, salt);
   });

@@ -1,9 +1,9 @@
 import type { DurableImage } from '@hypersync/interface';
-import { giveBack } from '../../primitives/buffer-memory.ts';
+import { freeBuffer } from '../../primitives/buffer-memory.ts';
 import { readGroup, type WriteGroup } from './write-group.ts';
 
 /** A value's range within a shared buffer. One buffer per value would cost more than the rest of a write. */
-interface Place {
+interface ValueRef {
   readonly content: Uint8Array;
   readonly from: number;
   readonly to: number;
@@ -18,8 +18,8 @@ interface Run {
 }
 
 /** The in-memory table of the live keys and values, which results from applying all durable write groups. */
-export class LiveImage {
-  readonly #places = new Map<string, Place>();
+export class Memtable {
+  readonly #index = new Map<string, ValueRef>();
   /**
    * Runs in ascending key order, whose keys are not indexed yet. Most are entries of a mechanism's log that a range
    * delete removes before any key is looked up. No key is both in a run and in the index.
@@ -33,8 +33,8 @@ export class LiveImage {
   }
 
   get size(): number {
-    this.#placeRuns();
-    return this.#places.size;
+    this.#indexRuns();
+    return this.#index.size;
   }
 
   /** Applies a write group. Takes ownership of its buffer, which stays alive as long as one of its values does. */
@@ -47,8 +47,8 @@ export class LiveImage {
 
   /** Iterates over the entries. The table may change meanwhile: new keys come last or not at all. */
   *entries(): Generator<readonly [string, Uint8Array]> {
-    this.#placeRuns();
-    for (const [key, place] of this.#places) yield [key, valueAt(place)];
+    this.#indexRuns();
+    for (const [key, ref] of this.#index) yield [key, valueAt(ref)];
   }
 
   /** Returns the entries with keys in UTF-16 order. */
@@ -64,14 +64,14 @@ export class LiveImage {
     let first: string | null = null;
     let [last, bytes] = ['', 0];
     for (const write of writes) {
-      if (write.op !== 'put' || write.key <= last || this.#places.has(write.key)) return null;
+      if (write.op !== 'put' || write.key <= last || this.#index.has(write.key)) return null;
       first ??= write.key;
       last = write.key;
       bytes += last.length + write.to - write.from;
     }
     if (first === null) return null;
     if (first > (this.#runs.at(-1)?.last ?? '')) return { content, first, last, bytes };
-    this.#placeRuns();
+    this.#indexRuns();
     return null;
   }
 
@@ -82,7 +82,7 @@ export class LiveImage {
         continue;
       }
       const { key } = write;
-      if (this.#runs.length > 0 && key >= this.#runs[0]!.first && key <= this.#runs.at(-1)!.last) this.#placeRuns();
+      if (this.#runs.length > 0 && key >= this.#runs[0]!.first && key <= this.#runs.at(-1)!.last) this.#indexRuns();
       if (write.op === 'put') this.#put(key, { content, from: write.from, to: write.to });
       else this.#delete(key);
     }
@@ -93,40 +93,40 @@ export class LiveImage {
     for (const run of this.#runs.splice(0)) {
       if (run.last < from || run.first >= to) kept.push(run);
       else if (run.first >= from && run.last < to) this.#drop(run);
-      else this.#place(run);
+      else this.#indexRun(run);
     }
     this.#runs = kept;
-    for (const key of this.#places.keys()) if (key >= from && key < to) this.#delete(key);
+    for (const key of this.#index.keys()) if (key >= from && key < to) this.#delete(key);
   }
 
   /** Drops a run and frees its buffer, which is safe because no view of it has been handed out. */
   #drop({ content, bytes }: Run): void {
     this.#bytes -= bytes;
-    giveBack(content);
+    freeBuffer(content);
   }
 
-  #placeRuns(): void {
-    for (const run of this.#runs.splice(0)) this.#place(run);
+  #indexRuns(): void {
+    for (const run of this.#runs.splice(0)) this.#indexRun(run);
   }
 
-  #place({ content, bytes }: Run): void {
+  #indexRun({ content, bytes }: Run): void {
     this.#bytes -= bytes;
     this.#applyEach(readGroup(content));
   }
 
-  #put(key: string, place: Place): void {
-    const before = this.#places.get(key);
-    this.#bytes += lengthOf(place) - (before === undefined ? -key.length : lengthOf(before));
-    this.#places.set(key, place);
+  #put(key: string, ref: ValueRef): void {
+    const before = this.#index.get(key);
+    this.#bytes += lengthOf(ref) - (before === undefined ? -key.length : lengthOf(before));
+    this.#index.set(key, ref);
   }
 
   #delete(key: string): void {
-    const place = this.#places.get(key);
-    if (place === undefined) return;
-    this.#bytes -= key.length + lengthOf(place);
-    this.#places.delete(key);
+    const ref = this.#index.get(key);
+    if (ref === undefined) return;
+    this.#bytes -= key.length + lengthOf(ref);
+    this.#index.delete(key);
   }
 }
 
-const lengthOf = ({ from, to }: Place): number => to - from;
-const valueAt = ({ content, from, to }: Place): Uint8Array => content.subarray(from, to);
+const lengthOf = ({ from, to }: ValueRef): number => to - from;
+const valueAt = ({ content, from, to }: ValueRef): Uint8Array => content.subarray(from, to);

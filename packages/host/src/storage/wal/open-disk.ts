@@ -6,11 +6,11 @@ import type { Disk } from '../disk.ts';
 import type { LogFiles } from '../log-files.ts';
 import { nodeLogFiles } from '../node-log-files.ts';
 import { storageError } from '../storage-error.ts';
-import { writeImage } from './checkpoint.ts';
+import { writeCheckpoint } from './checkpoint.ts';
 import { Log, type LogOptions } from './log.ts';
-import { LiveImage } from './memtable.ts';
+import { Memtable } from './memtable.ts';
 import { recover, type Recovery } from './recover.ts';
-import { WriteGatherer } from './write-group.ts';
+import { WriteGroupBuilder } from './write-group.ts';
 
 export interface DiskOptions {
   /** A directory used only by this disk. It is created if necessary. */
@@ -28,7 +28,7 @@ export interface DiskOptions {
 
 const SEGMENT_BYTES = 16 * 1024 * 1024;
 /** A checkpoint is written when the log is this many times larger than both the live data and a full-sized segment. */
-const LOG_PER_IMAGE = 4;
+const LOG_TO_CHECKPOINT_RATIO = 4;
 
 /**
  * Opens durable storage in a directory, consisting of a write-ahead log and periodic checkpoints. The format is
@@ -66,8 +66,8 @@ async function openLog(
   const { files, directory } = options;
   // An earlier process may have left directory entries that are only in the page cache.
   await files.syncFolder(directory);
-  const image = new LiveImage();
-  const recovered = await recover(files, directory, image);
+  const memtable = new Memtable();
+  const recovered = await recover(files, directory, memtable);
   for (const { file, offset, bytes } of recovered.repairs) {
     const damaged = await files.open(file, 'existing');
     await damaged.write(bytes, offset);
@@ -79,7 +79,7 @@ async function openLog(
     { ...options, beforeWrite },
     await Log.open(options, recovered),
     recovered.logBytes,
-    image,
+    memtable,
     release,
   );
 }
@@ -89,25 +89,25 @@ type LogDiskOptions = LogOptions & { readonly beforeWrite: DiskOptions['beforeWr
 class LogDisk implements Disk {
   readonly #options: LogDiskOptions;
   readonly #log: Log;
-  readonly #image: LiveImage;
+  readonly #memtable: Memtable;
   readonly #release: () => void;
-  readonly #gatherer = new WriteGatherer();
-  #asked: Token[] = [];
+  readonly #builder = new WriteGroupBuilder();
+  #syncTokens: Token[] = [];
   #newest: Token = 0;
   #durable: Token = 0;
   /** The flush in progress, or the last one. */
   #flushing: Promise<unknown> = Promise.resolve();
   /** The checkpoint being written, if any. */
-  #compacting: Promise<void> | null = null;
+  #checkpointing: Promise<void> | null = null;
   /** The total size of the segments that no checkpoint covers. */
   #logBytes: number;
   #failure: HyperSyncError | null = null;
   #closing: Promise<void> | null = null;
 
-  constructor(options: LogDiskOptions, log: Log, logBytes: number, image: LiveImage, release: () => void) {
+  constructor(options: LogDiskOptions, log: Log, logBytes: number, memtable: Memtable, release: () => void) {
     this.#options = options;
     this.#log = log;
-    this.#image = image;
+    this.#memtable = memtable;
     this.#release = release;
     this.#logBytes = logBytes;
   }
@@ -125,13 +125,13 @@ class LogDisk implements Disk {
       throw new RangeError(`Persist token ${token} is not greater than the previous token ${this.#newest}.`);
     this.#newest = token;
     try {
-      for (const write of writes) this.#gatherer.add(write);
+      for (const write of writes) this.#builder.add(write);
     } catch (thrown) {
       // Part of the batch is already buffered and must never reach the disk.
       this.#fail(thrown);
       throw thrown;
     }
-    if (sync) this.#asked.push(token);
+    if (sync) this.#syncTokens.push(token);
   }
 
   flush(): Promise<readonly Token[]> {
@@ -141,7 +141,7 @@ class LogDisk implements Disk {
   }
 
   image(): DurableImage {
-    return this.#image.sorted();
+    return this.#memtable.sorted();
   }
 
   close(): Promise<void> {
@@ -151,7 +151,7 @@ class LogDisk implements Disk {
 
   async #close(): Promise<void> {
     await this.#flushing;
-    await this.#compacting;
+    await this.#checkpointing;
     this.#failure ??= new HyperSyncError(
       codes.storageFailed,
       `The write-ahead log in ${this.#options.directory} is closed.`,
@@ -162,38 +162,38 @@ class LogDisk implements Disk {
 
   async #flush(): Promise<readonly Token[]> {
     if (this.#failure !== null) throw this.#failure;
-    if (this.#asked.length === 0) return [];
+    if (this.#syncTokens.length === 0) return [];
     try {
-      if (this.#log.full) await this.#nextFile();
+      if (this.#log.full) await this.#nextSegment();
       if (this.#failure !== null) throw this.#failure;
-      const { asked, newest } = { asked: this.#asked, newest: this.#newest };
-      const group = this.#gatherer.take();
-      this.#asked = [];
+      const { syncTokens, newest } = { syncTokens: this.#syncTokens, newest: this.#newest };
+      const group = this.#builder.take();
+      this.#syncTokens = [];
       await this.#options.beforeWrite?.();
       await this.#log.append(group.content);
-      this.#image.apply(group);
+      this.#memtable.apply(group);
       this.#durable = newest;
-      return asked;
+      return syncTokens;
     } catch (thrown) {
       throw this.#fail(thrown);
     }
   }
 
   /** Switches to the next segment, and starts a checkpoint in the background if the log has grown large enough. */
-  async #nextFile(): Promise<void> {
+  async #nextSegment(): Promise<void> {
     const after = this.#log.sequence;
     this.#logBytes += this.#log.overhang;
     await this.#log.next();
     const { number, capacity } = this.#log.segment;
-    const enough = LOG_PER_IMAGE * Math.max(this.#options.segmentBytes, this.#image.bytes);
-    if (this.#logBytes < enough || this.#compacting !== null) {
+    const enough = LOG_TO_CHECKPOINT_RATIO * Math.max(this.#options.segmentBytes, this.#memtable.bytes);
+    if (this.#logBytes < enough || this.#checkpointing !== null) {
       this.#logBytes += capacity;
       return;
     }
     this.#logBytes = capacity;
-    const task = { number, image: this.#image, after, applied: () => this.#log.sequence };
-    this.#compacting = writeImage({ ...this.#options, ...task }).then(
-      () => void (this.#compacting = null),
+    const task = { number, memtable: this.#memtable, after, applied: () => this.#log.sequence };
+    this.#checkpointing = writeCheckpoint({ ...this.#options, ...task }).then(
+      () => void (this.#checkpointing = null),
       (thrown: unknown) => void this.#fail(thrown),
     );
   }

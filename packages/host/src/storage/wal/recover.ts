@@ -3,13 +3,13 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { BorderReader } from '@hypersync/interface';
 import type { LogFiles } from '../log-files.ts';
 import { hasHeader, readRecord, SECTOR } from '../record.ts';
-import { damaged } from '../storage-error.ts';
+import { corruptionError } from '../storage-error.ts';
 import { fileName, parseFileName, readHead, type FileKind } from './log-format.ts';
-import type { LiveImage } from './memtable.ts';
+import type { Memtable } from './memtable.ts';
 import { readGroup } from './write-group.ts';
 
 /** The most that Node can read in one call. Valid files are smaller. */
-const MOST_FILE_BYTES = 2 ** 31 - 1;
+const MAX_FILE_BYTES = 2 ** 31 - 1;
 
 /** The result of recovering a write-ahead log. */
 export interface Recovery {
@@ -68,7 +68,7 @@ interface End {
  * @throws HS-2024 if acknowledged data is missing or corrupt.
  * @throws HS-2025 if a file has a newer format.
  */
-export async function recover(files: LogFiles, directory: string, image: LiveImage): Promise<Recovered> {
+export async function recover(files: LogFiles, directory: string, memtable: Memtable): Promise<Recovered> {
   const names = (await files.list(directory)).toSorted();
   const numbers = (kind: FileKind): number[] =>
     names.flatMap((name) => {
@@ -79,8 +79,8 @@ export async function recover(files: LogFiles, directory: string, image: LiveIma
 
   const newest = numbers('image').at(-1);
   const base = newest ?? 1;
-  const start = newest === undefined ? { after: 0, covers: 0 } : readImage(await open('image', newest), image);
-  const replay = new Replay(image, start.after);
+  const start = newest === undefined ? { after: 0, covers: 0 } : readCheckpoint(await open('image', newest), memtable);
+  const replay = new Replay(memtable, start.after);
   const last = numbers('log').at(-1) ?? (newest === undefined ? 0 : base);
   for (let number = base; number <= last; number++) replay.read(await open('log', number));
   return {
@@ -94,7 +94,7 @@ export async function recover(files: LogFiles, directory: string, image: LiveIma
  * first position without a complete record is therefore the end of the log, and any record after it means corruption.
  */
 class Replay {
-  readonly #image: LiveImage;
+  readonly #memtable: Memtable;
   readonly #after: number;
   #sequence: number;
   #last: Repair | null = null;
@@ -102,8 +102,8 @@ class Replay {
   #spare: OpenFile | null = null;
   #logBytes = 0;
 
-  constructor(image: LiveImage, after: number) {
-    this.#image = image;
+  constructor(memtable: Memtable, after: number) {
+    this.#memtable = memtable;
     this.#after = after;
     this.#sequence = after;
   }
@@ -112,24 +112,24 @@ class Replay {
     this.#logBytes += file.capacity;
     if (this.#end !== null && this.#end.offset < this.#end.file.bytes.length) {
       this.#spare = file;
-      this.#refuseLater(file, SECTOR, this.#end);
+      this.#requireNoRecords(file, SECTOR, this.#end);
     } else {
-      const end = { file, offset: this.#follow(file) };
+      const end = { file, offset: this.#applyRecords(file) };
       this.#end = end;
-      this.#refuseLater(file, end.offset + SECTOR, end);
+      this.#requireNoRecords(file, end.offset + SECTOR, end);
     }
   }
 
   /** Applies a segment's records and returns the first offset without a complete record. */
-  #follow({ path, bytes, salt }: OpenFile): number {
+  #applyRecords({ path, bytes, salt }: OpenFile): number {
     let offset = SECTOR;
     while (offset < bytes.length) {
       const found = readRecord(bytes, offset, salt);
-      if (found.what === 'damaged') throw damaged(path, offset, 'the record has a wrong checksum');
+      if (found.what === 'damaged') throw corruptionError(path, offset, 'the record has a wrong checksum');
       if (found.what !== 'record') break;
       if (found.sequence !== this.#sequence + 1)
-        throw damaged(path, offset, `record ${found.sequence} follows record ${this.#sequence}`);
-      this.#image.apply(readGroup(found.content));
+        throw corruptionError(path, offset, `record ${found.sequence} follows record ${this.#sequence}`);
+      this.#memtable.apply(readGroup(found.content));
       this.#sequence = found.sequence;
       this.#last = { file: path, offset, bytes: bytes.subarray(offset, found.end) };
       offset = found.end;
@@ -137,10 +137,14 @@ class Replay {
     return offset;
   }
 
-  #refuseLater({ bytes, salt }: OpenFile, from: number, end: End): void {
+  #requireNoRecords({ bytes, salt }: OpenFile, from: number, end: End): void {
     for (let at = from; at < bytes.length; at += SECTOR) {
       if (!hasHeader(bytes, at, salt)) continue;
-      throw damaged(end.file.path, end.offset, `record ${this.#sequence + 1} is missing, but a later record exists`);
+      throw corruptionError(
+        end.file.path,
+        end.offset,
+        `record ${this.#sequence + 1} is missing, but a later record exists`,
+      );
     }
   }
 
@@ -153,9 +157,9 @@ class Replay {
     }
     const { file, offset } = end;
     if (this.#sequence < covers)
-      throw damaged(file.path, offset, `record ${covers} is missing, but the checkpoint already includes it`);
+      throw corruptionError(file.path, offset, `record ${covers} is missing, but the checkpoint already includes it`);
     if (file.prepared > 0 && offset >= file.capacity)
-      throw damaged(file.path, offset, 'the next log segment is missing');
+      throw corruptionError(file.path, offset, 'the next log segment is missing');
     // Rewrite the last record. After a failed fsync, the kernel may serve pages as clean that never reached the disk.
     const repairs = this.#last === null ? [] : [this.#last];
     let used = file.bytes.length;
@@ -174,25 +178,25 @@ class Replay {
 }
 
 /** Loads a checkpoint. It was renamed into place only when complete, so any missing part is corruption. */
-function readImage({ path, bytes, salt }: OpenFile, image: LiveImage): { after: number; covers: number } {
+function readCheckpoint({ path, bytes, salt }: OpenFile, memtable: Memtable): { after: number; covers: number } {
   let offset = SECTOR;
   for (let sequence = 1; ; sequence++) {
     const found = offset < bytes.length ? readRecord(bytes, offset, salt) : null;
     if (found?.what !== 'record' || found.sequence !== sequence)
-      throw damaged(path, offset, `record ${sequence} of the checkpoint is missing or damaged`);
+      throw corruptionError(path, offset, `record ${sequence} of the checkpoint is missing or damaged`);
     offset = found.end;
     if (offset === bytes.length) {
       const reader = new BorderReader(found.content, false);
       return { after: reader.uint(), covers: reader.uint() };
     }
-    image.apply(readGroup(found.content));
+    memtable.apply(readGroup(found.content));
   }
 }
 
 async function openFile(files: LogFiles, directory: string, kind: FileKind, number: number): Promise<OpenFile> {
   const path = join(directory, fileName({ kind, number }));
-  const read = await files.read(path, MOST_FILE_BYTES).catch((thrown: unknown) => {
-    if ((thrown as { code?: unknown }).code === 'ENOENT') throw damaged(path, 0, 'the file is missing');
+  const read = await files.read(path, MAX_FILE_BYTES).catch((thrown: unknown) => {
+    if ((thrown as { code?: unknown }).code === 'ENOENT') throw corruptionError(path, 0, 'the file is missing');
     throw thrown;
   });
   // A write past the preallocated end may have left a partial sector, so pad to whole sectors.
@@ -209,7 +213,7 @@ async function openFile(files: LogFiles, directory: string, kind: FileKind, numb
     );
   }
   if (head === null || head.kind !== kind || head.number !== number)
-    throw damaged(path, 0, 'the file header is invalid');
-  if (read.length < head.prepared) throw damaged(path, read.length, 'the file is truncated');
+    throw corruptionError(path, 0, 'the file header is invalid');
+  if (read.length < head.prepared) throw corruptionError(path, read.length, 'the file is truncated');
   return { path, number, salt: head.salt, prepared: head.prepared, capacity: bytes.length, bytes };
 }

@@ -21,7 +21,7 @@ type GroupedWrite =
   | { readonly op: 'put'; readonly key: string; readonly from: number; readonly to: number };
 
 /** Buffers and encodes writes until they are taken as a group. */
-export class WriteGatherer {
+export class WriteGroupBuilder {
   readonly #writer = new BorderWriter(MAX_CONTENT, 64 * 1024);
   #writes: GroupedWrite[] = [];
 
