@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Recovery } from '../src/storage/wal/recover.ts';
 import { FakeFiles, type FakeFault, type Tear } from './storage-fake.ts';
-import { BATCHES, batchesIn, DIRECTORY, live, open, withLastWriteUnderWay, type Life } from './storage-life.ts';
+import { BATCHES, batchesIn, DIRECTORY, live, open, withLastWriteUnderWay, type Life } from './storage-workload.ts';
 
 /** Of a sector, a disk leaves all, nothing, or a first part; sectors in any order. */
 const TEARS: Readonly<Record<string, Tear>> = {

@@ -3,7 +3,7 @@ import { BorderWriter } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
 import { frame } from '../src/storage/record.ts';
 import { FakeFiles } from './storage-fake.ts';
-import { BATCHES, batchesIn, DIRECTORY, live, open, withLastWriteUnderWay } from './storage-life.ts';
+import { BATCHES, batchesIn, DIRECTORY, live, open, withLastWriteUnderWay } from './storage-workload.ts';
 
 async function lived(batches = BATCHES.length): Promise<FakeFiles> {
   const files = new FakeFiles();

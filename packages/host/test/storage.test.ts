@@ -15,7 +15,7 @@ import { Memtable } from '../src/storage/wal/memtable.ts';
 import type { LogFile } from '../src/storage/log-files.ts';
 import { openDisk } from '../src/storage/wal/open-disk.ts';
 import { FakeFiles } from './storage-fake.ts';
-import { applyTo, groupOf, sorted } from './storage-life.ts';
+import { applyTo, groupOf, sorted } from './storage-workload.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hypersync-disk-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));

@@ -7,7 +7,7 @@ import type { EpochMember } from '../epoch/epoch-member.ts';
 import { sealsSameState } from '../epoch/fault-model.ts';
 import { storesOwnState } from '../epoch/state-import.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
-import { encodeOffer } from '../state/awaited-state.ts';
+import { encodeOffer } from '../state/state-offers.ts';
 import { DEFAULT_KEY } from '../state/operations.ts';
 import { ReplicatedState } from '../state/replicated-state.ts';
 import type { StateMachine } from '../state/state-machine.ts';

@@ -1,5 +1,5 @@
 import { BorderReader, BorderWriter, type Decision } from '@hypersync/interface';
-import { isOffer, OfferCollector } from './awaited-state.ts';
+import { isOffer, OfferCollector } from './state-offers.ts';
 import { DedupTable, type OperationResult } from './dedup-table.ts';
 import { UNCHANGED } from './key-value.ts';
 import type { StateMachine } from './state-machine.ts';

@@ -1,7 +1,7 @@
 import { needsAllToSeal } from '../../src/epoch/fault-model.ts';
 import type { NodeId } from '@hypersync/interface';
 import { Ledger } from './command-ledger.ts';
-import { demandLastEpochOnly, demandOneHistory, demandSameBeginnings, IN_TIME_MS } from './promises.ts';
+import { demandLastEpochOnly, demandOneHistory, demandSameBeginnings, IN_TIME_MS } from './guarantees.ts';
 import type { Conditions } from './simulation.ts';
 import { inWorld, type World } from './world.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { demandLastEpochOnly, IN_TIME_MS } from './promises.ts';
+import { demandLastEpochOnly, IN_TIME_MS } from './guarantees.ts';
 import { inWorld } from './world.ts';
 
 const nodes = ['a', 'b', 'c'];

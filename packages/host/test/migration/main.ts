@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { dieAt, WAYS, type Way } from './crash-points.ts';
-import { allMoves, tryMove, type MigrationAssessment } from './moves.ts';
+import { allMoves, tryMove, type MigrationAssessment } from './pairs.ts';
 import { goRounds, type Rounds } from './rounds.ts';
 import type { Conditions } from './simulation.ts';
 import { storm } from './storms.ts';

@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest';
-import { IN_TIME_MS } from './promises.ts';
+import { IN_TIME_MS } from './guarantees.ts';
 import { inWorld, type World } from './world.ts';
 
 const cluster = { mechanisms: ['raft', 'paxos'], nodes: ['a', 'b', 'c'] };

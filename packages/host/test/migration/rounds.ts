@@ -1,7 +1,7 @@
 import type { NodeId } from '@hypersync/interface';
 import { Ledger } from './command-ledger.ts';
 import { Load } from './load.ts';
-import { demandOneHistory, demandSameBeginnings, IN_TIME_MS } from './promises.ts';
+import { demandOneHistory, demandSameBeginnings, IN_TIME_MS } from './guarantees.ts';
 import type { Conditions, Simulated } from './simulation.ts';
 import { inWorld, type World } from './world.ts';
 

@@ -5,7 +5,7 @@ import type { MigrationTarget } from '../../src/migration/coordinator.ts';
 import { requiredAuthorizers, assessMigration } from '../../src/migration/compatibility.ts';
 import { Ledger } from './command-ledger.ts';
 import { Load } from './load.ts';
-import { demandLastEpochOnly, demandOneHistory, demandSameBeginnings, IN_TIME_MS } from './promises.ts';
+import { demandLastEpochOnly, demandOneHistory, demandSameBeginnings, IN_TIME_MS } from './guarantees.ts';
 import type { Conditions, Simulated } from './simulation.ts';
 import { inWorld, type World } from './world.ts';
 

@@ -12,7 +12,7 @@ import { describeEvent } from '../../src/telemetry/event-texts.ts';
 import { KeyValue } from '../../src/state/key-value.ts';
 import type { StateMachine } from '../../src/state/state-machine.ts';
 import { systemTime } from '../../src/primitives/time.ts';
-import { Judge } from './judge.ts';
+import { Judge } from './oracle.ts';
 import { DataFolder, openRealm, simulatedKeys, type Life } from './machine.ts';
 import { mechanismsAt, type Installed } from './mechanisms.ts';
 import { SimulatedNetwork } from './network.ts';

@@ -2,7 +2,7 @@ import { fromUtf8, sha512Hex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
 import { encodeEpoch } from '../../src/epoch/epoch.ts';
-import { IN_TIME_MS } from './promises.ts';
+import { IN_TIME_MS } from './guarantees.ts';
 import { inWorld, type World } from './world.ts';
 
 const PATIENCE = { timeoutMs: IN_TIME_MS };

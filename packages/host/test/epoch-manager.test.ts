@@ -13,7 +13,7 @@ import { reportOf } from '../src/node/report.ts';
 import { KeyValue } from '../src/state/key-value.ts';
 import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';
-import { troubledNodes } from './troubled-nodes.ts';
+import { troubledNodes } from './faulty-nodes.ts';
 
 /** The first such call of n3's plugin after so many fails, as on a machine that is too busy for a moment. */
 function failsOnce(

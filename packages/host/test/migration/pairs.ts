@@ -1,7 +1,7 @@
 import { assessMigration } from '../../src/migration/compatibility.ts';
 import type { Node } from '../../src/node/node.ts';
 import { MECHANISMS } from './mechanisms.ts';
-import { IN_TIME_MS } from './promises.ts';
+import { IN_TIME_MS } from './guarantees.ts';
 import type { Conditions } from './simulation.ts';
 import { inWorld, type World } from './world.ts';
 

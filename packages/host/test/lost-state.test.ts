@@ -3,7 +3,7 @@ import type { Host } from '../src/plugins/host.ts';
 import { decodePeerMessage, PEER_CHANNEL } from '../src/epoch/peer-messages.ts';
 import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';
-import { troubledNodes } from './troubled-nodes.ts';
+import { troubledNodes } from './faulty-nodes.ts';
 
 let host: Host;
 beforeAll(async () => {
