@@ -215,12 +215,6 @@ export class NodeDriver {
     return outcomeOf((listener) => this.#submit(listener, { t: 'transfer', ticket: this.#nextTicket++, to }));
   }
 
-  reconfigure(membership: Membership): Promise<Outcome> {
-    return outcomeOf((listener) =>
-      this.#submit(listener, { t: 'reconfigure', ticket: this.#nextTicket++, membership }),
-    );
-  }
-
   /** Passes on the failure detector's suspicion level for a peer. */
   suspect(node: NodeId, phi: number): void {
     this.#push({ t: 'suspicion', node, phi }, false);
