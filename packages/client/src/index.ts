@@ -7,7 +7,7 @@ export { HyperSyncError, isHyperSyncError } from '@hypersync/base';
 export type { LogPosition } from '@hypersync/network';
 export type { Position, ReadLevel, SessionToken } from '@hypersync/interface';
 export { asDecided, Value, type Writable } from './value.ts';
-export type * from './deprecated.ts';
+export type { Place, WatchNews } from './deprecated.ts';
 
 /**
  * Creates a client. It connects in the background, and calls wait for the connection.

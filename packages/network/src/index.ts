@@ -36,4 +36,4 @@ export { Deadline, withDeadline, type Waiter } from './primitives/deadline.ts';
 export { PendingCalls } from './primitives/pending-calls.ts';
 export { ConnectionLimiter } from './grpc/connection-limiter.ts';
 export { TokenBucket } from './primitives/token-bucket.ts';
-export * from './deprecated.ts';
+export { demandKey, OpenCalls, Places, within, type ClientNews, type Greeting, type Place } from './deprecated.ts';
