@@ -20,7 +20,7 @@ import {
   votesOf,
 } from './forging.ts';
 
-/** A cluster whose member `liar` is ours to speak for, and leads round `round`. */
+/** Creates a cluster in which the test controls member `liar`, which leads round `round`. */
 function withLiar(
   round: number,
   config: Record<string, unknown> = {},
@@ -96,7 +96,7 @@ describe('evidence', () => {
     expect(offences(cluster, id!)).toEqual([[liar, 'double-vote', true]]);
   });
 
-  it('a time-out that forgets the QC of a block voted for, whichever comes first', () => {
+  it('a timeout that hides the QC of a voted block, in either order', () => {
     for (const order of ['vote first', 'time-out first']) {
       const { cluster, liar, honest } = withLiar(4);
       const first = blockOn(cluster, 1, null);
@@ -122,7 +122,7 @@ describe('evidence', () => {
     expect(offences(cluster, honest[0]!)).toEqual([]);
   });
 
-  it('more than a third lying can split the cluster, but not without proof against more than a third', () => {
+  it('more than a third Byzantine can fork the cluster, but leaves proof against more than a third', () => {
     const cluster = new Cluster(4);
     const liars = ['n3', 'n4'];
     for (const id of liars) cluster.crash(id);
@@ -242,7 +242,7 @@ describe('nobody votes for a block', () => {
     expect(vote(cluster, honest).length).toBeGreaterThan(0); // the same without the flaw
   });
 
-  it('in a round that it has given up', () => {
+  it('in a round in which it has timed out', () => {
     const { cluster, liar, honest } = withLiar(1);
     cluster.propose(honest[0]!, 'x');
     cluster.settle();
@@ -315,7 +315,7 @@ describe('certificates', () => {
     expect(cluster.detail(honest[0]!, 'committedRound')).toBe(1);
   });
 
-  it('one liar cannot end a round, nor keep the others in it', () => {
+  it('one Byzantine member can neither end a round nor keep the others in it', () => {
     const { cluster, liar, honest } = withLiar(4);
     for (const id of honest)
       cluster.inject(liar, id, timeoutMessage(cluster, liar, 1, genesisQc(cluster.shape.genesis)));
@@ -325,7 +325,7 @@ describe('certificates', () => {
     expect(sentOf(cluster.sent, 'timeout')).toEqual([]);
   });
 
-  it('more than a third giving up is somebody honest: the others join at once', () => {
+  it('timeouts from more than a third make the others time out immediately', () => {
     const { cluster, liar, honest } = withLiar(1);
     for (const [i, id] of honest.entries()) {
       if (i < 2) cluster.inject(liar, id, timeoutMessage(cluster, liar, 1, genesisQc(cluster.shape.genesis)));
@@ -337,7 +337,7 @@ describe('certificates', () => {
 });
 
 describe('a bad peer', () => {
-  it('is quarantined for what only a liar sends; the others are not, and go on', () => {
+  it('is quarantined for messages that no honest member sends, and the others continue', () => {
     const { cluster, liar, honest } = withLiar(4);
     for (let i = 0; i < 40; i++) {
       const bytes = new Uint8Array([2, 1, 0, ...new Uint8Array(32).fill(i), 4, 1, 2, 3, 4]);

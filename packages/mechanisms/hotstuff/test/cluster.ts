@@ -8,7 +8,7 @@ import { makeShape } from '../src/state.ts';
 
 export type Flight = testkit.Flight<Message>;
 
-/** The time-out of a round, microseconds. */
+/** The round timeout, in microseconds. */
 export const TIMEOUT = 20_000;
 
 export class Cluster extends testkit.SignedCluster<Message, Replica> {

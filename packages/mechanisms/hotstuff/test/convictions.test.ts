@@ -51,7 +51,7 @@ describe('convictions', () => {
     for (const id of ['n1', 'n2', 'n3', 'n4']) expect(convictedBy(cluster, id)).toEqual(['n5 double-vote']);
   });
 
-  it('take no vote away before the epoch ends; the next one does without the convicted', () => {
+  it('remove no vote before the epoch ends, and the next epoch excludes the convicted', () => {
     const cluster = new Cluster(5);
     voteTwice(cluster, 'n5', 'n3');
     decideSome(cluster, 'n1', 8);
@@ -88,7 +88,7 @@ describe('convictions', () => {
     }
   });
 
-  it('nor where others are said to have voted for it: each member checks what the log holds, and charges its author', () => {
+  it('nor if others appear to have voted for it: each member verifies the evidence and suspects its author', () => {
     const cluster = new Cluster(4);
     const bundle = foreignBundle(cluster, 'n4', 1, 'x');
     const first = makeBlock({

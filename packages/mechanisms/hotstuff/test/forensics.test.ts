@@ -6,7 +6,7 @@ import { offenceOf } from '../src/evidence.ts';
 import { Cluster } from './cluster.ts';
 import { blockOn, foreignBundle, proposalOf, qcFor, sentOf, tcFor } from './forging.ts';
 
-/** n3 and n4 lie together, two of four: n1 and n2 are honest, and do not hear each other for now. */
+/** n3 and n4, two of four, collude. n1 and n2 are honest and initially partitioned from each other. */
 const LIARS: readonly NodeId[] = ['n3', 'n4'];
 
 function split(chainLength: 2 | 3): Cluster {
@@ -16,7 +16,9 @@ function split(chainLength: 2 | 3): Cluster {
   return cluster;
 }
 
-/** A chain of blocks in these rounds from the genesis block, each certified by the liars and one honest member. */
+/**
+ * Builds a chain from genesis in these rounds, with each block certified by the Byzantine members and one honest one.
+ */
 function chain(cluster: Cluster, honest: NodeId, text: string, rounds: readonly number[]): FullBlock[] {
   const bundle = foreignBundle(cluster, 'n4', text.length, text);
   const blocks: FullBlock[] = [];
@@ -35,8 +37,8 @@ function show(cluster: Cluster, to: NodeId, blocks: readonly FullBlock[]): void 
 }
 
 /**
- * n1 commits `left` in round 1. Then n2 gives up on the rounds up to 4 together with the liars, who claim to know no QC,
- * votes for a rival in round 5 after that TC, and commits `right`. No two votes are of one round.
+ * n1 commits `left` in round 1. n2 then times out up to round 4 with the Byzantine members, which report no QC. After
+ * that TC, it votes for a conflicting block in round 5 and commits `right`. No member votes twice in one round.
  */
 function fork(cluster: Cluster, left: readonly number[]): void {
   show(cluster, 'n1', chain(cluster, 'n1', 'left', left));

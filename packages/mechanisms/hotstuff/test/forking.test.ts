@@ -3,10 +3,9 @@ import type { NodeId } from '@hypersync/interface';
 import { Cluster, TIMEOUT } from './cluster.ts';
 
 /**
- * The schedule that breaks Fast-HotStuff's first commit rule (two certified blocks, whatever their rounds): eleven views
- * with these leaders, each with one partition, as the scenario of the relab implementation tells it. There a leader alone
- * collects votes; here time-outs carry them too, so that in view 4 one member must miss the proposal for the QC to stay
- * hidden.
+ * The schedule that breaks Fast-HotStuff's first commit rule (two certified blocks in any rounds): eleven views with
+ * these leaders and one partition each, from the relab implementation's scenario. There, only the leader collects
+ * votes. Here timeouts carry them too, so one member must miss the proposal in view 4 for the QC to stay hidden.
  */
 const ELEVEN_VIEWS: readonly (readonly [leader: number, together: readonly number[]])[] = [
   [1, [1, 2, 3, 4]],
@@ -25,7 +24,7 @@ const ELEVEN_VIEWS: readonly (readonly [leader: number, together: readonly numbe
 function scripted(chainLength: 2 | 3): Cluster {
   const leader = (round: number): NodeId => `n${ELEVEN_VIEWS[round - 1]?.[0] ?? (round % 4) + 1}`;
   const cluster = new Cluster(4, { chainLength }, leader);
-  // the partition of a view holds for everybody from the moment that somebody enters it
+  // a view's partition applies to all members as soon as one enters it
   cluster.passes = ({ from, to, message }) => {
     if (message.t === 'proposal' && message.block.round === 4 && to === 'n4') return false;
     const view = Math.max(...cluster.ids.map((id) => Number(cluster.detail(id, 'round'))));

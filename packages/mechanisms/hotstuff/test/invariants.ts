@@ -3,9 +3,9 @@ import { hashKey } from '@hypersync/consensus-kit';
 import { Replica } from '../src/replica.ts';
 
 /**
- * What Jolteon and HotStuff prove of the certified blocks, looked at from outside over all honest members: in a round at most
- * one block is certified; whatever is committed is the first of as many certified blocks as the rule asks for, each the
- * parent of the next, in consecutive rounds; and it is an ancestor of every QC of a later round, whoever holds it.
+ * The safety lemmas of Jolteon and HotStuff, checked across all honest members. At most one block is certified per
+ * round. A committed block starts a chain of `chainLength` certified blocks in consecutive rounds, and it is an
+ * ancestor of every QC of a later round.
  */
 export function certifiedHistory(): Invariant {
   return {
@@ -58,8 +58,8 @@ function leadsAside(
 }
 
 /**
- * No honest member ever has votes for two blocks in one round, restarts included; each new vote is in a higher round than
- * everything it voted for or gave up before; and a restart forgets none of it that may have left.
+ * Across restarts, no honest member votes for two blocks in one round, each vote is in a higher round than all its
+ * earlier votes and timeouts, and it forgets none that it may have sent.
  */
 export function votesStrictlyIncrease(): Invariant {
   return {
@@ -69,7 +69,7 @@ export function votesStrictlyIncrease(): Invariant {
       const looked = new WeakSet<object>();
       const highest = new Map<string, number>();
       const records = new Map<string, { incarnation: number; voted: number; passed: number; timedOutRound: number }>();
-      /** The last round that others have heard a member give up. */
+      /** The last round for which peers have received each member's timeout. */
       const told = new Map<string, number>();
       return (_nodes, { id, incarnation, mechanism }) => {
         if (!(mechanism instanceof Replica) || !mechanism.isStarted) return null;
@@ -98,8 +98,8 @@ export function votesStrictlyIncrease(): Invariant {
 }
 
 /**
- * Three-chain: a member is locked where its votes say so, neither higher (it would refuse good leaders) nor lower (it would follow
- * bad ones, and be convicted by its own votes).
+ * Three-chain: a member's lock equals the one in its votes. With a higher lock it would reject correct leaders. With a
+ * lower one it would follow faulty leaders and be convicted by its own votes.
  */
 export function lockedAsSigned(): Invariant {
   return {

@@ -1,3 +1,4 @@
+# Mutations that the tests must detect, from real bugs and from warnings in the papers. See test/planted-bugs/README.md.
 - id: commit-without-consecutive-rounds
   file: src/safety.ts
   anchor: rounds.every((round, i) => i === 0 || round === rounds[i - 1]! - 1)
@@ -15,8 +16,8 @@
   anchor: return block.round === block.qc.round + 1 || block.qc.round >= tc!.highRound;
   replacement: return true;
   story: >-
-    Two-chain: after a time-out any QC will do, also one below those that the TC's signers knew. A leader can build beside a
-    block that is committed where only a member that is cut off knows; this check is what replaces HotStuff's third phase.
+    Two-chain: after a timeout, any QC is accepted, even one below the TC's highest. A leader can then fork a block that
+    only a partitioned member knows to be committed. This check replaces HotStuff's third phase.
   run: { nodes: 4, attackers: [own], config: { chainLength: 2 } }
 - id: no-lock
   file: src/safety.ts
@@ -31,14 +32,15 @@
   anchor: 'preferredRound: Math.max(this.#record.preferredRound, block.qc.parentRound),'
   replacement: 'preferredRound: Math.max(this.#record.preferredRound, block.qc.round),'
   story: >-
-    Three-chain with the lock of two-chain: a member locks on the block that it has just seen certified. Nobody else need know
-    that QC, so a good leader is refused; and the lock that the votes state, by which liars are convicted, is another one.
+    Three-chain: a member locks on the block that it just saw certified. Others may not know that QC, so it rejects a
+    correct leader, and its lock differs from the one in its votes.
   run: { config: { chainLength: 3 } }
 - id: safety-record-not-read
   file: src/restoring.ts
   anchor: 'if (stored.safety !== null) s.safety.restore(stored.safety);'
   replacement: ''
-  story: The safety rules are on disk and nobody reads them, so that a restarted member votes anew in rounds it has voted in.
+  story: >-
+    The safety record is never read, so a restarted member votes again in earlier rounds.
 - id: safety-record-not-written
   file: src/voting.ts
   anchor: 'const writes = [journal.safety(record), journal.block(full), ...s.unsavedCertificates()];'
@@ -49,8 +51,8 @@
   anchor: 'lastVotedRound: Math.max(this.#record.lastVotedRound, round) };'
   replacement: 'lastVotedRound: this.#record.lastVotedRound };'
   story: >-
-    A member that has timed out still votes in the round. Its time-out may be part of a TC that says that nobody knows a
-    higher QC, while its vote makes one.
+    A member votes in a round after timing out. Its timeout can join a TC that reports no higher QC, while its vote
+    forms one.
 - id: vote-leaves-before-the-disk
   file: src/voting.ts
   anchor: 's.fx.send(collector, bytes, { after: token });'
@@ -62,16 +64,16 @@
   anchor: 'own.signature.length > 0 && own.token <= s.fx.durable) sendTimeout(s, own);'
   replacement: 'own.signature.length > 0) sendTimeout(s, { ...own, token: 0 });'
   story: >-
-    Only the first time-out of a round waits for the disk. What is said again leaves at once; after a power cut the member votes in a
-    round that it has told others to have given up.
+    A retransmitted timeout does not wait for the disk. After a power loss, the member votes in a round for which it
+    sent a timeout.
   run: { faults: { power-cut: 8, slow-disk: 12 } }
 - id: timeout-forgets-the-lock
   file: src/pacemaker.ts
   anchor: "sign(s, { kind: 'timeout', round: s.round, highRound: s.highQc.round }, token);"
   replacement: "s.ownTimeout = { ...s.ownTimeout, highQc: s.commitment?.qc ?? s.highQc };\n  sign(s, { kind: 'timeout', round: s.round, highRound: s.ownTimeout.highQc.round }, token);"
   story: >-
-    A time-out names the QC of the last commit instead of the highest QC known. A TC of such time-outs lets a leader fork below
-    what is locked; and it is provably a lie.
+    A timeout reports the last commit's QC instead of the highest one. That is provable misbehavior, and the resulting
+    TC lets a leader fork below the lock.
 - id: high-qc-not-written
   file: src/state.ts
   anchor: 'if (this.highQc.round > this.saved.qc) writes.push(journal.highQc(this.highQc));'
@@ -96,13 +98,15 @@
   file: src/receiving.ts
   anchor: '(qc !== null && isNewQc(s, qc) ? qcStatements(qc) : []);'
   replacement: '(qc !== null && isNewQc(s, qc) ? [] : []);'
-  story: The signatures in a QC are not verified, so that one liar can certify what nobody voted for.
+  story: >-
+    The signatures in a QC are not verified, so one Byzantine member can certify any block.
   run: { attackers: [mutating] }
 - id: batches-not-checked
   file: src/receiving.ts
   anchor: "    case 'batch':\n      return message.bundles.map(bundleSigned);"
   replacement: "    case 'batch':\n      return [];"
-  story: A bundle's signature is not verified before it is ordered, so that a member can put operations into another's mouth.
+  story: >-
+    A bundle's signature is not verified, so a member can forge another member's operations.
   run: { attackers: [mutating] }
 - id: block-id-without-payload
   file: src/block.ts
@@ -115,21 +119,22 @@
   anchor: 'if (s.bootToken > s.fx.durable) return;'
   replacement: ''
   story: >-
-    Found here by simulation. After a second crash the same incarnation starts again and gives the names of its first bundles
-    to others, which everybody then takes for repetitions and drops.
+    Bundles are sent before the incarnation number is durable. After a crash, their identifiers are reused, and peers
+    drop the new bundles as duplicates.
   run: { faults: { crash: 12, power-cut: 4 }, diskLatency: [2000, 20000], workload: { readPercent: 0 } }
 - id: committing-qc-forgotten-on-restart
   file: src/restoring.ts
   anchor: 'for (const qc of [stored.highQc, stored.committedBy])'
   replacement: 'for (const qc of [stored.highQc])'
   story: >-
-    Found here by simulation. The QC that committed the last block may be above the last one voted on; taken up for the commit
-    only, it is never news again, and the member stays a round behind for good.
+    The QC of the last commit is restored for the commit but not as the highest QC. It is then never treated as new, so
+    the member stays one round behind forever.
 - id: old-qc-turns-back
   file: src/rounds.ts
   anchor: 'if (qc.round >= s.round) enterRound(s, qc.round + 1);'
   replacement: 'enterRound(s, qc.round + 1);'
-  story: Any QC that is news sets the round, also one of long ago, so that a late message sends a member back.
+  story: >-
+    Any new QC sets the round, so a late message moves a member backwards.
 - id: delivered-again-after-restart
   file: src/committing.ts
   anchor: "if (result !== 'delivered' || index <= s.floor) continue;"
@@ -158,14 +163,14 @@
   file: src/block-tree.ts
   anchor: Math.max(0, height + 1 - first)
   replacement: Math.max(0, height + 2 - first)
-  story: Whoever lags behind is given everything but the block it needs next.
+  story: >-
+    A lagging member is sent everything except the next block it needs.
 - id: accusations-of-others-only
   file: src/committing.ts
   anchor: 'if (isOpen) for (const proof of full.block.evidence) decideAccusation(s, full.block.author, proof);'
   replacement: 'if (isOpen && full.block.author !== s.setup.self) for (const proof of full.block.evidence) decideAccusation(s, full.block.author, proof);'
   story: >-
-    What a leader has put into a block itself it does not take from the log: it convicts others than its peers do, and the next
-    epoch begins with different members.
+    A leader ignores the evidence in its own blocks, so it starts the next epoch with different members than its peers.
   run: { nodes: 4, attackers: [equivocating], seal: true }
 - id: accuser-convicted-for-the-accused
   file: ../../governance/src/guard/docket.ts
@@ -174,6 +179,5 @@
     const { submitter } = this.#accusations.find((one) => one.evidence === evidence)!;
     const conviction = { member: submitter, offence: evidence.offence, epoch, index };
   story: >-
-    Who brings the proof into the log is taken for the one whom it is about: in the next epoch the liar votes, and an honest member
-    does not.
+    The member that committed the evidence is convicted instead of the offender.
   run: { nodes: 4, attackers: [equivocating], seal: true }

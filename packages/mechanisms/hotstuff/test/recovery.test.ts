@@ -4,7 +4,7 @@ import { Cluster, TIMEOUT } from './cluster.ts';
 import { decideOne, leaderOf, LONG, sentOf } from './forging.ts';
 
 describe('persistence', () => {
-  it('no vote, proposal or time-out leaves, and none counts, before it is durable', () => {
+  it('no vote, proposal or timeout is sent or counted before it is durable', () => {
     const cluster = new Cluster(4);
     const slow = leaderOf(cluster, 1);
     const other = cluster.ids.find((id) => id !== slow)!;
@@ -35,7 +35,7 @@ describe('persistence', () => {
     expect(alone.values('n1')).toEqual(['x']);
   });
 
-  it('a time-out is not said again either while the disk has not taken it', () => {
+  it('a timeout is not retransmitted before it is durable', () => {
     const cluster = new Cluster(4);
     cluster.advance(TIMEOUT);
     cluster.flushes = (id) => id !== 'n1';
@@ -50,7 +50,7 @@ describe('persistence', () => {
     expect(sentOf(cluster.sent, 'timeout').filter(({ from }) => from === 'n1').length).toBeGreaterThan(1);
   });
 
-  it('a restarted member neither votes nor proposes again in a round that it has voted in or given up', () => {
+  it('a restarted member neither votes nor proposes again in a round in which it voted or timed out', () => {
     const cluster = new Cluster(4);
     const leader = leaderOf(cluster, 1);
     cluster.passes = ({ message }) => message.t !== 'proposal';
@@ -71,7 +71,7 @@ describe('persistence', () => {
     expect(cluster.host('n1').evidence.concat(cluster.host('n2').evidence)).toEqual([]);
   });
 
-  it('the lock survives: a time-out after a restart names the QC that the last vote rested on', () => {
+  it('the lock survives: a timeout after a restart reports the QC of the last vote', () => {
     const cluster = new Cluster(4);
     decideOne(cluster);
     const highest = cluster.detail('n1', 'highQcRound');
@@ -109,7 +109,7 @@ describe('persistence', () => {
   });
 });
 
-describe('a member that was away', () => {
+describe('a member that was unreachable', () => {
   it('fetches the blocks it missed, and answers with the same history', () => {
     const cluster = new Cluster(4);
     cluster.crash('n4');
@@ -159,7 +159,7 @@ describe('a member that was away', () => {
     expect(cluster.detail('n4', 'checkpointIndex')).toBe(5);
   });
 
-  it('everybody forgets the log by a few messages each, though a collector is dead and one member is late', () => {
+  it('all members truncate the log with a few messages each, despite a failed collector and a late member', () => {
     const cluster = new Cluster(7);
     for (let i = 0; i < 6; i++) {
       cluster.propose('n1', `v${i}`);
@@ -198,7 +198,7 @@ describe('a member that was away', () => {
     const cluster = new Cluster(4);
     const author = leaderOf(cluster, 1);
     const away = leaderOf(cluster, 2);
-    // the QC that commits round 1 is told to all but one
+    // the QC that commits round 1 reaches all members but one
     cluster.passes = ({ to, message }) => !(message.t === 'sync' && to === author);
     cluster.propose(author, 'x');
     cluster.settle();

@@ -71,7 +71,7 @@ describe('weights', () => {
     expect(cluster.values('c')).toEqual([]);
   });
 
-  it('exactly two thirds of the weight stand still', () => {
+  it('exactly two thirds of the weight make no progress', () => {
     const cluster = new Cluster({ a: 2, b: 2, c: 1, d: 1 });
     cluster.crash('c');
     cluster.crash('d');
@@ -139,7 +139,7 @@ describe('batches', () => {
 });
 
 describe.each(chainLengths)('a dead leader, %i-chain', (chainLength) => {
-  it('is passed over by a TC after the time-out, not before; the block before it is not lost', () => {
+  it('is skipped by a TC only after the timeout, and the previous block is not lost', () => {
     const cluster = new Cluster(4, { chainLength });
     const dead = leaderOf(cluster, 2);
     cluster.crash(dead);
@@ -149,7 +149,7 @@ describe.each(chainLengths)('a dead leader, %i-chain', (chainLength) => {
     cluster.advance(TIMEOUT - 1);
     expect(cluster.detail(author, 'round')).toBe(1);
     cluster.advance(1);
-    // round 1: its votes went to the dead leader of round 2, but time-outs carry them too
+    // round 1: its votes went to the failed leader of round 2, but timeouts carry them too
     expect(cluster.detail(author, 'round')).toBe(2);
     expect(cluster.detail(author, 'highQcRound')).toBe(1);
     cluster.advance(TIMEOUT);
@@ -182,7 +182,7 @@ describe.each(chainLengths)('a dead leader, %i-chain', (chainLength) => {
     expect(cluster.sent.length).toBeLessThanOrEqual(4 * 10 * 10);
   });
 
-  it('is left out after a few failures, by everybody alike, and tried again later', () => {
+  it('is excluded by all members after a few failures, and tried again later', () => {
     const cluster = new Cluster(4, { chainLength });
     const dead = 'n3';
     cluster.crash(dead);
@@ -231,7 +231,7 @@ describe('work that only some know of', () => {
     expect(sentOf(cluster.sent, 'timeout')).toEqual([]);
   });
 
-  it('reaches everybody when the leader is dead, though alone the origin cannot end the round', () => {
+  it('reaches all members when the leader has failed, although the origin alone cannot end the round', () => {
     const cluster = new Cluster(4);
     const dead = leaderOf(cluster, 1);
     cluster.crash(dead);

@@ -35,7 +35,7 @@ function chainOf(rounds: readonly number[]): Block[] {
 }
 
 describe('safety rules', () => {
-  it('vote in strictly rising rounds, whatever was voted for or given up', () => {
+  it('vote in strictly increasing rounds, after both votes and timeouts', () => {
     const rules = new SafetyRules(2);
     const first = child(null, 1);
     expect(rules.allows(first, null)).toBe(true);
@@ -217,7 +217,7 @@ describe('the leader schedule', () => {
     expect(schedule.skippedIn(800)).toEqual([]);
   });
 
-  it('never leaves out a third of the weight: the others must be able to go on without those in turn', () => {
+  it('never excludes a third of the weight', () => {
     const schedule = scheduleOf({ n1: 1, n2: 1, n3: 1, n4: 1, n5: 1, n6: 1, n7: 1 });
     for (const id of ['n1', 'n2', 'n3', 'n4']) schedule.convict(id);
     schedule.committed(30, 'n5');
@@ -235,7 +235,7 @@ describe('the leader schedule', () => {
     { n1: 1, n2: 3, n3: 1, n4: 4 },
     { n1: 1, n2: 1, n3: 3, n4: 5 },
     { n1: 1, n2: 1, n3: 1, n4: 9 },
-  ])('whoever may be dead, by weight %j, three rounds in a row have live leaders: enough to commit', (weights) => {
+  ])('with weights %j and any tolerated failures, three consecutive rounds have live leaders', (weights) => {
     const schedule = scheduleOf(weights);
     const ids = Object.keys(weights);
     const total = Object.values(weights).reduce((sum, weight) => sum + weight, 0);

@@ -9,9 +9,9 @@ import { voteFor } from '../src/safety.ts';
 import { makeShape } from '../src/state.ts';
 
 /**
- * A leader that, after a time-out, builds on the last committed block, whatever was certified above it. One of the certified
- * blocks may be committed where only a member that is cut off knows; that nobody follows is up to the rule for TCs
- * (two-chain) and the lock (three-chain).
+ * A Byzantine leader that, after a timeout, builds on the last committed block and ignores the certified ones above it.
+ * A partitioned member may have committed one of those. The TC rule (two-chain) or the lock (three-chain) must stop
+ * honest members from following.
  */
 export const undercutting = attacker('undercutting', <G extends Guarantee>({ init }: AttackContext<G>): Attack<G> => {
   const shape = makeShape(init);

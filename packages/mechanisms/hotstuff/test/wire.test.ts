@@ -144,7 +144,7 @@ describe('what travels', () => {
     );
   });
 
-  it('refuses two thirds of the weight, strangers, repeated signers, and rounds that cannot be', () => {
+  it('rejects exactly two thirds of the weight, unknown or repeated signers, and impossible rounds', () => {
     const good = makeQc(
       { round: 5, parentRound: 4, lockRound: 3, id: new Uint8Array(32) },
       new Map(ids.map((id) => [id, new Uint8Array(2)])),

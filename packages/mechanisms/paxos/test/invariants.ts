@@ -61,7 +61,10 @@ function oneLogPerBallot(depth = 12): Invariant {
   };
 }
 
-/** A leader that has finished its prepare phase holds everything that lower ballots decided; and no index is decided twice. */
+/**
+ * A leader that has finished its prepare phase holds everything that lower ballots decided; and no index is decided
+ * twice.
+ */
 export function decidedSurvives(): Invariant {
   return {
     name: 'what was decided survives',
@@ -114,7 +117,7 @@ function nothingAfterStop(): Invariant {
   };
 }
 
-/** No client operation is decided twice: retries are recognised by whoever leads. */
+/** No client operation is decided twice, because every leader deduplicates retries. */
 export function noOperationTwice(): Invariant {
   return {
     name: 'no operation twice',
@@ -141,7 +144,9 @@ export function noOperationTwice(): Invariant {
   };
 }
 
-/** What must be true of acceptors at any moment: promises are kept, one log per ballot, and nothing after its stop-sign. */
+/**
+ * What must be true of acceptors at any moment: promises are kept, one log per ballot, and nothing after its stop-sign.
+ */
 export function acceptorRules(): Invariant {
   return {
     name: 'acceptors keep the rules',

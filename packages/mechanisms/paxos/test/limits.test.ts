@@ -6,7 +6,7 @@ const SEVEN = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
 const append = (value: string) => ({ kind: 'append', value: new TextEncoder().encode(value) }) as const;
 
 describe('bytes that wait for answers', () => {
-  test('are no more than maxInflightBytes to an acceptor that does not answer', () => {
+  test('do not exceed maxInflightBytes to an unresponsive acceptor', () => {
     const { cluster, leader, rest } = elected(THREE, { config: { maxInflightBytes: 2048 } });
     const [silent] = rest as [NodeId];
     cluster.run(100_000);
@@ -16,18 +16,20 @@ describe('bytes that wait for answers', () => {
       cluster.propose(leader, append(`${i}`.padStart(900, '.')));
       cluster.run(5000); // the other answers
     }
-    expect(cluster.log.filter((letter) => letter.to === silent && isType('accept')(letter))).toHaveLength(3); // the third passes the limit
+    // the third passes the limit
+    expect(cluster.log.filter((letter) => letter.to === silent && isType('accept')(letter))).toHaveLength(3);
     expect(values(cluster, leader)).toHaveLength(10);
     cluster.heal();
     cluster.run(500_000);
     expect(values(cluster, silent)).toHaveLength(10);
   });
 
-  test('without a quorum are no more than maxUndecidedBytes: then clients are told overloaded, until there is one', () => {
+  test('do not exceed maxUndecidedBytes without a quorum; further proposals are rejected as overloaded', () => {
     const { cluster, leader } = elected(THREE, { config: { maxUndecidedBytes: 4096 } });
     cluster.run(100_000);
     cluster.passes = () => false;
-    const tickets = Array.from({ length: 8 }, () => cluster.propose(leader, append('x'.repeat(952)))); // 1000 bytes in the log
+    // 1000 bytes in the log
+    const tickets = Array.from({ length: 8 }, () => cluster.propose(leader, append('x'.repeat(952))));
     const outcomes = tickets.map((ticket) => cluster.outcome(leader, ticket));
     expect(outcomes.slice(0, 4)).toEqual([undefined, undefined, undefined, undefined]);
     for (const outcome of outcomes.slice(4)) expect(outcome).toMatchObject({ reason: 'overloaded', retryable: true });
@@ -43,7 +45,10 @@ describe('a state larger than maxSnapshotBytes', () => {
   const config = { retainedBytes: 0, snapshotChunkBytes: 100 };
   const state = new Uint8Array(900);
 
-  /** Ten values that `behind` misses, and a state that takes their place at the others, as far as it may; then the leader is gone. */
+  /**
+   * Ten values that `behind` misses, and a state that takes their place at the others, as far as it may; then the
+   * leader is gone.
+   */
   function leaderless(ids: readonly NodeId[], limits: { maxSnapshotBytes: number }) {
     const { cluster, leader, rest } = elected(ids, { config: Object.assign(limits, config) });
     const behind = rest.at(-1)!; // of new ballots with the same number, the last name wins
@@ -67,7 +72,7 @@ describe('a state larger than maxSnapshotBytes', () => {
     expect(values(cluster, behind)).toHaveLength(11);
   });
 
-  describe('who may take over less than the others have made of their log', () => {
+  describe("a leader whose snapshot limit is below the size of the others' snapshot", () => {
     const prepares = (cluster: PaxosCluster, id: NodeId): number =>
       cluster.log.filter((letter) => letter.from === id && isType('prepare')(letter)).length;
 

@@ -38,7 +38,10 @@ function ballotAt(cluster: Cluster<'total-order'>, id: NodeId): Ballot {
   return mechanism.acceptor().promise;
 }
 
-/** Proposes at `id` and expects it to be decided within four election timeouts from now: the bound of the paper (section 5.2). */
+/**
+ * Proposes at `id` and expects it to be decided within four election timeouts from now: the bound of the paper (section
+ * 5.2).
+ */
 function expectProgress(cluster: Cluster<'total-order'>, id: NodeId): void {
   const ticket = cluster.propose(id, append(`progress at ${cluster.now}`));
   cluster.run(4 * ROUND);
@@ -50,7 +53,7 @@ const MOMENTS = [0, 0.1, 0.3, 0.5, 0.7, 0.9].map((part) => part * ROUND);
 const others = (leader: NodeId, ids: readonly NodeId[]): NodeId[] => ids.filter((id) => id !== leader);
 
 describe('partial partitions in which Raft, VR and Multi-Paxos stop (figure 1 of the Omni-Paxos paper)', () => {
-  test.each(MOMENTS)('quorum loss: everybody reaches one hub only, the leader among them (%i us)', (moment) => {
+  test.each(MOMENTS)('quorum loss: every node, including the leader, reaches only one hub (%i us)', (moment) => {
     for (const place of [0, 1, 2, 3]) {
       const { cluster, leader } = elected(FIVE);
       const hub = others(leader, FIVE)[place]!;
@@ -111,7 +114,7 @@ describe('partial partitions in which Raft, VR and Multi-Paxos stop (figure 1 of
     }
   });
 
-  test('a leader that is cut off from everybody is replaced within four rounds', () => {
+  test('an isolated leader is replaced within four rounds', () => {
     const { cluster, leader } = elected(FIVE);
     cluster.passes = ({ from, to }) => from !== leader && to !== leader;
     expectProgress(
@@ -156,7 +159,7 @@ describe('partial partitions in which Raft, VR and Multi-Paxos stop (figure 1 of
     const gone = FIVE.find((id) => id !== leader)!;
     const { n } = ballotAt(cluster, leader);
     cluster.crash(gone);
-    // Its prepare comes late: it is gone, and everybody, the leader too, has promised it.
+    // Its Prepare arrives late. It has failed, but all nodes, including the leader, have promised its ballot.
     const bytes = encodeMessage(1, { type: 'prepare', ballot: { n: n + 3, pid: gone } });
     for (const id of FIVE) if (id !== gone) cluster.deliver({ from: gone, to: id, bytes });
     expect(leaderOf(cluster)).toBeNull();

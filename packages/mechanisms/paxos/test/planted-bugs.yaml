@@ -1,14 +1,17 @@
-# Each stands for a bug that a Paxos implementation has had, or that one of the papers warns of.
+# Mutations that the tests must detect, from real bugs and from warnings in the papers. See test/planted-bugs/README.md.
 - id: adopts-the-longest-log
   file: src/leader.ts
   anchor: if (order > 0 || (order === 0 && length > best.length)) best = { pid, accepted, length };
   replacement: if (length > best.length || (length === best.length && order > 0)) best = { pid, accepted, length };
-  story: A new leader takes over the longest log instead of the one accepted in the highest ballot. A long tail that nobody decided wins over what was decided.
+  story: >-
+    A new leader adopts the longest log instead of the one from the highest ballot, so an undecided tail replaces
+    decided entries.
 - id: accepts-below-its-promise
   file: src/acceptor.ts
   anchor: "if (ballot.pid !== from || !sameBallot(ballot, node.promise)) {"
   replacement: "if (ballot.pid !== from) {"
-  story: An acceptor goes on accepting from the old leader after it has promised a new one, which did not see these entries in its prepare phase.
+  story: >-
+    An acceptor keeps accepting from the old leader after promising a new one, whose prepare phase missed these entries.
 - id: promises-backwards
   file: src/acceptor.ts
   anchor: "if (ballot.pid !== from || compareBallots(ballot, node.promise) < 0) {"
@@ -18,13 +21,15 @@
   file: src/proposals.ts
   anchor: if (leading.stopInLog) return 'sealed';
   replacement: ""
-  story: A leader appends a value after a stop-sign that is not decided yet, and the epoch goes on after its end.
+  story: >-
+    A leader appends a value after an undecided stop sign, so the epoch continues past its end.
   run: { config: { heartbeatIntervalMs: 1000 }, explorer: { nodes: 3, order: links, atOnce: [heartbeat, heartbeat-reply], timers: [2], proposers: [2], budget: { proposals: 1, timeouts: 2, stops: 1 } } }
 - id: quorums-that-do-not-meet
   file: src/leader.ts
   anchor: if (leading.promises.size + 1 < node.settings.readQuorum) return;
   replacement: if (leading.promises.size + 2 < node.settings.readQuorum) return;
-  story: R + W = n. A new leader may have heard none of those who decided (Flexible Paxos).
+  story: >-
+    The quorum sizes sum to n, so a new leader may hear from no acceptor that has a decided entry (Flexible Paxos).
 - id: decided-by-one-too-few
   file: src/leader.ts
   anchor: |-
@@ -45,12 +50,15 @@
   file: src/acceptor.ts
   anchor: "length: node.log.length, decided }, 'all');"
   replacement: "length: node.log.length, decided }, 'none');"
-  story: A promise leaves before it is on disk. After a crash the acceptor helps the old leader to decide what the new one does not know.
+  story: >-
+    A promise is sent before it is durable. After a crash, the acceptor helps the old leader decide entries that the new
+    one lacks.
 - id: accepted-before-disk
   file: src/acceptor.ts
   anchor: "length: node.log.length, gap }, 'all');"
   replacement: "length: node.log.length, gap }, 'none');"
-  story: An acceptor says that it holds entries while its disk does not. A crash takes back what made them decided.
+  story: >-
+    An acceptor acknowledges entries before they are durable, so a crash can lose decided entries.
 - id: leader-counts-its-buffer
   file: src/leader.ts
   anchor: "const lengths = isAcceptorDurable(node) ? [node.log.durableLength] : [];"
@@ -75,24 +83,29 @@
   file: src/leader.ts
   anchor: if (progress.sent > progress.acked && progress.acked === progress.ackedAtTick)
   replacement: if (progress.sent < progress.acked)
-  story: The last batch before a silence is lost and nobody notices; sessions in the paper are reliable, links are not.
+  story: >-
+    The loss of the last batch before an idle period is never detected. The paper assumes reliable sessions.
 - id: stuck-behind-a-dead-leaders-ballot
   file: src/acceptor.ts
   anchor: const raise = alive.includes(to) && sameBallot(leader, ballot) && round >= node.promisedInRound + 2;
   replacement: const raise = false && alive.includes(to) && sameBallot(leader, ballot) && round > 0;
-  story: An acceptor that promised a leader which then died refuses the living one for ever, because nobody asks that one for a higher ballot.
+  story: >-
+    An acceptor that promised a failed leader rejects the live one forever, because it never asks for a higher ballot.
   run: { nodes: 5, config: { electionTimeoutMs: 60, heartbeatIntervalMs: 15 }, faults: { loss: 0.1, partition-asymmetric: 12, partition-partial: 6, bit-rot: 2 } }
 - id: elected-but-promised-to-the-dead
   file: src/election.ts
   anchor: return leading === null && election.round >= promisedInRound + 2;
   replacement: return leading === null && election.round < promisedInRound;
-  story: The elected leader's own acceptor has promised a ballot whose leader then died. It stepped down, everybody goes on regarding it as leader, and nobody leads (found here, in a run that is one in hundreds).
+  story: >-
+    The elected leader promised a ballot whose owner then failed. It has stepped down but stays elected, so no node
+    leads. About one run in hundreds reaches this.
   run: { nodes: 3, config: { electionTimeoutMs: 45, heartbeatIntervalMs: 15 }, diskLatency: [2000, 40000], workload: { clients: 8, think: [100, 3000], readPercent: 0 }, faults: { partition-partial: 16, slow-disk: 6, crash: 16 } }
 - id: nobody-outbids-a-dead-leader
   file: src/election.ts
   anchor: if (order < 0) replaceLeader(election);
   replacement: if (order < 0 && election.round < 3) replaceLeader(election);
-  story: Who misses the leader must raise its own ballot above the leader's (figure 4, checkLeader), or nobody ever leads again.
+  story: >-
+    A node that misses the leader does not raise its ballot (figure 4, checkLeader), so no new leader is elected.
 - id: read-without-a-round
   file: src/reads.ts
   anchor: else if (read.taken !== null && read.taken.round <= confirmed)
@@ -121,17 +134,19 @@
   file: src/transfer.ts
   anchor: node.sessions = decodePayload(snapshot.payload)!.sessions;
   replacement: ""
-  story: A node that was brought up by a snapshot and then leads takes a retry for a new operation.
+  story: >-
+    A node that installed a snapshot and then leads treats a retry as a new operation.
 - id: delivered-again-after-a-restart
   file: src/delivery.ts
   anchor: if (index <= node.applied) return;
   replacement: ""
-  story: A restarted node hands decisions over again that the application has applied already.
+  story: >-
+    A restarted node redelivers decisions that the application has already applied.
 - id: records-not-held-against-each-other
   file: src/storage.ts
   anchor: 'if (content === null || !ordered)'
   replacement: 'if (content === null)'
   story: >-
-    Each record on disk is whole, so the node starts. But one is missing (a backup that was put back in part): the log begins
-    behind what the snapshot covers, and the node stumbles when it comes to the gap, or decides other things than everybody else.
+    Stored records are not checked against each other. After a partial restore from backup, the log starts after the end
+    of the snapshot, and the node fails at the gap or diverges.
   run: { check: image }

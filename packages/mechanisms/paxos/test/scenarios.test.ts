@@ -210,7 +210,7 @@ describe('what a new leader takes over', () => {
     for (const id of ['a', 'c']) expect(values(cluster, id)).toEqual(['p']);
   });
 
-  test('it says so only when a write quorum has accepted it: until then an earlier ballot may still win', () => {
+  test('it announces that only once a write quorum has accepted it, because an earlier ballot may win until then', () => {
     const { cluster, leader } = elected(FIVE);
     cluster.propose(leader, append('x'));
     cluster.run(100_000);
@@ -462,7 +462,10 @@ describe('snapshots and the stop-sign', () => {
   const state = new Uint8Array(950).map((_, i) => i);
   const config = { retainedBytes: 0, snapshotChunkBytes: 100 };
 
-  /** `behind` lacks ten values, of which the others have made a state of eight. It would lead next: of two new ballots with one number the later name wins. */
+  /**
+   * `behind` lacks ten values, of which the others have made a state of eight. It would lead next: of two new ballots
+   * with one number the later name wins.
+   */
   function compacted(): { cluster: PaxosCluster; leader: NodeId; other: NodeId; behind: NodeId } {
     const { cluster, leader, rest } = elected(THREE, { config });
     const [other, behind] = rest as [NodeId, NodeId];
@@ -495,7 +498,7 @@ describe('snapshots and the stop-sign', () => {
     expect(values(cluster, behind)).toEqual(['v9', 'v10']);
   });
 
-  test('a leader that fetches the state goes on where it was after the connection was away for a while', () => {
+  test('a leader that fetches a snapshot resumes where it was after a connection outage', () => {
     const { cluster, leader, behind } = compacted();
     cluster.crash(leader);
     cluster.heal();
@@ -509,7 +512,7 @@ describe('snapshots and the stop-sign', () => {
     expect(parts()).toBeLessThan(16);
   });
 
-  test('somebody else who begins to fetch the state takes it from nobody', () => {
+  test('a second node that starts fetching the snapshot does not disturb the first', () => {
     const { cluster, leader, rest } = elected(['a', 'b', 'c', 'd', 'e'], { config });
     const [first, second] = rest as [NodeId, NodeId];
     const behind = [first, second];
@@ -549,7 +552,7 @@ describe('snapshots and the stop-sign', () => {
     expect(cluster.site(leader).mechanism.status().detail['base']).toBe(61);
   });
 
-  test('a restarted node goes on from its disk, without delivering twice', () => {
+  test('a restarted node resumes from its disk without delivering twice', () => {
     const { cluster, leader, rest } = elected(THREE, { config });
     for (let i = 1; i <= 6; i++) cluster.propose(leader, append(`v${i}`));
     cluster.run(300_000);

@@ -127,7 +127,7 @@ describe('sessions: a retry is the operation that it repeats', () => {
     for (const id of THREE) expect(lengthAt(cluster, id)).toBe(1);
   });
 
-  test('a snapshot that covers a try answers it, where a session says which it is', () => {
+  test('a snapshot resolves a pending attempt that its session table contains', () => {
     const { cluster, leader, rest } = elected({ config: { retainedBytes: 0 } });
     const [behind, other] = rest;
     // The leader gets its forwards and answers; nothing else reaches it.

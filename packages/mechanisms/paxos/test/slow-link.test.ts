@@ -25,7 +25,7 @@ function started(limits: Readonly<Record<string, number>> = {}): {
   return { cluster, leader, slow: rest[0]! };
 }
 
-describe('what is on its way over a slow link is not sent again', () => {
+describe('data in transit over a slow link is not resent', () => {
   test('entries', () => {
     const { cluster, leader, slow } = started();
     const held = cluster.holdBulk(leader, slow);
@@ -37,7 +37,7 @@ describe('what is on its way over a slow link is not sent again', () => {
     expect(values(cluster, slow)).toEqual(['1', '2', '3']);
   });
 
-  test('a large proposal on its way to the leader; lost, it is sent again', () => {
+  test('a large proposal in transit to the leader, unless it is lost', () => {
     const { cluster, leader, slow } = started();
     const held = cluster.holdBulk(slow, leader);
     const ticket = cluster.propose(slow, append('x'.repeat(2000)));
@@ -76,7 +76,7 @@ test('entries that are lost twice are sent a third time', () => {
   expect(values(cluster, slow)).toEqual(['1']);
 });
 
-test('who gets on slowly is given one state, and then what was written meanwhile', () => {
+test('a slow acceptor receives one snapshot and then the entries written meanwhile', () => {
   const { cluster, leader, slow } = started({ snapshotChunkBytes: 1000, maxAcceptBytes: 1024, maxInflightBytes: 1024 });
   writeBeside(cluster, leader, slow);
   expect(cluster.site(slow).installed).toHaveLength(1);

@@ -14,7 +14,7 @@ const KINDS = (cluster: Cluster, id: string): (readonly [string, string, boolean
   cluster.host(id).evidence.map(({ culprit, kind, provable }) => [culprit, kind, provable]);
 
 describe('Byzantine members', () => {
-  it('a primary that tells everybody something else is caught with proof, and at most one of its stories wins', () => {
+  it('an equivocating primary is caught with proof, and at most one of its batches commits', () => {
     const cluster = new Cluster();
     cluster.crash('n1');
     const [one, two] = ['one', 'two'].map((text, i) => cluster.request('n1', 1 + i, text));
@@ -22,7 +22,7 @@ describe('Byzantine members', () => {
     cluster.inject('n1', 'n2', cluster.prePrepare(0, 1, [one!]));
     for (const id of ['n3', 'n4']) cluster.inject('n1', id, cluster.prePrepare(0, 1, [two!]));
     cluster.settle();
-    // n2 sees n3 prepare the other story: each shows the other what the primary signed
+    // n2 sees n3 prepare the other batch, so they exchange the signed PRE-PREPAREs
     expect(KINDS(cluster, 'n2')).toEqual([['n1', 'double-pre-prepare', true]]);
     expect(KINDS(cluster, 'n3')).toEqual([['n1', 'double-pre-prepare', true]]);
     const { proof } = cluster.host('n2').evidence[0]!;
@@ -40,7 +40,7 @@ describe('Byzantine members', () => {
     expect(KINDS(cluster, 'n2')).toEqual([['n4', `double-${t.toLowerCase()}`, true]]);
   });
 
-  it('a second vote that its voter did not sign is no proof, and falls back on who sent it', () => {
+  it('a forged second vote is not evidence, and raises suspicion of its sender', () => {
     const cluster = new Cluster();
     const digests = [1, 2].map((fill) => new Uint8Array(32).fill(fill));
     const [one, two] = digests.map((digest) => cluster.vote('COMMIT', 'n4', 0, 1, digest));
@@ -66,7 +66,7 @@ describe('Byzantine members', () => {
     expect(KINDS(cluster, 'n2')).toEqual([['n4', 'double-checkpoint', true]]);
   });
 
-  it('an equivocator is quarantined by its victims, and gets less patience as primary', () => {
+  it('an equivocator is quarantined by its victims and gets a shorter timeout as primary', () => {
     const cluster = new Cluster();
     const digests = [1, 2].map((fill) => new Uint8Array(32).fill(fill));
     for (const id of ['n2', 'n3', 'n4']) {
@@ -74,7 +74,7 @@ describe('Byzantine members', () => {
     }
     cluster.settle();
     expect(cluster.detail('n2', 'quarantined')).toBe(1);
-    expect(cluster.decide('n2', 'x')).toBeUndefined(); // as good as silent: its word is read at the guard's pace
+    expect(cluster.decide('n2', 'x')).toBeUndefined(); // effectively silent: the guard throttles its messages
     cluster.advance(TIMEOUT / 4 + 10_000);
     expect(cluster.detail('n2', 'view')).toBe(1);
     expect(cluster.values('n2')).toEqual(['x']);
@@ -106,7 +106,7 @@ describe('Byzantine members', () => {
     expect(cluster.said('n1', 'ACCOUNT').length).toBe(1); // n4 shall be able to find them too
   });
 
-  it('who owns up to a commit, or has a checkpoint that covers it, is not accused', () => {
+  it('a replica whose VIEW-CHANGE includes its commit, or a checkpoint that covers it, is not accused', () => {
     const commit = (view: number, number: number, fill: number) =>
       encodeStatement({ t: 'COMMIT', view, number, digest: new Uint8Array(32).fill(fill) });
     const change = (view: number, stable: number, claims: readonly (readonly [number, number, number])[]) =>
@@ -123,7 +123,7 @@ describe('Byzantine members', () => {
     expect(conflictRule(commit(1, 5, 7), change(2, 0, [[5, 1, 7]]))).toBeNull();
     expect(conflictRule(commit(0, 5, 7), change(2, 0, [[5, 1, 8]]))).toBeNull(); // something later was prepared
     expect(conflictRule(commit(1, 5, 7), change(2, 5, []))).toBeNull(); // stable
-    expect(conflictRule(commit(2, 5, 7), change(2, 0, []))).toBeNull(); // said in the view that was entered
+    expect(conflictRule(commit(2, 5, 7), change(2, 0, []))).toBeNull(); // sent in the newly entered view
     expect(conflictRule(commit(1, 5, 7), change(2, 0, []))).toBe('forgotten-commit');
     expect(conflictRule(commit(1, 5, 7), change(2, 0, [[5, 0, 7]]))).toBe('forgotten-commit');
     expect(conflictRule(commit(1, 5, 7), change(2, 0, [[5, 1, 8]]))).toBe('forgotten-commit');
@@ -202,7 +202,7 @@ describe('Byzantine members', () => {
     expect(cluster.detail('n2', 'view')).toBe(0);
   });
 
-  it('floods of votes and of numbers far away leave nothing behind', () => {
+  it('floods of votes and of distant sequence numbers leave no state behind', () => {
     const cluster = new Cluster();
     const before = cluster.host('n2').mechanism.fingerprint().length;
     for (let i = 0; i < 2000; i++)

@@ -128,7 +128,7 @@ describe('messages', () => {
     );
   });
 
-  it('random bytes are no message, and cost nothing', () => {
+  it('random bytes are rejected cheaply', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => {
         const decoded = decodeMessage(bytes, shape);
@@ -162,7 +162,7 @@ describe('statements', () => {
     );
   });
 
-  it('contradict each other where they say different things of one place, whichever comes first', () => {
+  it('conflict if they have different digests at one position, in either order', () => {
     fc.assert(
       fc.property(statement, statement, (a, b) => {
         const offence = conflictRule(encodeStatement(a), encodeStatement(b));

@@ -9,7 +9,7 @@ import { Cluster } from './cluster.ts';
 const digest = (fill: number): Uint8Array => new Uint8Array(32).fill(fill);
 const commit = (fill: number): Statement => ({ t: 'COMMIT', view: 0, number: 9, digest: digest(fill) });
 
-/** The culprit says COMMIT to two things at one place, and one replica gets to see both. */
+/** The culprit signs two conflicting COMMITs, and one replica sees both. */
 function equivocate(cluster: Cluster, culprit: string, victim: string): void {
   for (const fill of [1, 2]) cluster.inject(culprit, victim, cluster.vote('COMMIT', culprit, 0, 9, digest(fill)));
   cluster.settle();
@@ -24,7 +24,7 @@ function evidence(cluster: Cluster, culprit: string, signer = culprit): Uint8Arr
   return encodeEvidence(makeEvidence(conflictRule, culprit, said[0]!, said[1]!)!);
 }
 
-/** A faulty member has this put into the log; its own clients' requests are void from then on. */
+/** A faulty member commits this to the log. Its own clients' requests are no longer applied after that. */
 function accuse(cluster: Cluster, submitter: string, bytes: Uint8Array, number = 1): void {
   const bundle = cluster.bundle(submitter, number, 'accuse', bytes);
   for (const id of cluster.ids)
@@ -57,7 +57,7 @@ describe('convictions', () => {
     for (const id of ['n1', 'n2', 'n3', 'n4']) expect(convictedBy(cluster, id)).toEqual(['n5 double-commit']);
   });
 
-  it('take no vote away before the epoch ends, and the next epoch does without the convicted', () => {
+  it('remove no vote before the epoch ends, and the next epoch excludes the convicted', () => {
     const cluster = new Cluster(5, { viewChangeTimeoutMs: 5000, retransmitMs: 200 });
     equivocate(cluster, 'n5', 'n3');
     cluster.crash('n4');
@@ -121,7 +121,7 @@ describe('convictions', () => {
     for (const id of ['n1', 'n2', 'n3', 'n4', 'n6']) expect(convictedBy(cluster, id)).toEqual(['n5 double-commit']);
   });
 
-  it('are told in bytes that anybody can read, and nothing else passes for them', () => {
+  it('are reported in a self-contained encoding that rejects other bytes', () => {
     const cluster = new Cluster(5);
     accuse(cluster, 'n3', evidence(cluster, 'n5'));
     endEpoch(cluster, 50_000);

@@ -29,7 +29,7 @@ function rule(
   };
 }
 
-/** What is first said under a key holds for ever; the sentence when it is contradicted. */
+/** Remembers the first value for each key, and returns a violation message if a later one differs. */
 function once(memory: Map<string, string>, key: string, value: string, sentence: string): string | null {
   const known = memory.get(key);
   if (known === undefined) memory.set(key, value);
@@ -50,8 +50,8 @@ export function onePreparedPerPlace(): Invariant {
 }
 
 /**
- * A primary says no PREPARE, yet is counted among those who have pre-prepared what its view holds. Later views rest on that
- * (A2 of TOCS 2002, figure 4): a correct one must have done it, or be past that number.
+ * A primary sends no PREPARE, but counts as having pre-prepared its view's batches. Later views rely on that (condition
+ * A2 in TOCS 2002, figure 4), so a correct primary must have done so or be past that sequence number.
  */
 export function primariesHoldTheirView(): Invariant {
   return {

@@ -57,7 +57,7 @@ describe('the normal case', () => {
     expect(cluster.detail('n1', 'executed')).toBeLessThan(10);
   });
 
-  it('nothing is said before it is on disk, and an own commit does not count before either', () => {
+  it('no statement is sent, and no own commit is counted, before it is durable', () => {
     const cluster = new Cluster();
     cluster.flushes = (id) => id !== 'n2';
     cluster.passes = ({ from }) => from !== 'n4';
@@ -138,7 +138,7 @@ describe('the normal case', () => {
     expect(cluster.host('n1').outcomes.get(refused[0]!)).toMatchObject({ reason: 'overloaded', retryable: true });
   });
 
-  it('seals the epoch in order, on every replica, and says so to those who come later', () => {
+  it('seals the epoch in order on every replica, and rejects later requests as sealed', () => {
     const cluster = new Cluster();
     cluster.decide('n1', 'x');
     const ticket = cluster.stop('n2');
@@ -160,7 +160,7 @@ describe('the normal case', () => {
     cluster.inject('n4', 'n3', { t: 'REQUEST', bundles: [bundle] });
     cluster.settle();
     cluster.passes = ({ from }) => from !== 'n1';
-    cluster.inject('n4', 'n3', cluster.prePrepare(0, 3, [bundle])); // from the primary, it says
+    cluster.inject('n4', 'n3', cluster.prePrepare(0, 3, [bundle])); // claims to be from the primary
     cluster.settle();
     expect(cluster.said('n3', 'PREPARE').filter(({ number }) => number === 3)).toEqual([]);
   });
@@ -205,7 +205,7 @@ describe('the normal case', () => {
     cluster.inject('n1', 'n7', { t: 'REQUEST', bundles: [bundle] });
     cluster.inject('n1', 'n7', cluster.prePrepare(0, 1, [bundle]));
     for (let i = 0; i < 5; i++) cluster.inject('n2', 'n7', cluster.vote('PREPARE', 'n2', 0, 1, digest));
-    cluster.inject('n1', 'n7', cluster.vote('PREPARE', 'n1', 0, 1, digest)); // the primary has had its say
+    cluster.inject('n1', 'n7', cluster.vote('PREPARE', 'n1', 0, 1, digest)); // the primary has already voted
     cluster.inject('n3', 'n7', cluster.vote('PREPARE', 'n4', 0, 1, digest)); // n4's word in n3's mouth
     cluster.settle();
     expect(cluster.said('n7', 'COMMIT')).toEqual([]);

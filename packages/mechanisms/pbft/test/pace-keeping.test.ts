@@ -77,7 +77,7 @@ describe('what is expected of a primary', () => {
     return now;
   }
 
-  it('without a predecessor is half of the time-out', () => {
+  it('without a predecessor is half of the timeout', () => {
     const expectation = new PrimaryMonitor(config, 'a', 4);
     expectation.enter(0);
     view(expectation, 0, 400 * MS);
@@ -101,7 +101,7 @@ describe('what is expected of a primary', () => {
     expect(expectation.isTooSlow).toBe(false);
   });
 
-  it('is never less than an eighth of the time-out, and says nothing before there are samples', () => {
+  it('is at least an eighth of the timeout, and is not applied without samples', () => {
     const expectation = new PrimaryMonitor(config, 'a', 4);
     const now = view(expectation, 0, 5 * MS);
     expectation.enter(now);
@@ -122,7 +122,7 @@ describe('what is expected of a primary', () => {
     expect(expectation.isTooSlow).toBe(false);
   });
 
-  it('goes on being measured, however many requests were never executed', () => {
+  it('is still measured, however many requests were never executed', () => {
     const expectation = new PrimaryMonitor(config, 'a', 4);
     for (let i = 0; i < 10_000; i++) expectation.arrived(0, { ...bundles[0]!, key: `void ${i}` });
     view(expectation, 0, 600 * MS);
@@ -144,17 +144,17 @@ describe('what is expected of a primary', () => {
       return expectation.isTooSlow;
     };
 
-    it('is judged by these: others may have kept theirs from the primary, or be its friends', () => {
+    it('is assessed by these, because others may withhold theirs or collude with the primary', () => {
       expect(isDisappointed('a', { a: 5, b: 900 })).toBe(false);
       expect(isDisappointed('a', { b: 5, a: 900 })).toBe(true);
     });
 
-    it('is kept where more than may lie are served well: alone it would leave in vain', () => {
+    it('is kept if more than f origins are served well, because a lone view change would fail', () => {
       expect(isDisappointed('a', { b: 5, c: 5, a: 900 })).toBe(false);
       expect(isDisappointed('a', { b: 5, c: 800, a: 900 })).toBe(true);
     });
 
-    it('is judged by who is served best where there are none', () => {
+    it('is assessed by the best-served origin if there are none', () => {
       expect(isDisappointed('c', { b: 900, a: 5 })).toBe(false);
       expect(isDisappointed('c', { b: 900, a: 800 })).toBe(true);
     });

@@ -1,17 +1,19 @@
-# Deliberate bugs, swapped in as files are loaded; see test/planted-bugs/README.md. OSDI: Castro, Liskov 1999; TOCS: the same, 2002.
+# Mutations that the tests must detect, from real bugs and from warnings in the papers. See test/planted-bugs/README.md.
+# OSDI and TOCS refer to the papers by Castro and Liskov (1999 and 2002).
 - id: prepared-with-a-third
   file: src/normal-case.ts
   anchor: "if (!table.isByzantineQuorum(primary + tally.good))"
   replacement: "if (!table.isOneThird(primary + tally.good))"
-  story: >
-    Prepared with f+1 instead of 2f+1. Two requests are prepared at one view and number as soon as a primary tells its backups two stories.
+  story: >-
+    A request is prepared with f + 1 votes instead of 2f + 1, so an equivocating primary gets two requests prepared at
+    one view and sequence number.
 
 - id: votes-of-other-digests-count
   file: src/slots.ts
   anchor: "if (vote.view !== view || vote.key !== key) continue;"
   replacement: "if (vote.view !== view) continue;"
-  story: >
-    Votes are counted by number and not by digest: backups that were told different requests believe that they agree.
+  story: >-
+    Votes are counted by sequence number but not by digest, so backups with different requests appear to agree.
   run: { nodes: 4, attackers: [double-voting], duration: 1000000, faults: { partition-symmetric: 6 } }
 
 - id: second-pre-prepare-accepted
@@ -39,9 +41,9 @@
   file: src/view-change-handlers.ts
   anchor: "const leaving = [...s.changes.values()].filter(({ view }) => view >= s.view);"
   replacement: "const leaving = [...s.changes.values()].filter(({ view }) => view === s.view);"
-  story: >
-    Only those who want exactly this view count for the wait. Replicas that the network has led into different views then wait for each
-    other for ever, since each one's older messages are gone.
+  story: >-
+    Only VIEW-CHANGEs for exactly this view start the timer. Replicas in different views then wait for each other
+    forever, because their older messages are lost.
 
 - id: watermark-not-advanced
   file: src/slots.ts
@@ -50,8 +52,8 @@
         const gone
   replacement: |2-
         const gone
-  story: >
-    A stable checkpoint does not move the watermarks: the log fills up and nothing is ordered any more.
+  story: >-
+    A stable checkpoint does not advance the watermarks, so the window fills and ordering stops.
 
 - id: checkpoint-with-a-third
   file: src/checkpointing.ts
@@ -64,8 +66,8 @@
   file: src/outbox.ts
   anchor: "s.fx.send(to, encodeMessage(message, s.setup.shape), { after: token });"
   replacement: "s.fx.send(to, encodeMessage(message, s.setup.shape));"
-  story: >
-    Messages do not wait for the disk. After a power cut the replica does not know what it said, and says something else.
+  story: >-
+    Messages do not wait for the disk, so a replica forgets its statements in a power loss and equivocates.
 
 - id: own-commit-counts-before-durable
   file: src/outbox.ts
@@ -74,8 +76,8 @@
       else countOwnCommit
   replacement: |2-
       countOwnCommit
-  story: >
-    A replica counts its own commit while the claim behind it may still be lost, and answers a client on the strength of it.
+  story: >-
+    A replica counts its own COMMIT before its P entry is durable, and answers a client based on it.
   run: { nodes: 4, attackers: [amnesiac], faults: { crash: 12, loss: 0.2 }, diskLatency: [100, 20000] }
 
 - id: prepared-claim-not-stored
@@ -85,8 +87,9 @@
       s.writes.push(s.setup.journal.slot(slot));
   replacement: |2-
       slot.claimPrepared();
-  story: >
-    P is kept in memory only. After a restart the replica says COMMIT no more, and its VIEW-CHANGE forgets what is committed.
+  story: >-
+    P is kept only in memory. After a restart, the replica stops sending COMMIT, and its VIEW-CHANGE omits committed
+    requests.
 
 - id: prepared-counts-the-primary-twice
   file: src/normal-case.ts
@@ -99,16 +102,17 @@
   file: src/checkpointing.ts
   anchor: "const same = [...votes].filter(([, vote]) => hashKey(vote.digest) === key);"
   replacement: "const same = [...votes];"
-  story: >
-    Checkpoints of one number are taken as equal whatever their digest says: the proof is none, and whoever passes it on looks like a liar.
+  story: >-
+    CHECKPOINTs are matched regardless of digest, so the certificate is invalid and a replica that relays it appears
+    Byzantine.
   run: { nodes: 4, attackers: [mutating], config: { checkpointInterval: 1, watermarkWindow: 4 }, faults: { loss: 0.1, partition-symmetric: 12 }, duration: 1000000 }
 
 - id: reply-cache-answers-the-latest
   file: ../../consensus-kit/src/operations/ledger.ts
   anchor: "return { operation, place, key, result, index: earlier || this.index };"
   replacement: "return { operation, place, key, result, index: this.index };"
-  story: >
-    The reply cache (OSDI 4.1) does not remember what was answered: a repetition is told the latest place in the log instead of its own.
+  story: >-
+    The reply cache (OSDI 4.1) answers a retry with the latest log position instead of the original one.
   run: { nodes: 4, workload: { timeout: 5000, readPercent: 5 }, faults: { loss: 0.1, partition-symmetric: 12 } }
 
 - id: new-view-forgets-what-was-executed
@@ -134,8 +138,9 @@
   file: src/view-change.ts
   anchor: "one.statement.number > best.statement.number ? one : best"
   replacement: "one.statement.number < best.statement.number ? one : best"
-  story: >
-    The new view starts at the lowest of the checkpoints. Those with a higher one claim nothing below it, and are taken to have prepared nothing there.
+  story: >-
+    The new view starts at the lowest checkpoint. Replicas with a higher one report nothing below it, so they appear to
+    have prepared nothing there.
 
 - id: new-primary-waited-for-for-ever
   file: src/view-change-handlers.ts
@@ -148,22 +153,22 @@
   file: src/status.ts
   anchor: "if (own?.view === s.view && !knows) sendGated(s, from, { t: 'VIEW-CHANGE', change: own }, s.viewToken);"
   replacement: ""
-  story: >
-    A VIEW-CHANGE that the network lost is never said again.
+  story: >-
+    A lost VIEW-CHANGE is never retransmitted.
 
 - id: numbers-reused-after-restart
   file: src/restoring.ts
   anchor: "s.assigned = Math.max(s.assigned, number);"
   replacement: ""
-  story: >
-    A primary that restarts does not look up which numbers it has given away, and gives them away again: it looks like an equivocator, and is one.
+  story: >-
+    A restarted primary reassigns sequence numbers that it has already used, which is equivocation.
 
 - id: incarnation-not-stored
   file: src/restoring.ts
   anchor: "s.bootToken = s.fx.persist([journal.incarnation(incarnation)]);"
   replacement: ""
-  story: >
-    A replica that restarts numbers its requests from one again: the others take them for repetitions, and its clients wait in vain.
+  story: >-
+    A restarted replica numbers its requests from one again, so the others drop them as duplicates.
 
 - id: votes-said-once
   file: src/status.ts
@@ -171,33 +176,31 @@
           sendOwnVote(s, phase, number, from);
 
   replacement: ""
-  story: >
-    Prepares and commits that the network lost are never said again.
+  story: >-
+    Lost PREPAREs and COMMITs are never retransmitted.
 
 - id: convicted-by-hearsay-of-others-only
   file: src/executing.ts
   anchor: "if (result === 'accused') decideAccusation(s, bundle.origin, operation.value);"
   replacement: "if (result === 'accused' && bundle.origin !== s.setup.self) decideAccusation(s, bundle.origin, operation.value);"
-  story: >
-    What a replica has put into the log itself it does not take from the log: it convicts others than its peers do, and the next epoch
-    begins with different members.
+  story: >-
+    A replica ignores its own accusations in the log, so it starts the next epoch with different members than its peers.
   run: { nodes: 4, attackers: [equivocating], seal: true }
 
 - id: accused-is-convicted
   file: ../../governance/src/guard/docket.ts
   anchor: "if (valid !== true || this.isConvicted(evidence.culprit)) continue;"
   replacement: "if (this.isConvicted(evidence.culprit)) continue;"
-  story: >
-    Whoever is accused in the log loses its vote, whatever came out when the signatures were checked: one liar empties the next epoch.
+  story: >-
+    An accused member loses its vote even if the signatures are invalid, so one Byzantine member can remove all others.
   run: { nodes: 4, attackers: [impersonating], seal: true }
 
 - id: older-new-view-entered
   file: src/view-change-handlers.ts
   anchor: "if (newView.view < s.view || (newView.view === s.view && s.active)) return;"
   replacement: ""
-  story: >
-    While the signatures of a NEW-VIEW are checked, its receiver may leave for a later view. It enters the old one all the same, and takes back
-    that it has left it.
+  story: >-
+    A replica moves to a later view while a NEW-VIEW is being verified, and then enters the older view anyway.
 
 - id: older-checkpoint-becomes-stable
   file: src/checkpointing.ts
@@ -206,32 +209,32 @@
       s.stable = proof;
   replacement: |2-
       s.stable = proof;
-  story: >
-    Any proof of a checkpoint is taken as the last one: the watermarks go back, and numbers are used again whose log is forgotten.
+  story: >-
+    An older checkpoint certificate replaces the stable one, so the watermarks move back over a discarded log.
 
 - id: late-messages-are-charged
   file: src/state.ts
   anchor: "watermark: null,"
   replacement: "watermark: 'malformed',"
-  story: >
-    Messages outside the watermarks (OSDI 4.3) are charged to their sender, as if only liars sent such: who lags behind, or is ahead, is
-    quarantined for it.
+  story: >-
+    Messages outside the watermarks (OSDI 4.3) raise suspicion, so honest replicas that are behind or ahead are
+    quarantined.
 
 - id: view-begun-without-its-requests
   file: src/view-change-handlers.ts
   anchor: "if (!s.chosen.every((key) => hasBatch(s, key))) return;"
   replacement: ""
-  story: >
-    Found here by simulation. The new primary starts a view with requests that it does not hold: it counts as having pre-prepared them and
-    never says so, one backup prepares with the help of a liar, and no later view ever finds enough who know of it.
+  story: >-
+    The new primary starts a view without having its batches. It counts as having pre-prepared them but never reports
+    so. One backup prepares with a Byzantine replica's help, and no later view can satisfy condition A2.
 
 - id: new-view-told-as-it-is-made
   file: src/status.ts
   anchor: if (s.viewChanged) return;
   replacement: ""
-  story: >
-    Found here by simulation. Whoever asks for the view in the very step in which the new primary makes it gets the NEW-VIEW before it is on
-    disk: a power cut, and the primary makes another one.
+  story: >-
+    A peer that asks in the step in which the NEW-VIEW is built receives it before it is durable. After a power loss,
+    the primary builds a different one.
 
 - id: prepares-of-other-digests-count
   file: src/normal-case.ts
@@ -251,6 +254,7 @@
       s.assigned = Math.max(s.assigned, number);
       checkAgainstStable(s);
       s.stable = { ...proof, statement: { ...proof.statement, digest: s.log.chainAt(s.executed) ?? proof.statement.digest } };
-  story: >
-    The proof is kept, and beside it the digest of where this replica stands by now. Nobody notices until a view change has to rest on it.
+  story: >-
+    The stable certificate is stored with the replica's current digest instead of the signed one. This shows only when a
+    view change uses it.
   run: { nodes: 4, faults: none }

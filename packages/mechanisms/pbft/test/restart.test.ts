@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { Cluster, TIMEOUT } from './cluster.ts';
 
 describe('a restart', () => {
-  it('goes on from the disk: the log, the view, the claims', () => {
+  it('restores the log, the view and the P and Q sets', () => {
     const cluster = new Cluster();
     for (let i = 0; i < 6; i++) cluster.decide('n2', `v${i}`);
     cluster.crash('n3');
@@ -26,7 +26,7 @@ describe('a restart', () => {
     expect(cluster.decide('n4', 'x')?.kind).toBe('committed');
   });
 
-  it('of the primary repeats what it said, and assigns no number twice', () => {
+  it('of the primary repeats its statements and assigns no sequence number twice', () => {
     const cluster = new Cluster();
     cluster.passes = ({ message }) => message.t !== 'PREPARE';
     cluster.propose('n1', 'x');
@@ -45,7 +45,7 @@ describe('a restart', () => {
     expect(cluster.detail('n1', 'view')).toBe(0);
   });
 
-  it('what was not flushed was never said', () => {
+  it('a statement that was not fsynced was never sent', () => {
     const cluster = new Cluster();
     cluster.flushes = (id) => id !== 'n2';
     cluster.propose('n1', 'x');
@@ -59,7 +59,7 @@ describe('a restart', () => {
     expect(cluster.values('n2')).toEqual(['x']);
   });
 
-  it('in the middle of a view change goes on with it', () => {
+  it('during a view change resumes it', () => {
     const cluster = new Cluster();
     cluster.decide('n1', 'x');
     cluster.crash('n1');
@@ -95,11 +95,11 @@ describe('a restart', () => {
     expect(cluster.detail('n3', 'view')).toBe(1);
   });
 
-  it('of the new primary forgets no NEW-VIEW that somebody has, even who asked as it was made', () => {
+  it('of the new primary never loses a NEW-VIEW that a peer received, even one that asked while it was being built', () => {
     const cluster = new Cluster();
     cluster.crash('n1');
     let asked = 0;
-    // Its disk does nothing more once it has begun the view, and n3 tells it after every step that it waits for that.
+    // Its disk stalls once it starts the view, and n3 sends it a STATUS for that view after every step.
     cluster.flushes = (id) => {
       if (id !== 'n2') return true;
       const { genesis: chain } = cluster.setup;

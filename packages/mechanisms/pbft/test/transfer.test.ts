@@ -6,13 +6,13 @@ function decideMany(cluster: Cluster, count: number, from = 0): void {
   for (let i = 0; i < count; i++) cluster.decide('n1', `v${from + i}`);
 }
 
-/** Everything reaches everybody but n4. */
+/** Delivers all messages except those to n4. */
 function withoutN4(cluster: Cluster): void {
   cluster.passes = ({ from, to }) => from !== 'n4' && to !== 'n4';
 }
 
 describe('checkpoints', () => {
-  it('become stable every K numbers, and forget what lies below, on disk too', () => {
+  it('become stable every K sequence numbers and discard older state, on disk too', () => {
     const cluster = new Cluster();
     decideMany(cluster, 9);
     expect(cluster.detail('n3', 'stable')).toBe(8);
@@ -128,7 +128,7 @@ describe('a replica that lags behind', () => {
     expect(cluster.values('n4')).toEqual(cluster.values('n1'));
   });
 
-  it('installs a snapshot where the batches are forgotten, and goes on from there', () => {
+  it('installs a snapshot if the batches are truncated, and continues from there', () => {
     const cluster = new Cluster();
     withoutN4(cluster);
     decideMany(cluster, 12);
@@ -172,7 +172,8 @@ describe('a replica that lags behind', () => {
     expect(cluster.values('n4').length).toBe(12);
     decideMany(cluster, 12, 12);
     cluster.compact(20);
-    expect(cluster.detail('n1', 'logBatches')).toBe(16); // 8 up to the end, 3 intervals of 4 below 20, less what is not stable yet
+    // 8 up to the end, 3 intervals of 4 below 20, less what is not stable yet
+    expect(cluster.detail('n1', 'logBatches')).toBe(16);
   });
 
   it('asks others when the one that it asks does not answer', () => {
@@ -203,7 +204,7 @@ describe('a replica that lags behind', () => {
     expect(cluster.values('n4').length).toBe(30);
   });
 
-  it('costs the others no more than a few answers, however often it asks or says where it stands', () => {
+  it('costs the others only a few replies, however many FETCH or STATUS messages it sends', () => {
     const cluster = new Cluster();
     withoutN4(cluster);
     for (const text of ['a', 'b', 'c']) cluster.decide('n1', text.padEnd(2 ** 20));
@@ -229,7 +230,7 @@ describe('a replica that lags behind', () => {
   });
 });
 
-it('who has much to fetch is not made to wait longer and longer by peers that have given enough for now', () => {
+it('a replica with much to fetch does not keep backing off when peers exhaust their serving budget', () => {
   const cluster = new Cluster(4, { maxValueBytes: 2 ** 20, maxBatchBytes: 2 ** 21 });
   withoutN4(cluster);
   for (let i = 0; i < 40; i++) cluster.decide('n1', 'x'.repeat(2 ** 20 - 10) + i);

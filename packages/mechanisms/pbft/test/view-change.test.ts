@@ -93,7 +93,7 @@ describe('a primary that fails', () => {
     expect(cluster.detail('n3', 'executed')).toBe(3);
   });
 
-  it('one replica alone that suspects it changes nothing, and goes on executing what the others decide', () => {
+  it('a single replica that suspects it changes nothing, and keeps executing what the others commit', () => {
     const cluster = new Cluster();
     cluster.passes = ({ to, message }) => !(to === 'n4' && isPhase({ message } as Flight, 'PRE-PREPARE'));
     cluster.propose('n4', 'x');
@@ -271,7 +271,7 @@ describe('a NEW-VIEW', () => {
     expect(enter(cluster, make(cluster))).toBe(false);
   });
 
-  it('rests on no more view changes than it needs: the inventions of liars stay out', () => {
+  it('uses no more VIEW-CHANGEs than necessary, which excludes padded Byzantine ones', () => {
     const cluster = new Cluster();
     cluster.crash('n4');
     const prepared = Array.from({ length: 12 }, (_, i) => claim(i + 1, 0, 'invented', cluster));

@@ -14,7 +14,7 @@ import { BlockTree } from '../src/tree.ts';
 import { blockOn, extend, SLOTS, signature, vote, world } from './chain.ts';
 import { Cluster, EPOCH, type Flight } from './cluster.ts';
 
-/** The attacks on proof of stake that the literature knows, each with and without what stands against it here. */
+/** Known attacks on proof of stake, each run with and without its defense. */
 const rows: string[][] = [['attack', 'tried', 'without the defence', 'with it']];
 
 afterAll(() => {
@@ -49,7 +49,7 @@ function observer(boostPercent: number) {
   };
 }
 
-/** Who attests where does not matter to these scripts: ten names per slot. */
+/** These scripts do not depend on committee assignment, so each slot has ten arbitrary attesters. */
 const committee = (slot: number): string[] => Array.from({ length: 10 }, (_, i) => `n${(slot % 4) * 10 + i + 1}`);
 
 describe('ex-ante reorganisation (a withheld block and withheld votes for it)', () => {
@@ -146,7 +146,7 @@ describe('bouncing (a justification released in the middle of an epoch moves tho
     s.slot = 15;
     const right = grow(common, 12);
     const left = grow(common, 13);
-    // four honest votes of epoch 3 are for the right branch; with the three of the liars it is justified
+    // four honest votes of epoch 3 are for the right branch; the three Byzantine votes make it justified
     const tip = grow(right, 15, votes(honest.slice(0, 4), right));
     for (const one of votes(honest.slice(4), { ...left, current: makeAnchor(3, left.root, 13, left.standing) })) {
       s.fork.attest(one);
@@ -208,7 +208,7 @@ describe('withholding (proposals and votes are kept back, or come an epoch late)
 });
 
 describe('long range (all keys of the past sign another past)', () => {
-  it('convinces who trusts keys alone, and nobody who knows one checkpoint', () => {
+  it('deceives a node that trusts only keys, but not one with a trusted checkpoint', () => {
     const run = (cluster: Cluster, id: string, ...texts: string[]): Cluster => {
       for (const text of texts) {
         cluster.propose(id, text);

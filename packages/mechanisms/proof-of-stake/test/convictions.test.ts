@@ -27,7 +27,7 @@ function twoVotes(cluster: Cluster, signer: NodeId) {
   });
 }
 
-/** The culprit votes twice, and everybody sees it. */
+/** The culprit votes twice, and all nodes see both votes. */
 function voteTwice(cluster: Cluster, culprit: NodeId): void {
   for (const { data, signature } of twoVotes(cluster, culprit)) {
     const attestations = [{ data, validator: culprit, signature }];
@@ -44,7 +44,7 @@ function evidence(cluster: Cluster, culprit: NodeId, signer: NodeId): Evidence {
 const proofsIn = (cluster: Cluster, id: NodeId): Evidence[] => cluster.blocks(id).flatMap((block) => block.evidence);
 
 describe('convictions at the end of the epoch', () => {
-  it('are of those whom the chain holds evidence against, on every node, restarts and snapshots included', () => {
+  it('match the on-chain evidence on every node, across restarts and snapshots', () => {
     const cluster = new Cluster(5);
     run(cluster, 'n1', 'a');
     cluster.crash('n4');

@@ -73,7 +73,7 @@ describe('justification and finalization (Casper FFG)', () => {
     expect(at(w, state, 5)).toMatchObject({ justified: { epoch: 4 }, finalized: { epoch: 0 } });
   });
 
-  it('rests for ages and goes on: the gap itself neither justifies nor counts as absence', () => {
+  it('resumes after a long idle period, which neither justifies nor counts as inactivity', () => {
     const w = world(4, 1);
     let state = epochWith(w, epochWith(w, w.genesis, 2, w.ids), 3, w.ids);
     const far = 1_000_000_000;
@@ -125,7 +125,7 @@ describe('what a block may hold', () => {
     );
   });
 
-  it('refuses the same voter twice, strangers, a wrong proposer, an old slot and a wrong parent', () => {
+  it('rejects a duplicate voter, non-members, a wrong proposer, an old slot and a wrong parent', () => {
     expect(refusal(9, { attestations: [good, good] })).toBe('an attestation cannot be included in this block');
     const turn = proposerOf(advance(parent, 9, w.rules), 9, w.rules);
     expect(refusal(9, { proposer: w.ids.find((id) => id !== turn)! })).toBe(
@@ -185,7 +185,7 @@ describe('stake', () => {
     expect(state.stakes.get('n4')).toBe(low + 1);
   });
 
-  it('does not leak while the chain rests, however long', () => {
+  it('does not leak while the chain is idle', () => {
     const w = world(4, 2);
     let state = w.genesis;
     for (let epoch = 2; epoch < 9; epoch++) state = epochWith(w, state, epoch, ['n1', 'n2']);
@@ -194,7 +194,7 @@ describe('stake', () => {
     for (const epoch of [10, 12, 500]) expect(at(w, state, epoch).leaked).toEqual(state.leaked);
   });
 
-  it('never leaks where the configuration does not say so', () => {
+  it('never leaks unless the leak is enabled', () => {
     const w = world(4);
     let state = w.genesis;
     for (let epoch = 2; epoch < 60; epoch++) state = epochWith(w, state, epoch, ['n1', 'n2']);
@@ -204,7 +204,7 @@ describe('stake', () => {
 });
 
 describe('duties', () => {
-  it('everybody attests exactly once per epoch, in committees of nearly equal number', () => {
+  it('every validator attests exactly once per epoch, in committees of nearly equal size', () => {
     for (const n of [1, 3, 4, 7, 10]) {
       const { genesis } = world(n);
       for (let epoch = 0; epoch < 20; epoch++) {
@@ -266,7 +266,7 @@ describe('slashing', () => {
     [data(1, 3), data(2, 3), 'double-vote'],
     [data(1, 4), data(1, 3), null],
     [data(0, 9), data(1, 9), 'double-vote'],
-  ])('two attestations are %#: judged as they should', (a, b, offence) => {
+  ])('attestation pair %# is classified correctly', (a, b, offence) => {
     expect(offenceOf(attestationStatement(a), attestationStatement(b))).toBe(offence);
   });
 

@@ -46,9 +46,9 @@ export function honestAreNeverSlashable(): Invariant {
 }
 
 /**
- * Weights are a function of what was final when the epoch began, whatever a branch holds above that; and whom the finalized
- * chain convicts has none. For simulations without exits, whose dates also depend on when something became final; and not while
- * the inactivity leak may be at work, which is about what a branch lacks.
+ * Weights depend only on what was finalized when the epoch began, and a member slashed on the finalized chain has none.
+ * This holds only without exits, whose timing also depends on when a block was finalized, and without the inactivity
+ * leak, which depends on unfinalized votes.
  */
 export function weightsComeFromFinality(): Invariant {
   return {

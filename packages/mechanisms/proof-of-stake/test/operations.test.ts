@@ -16,7 +16,7 @@ describe('what clients ask for', () => {
     expect(cluster.detail('n1', 'pending')).toBe(0);
   });
 
-  it('a proposer that spoils the signature under an operation everybody knows locks nobody out who comes later', () => {
+  it('a proposer that corrupts the signature of a known bundle cannot block nodes that sync later', () => {
     const cluster = new Cluster(4);
     const liar = 'n4';
     let spoiled = 0;

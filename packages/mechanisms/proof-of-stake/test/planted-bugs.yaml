@@ -1,11 +1,11 @@
-# Deliberate bugs for test/planted-bugs: each from a real one or from a paper's warning. See that folder's README.
+# Mutations that the tests must detect, from real bugs and from warnings in the papers. See test/planted-bugs/README.md.
 - id: surround-vote-allowed
   file: src/slash-protection.ts
   anchor: "return target.epoch > this.record.target && source.epoch >= this.record.source;"
   replacement: "return target.epoch > this.record.target;"
   story: >-
-    The second commandment of Casper FFG is not kept: after its view has gone to a branch with an older justified checkpoint,
-    an honest node signs a link that surrounds an earlier one of its own, and is slashed for it.
+    The second slashing condition is not enforced. After switching to a branch with an older justified checkpoint, an
+    honest validator signs a surround vote and is slashed.
   run: { nodes: 4, faults: { loss: 0.3 } }
 - id: double-vote-after-restart
   file: src/slash-protection.ts
@@ -61,8 +61,8 @@
   anchor: "return outer.source.epoch < inner.source.epoch && inner.target.epoch < outer.target.epoch;"
   replacement: "return outer.source.epoch <= inner.source.epoch && inner.target.epoch < outer.target.epoch;"
   story: >-
-    Two links from one source are taken for a surround vote. Honest nodes make them whenever an epoch is not justified, and
-    lose their stake for it.
+    Two links from one source are treated as a surround vote. Honest validators sign such links whenever an epoch is not
+    justified.
 - id: boost-outlives-its-slot
   file: src/duties.ts
   anchor: "  s.fork.boosted = null;\n"
@@ -81,13 +81,14 @@
         const weights = this.#weights(tree);
         const viable = new Set(tree.nodes.map(({ key }) => key));
   story: >-
-    The head is looked for from the finalized block, and on every branch: nodes vote for a branch whose states do not know
-    what is justified, such votes count nowhere, and finality stops.
+    The fork choice starts at the finalized block and ignores viability. Validators vote on branches that lack the
+    justified checkpoint, so their votes do not count and finality stops.
 - id: weights-from-the-unfinalized-state
   file: src/transition.ts
   anchor: "stakes: stakesInForce({ slashed: state.slashed, leaked, registry, finalized, epoch }, rules),"
   replacement: "stakes: stakesInForce({ slashed: state.slashed, leaked, registry, finalized: { ...finalized, standing }, epoch }, rules),"
-  story: "Weights are taken from a branch that may still lose: two branches then disagree about who weighs how much in one epoch."
+  story: >-
+    Weights come from an unfinalized branch, so two branches disagree about the weights of one epoch.
   run: { nodes: 7 }
 - id: convicted-by-what-is-not-final
   file: src/transition.ts
@@ -99,45 +100,47 @@
   file: src/transition.ts
   anchor: "const whole = isConvicted(id) ? 0 : (capped?.get(id) ?? weight);"
   replacement: "const whole = capped?.get(id) ?? weight;"
-  story: "Slashing is written down and takes nothing away."
+  story: >-
+    Slashing is recorded but removes no stake.
 - id: delivered-again-after-restart
   file: src/finality.ts
   anchor: "if (result !== 'delivered' || index <= s.floor) continue;"
   replacement: "if (result !== 'delivered') continue;"
-  story: "What the application has already is delivered to it once more after a restart."
+  story: >-
+    A restarted node redelivers decisions that the application has already applied.
 - id: votes-lost-with-a-snapshot
   file: src/chain-state.ts
   anchor: "const [currentVotes, previousVotes] = [votes(), votes()];"
   replacement: "const [currentVotes, previousVotes] = [votes(), votes() && new Set<NodeId>()];"
   story: >-
-    A part of the chain's state is lost when it travels in a snapshot: whoever installed it comes to other states than the
-    rest, and refuses their blocks.
+    A snapshot omits part of the chain state, so a node that installs it diverges and rejects its peers' blocks.
 - id: one-answer-for-all-epochs
   file: src/transition.ts
   anchor: "if (known?.epoch === target) return known;"
   replacement: "if (known !== undefined) return known;"
-  story: "A remembered answer is given to another question: the state of a later epoch, for an earlier one."
+  story: >-
+    The cache of advanced states ignores the epoch, so it returns a later epoch's state for an earlier one.
 - id: votes-shared-with-the-copy
   file: src/state.ts
   anchor: "copy.waitingVotes = [...this.waitingVotes];"
   replacement: "copy.waitingVotes = this.waitingVotes;"
-  story: "A copy of the state is not independent: what one is told, the other knows."
+  story: >-
+    A clone shares its pending attestations with the original.
   run: { check: clone }
 - id: accuser-convicted-for-the-accused
   file: src/finality.ts
   anchor: "convict(s, culprit, { offence, slot: block.slot }, encodeEvidence(evidence));"
   replacement: "convict(s, block.proposer, { offence, slot: block.slot }, encodeEvidence(evidence));"
   story: >-
-    Who brings the proof on chain is taken for the one whom it is about: in the next epoch of the host the liar votes, and an honest
-    member does not.
+    The proposer that included the evidence is convicted instead of the offender.
   run: { nodes: 4, attackers: [double-voting], seal: true }
 - id: known-bundles-under-any-signature
   file: ../../consensus-kit/src/operations/bundle-pool.ts
   anchor: "return known !== undefined && sameBytes(known.signature, signature);"
   replacement: "return known !== undefined;"
   story: >-
-    Found here by an audit. A block's root does not cover the signatures of its bundles, and those of known bundles are not looked at: one
-    proposer spoils one, the block becomes final, and whoever comes later refuses the chain from all honest peers.
+    The signatures of known bundles are not checked, and the block root does not cover them. A proposer corrupts one,
+    the block is finalized, and nodes that sync later reject the chain.
   run:
     nodes: 4
     config: { leakAfterEpochs: 0 }
@@ -150,6 +153,6 @@
   anchor: 'if (signature === null || token > s.fx.durable) continue;'
   replacement: 'if (signature === null) continue;'
   story: >-
-    What we propose waits for the disk, but is in our tree at once, and whoever asks gets it from there. After a power cut we propose again for
-    the slot, and are slashed.
+    Our block enters our tree, and can be fetched, before its slashing protection record is durable. After a power loss,
+    we propose again for that slot and are slashed.
   run: { nodes: 4, duration: 1600000, config: { slotMs: 400, slotsPerEpoch: 2, heartbeatMs: 10 }, faults: { crash: 30 }, diskLatency: [20000, 100000] }

@@ -57,7 +57,7 @@ export const simulation: ComplianceOptions<'total-order'> = {
   ],
 };
 
-/** One run in which the last member asks to leave, and does, while the faults go on. Weights then also depend on when. */
+/** One run in which the last member exits during the faults. Weights then also depend on the timing of the exit. */
 export const leaving: Omit<SimulationOptions<'total-order'>, 'seed'> = {
   plugin,
   nodes: 6,

@@ -4,8 +4,8 @@ import { decodeMessage, encodeMessage } from '../src/messages.ts';
 import { makeSetup } from '../src/state.ts';
 
 /**
- * A proposer in whose blocks the operations of others stand under signatures that are none. The root of a block does not cover these;
- * that nobody takes such a block, and hands it on to those who come later, is up to whoever checks them.
+ * A Byzantine proposer whose blocks carry other members' bundles with invalid signatures. The block root does not cover
+ * those signatures, so validators must verify them, or they would serve the block to nodes that sync later.
  */
 export const spoiling = attacker('spoiling', ({ init }) => {
   const { shape } = makeSetup(init, new Map());

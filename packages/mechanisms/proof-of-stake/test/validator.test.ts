@@ -85,7 +85,7 @@ describe('a healthy cluster', () => {
     }
   });
 
-  it('finalizes without a third of the stake, and stands still without exactly a third', () => {
+  it('finalizes with less than a third of the stake offline, and stalls with exactly a third', () => {
     const cluster = new Cluster({ a: 4, b: 3, c: 3 });
     cluster.crash('b');
     run(cluster, 'a', 'x');
@@ -170,7 +170,7 @@ describe('slashing protection', () => {
 });
 
 describe('persistence', () => {
-  it('all nodes lose power at once and go on where they were, without delivering twice', () => {
+  it('all nodes resume after a simultaneous power loss without delivering twice', () => {
     const cluster = new Cluster(4);
     run(cluster, 'n1', 'a', 'b');
     cluster.propose('n2', 'c');
@@ -280,7 +280,7 @@ describe('compaction', () => {
     expect(cluster.values('n1')).toEqual(['c', 'd']);
   });
 
-  it('nodes that forgot different parts of the log go on alike when stake is slashed later', () => {
+  it('nodes that truncated different parts of the log stay consistent when stake is slashed later', () => {
     const cluster = new Cluster(4);
     for (const text of ['a', 'b']) run(cluster, 'n1', text);
     for (const id of ['n1', 'n2', 'n3']) cluster.input(id, { t: 'compact', index: 2, state: new Uint8Array([1]) });
@@ -352,7 +352,7 @@ describe('clients', () => {
 describe('Byzantine peers', () => {
   const liar = 'n4';
 
-  it('an attester that votes twice is caught with proof, loses its say about the head at once and its stake at finality', () => {
+  it('a double voter is caught with proof, is ignored by the fork choice at once, and loses its stake at finality', () => {
     const cluster = new Cluster(4);
     run(cluster, 'n1', 'x');
     const epoch = Math.floor(cluster.slot / 4);
@@ -439,7 +439,7 @@ describe('Byzantine peers', () => {
     expect(Number(cluster.detail('n1', 'unfinalizedBlocks'))).toBeLessThanOrEqual(Number(blocksBefore) + 1);
   });
 
-  /** Runs until it is the liar's turn to propose, with its own blocks kept back. */
+  /** Runs until it is the Byzantine member's turn to propose, withholding its own blocks. */
   function liarsTurn(atEpochStart = false): { cluster: Cluster; offer: (n: number) => SignedBlock } {
     const cluster = new Cluster(4);
     run(cluster, 'n1', 'x');

@@ -17,7 +17,7 @@ function checkpointOf(cluster: Cluster, id: NodeId): Record<string, unknown> {
   };
 }
 
-/** What the keys of members that have left can always make: another past, with everybody's signatures. */
+/** Builds an alternative history with all members' signatures, as the keys of exited members always could. */
 function anotherPast(): Cluster {
   const cluster = new Cluster(4);
   run(cluster, 'n2', 'forged 1');
@@ -41,7 +41,7 @@ function join(cluster: Cluster, id: NodeId, config: Record<string, unknown>): vo
 }
 
 describe('a node that joins', () => {
-  it('takes a forged past for the true one, unless it is told a checkpoint; then nothing of it becomes final', () => {
+  it('accepts a forged history without a trusted checkpoint, and finalizes none of it with one', () => {
     const forged = anotherPast();
     join(forged, 'n4', {});
     expect(forged.values('n4').length).toBe(2);
@@ -110,7 +110,7 @@ describe('a node that joins', () => {
 });
 
 describe('a node that comes back', () => {
-  it('does not start on a chain that its operator says is the wrong one', () => {
+  it('does not start on a chain that contradicts the trusted checkpoint', () => {
     const forged = anotherPast();
     run(forged, 'n2', 'forged 3');
     forged.crash('n4');
@@ -121,7 +121,7 @@ describe('a node that comes back', () => {
     }).toThrow(/not known to contain the configured checkpoint/);
   });
 
-  it('after longer than the period takes no finality, until it is told a newer checkpoint', () => {
+  it('after the weak subjectivity period, finalizes nothing until it gets a newer checkpoint', () => {
     const cluster = truePast();
     cluster.crash('n4');
     cluster.advance(40 * EPOCH);

@@ -18,7 +18,7 @@ describe('weights of stake, reputation and uptime', () => {
     [3, 2],
     [6, 4],
     [9, 6],
-  ])('of %i equal members, exactly two thirds are no supermajority', (n, two) => {
+  ])('of %i equal members, exactly two thirds are not a supermajority', (n, two) => {
     const w = capped(n);
     expect(at(w, epochWith(w, w.genesis, 2, w.ids.slice(0, two)), 3).justified.epoch).toBe(0);
     expect(at(w, epochWith(w, w.genesis, 2, w.ids.slice(0, two + 1)), 3).justified.epoch).toBe(2);
@@ -31,7 +31,7 @@ describe('weights of stake, reputation and uptime', () => {
     expect(plain.genesis.stakes.get('a')! / totalStake(plain.genesis.stakes)).toBeGreaterThan(0.99);
   });
 
-  it('who does not vote loses weight, at an epoch boundary, once the epochs in which it did not are final', () => {
+  it('a validator that does not attest loses weight at an epoch boundary, once those epochs are finalized', () => {
     const w = capped(10);
     const voters = w.ids.filter((id) => id !== 'n10');
     let state = w.genesis;
@@ -58,7 +58,7 @@ describe('weights of stake, reputation and uptime', () => {
     expect(at(w, state, 8).stakes).toEqual(w.genesis.stakes);
   });
 
-  it('rest neither mends nor spoils a reputation', () => {
+  it('idle epochs do not change a reputation', () => {
     const w = capped(10);
     const state = epochsWith(w, w.genesis, [2, 3, 4, 5], w.ids.slice(0, 8));
     const rested = at(w, state, 500);
@@ -131,7 +131,7 @@ describe('exit and activation', () => {
     expect([due('n2') - due('n7'), due('n3') - due('n2')]).toEqual([1, 1]);
   });
 
-  it('a request of a stranger, or of none, does not decode', () => {
+  it('a request from a non-member or with sequence number 0 does not decode', () => {
     const w = world(4);
     const reader = new ByteReader(new Uint8Array([2, 120, 120, 1, 0]));
     readRequest(reader, w.table);

@@ -49,12 +49,17 @@ function compareLogs(a: Raft, b: Raft, from: number, depth: number): string | nu
   return null;
 }
 
-/** Figure 3: what was committed is in the log of every later leader; and no index is ever committed twice differently. */
+/**
+ * Figure 3: what was committed is in the log of every later leader; and no index is ever committed twice differently.
+ */
 function leaderCompleteness(): Invariant {
   return {
     name: 'leader completeness',
     start() {
-      /** Per index the term of its entry, and the term in which it was committed: only later leaders than that must have it. */
+      /**
+       * Per index the term of its entry, and the term in which it was committed: only later leaders than that must have
+       * it.
+       */
       const committed = new Map<number, { readonly term: number; readonly within: number }>();
       const reached = new Map<string, number>();
       const leaders = new Set<string>();
@@ -139,7 +144,7 @@ function holds(raft: Raft | undefined, index: number, term: number): boolean {
   return raft.termAt(index) === term || Number(raft.status().detail['baseIndex']) > index;
 }
 
-/** Who may answer a read under its lease knows everything that anybody has committed: leases are disjoint. */
+/** Leases are disjoint: a node that may serve a lease read knows every committed entry. */
 export function leasesAreDisjoint(): Invariant {
   return {
     name: 'leases are disjoint',

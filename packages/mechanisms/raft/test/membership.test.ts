@@ -43,7 +43,7 @@ describe('joining and leaving', () => {
     expect(cluster.site('d').mechanism.nextDeadline()).toBeNull();
   });
 
-  test('newcomers get the whole log first, then vote; everybody learns whom to connect to', () => {
+  test('new members receive the whole log before they vote, and every node reports the new membership', () => {
     const cluster = start();
     const leader = elect(cluster);
     cluster.propose(leader, append('before'));
@@ -66,7 +66,7 @@ describe('joining and leaving', () => {
     expect(isCommitted(cluster, leader, more)).toBe(true);
   });
 
-  test('while newcomers cannot be reached, the old cluster goes on, and the change is given up', () => {
+  test('while new members are unreachable, the old cluster keeps working and the change is aborted', () => {
     const cluster = start({ config: { proposalTimeoutMs: 2000 } });
     const leader = elect(cluster);
     cluster.partition(['a', 'b', 'c']);
@@ -92,7 +92,7 @@ describe('joining and leaving', () => {
     cluster.run(200_000);
     expect(values(cluster, 'd')).toEqual(['x']);
     const others = ['a', 'b', 'c'].filter((id) => id !== leader);
-    cluster.partition([leader, 'd'], others); // one voter and a learner are no majority of three
+    cluster.partition([leader, 'd'], others); // one voter and a learner are not a majority of three
     const lost = cluster.propose(leader, append('y'));
     cluster.run(3_000_000);
     expect(cluster.outcome(leader, lost)?.kind).not.toBe('committed');
@@ -100,7 +100,7 @@ describe('joining and leaving', () => {
     expect(cluster.log.filter(({ from, text }) => from === 'd' && text.includes('raft vote epoch'))).toEqual([]);
   });
 
-  test('who is removed falls silent and cannot disturb', () => {
+  test('a removed node goes silent and cannot disrupt the cluster', () => {
     const cluster = start();
     const leader = elect(cluster);
     const gone = ['a', 'b', 'c'].find((id) => id !== leader)!;
@@ -131,7 +131,7 @@ describe('joining and leaving', () => {
     expect(isCommitted(cluster, rest[0]!, after)).toBe(true);
   });
 
-  test('any node takes the wish and forwards it', () => {
+  test('any node accepts the request and forwards it', () => {
     const cluster = start();
     const leader = elect(cluster);
     const follower = ['a', 'b', 'c'].find((id) => id !== leader)!;
@@ -184,7 +184,7 @@ describe('joint consensus', () => {
     expect(['d', 'e'].map((id) => statusOf(cluster, id).role)).not.toContain('leader');
   });
 
-  test('a new leader finishes a change whose joint half it finds, and the wish is answered', () => {
+  test('a new leader completes a joint configuration that it inherits, and the request is resolved', () => {
     const { cluster, leader, ticket } = joint();
     cluster.heal();
     cluster.until(() => ['a', 'b', 'c', 'd', 'e'].every((id) => outgoingOf(cluster, id) === 'a b c'), 2_000_000);
@@ -212,13 +212,13 @@ describe('joint consensus', () => {
     cluster.run(500_000);
     cluster.heal();
     cluster.run(1_500_000);
-    // The wish was not lost with it: its node asked the new leader, and that one did it.
+    // The request survived the old leader: its node resubmitted it, and the new leader completed it.
     expect(outgoingOf(cluster, leader)).toBe('');
     cluster.run(3_000_000);
     expect(votersOf(cluster, 'd')).toBe([leader, 'd', 'e'].sort().join(' '));
   });
 
-  test('who has its removal only in its own log stands: the others may need it (thesis 4.2.2)', () => {
+  test('a node whose removal is uncommitted still campaigns (thesis 4.2.2)', () => {
     const cluster = start();
     const leader = elect(cluster);
     const others = ['a', 'b', 'c'].filter((id) => id !== leader);
@@ -238,7 +238,7 @@ describe('joint consensus', () => {
     for (const id of others) expect(votersOf(cluster, id)).toBe(others.join(' '));
   });
 
-  test('one change at a time: a second is told to come again', () => {
+  test('a second concurrent change is rejected as retryable', () => {
     const { cluster, leader } = joint();
     const second = cluster.reconfigure(leader, ['a', 'b', 'c', 'd']);
     cluster.run(10_000);
@@ -291,7 +291,7 @@ describe('restarts, snapshots and nonsense', () => {
     ['a name twice', ['a', 'a'], []],
     ['a voter that is a learner too', ['a', 'b'], ['b']],
     ['a name that is too long', ['a', 'x'.repeat(65)], []],
-  ])('%s is no membership', (_, voters, learners) => {
+  ])('%s is an invalid membership', (_, voters, learners) => {
     const cluster = start();
     const ticket = cluster.reconfigure('a', voters, learners);
     expect(cluster.outcome('a', ticket)).toMatchObject({ kind: 'rejected', reason: 'invalid' });

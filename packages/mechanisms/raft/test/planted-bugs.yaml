@@ -1,4 +1,4 @@
-# Each stands for a bug that a Raft implementation has had, or that the paper or the thesis warns of.
+# Mutations that the tests must detect, from real bugs and from warnings in the papers. See test/planted-bugs/README.md.
 - id: commit-older-term-by-counting
   file: src/replication.ts
   anchor: if (index > node.commit && node.log.termAt(index) === node.term) node.commit = index;
@@ -9,7 +9,8 @@
   file: src/election.ts
   anchor: "send(node, from, { type: 'vote-reply', pre: false, term: node.term, granted }, 'hard');"
   replacement: "send(node, from, { type: 'vote-reply', pre: false, term: node.term, granted }, 'none');"
-  story: A vote leaves before it is on disk. After a crash the node votes a second time in the same term, and the term has two leaders.
+  story: >-
+    A vote is sent before it is durable. After a crash, the node votes again in the same term, which gets two leaders.
   run: { nodes: 3, config: { electionTimeoutMs: 20, heartbeatIntervalMs: 4, leaseMs: 0 }, latency: [5000, 12000], diskLatency: [5000, 30000], faults: { crash: 12, power-cut: 12 }, recoverWithin: 30000000 }
 - id: votes-twice-in-a-term
   file: src/election.ts
@@ -20,7 +21,8 @@
   file: src/election.ts
   anchor: "node.role = 'pre-candidate';"
   replacement: "if (node.role === 'candidate') setTerm(node, node.term - 1, null); node.role = 'pre-candidate';"
-  story: A candidate that was not elected goes back to its old term, so as not to disturb anybody, and can vote again in the one it stood in (figure 2).
+  story: >-
+    A candidate that loses reverts to its old term, so it can vote again in the term it campaigned in (figure 2).
 - id: votes-for-anybody
   file: src/election.ts
   anchor: return m.lastTerm > lastTerm || (m.lastTerm === lastTerm && m.lastIndex >= lastIndex);
@@ -30,13 +32,15 @@
   file: src/election.ts
   anchor: return m.lastTerm > lastTerm || (m.lastTerm === lastTerm && m.lastIndex >= lastIndex);
   replacement: return m.lastIndex > lastIndex || (m.lastIndex === lastIndex && m.lastTerm >= lastTerm);
-  story: Up to date means the later term first. A long tail of an old term that nobody committed must not win.
+  story: >-
+    Logs are compared by length before term, so a long uncommitted tail from an old term wins.
   run: { nodes: 5, faults: { partition-symmetric: 16 } }
 - id: acknowledge-before-disk
   file: src/follower.ts
   anchor: "send(node, to, { type: 'append-reply', term: node.term, ok: true, index, hint: 0, hintTerm: 0 }, 'all');"
   replacement: "send(node, to, { type: 'append-reply', term: node.term, ok: true, index, hint: 0, hintTerm: 0 }, 'hard');"
-  story: The follower says that it has the entries while its disk does not. A crash takes back what made them committed.
+  story: >-
+    A follower acknowledges entries before they are durable, so a crash can lose committed entries.
 - id: leader-counts-its-buffer
   file: src/replication.ts
   anchor: id === node.self ? node.log.durableIndex
@@ -48,7 +52,8 @@
     this.#durable = Math.min(this.#durable, index - 1);
         for (const write of this.#pendingWrites) write.index = Math.min(write.index, index - 1);
   replacement: this.#durable = Math.min(this.#durable, index - 1);
-  story: A flush that was under way when the log was cut counts for the entries that took the old ones' place (openraft cecb5de8).
+  story: >-
+    A write in flight during a truncation marks the replacement entries as durable (openraft commit cecb5de8).
 - id: no-previous-entry-check
   file: src/follower.ts
   anchor: if (log.termAt(m.prevIndex) !== m.prevTerm) {
@@ -63,7 +68,8 @@
   file: src/reads.ts
   anchor: else if (read.taken !== null && read.taken.round <= confirmed)
   replacement: else if (read.taken !== null)
-  story: ReadIndex without asking whether one still leads. A leader that was cut off answers from the past (etcd had stale reads after pauses).
+  story: >-
+    ReadIndex skips the leadership check, so a partitioned leader serves stale reads, as etcd did after pauses.
 - id: read-before-own-term
   file: src/reads.ts
   anchor: if (node.log.termAt(node.commit) !== node.term) return;
@@ -73,13 +79,15 @@
   file: src/lease.ts
   anchor: if (!isOld && node.now < guard.until) return false;
   replacement: ""
-  story: The new leader does not wait for the old lease. The old one goes on reading while the new one writes.
+  story: >-
+    A new leader does not wait for the old lease, so the old leader serves reads while the new one writes.
   run: { nodes: 3, config: { leaseMs: 900 }, workload: { clients: 6, readPercent: 70 }, faults: { partition-symmetric: 6, partition-asymmetric: 3, pause: 3 } }
 - id: lease-not-ended-by-time
   file: src/lease.ts
   anchor: return clock.latest < newest.earliest + lease;
   replacement: return clock.latest < newest.earliest + 100 * lease;
-  story: The lease is believed far longer than the others wait for it, as a clock that stands still would have it.
+  story: >-
+    The leader trusts its lease far longer than its successor waits, as it would with a stopped clock.
   run: { nodes: 3, config: { leaseMs: 20 }, workload: { clients: 10, readPercent: 80 }, faults: { partition-symmetric: 16 } }
 - id: limbo-ignored
   file: src/lease.ts
@@ -91,7 +99,8 @@
   file: src/transfer.ts
   anchor: "if (transfer.ticket !== null) node.fx.reject(transfer.ticket, 'no-quorum', node.self);"
   replacement: "node.released = 0; if (transfer.ticket !== null) node.fx.reject(transfer.ticket, 'no-quorum', node.self);"
-  story: A leader gives its hand-over up and reads under its lease again. Its successor was told that it need not wait, and has written.
+  story: >-
+    A leader aborts a transfer and uses its lease again, although the successor skipped the wait and has written.
   run: { nodes: 3, config: { leaseMs: 900 }, latency: [5000, 20000], faults: { partition-symmetric: 16 } }
 - id: joint-needs-one-majority
   file: src/configuration.ts
@@ -108,42 +117,47 @@
   file: src/membership.ts
   anchor: if (log.configurationIndex <= node.commit) finishJoint(node, log.at(log.configurationIndex));
   replacement: finishJoint(node, log.at(log.configurationIndex));
-  story: The new side takes over before both sides have agreed that it shall (section 6).
+  story: >-
+    The final configuration is appended before the joint one is committed (section 6).
 - id: removed-node-never-stands
   file: src/raft.ts
   anchor: return configurationIndex > commit && isVoter(log.configurationAt(configurationIndex - 1), self);
   replacement: return false && configurationIndex > commit;
-  story: The one node that has the last entry of a change is not in it. If it does not stand, nobody can be elected (thesis 4.2.2).
+  story: >-
+    The only node with the last entry of a change is not in the new configuration. Unless it campaigns, no node can be
+    elected (thesis 4.2.2).
   run: { nodes: 2, config: { electionTimeoutMs: 60, heartbeatIntervalMs: 12, leaseMs: 0, proposalTimeoutMs: 10000 }, latency: [10000, 20000], faults: { loss: 0.5 }, recoverWithin: 30000000 }
 - id: snapshot-over-newer-log
   file: src/snapshots.ts
   anchor: if (m.index <= node.commit) {
   replacement: if (m.index < 0) {
-  story: A late snapshot replaces a log that is further, and acknowledged entries are gone.
+  story: >-
+    A late snapshot replaces a newer log, which loses acknowledged entries.
   run: { nodes: 3, config: { snapshotChunkBytes: 4096, retainedBytes: 0 }, faults: { partition-symmetric: 8, duplicate: 0.2, delay: 0.2, reorder: 0.1 } }
 - id: sessions-left-out-of-snapshots
   file: src/snapshots.ts
   anchor: node.sessions = content.sessions;
   replacement: node.sessions = new (content.sessions.constructor as typeof Sessions)();
-  story: A node that was brought up by a snapshot takes a retry for a new operation, and counts differently from the others.
+  story: >-
+    A node that installed a snapshot treats a retry as a new operation, so its decision indexes diverge.
 - id: conflicting-tail-kept
   file: src/follower.ts
   anchor: if (index <= log.lastIndex) log.truncateFrom(index);
   replacement: if (index > log.lastIndex)
-  story: Entries that contradict the leader's are left standing, and the leader's are dropped instead of taking their place (figure 2, step 3).
+  story: >-
+    A follower keeps entries that conflict with the leader's and drops the leader's instead (figure 2, step 3).
 - id: jitter-drawn-by-whoever-asks
   file: src/raft.ts
   anchor: 'return due === Number.POSITIVE_INFINITY ? null : due;'
   replacement: 'return due === Number.POSITIVE_INFINITY ? null : due + node.rng.nextInt(100);'
   story: >-
-    The jitter of a timer is drawn whenever somebody asks for the deadline: a driver that asks twice has another node than one
-    that asks once, and no trace can be replayed.
+    nextDeadline draws a random number, so the node's state depends on how often the driver calls it, and traces cannot
+    be replayed.
   run: { check: observer }
 - id: garbage-cannot-be-described
   file: src/messages.ts
   anchor: 'if (m === null) return `raft: malformed message of ${bytes.length} bytes`;'
   replacement: ''
   story: >-
-    The line for the log is made of whatever came, message or not: the first bytes that are none end the process of everybody who
-    looks at the traffic.
+    describeMessage throws on malformed bytes, which crashes any process that logs the traffic.
   run: { check: garbage }

@@ -254,7 +254,7 @@ describe('snapshots', () => {
     for (const id of [first, second]) expect(cluster.site(id).installed.map(({ index }) => index)).toEqual([8]);
   });
 
-  test('a restarted node goes on from its snapshot, also when the application had less', () => {
+  test('a restarted node resumes from its snapshot, even if the application had applied less', () => {
     const { cluster, leader, other } = compacted();
     cluster.heal();
     cluster.crash(other);
@@ -282,7 +282,7 @@ describe('snapshots', () => {
     expect(values(cluster, one)).toEqual(['v4']);
   });
 
-  test('a state that is too large to be handed on takes nothing from the log, which brings everybody up to date', () => {
+  test('a state too large to transfer does not compact the log, so followers still catch up from it', () => {
     const { cluster, leader, rest } = elected({ config: { ...config, maxSnapshotBytes: 1024 } });
     const [behind] = rest;
     cluster.passes = ({ from, to }) => from !== behind && to !== behind;
@@ -364,7 +364,7 @@ describe('the stop sign', () => {
     expect(cluster.outcome(behind, read)).toMatchObject({ kind: 'rejected', reason: 'sealed' });
   });
 
-  test('a stop sign that never reached a quorum gives way like any entry, and its epoch goes on', () => {
+  test('an uncommitted stop sign is overwritten like any entry, and the epoch continues', () => {
     const { cluster, leader, rest } = elected({ config: { proposalTimeoutMs: 1000 } });
     cluster.partition([leader], rest);
     const stop = cluster.stop(leader);
@@ -379,7 +379,7 @@ describe('the stop sign', () => {
     expect(values(cluster, leader)).toEqual(['goes on']);
   });
 
-  test('a node that was away seals when it comes back', () => {
+  test('a node that was unreachable seals when it reconnects', () => {
     const { cluster, leader, rest } = elected();
     cluster.crash(rest[0]);
     cluster.stop(leader);
@@ -407,7 +407,7 @@ describe('the wire and the disk', () => {
     expect(detail(cluster, leader, 'dropped')).toBe(1);
   });
 
-  test('terms that fall along a log, or exceed their leader, are no message', () => {
+  test('an append whose entry terms decrease or exceed its own term is malformed', () => {
     const entry = {
       kind: 'noop',
       proposer: '',

@@ -53,7 +53,7 @@ describe('a leader that is suspected', () => {
   const suspect = (cluster: RaftCluster, who: NodeId, leader: NodeId, phi = 8): void =>
     cluster.step(who, [{ t: 'suspicion', node: leader, phi }]);
 
-  test('and dead has a successor long before the election time-out', () => {
+  test('and dead is replaced long before the election timeout', () => {
     const cluster = start();
     const leader = elect(cluster);
     const left = followers(cluster, leader);
@@ -130,7 +130,7 @@ describe('normal case', () => {
   test.each([
     { limit: { maxInflightAppends: 4 }, sent: 4 },
     { limit: { maxInflightBytes: 2048 }, sent: 3 }, // the third passes the limit
-  ])('no more than the window is on its way to a follower that does not answer: $limit', ({ limit, sent }) => {
+  ])('in-flight data to an unresponsive follower is bounded by $limit', ({ limit, sent }) => {
     const cluster = start(THREE, { config: limit });
     const leader = elect(cluster);
     const [silent] = followers(cluster, leader) as [NodeId];
@@ -193,7 +193,7 @@ describe('elections', () => {
     expect(cluster.site(away).mechanism.status().term).toBe(term);
   });
 
-  test('who hears a leader votes for nobody, also when asked in a higher term', () => {
+  test('a node that hears a leader grants no vote, even in a higher term', () => {
     const cluster = start();
     const leader = elect(cluster);
     const [voter, candidate] = followers(cluster, leader) as [NodeId, NodeId];
@@ -234,7 +234,7 @@ describe('elections', () => {
     cluster.deliver(ask('b'));
     expect(granted()).toEqual(['a']);
     cluster.deliver(ask('a'));
-    expect(granted()).toEqual(['a', 'a']); // the same vote again is no second vote
+    expect(granted()).toEqual(['a', 'a']); // repeating the same vote is allowed
   });
 
   test('also a vote in a term that was known before is remembered', () => {
@@ -404,7 +404,7 @@ describe('commitment', () => {
     for (const id of rest) expect(values(cluster, id)).toEqual(['kept', 'lost']);
   });
 
-  test('a commit index says nothing about entries beyond those that were just matched', () => {
+  test('a commit index does not apply to entries beyond those just matched', () => {
     const cluster = start();
     cluster.passes = () => false;
     const noop = {
@@ -462,7 +462,7 @@ describe('commitment', () => {
     };
     expect(durableIndex).toBeLessThanOrEqual(lastIndex);
     const before = durableIndex;
-    // Only the first batches become durable: they hold the entries that were given up.
+    // Only the first batches become durable, and they contain the truncated entries.
     const { buffered } = cluster.site(old);
     const first = buffered[0]!;
     cluster.step(old, [{ t: 'durable', token: first.token }]);
@@ -542,7 +542,7 @@ describe('clients', () => {
     const cluster = start(THREE, { config: { retainedBytes: 0 } });
     const leader = elect(cluster);
     const [away, other] = followers(cluster, leader) as [NodeId, NodeId];
-    cluster.passes = (letter) => letter.to !== away; // it speaks, and hears nothing
+    cluster.passes = (letter) => letter.to !== away; // it can send but not receive
     const ticket = cluster.propose(away, append('swallowed'));
     cluster.run(100_000);
     expect(values(cluster, other)).toEqual(['swallowed']);

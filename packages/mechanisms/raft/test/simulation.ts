@@ -4,7 +4,7 @@ import { figureThree, figureTwo, leasesAreDisjoint } from './invariants.ts';
 
 const ELECTION_TIMEOUT_MS = 150;
 const NOTHING = { proposals: 0, timeouts: 0 } as const;
-/** n1 is the first to stand, and asks nobody in vain. */
+/** n1 campaigns first, and wins. */
 const ONE_CANDIDATE = { nodes: 3, timers: [0], proposers: [0] } as const;
 
 /** How this mechanism is simulated: by the compliance suite, the long runs, the planted bugs and the explorer alike. */
@@ -13,15 +13,15 @@ export const simulation: ComplianceOptions<'total-order'> = {
   config: {
     electionTimeoutMs: ELECTION_TIMEOUT_MS,
     heartbeatIntervalMs: 30,
-    proposalTimeoutMs: 600, // wishes that can no longer be answered end while there is time to recover
+    proposalTimeoutMs: 600, // unanswerable requests time out early enough to recover
     leaseMs: 100,
     retainedBytes: 2400,
     snapshotChunkBytes: 100,
     maxAppendBytes: 1024,
   },
-  // after the faults a leader, and an answer through every node, within ten time-outs, also where an old lease has to run out
+  // after the faults, a leader is elected and every node serves within ten timeouts, even if an old lease must expire
   recoverWithin: 10 * ELECTION_TIMEOUT_MS * 1000,
-  // without leases; and with some that outlast an election, and a hand-over that was given up
+  // without leases, and with leases that outlast an election or an aborted transfer
   variants: [{ leaseMs: 0 }, { leaseMs: 600 }],
   badConfigs: [
     { electionTimeoutMs: 400, heartbeatIntervalMs: 100 },

@@ -32,7 +32,7 @@ function elected(limits: Readonly<Record<string, number>> = {}): {
   return { cluster, leader, slow: THREE.find((id) => id !== leader)! };
 }
 
-describe('what is on its way over a slow link is not sent again', () => {
+describe('data in transit over a slow link is not resent', () => {
   test('entries that follow each other', () => {
     const { cluster, leader, slow } = elected();
     const held = cluster.holdBulk(leader, slow);
@@ -59,7 +59,7 @@ describe('what is on its way over a slow link is not sent again', () => {
     expect(cluster.site(slow).decisions).toHaveLength(1);
   });
 
-  test('a large proposal on its way to the leader; lost, it is sent again', () => {
+  test('a large proposal in transit to the leader, unless it is lost', () => {
     const { cluster, leader, slow } = elected();
     const held = cluster.holdBulk(slow, leader);
     const ticket = cluster.propose(slow, append('x'.repeat(2000)));
@@ -87,7 +87,7 @@ describe('what is on its way over a slow link is not sent again', () => {
   });
 });
 
-test('who gets on slowly is given one state, and then what was written meanwhile', () => {
+test('a slow follower receives one snapshot and then the entries written meanwhile', () => {
   const { cluster, leader, slow } = elected({ snapshotChunkBytes: 1000, maxAppendBytes: 1024, maxInflightAppends: 1 });
   writeBeside(cluster, leader, slow);
   expect(cluster.site(slow).installed).toHaveLength(1);

@@ -56,7 +56,7 @@ describe('handing over (thesis 3.10)', () => {
     expect(leaderOf(cluster)).toBe(ahead);
   });
 
-  test('a successor that cannot be reached: the leader goes on, and says that it did not work', () => {
+  test('with an unreachable target, the leader reports the failure and resumes', () => {
     const cluster = start();
     const leader = elect(cluster);
     const [next, other] = THREE.filter((id) => id !== leader) as [NodeId, NodeId];
@@ -64,14 +64,14 @@ describe('handing over (thesis 3.10)', () => {
     const ticket = cluster.transfer(leader, next);
     const write = cluster.propose(leader, append('waits'));
     cluster.run(500_000);
-    expect(cluster.outcome(leader, write)).toBeUndefined(); // it takes nothing while it is on its way out
+    expect(cluster.outcome(leader, write)).toBeUndefined(); // it accepts no proposals during the transfer
     cluster.run(1_500_000);
     expect(cluster.outcome(leader, ticket)).toMatchObject({ kind: 'rejected', reason: 'no-quorum', retryable: true });
     expect(cluster.outcome(leader, write)?.kind).toBe('committed');
     expect(leaderOf(cluster, [leader, other])).toBe(leader);
   });
 
-  test('a follower refuses and names the leader; a stranger cannot be wanted', () => {
+  test('a follower rejects it and names the leader; a non-member is an invalid target', () => {
     const cluster = start();
     const leader = elect(cluster);
     const follower = THREE.find((id) => id !== leader)!;
@@ -88,7 +88,7 @@ describe('leases in the log (LeaseGuard)', () => {
   const LEASE = { config: { leaseMs: 500 }, clockError: 5000 };
   const reads = (cluster: RaftCluster) => cluster.log.filter(({ text }) => text.includes('heartbeat epoch')).length;
 
-  test('a leader that has just committed answers without asking anybody', () => {
+  test('a leader that has just committed serves reads locally', () => {
     const cluster = start(LEASE);
     const leader = elect(cluster);
     cluster.propose(leader, append('x'));
@@ -150,7 +150,7 @@ describe('leases in the log (LeaseGuard)', () => {
   describe('one clock is an hour ahead, and its node led', () => {
     const HOUR = 3_600_000_000;
 
-    /** `x` is committed, with the time of that clock, and known to be so by everybody; then the leader is gone. */
+    /** `x` is committed with that clock's timestamp, and all nodes know it. Then the leader fails. */
     function succeeded(leaseMs: number): { cluster: RaftCluster; next: NodeId } {
       const cluster = start({ config: { leaseMs }, clockError: 5000 });
       const old = elect(cluster);
@@ -177,7 +177,7 @@ describe('leases in the log (LeaseGuard)', () => {
     });
   });
 
-  test('an old leader whose clock was ahead for a moment does not read what is no longer so', () => {
+  test('an old leader whose clock was briefly ahead serves no stale read', () => {
     for (let seed = 1; seed <= 20; seed++) {
       const cluster = start({ config: { leaseMs: 500 }, clockError: 5000, seed });
       const old = elect(cluster);
@@ -222,7 +222,7 @@ describe('leases in the log (LeaseGuard)', () => {
     expect(mechanism.status().detail['lastIndex']).toBeLessThan(65_600);
   });
 
-  test('no lease outlives its epoch: whoever ends it without the old leader waits for the lease first', () => {
+  test('no lease outlives its epoch: a new leader waits for the old lease before sealing', () => {
     const cluster = start({ config: { leaseMs: 5000 }, clockError: 5000 });
     const old = elect(cluster);
     const others = THREE.filter((id) => id !== old);
@@ -245,7 +245,7 @@ describe('leases in the log (LeaseGuard)', () => {
     const cluster = start({ config: { leaseMs: 20_000 }, clockError: 5000 });
     const old = elect(cluster);
     cluster.propose(old, append('x'));
-    cluster.run(300_000); // everybody knows that it is committed
+    cluster.run(300_000); // all nodes know that it is committed
     cluster.crash(old);
     const rest = THREE.filter((id) => id !== old);
     cluster.until(() => leaderOf(cluster, rest) !== null);
@@ -260,7 +260,7 @@ describe('leases in the log (LeaseGuard)', () => {
     const old = elect(cluster);
     cluster.run(300_000);
     cluster.passes = ({ text }) => !text.includes('append-reply');
-    cluster.propose(old, append('in doubt')); // everybody has it, nobody knows whether it is committed
+    cluster.propose(old, append('in doubt')); // all nodes have it, but none knows whether it is committed
     cluster.run(50_000);
     cluster.heal();
     cluster.crash(old);
@@ -285,7 +285,7 @@ describe('leases in the log (LeaseGuard)', () => {
     expect(cluster.outcome(next, write)?.kind).toBe('committed');
   });
 
-  describe('that were given away in a hand-over', () => {
+  describe('that were released in a leadership transfer', () => {
     const isTimeoutNow = ({ text }: Letter): boolean => text.startsWith('raft timeout-now');
 
     /** `x` is committed at index 1, and its lease is long. */
@@ -312,7 +312,7 @@ describe('leases in the log (LeaseGuard)', () => {
       }
     });
 
-    test('are not founded anew while the successor stands, which would lack the entry', () => {
+    test('are not renewed while the successor campaigns, because it would lack the entry', () => {
       const { cluster, old, next } = leased();
       const read = [cluster.transfer(old, next), cluster.read(old, '', 'lease')][1]!;
       cluster.until(() => leaderOf(cluster) === next, 20_000);
@@ -320,7 +320,7 @@ describe('leases in the log (LeaseGuard)', () => {
       expect(cluster.outcome(old, read)).toMatchObject({ kind: 'values', position: { index: 1 } });
     });
 
-    test('are founded anew by the next entry, once the hand-over has been given up', () => {
+    test('are renewed by the next entry after the transfer is aborted', () => {
       const { cluster, old, next } = leased();
       cluster.passes = (letter) => !isTimeoutNow(letter);
       const handOver = cluster.transfer(old, next);
@@ -333,7 +333,7 @@ describe('leases in the log (LeaseGuard)', () => {
       expect(cluster.outcome(old, second)).toMatchObject({ kind: 'values', position: { index: 1 } });
     });
 
-    test('are waited for by a successor that is told to stand when they have been founded anew', () => {
+    test('are awaited by a successor that receives TimeoutNow after they were renewed', () => {
       const { cluster, old, next, rest } = leased();
       cluster.passes = (letter) => !isTimeoutNow(letter);
       cluster.log = [];
@@ -357,7 +357,7 @@ describe('leases in the log (LeaseGuard)', () => {
     });
   });
 
-  test('without a clock there is no lease: reads go the long way, a new leader waits by its own timer', () => {
+  test('without a clock, reads use ReadIndex and a new leader waits on its own timer', () => {
     const cluster = start({ config: { leaseMs: 3000 } });
     const old = elect(cluster);
     const read = cluster.read(old, '', 'lease');

@@ -20,7 +20,7 @@ const configuration: fc.Arbitrary<Configuration> = fc
     return { voters: weighed(voters), outgoing: weighed(outgoing ?? []), learners: ids.slice(voters.length) };
   });
 
-/** What an entry or a forwarded wish may hold depends on its kind. */
+/** The valid values of an entry or a forwarded proposal depend on its kind. */
 const content: fc.Arbitrary<{ readonly kind: EntryKind; readonly value: Uint8Array }> = fc.oneof(
   fc.record({ kind: type('append'), value: bytes }),
   fc.record({ kind: type('config'), value: configuration.map(encodeConfiguration) }),

@@ -112,7 +112,7 @@ describe('Byzantine peers', () => {
     expect(cluster.values('n1').filter((text) => text === 'x').length).toBe(1);
   });
 
-  it('more than a third lying can split the cluster, but not without proof against more than a third', () => {
+  it('more than a third Byzantine can fork the cluster, but leaves proof against more than a third', () => {
     const cluster = new Cluster(4);
     const liars = ['n3', 'n4'];
     for (const id of liars) cluster.crash(id);
@@ -157,7 +157,7 @@ describe('Byzantine peers', () => {
     expect(cluster.host('n1').mechanism.status()).toMatchObject({ ready: false, detail: { broken: true } });
     cluster.crash('n1');
     cluster.restart('n1');
-    cluster.passes = () => false; // nobody tells it again
+    cluster.passes = () => false; // no peer sends it the proof again
     cluster.sent.length = 0;
     cluster.propose('n1', 'on');
     cluster.settle();
@@ -181,7 +181,7 @@ describe('Byzantine peers', () => {
     expect(cluster.host('n1').evidence.map(({ kind }) => kind)).toEqual(['double-notarize']);
   });
 
-  it('who sends what no honest member sends is quarantined, by whoever gets it; the others go on', () => {
+  it('a sender of invalid messages is quarantined by their receivers, and the others continue', () => {
     const cluster = new Cluster(4);
     cluster.crash(byzantine);
     for (let i = 0; i < 12; i++) {

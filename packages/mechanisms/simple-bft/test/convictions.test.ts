@@ -47,7 +47,7 @@ describe('convictions', () => {
     for (const id of cluster.ids) expect(convictedBy(cluster, id)).toEqual(['n5 double-notarize']);
   });
 
-  it("do not follow from false accusations of f members, whoever's signatures they show", () => {
+  it('do not follow from false accusations by f members, with any signatures', () => {
     const cluster = new Cluster(7);
     for (const liar of ['n6', 'n7']) {
       submit(cluster, liar, 1, [accusation(cluster, 'n2', liar)]);
@@ -65,7 +65,7 @@ describe('convictions', () => {
     const cluster = new Cluster(7);
     equivocate(cluster, 'n6', 'n1', [1, 2, 3]); // n1 has checked all of these signatures
     const stop = { kind: 'stop' as const, session: 0, sequence: 0, value: new Uint8Array([2, 0]) };
-    for (const id of ['n2', 'n3']) submit(cluster, id, 1, [stop]); // one wish less than it takes
+    for (const id of ['n2', 'n3']) submit(cluster, id, 1, [stop]); // one request fewer than needed
     submit(cluster, 'n7', 1, [accusation(cluster, 'n6', 'n6', [2, 3]), accusation(cluster, 'n7'), stop]);
     cluster.advance(LONG);
     for (const id of cluster.ids)

@@ -21,7 +21,7 @@ const height = fc.integer({ min: 1, max: 2 ** 40 });
 const vote: fc.Arbitrary<Vote> = fc
   .record({ kind: fc.constantFrom('notarize' as const, 'dummy' as const, 'finalize' as const), height, hash })
   .map((one) => (one.kind === 'dummy' ? { ...one, hash: NO_HASH } : one));
-/** Whoever reads a certificate counts: more than two thirds of five are four. */
+/** The decoder checks a certificate's weight: more than two thirds of five members is four. */
 const certificate = fc
   .record({ vote, signers: fc.subarray(ids, { minLength: 4 }), signature })
   .map(({ vote: one, signers, signature: signed }) =>

@@ -1,31 +1,32 @@
-# Deliberate bugs for test/planted-bugs: each from a real one or from a paper's warning. See that folder's README.
+# Mutations that the tests must detect, from real bugs and from warnings in the papers. See test/planted-bugs/README.md.
 - id: vote-leaves-before-its-ballot
   file: src/voting.ts
   anchor: "s.fx.send('all', bytes, { after: pending.token });"
   replacement: "s.fx.send('all', bytes);"
-  story: "A vote is sent before its ballot is on disk: after a crash the node has never said it, and says the contrary."
+  story: >-
+    A vote is sent before its ballot is durable, so the node can forget it in a crash and equivocate.
   run: { faults: { crash: 40 }, diskLatency: [1000, 20000] }
 - id: vote-counts-before-its-ballot
   file: src/voting.ts
   anchor: "if (signature === null || token > s.fx.durable || vote === null || vote.proposal) continue;"
   replacement: "if (signature === null || vote === null || vote.proposal) continue;"
   story: >-
-    A node's own vote counts for its certificates before it is on disk: what it decided with that vote, and acknowledged, can
-    be undone by its own forgetting.
+    A node counts its own vote before it is durable, so a crash can undo a decision that it acknowledged.
   run: { faults: { crash: 40 }, diskLatency: [1000, 20000] }
 - id: ballots-not-restored
   file: src/restoring.ts
   anchor: "if (height > s.chain.tip.height) s.ballots.restore(height, ballot);"
   replacement: ""
-  story: "The ballots are written and never read: a restarted node votes for another block, or finalizes what it gave up on."
+  story: >-
+    Ballots are written but never read, so a restarted node votes for another block or finalizes a height it voted to
+    skip.
   run: { faults: { crash: 40 } }
 - id: finalize-after-skip
   file: src/ballots.ts
   anchor: "return finalized === '' && !dummy;"
   replacement: "return vote.kind === 'finalize' ? finalized === '' : !dummy;"
   story: >-
-    The paper's one rule of safety is left out: a node that voted for the dummy block also votes to finalize. A block is then
-    final that the next leader has built around.
+    A node that voted for the dummy block also votes to finalize, so a block that the next leader skips becomes final.
 - id: second-notarize-vote
   file: src/ballots.ts
   anchor: "if (vote.kind === 'notarize') return notarized === '';"
@@ -36,13 +37,16 @@
   file: ../../consensus-kit/src/weights.ts
   anchor: "return 3 * weight > 2 * this.total;"
   replacement: "return 2 * weight > this.total;"
-  story: "Quorums of a majority: of five members two of them may share the liar only, and both sides of a partition finalize."
+  story: >-
+    Quorums are majorities. Two quorums of five members may share only the Byzantine one, so both sides of a partition
+    finalize.
   run: { nodes: 5, attackers: [equivocating], faults: { partition-symmetric: 12 }, duration: 1000000 }
 - id: finalization-of-a-notarization
   file: src/voting.ts
   anchor: "  if (certificate.kind === 'notarize') onNotarized(s, certificate);\n"
   replacement: "  if (certificate.kind === 'notarize') {\n    onNotarized(s, certificate);\n    s.chain.finalization = certificate;\n  }\n"
-  story: "A notarized block is taken for a final one: one phase of votes instead of two, while others give up on its height."
+  story: >-
+    A notarized block is treated as final, although other nodes may skip its height.
 - id: leader-proposes-again-after-restart
   file: src/restoring.ts
   anchor: "if (block !== undefined && height === s.iteration) signStatement(s, proposalStatement(height, block.hash), 0);"
@@ -53,22 +57,26 @@
   file: src/timers.ts
   anchor: "  resendVotes(s);\n"
   replacement: ""
-  story: "Votes are sent once, and a lossy network is trusted to deliver them: the cluster stands still for ever."
+  story: >-
+    Votes are never retransmitted, so message loss halts the cluster.
 - id: delivered-again-after-restart
   file: src/finalizing.ts
   anchor: "if (result !== 'delivered' || index <= s.floor) continue;"
   replacement: "if (result !== 'delivered') continue;"
-  story: "What the application has already is delivered to it once more after a restart."
+  story: >-
+    A restarted node redelivers decisions that the application has already applied.
 - id: tip-of-a-block-not-stored
   file: src/restoring.ts
   anchor: "s.iteration = Math.max(s.chain.notarizedHeight + 1, ...s.ballots.heights);"
   replacement: "s.iteration = s.chain.tip.height + 1;"
-  story: "A restarted node goes back to the height above its finalized tip, and waits there for leaders that have gone on."
+  story: >-
+    A restarted node returns to the height above its finalized tip and waits for leaders that have moved on.
 - id: copies-share-their-proposals
   file: src/state.ts
   anchor: "copy.proposals = new Map(this.proposals);"
   replacement: "copy.proposals = this.proposals;"
-  story: "A copy of the state is not independent: what one is told, the other knows."
+  story: >-
+    A clone shares its proposals with the original.
   run: { check: clone }
 - id: dummy-without-timeout-proof
   file: src/chain.ts
@@ -93,8 +101,7 @@
       checkParent(block: Block): 'valid' | 'invalid' | 'unknown' {
         if (block.parentHeight < this.tip.height) return 'invalid';
   story: >-
-    A block may skip heights that nobody proves to have been given up on: leaders build on what they know to be final, around
-    blocks that are notarized and will be final, too.
+    A block may skip heights without notarized dummy blocks, so leaders bypass notarized blocks that later become final.
 - id: certificate-counts-duplicates
   file: src/vote-set.ts
   anchor: "return this.#table.hasByzantineQuorum(signatures.keys()) ? makeCertificate(vote, signatures) : null;"
@@ -118,23 +125,22 @@
   anchor: "if (valid !== true || this.isConvicted(evidence.culprit)) continue;"
   replacement: "if (this.isConvicted(evidence.culprit)) continue;"
   story: >-
-    Whoever is accused in the log loses its vote, whatever came out when the signatures were checked: one liar empties the next epoch.
+    An accused member loses its vote even if the signatures are invalid, so one Byzantine member can remove all others.
   run: { nodes: 4, attackers: [impersonating], seal: true }
 - id: own-accusations-not-taken-from-the-log
   file: src/finalizing.ts
   anchor: "if (result === 'accused') decideAccusation(s, bundle.origin, operation.value);"
   replacement: "if (result === 'accused' && bundle.origin !== s.setup.self) decideAccusation(s, bundle.origin, operation.value);"
   story: >-
-    What a node has put into the log itself it does not take from the log: it convicts others than its peers do, and the next epoch
-    begins with different members.
+    A node ignores its own accusations in the log, so it starts the next epoch with different members than its peers.
   run: { nodes: 4, attackers: [equivocating], seal: true }
 - id: more-said-than-pools-hold
   file: ../../consensus-kit/src/operations/client-desk.ts
   anchor: "return this.#nextNumber - oldest < ORIGIN_WINDOW && bytes < ORIGIN_BYTES / 2;"
   replacement: "return this.#nextNumber - oldest < ORIGIN_WINDOW;"
   story: >-
-    Found here by an audit. A node says all that its clients want at once; what finds no room in any pool, its own included, is never said
-    again, and those clients wait for nothing.
+    A node broadcasts more bundles than any pool accepts, including its own. The excess is never resent, so those
+    operations are never decided.
   run:
     nodes: 4
     faults: none

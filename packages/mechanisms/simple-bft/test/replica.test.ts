@@ -54,7 +54,7 @@ describe('a healthy cluster', () => {
     expect(cluster.values('c')).toEqual([]);
   });
 
-  it('stands still with exactly two thirds of the weight', () => {
+  it('makes no progress with exactly two thirds of the weight', () => {
     const cluster = new Cluster({ a: 2, b: 2, c: 1, d: 1 });
     cluster.crash('c');
     cluster.crash('d');
@@ -148,7 +148,7 @@ describe('persistence', () => {
     expect(alone.values('n1')).toEqual(['x']);
   });
 
-  it('after a crash a node keeps to what it voted: it does not finalize a height it gave up on', () => {
+  it('after a crash, a node does not finalize a height that it voted to skip', () => {
     const cluster = new Cluster(4);
     const leader = leaderOf(cluster, 1);
     const victim = cluster.ids.find((id) => id !== leader)!;
@@ -208,7 +208,7 @@ describe('persistence', () => {
     expect(cluster.ids.flatMap((id) => cluster.host(id).evidence)).toEqual([]);
   });
 
-  it('all nodes lose power at once and go on where they were, without delivering twice', () => {
+  it('all nodes resume after a simultaneous power loss without delivering twice', () => {
     const cluster = new Cluster(4);
     for (const [i, id] of cluster.ids.entries()) cluster.propose(id, `before ${i}`);
     cluster.settle();
@@ -442,7 +442,7 @@ describe('checkpoints', () => {
 });
 
 describe('the stop sign', () => {
-  it('seals every node at one index, answers what is open, and keeps serving laggards', () => {
+  it('seals every node at one index, resolves pending requests, and keeps serving lagging peers', () => {
     const cluster = new Cluster(4);
     cluster.passes = ({ from, to }) => from !== 'n4' && to !== 'n4';
     cluster.propose('n1', 'x');

@@ -33,7 +33,7 @@ describe('ballots: what an honest replica signs', () => {
     expect(ballots.allows(vote('notarize', 6, 2))).toBe(true);
   });
 
-  it('never finalizes a height it gave up on, and never gives up on one it finalized', () => {
+  it('never votes both to finalize and to skip a height, in either order', () => {
     const [gaveUp, finalized] = [new Ballots(), new Ballots()];
     gaveUp.mark(vote('dummy'));
     expect(gaveUp.allows(vote('finalize'))).toBe(false);

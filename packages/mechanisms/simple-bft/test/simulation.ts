@@ -25,8 +25,8 @@ export const simulation: ComplianceOptions<'total-order'> = {
 };
 
 /**
- * One run against a member that equivocates, held to all that the paper proves. In the long searches the judges see these two
- * broken as soon as they matter: no planted bug needs them.
+ * One run against an equivocating member that checks every invariant of the paper. The long searches omit these two,
+ * because the oracles detect any violation that affects decisions, and no planted bug needs them.
  */
 export const paper: Omit<SimulationOptions<'total-order'>, 'seed'> = {
   plugin,

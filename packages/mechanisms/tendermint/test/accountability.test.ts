@@ -62,7 +62,7 @@ describe('what two signatures prove', () => {
     ).toBeNull();
   });
 
-  it('a claim that its statements do not bear out is none', () => {
+  it('evidence whose statements do not prove its claim is rejected', () => {
     const { proof } = contradiction('n1', signed(vote()), signed(vote({ id: id(2) })))!;
     expect(readEvidence(proof)).not.toBeNull();
     const otherKind = proof.slice();
@@ -80,7 +80,7 @@ describe('lunatics and phantoms', () => {
   const voteFor = (block: Block, height = block.header.height) => signed(vote({ height, id: block.id }));
   const place = after.nextHeaderBase(after.time + 1);
 
-  it('a header that contradicts the parent it names condemns whoever votes for it', () => {
+  it('a vote for a header that is inconsistent with its parent is evidence against the voter', () => {
     const wrongs = [
       { ...place, height: 7 },
       { ...place, time: after.time },
@@ -110,7 +110,7 @@ describe('lunatics and phantoms', () => {
     expect(phantom('n4', voteFor(block), headerOf(block), all)).toBeNull(); // not the set that the header names
   });
 
-  it('a proposer of a lunatic header is reported by everybody who gets it', () => {
+  it('the proposer of a lunatic header is reported by every receiver', () => {
     const live = new Cluster(4, { puppets: ['n2'] });
     live.propose('n1', 'a');
     live.settle();
@@ -134,7 +134,7 @@ describe('conviction', () => {
     cluster.say('n4', cluster.votes(['n4'], 'prevote', 5, a), ['n1']);
     cluster.say('n4', cluster.votes(['n4'], 'prevote', 5, b), ['n1']);
     cluster.settle();
-    expect(cluster.accused('n3')).toEqual(['n4 double-vote']); // n1 tells, and proves it
+    expect(cluster.accused('n3')).toEqual(['n4 double-vote']); // n1 reports it with proof
     expect(cluster.detail('n3', 'convicted')).toBe('n4');
     expect(cluster.detail('n3', 'validators')).toBe(4);
     for (let k = 0; k < 8; k++) {
@@ -146,7 +146,7 @@ describe('conviction', () => {
       expect(cluster.detail(node, 'validators')).toBe(3);
       expect(cluster.values(node)).toHaveLength(8);
     }
-    // n4 is no proposer any more, and the three decide without ever waiting for it
+    // n4 no longer proposes, and the other three decide without waiting for it
     const proposers = new Set(
       decidedBy(cluster, 'n1')
         .slice(5)
@@ -155,7 +155,7 @@ describe('conviction', () => {
     expect([...proposers]).toEqual([0]);
   });
 
-  it('is told at the end of the epoch, the same by all, also where the period is not over; and the guard keeps the proof', () => {
+  it('is reported identically by all nodes at the end of the epoch, even mid-period, and the guard keeps the proof', () => {
     const cluster = new Cluster(5, { config: { validatorPeriod: 64 }, puppets: ['n5'] });
     const [a, b] = [cluster.block('n5', 'a'), cluster.block('n5', 'b')];
     for (const block of [a, b]) cluster.say('n5', cluster.votes(['n5'], 'prevote', 5, block), ['n1']);
@@ -245,7 +245,10 @@ describe('a third or more is faulty', () => {
     }
   });
 
-  /** With the liars' help n1 decides in round 2 and n2, on a proof of lock of `polRound`, something else in round 3. */
+  /**
+   * With the Byzantine members' help, n1 decides in round 2, and n2 decides another value in round 3 on a POL of
+   * `polRound`.
+   */
   const acrossRounds = (cluster: Cluster, polRound: number): void => {
     cluster.passes = () => false;
     const [a, b] = [cluster.block('n3', 'a'), cluster.block('n4', 'b')];
@@ -267,7 +270,7 @@ describe('a third or more is faulty', () => {
 
   it('a proof of lock made up for the round of the lock (F3, back to the past) convicts by itself', () => {
     const cluster = new Cluster(4, { puppets: ['n3', 'n4'] });
-    // what n2 prevotes in round 2 is b: the liars show it that value there, and n1 the other
+    // n2 prevotes b in round 2, because the Byzantine members show it b and show n1 the other value
     cluster.passes = () => false;
     const b = cluster.block('n4', 'b');
     cluster.say('n3', cluster.votes(['n3', 'n4'], 'prevote', 2, b), ['n2']);
@@ -316,7 +319,7 @@ describe('a third or more is faulty', () => {
     for (const node of ['n1', 'n2', 'n3']) expect(cluster.detail(node, 'broken')).toBe(false);
   });
 
-  it('whoever knows a third to be guilty signs nothing any more', () => {
+  it('a node with proof against a third of the weight stops signing', () => {
     const cluster = new Cluster(4, { puppets: ['n3', 'n4'] });
     const [a, b] = [cluster.block('n3', 'a'), cluster.block('n4', 'b')];
     for (const block of [a, b]) cluster.say('n3', cluster.votes(['n3', 'n4'], 'precommit', 0, block), ['n1']);

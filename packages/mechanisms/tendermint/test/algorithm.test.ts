@@ -31,7 +31,7 @@ describe('the normal case', () => {
     expect(proposals.map(({ from, to }) => `${from} ${to}`)).toEqual(['n1 n2', 'n1 n3', 'n1 n4']);
   });
 
-  it('rests while there is nothing to decide', () => {
+  it('is idle while there is nothing to decide', () => {
     const cluster = new Cluster(FOUR);
     cluster.propose('n1', 'a');
     cluster.settle();
@@ -118,7 +118,7 @@ describe('rounds', () => {
     expect(cluster.detail('n1', 'round')).toBe(7);
   });
 
-  it('a third of lies about a round far away costs no more than a bounded jump', () => {
+  it('a distant round claimed by a third of the weight causes only a bounded skip', () => {
     const cluster = new Cluster(FOUR, { puppets: ['n3', 'n4'] });
     cluster.say('n4', cluster.votes(['n3', 'n4'], 'prevote', 2 ** 31, null));
     cluster.pass(110);
@@ -135,12 +135,13 @@ describe('rounds', () => {
     expect(cluster.detail('n2', 'step')).toBe('prevote');
     cluster.say('n1', cluster.votes(['n1'], 'prevote', 0, a), ['n2', 'n3']);
     cluster.say('n4', cluster.votes(['n4'], 'prevote', 0, b), ['n2', 'n3']);
-    cluster.settle(); // two for a, two for b: neither reaches three, and then two precommits for nil: nor does any value
+    // two for a, two for b: neither reaches three, and then two precommits for nil: nor does any value
+    cluster.settle();
     expect(cluster.said('n2', names({ a, b })).slice(0, 2)).toEqual(['prevote 0 a', 'precommit 0 nil']);
     expect(cluster.detail('n2', 'round')).toBe(1);
   });
 
-  it('waits while somebody precommitted a value whose proof of lock it has not seen', () => {
+  it('waits while a validator has precommitted a value whose proof of lock it has not seen', () => {
     const cluster = new Cluster(FOUR, { puppets: ['n1', 'n2', 'n3'] });
     const a = cluster.block('n1', 'a');
     cluster.say('n2', cluster.votes(['n2', 'n3'], 'prevote', 0, null));

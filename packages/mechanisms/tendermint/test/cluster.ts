@@ -22,7 +22,7 @@ export const { EPOCH, verifyAs } = testkit;
 export const TIMEOUTS = { timeoutProposeMs: 100, timeoutProposeDeltaMs: 20, timeoutVoteMs: 40, timeoutVoteDeltaMs: 10 };
 
 export class Cluster extends testkit.SignedCluster<Message, Replica> {
-  /** What the driver of a host tells of the true time; null for nothing. */
+  /** The wall-clock time that a host's driver reports; null for no clock. */
   wall: (id: NodeId) => { earliest: number; latest: number } | null = () => null;
   readonly #made = new Map<string, Block>();
 
@@ -63,7 +63,7 @@ export class Cluster extends testkit.SignedCluster<Message, Replica> {
     return this.setup.genesis;
   }
 
-  /** Lets so many milliseconds pass in small steps. */
+  /** Advances time by the given milliseconds in small steps. */
   pass(ms: number, stepMs = 5): void {
     this.advance(ms * 1000, stepMs * 1000);
   }
@@ -76,7 +76,7 @@ export class Cluster extends testkit.SignedCluster<Message, Replica> {
     for (const id of to) this.inject(from, id, message);
   }
 
-  // ---- what a faulty member may say: everything under its own name
+  // Messages that a faulty member can send, signed with its own key.
 
   /** Signed by each of the voters. `block` null is nil. */
   votes(
@@ -135,7 +135,7 @@ export class Cluster extends testkit.SignedCluster<Message, Replica> {
     return makeBlock(chain.nextHeaderBase(chain.time + 1), [this.bundle(origin, text, chain.height + 1)], evidence);
   }
 
-  /** What the node has said in votes so far, as the wire showed it: `prevote 0 A`, with names for blocks. */
+  /** Returns the votes that the node has sent so far, such as `prevote 0 A`, with blocks shown by name. */
   said(id: NodeId, names: ReadonlyMap<string, string> = new Map()): string[] {
     const texts = this.sent
       .filter(({ from }) => from === id)
@@ -149,7 +149,7 @@ export class Cluster extends testkit.SignedCluster<Message, Replica> {
     return [...new Set(texts)];
   }
 
-  /** Whom the evidence that this node reported names. */
+  /** Returns the culprits in the evidence that this node reported. */
   accused(id: NodeId): string[] {
     const proven = this.host(id).evidence.filter(({ provable }) => provable);
     return [...new Set(proven.map(({ culprit, kind }) => `${culprit} ${kind}`))].sort();

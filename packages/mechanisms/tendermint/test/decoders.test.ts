@@ -182,7 +182,7 @@ describe('what was not written by us', () => {
     expect(bytes.length).toBeGreaterThan(40);
   });
 
-  it('a certificate counts nobody twice and knows no strangers', () => {
+  it('a certificate rejects repeated and unknown signers', () => {
     for (const places of [
       [0, 0, 1],
       [1, 0, 2],
@@ -196,7 +196,7 @@ describe('what was not written by us', () => {
     }
   });
 
-  it('a proof of lock must lie before its round, and nil has none', () => {
+  it('a proof of lock must be from an earlier round, and nil has none', () => {
     const wire = (round: number, pol: number, id: Uint8Array) =>
       new ByteWriter()
         .u8(0x76)
@@ -212,7 +212,7 @@ describe('what was not written by us', () => {
     expect(readStatement(wire(3, -1, new Uint8Array(31)))).toBeNull();
   });
 
-  it('a replica that is fed noise goes on', () => {
+  it('a replica keeps working when it receives random bytes', () => {
     const cluster = new Cluster(4);
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.constantFrom('n2', 'n3', 'nobody'), (bytes, from) => {

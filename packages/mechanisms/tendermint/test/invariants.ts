@@ -7,8 +7,8 @@ function votesOf(node: NodeView): readonly Vote[] {
 }
 
 /**
- * Agreement and no equivocation, restarts included: one block is decided at a height, by whomever, and no correct node
- * says two things in one step of one round.
+ * Agreement and no equivocation, across restarts: all nodes decide the same block at a height, and no correct node
+ * signs two statements for one step of one round.
  */
 export function oneBlockOneVote(): Invariant {
   return {

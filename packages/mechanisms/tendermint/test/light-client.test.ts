@@ -14,8 +14,8 @@ import { voteStatement, type Vote } from '../src/vote.ts';
 import { Cluster, decidedBy, verifyAs } from './cluster.ts';
 
 /**
- * A real chain of 40 heights in which n7, n6, n5 (weight 20, 20, 20 of 200) lose their votes one after another: the sets
- * change, so that trust cannot simply jump.
+ * A real chain of 40 heights in which n7, n6, n5 (weight 20, 20, 20 of 200) lose their votes one after another: the
+ * sets change, so that trust cannot simply jump.
  */
 const WEIGHTS = { n1: 35, n2: 35, n3: 35, n4: 35, n5: 20, n6: 20, n7: 20 };
 const GUILTY = ['n7', 'n6', 'n5'] as const;
@@ -35,7 +35,8 @@ beforeAll(() => {
   blocks = decidedBy(cluster, 'n1').map((decided) => {
     const { members, ids } = chain.validators.table;
     const { height } = decided.block.header;
-    const commit = cluster.certificate(ids, 'precommit', decided.commit.round, decided.block, -1, height); // all have signed
+    // all have signed
+    const commit = cluster.certificate(ids, 'precommit', decided.commit.round, decided.block, -1, height);
     const light = lightBlockOf({ ...decided, commit }, members);
     chain = chain.apply(decided.block);
     return light;
@@ -56,7 +57,7 @@ function client(options: Partial<ConstructorParameters<typeof LightClient>[0]> =
   return new LightClient({ chain: { epoch: 1, members: cluster.members, rules }, verify: verifyAs, ...options });
 }
 
-/** Follows wishes until the target is trusted or refused; the heights asked for. */
+/** Offers the wanted blocks until the target is trusted or refused, and records the requested heights. */
 function follow(light: LightClient, target: number, now = 0): { asked: number[]; verdict: unknown } {
   const asked: number[] = [];
   let verdict: unknown = 'trusted';
@@ -145,7 +146,7 @@ describe('a light client', () => {
     const forged = forge(phantoms, ['n5', 'n6']);
     const light = client({ trusted: blocks[11]! });
     light.aim(forged.header.height);
-    expect(light.offer(forged)).toBe('not-enough-trust'); // 40 of the trusted 180: asks for what lies between
+    expect(light.offer(forged)).toBe('not-enough-trust'); // 40 of the trusted 180 is too little, so it bisects
     expect(light.height).toBe(12);
   });
 
@@ -172,7 +173,7 @@ function forge(validators: LightBlock['validators'], signers: readonly string[],
   return { header: block.header, commit, validators };
 }
 
-describe('two clients that were told different things', () => {
+describe('two clients that received conflicting blocks', () => {
   it('prove the guilt of who signed both in one round, and name who else signed', () => {
     const { commit, ...rest } = blocks[19]!;
     const ours = { ...rest, commit: { ...commit, votes: commit.votes.slice(1) } };

@@ -91,7 +91,8 @@ describe('locks', () => {
       winsLock(s, 0, s.a);
       fails(s, 0);
       winsLock(s, 1, s.b);
-      s.cluster.say('n3', s.cluster.votes(['n3'], 'prevote', 1, s.b)); // n4 itself refuses, and still sees a proof of lock
+      // n4 itself refuses, and still sees a proof of lock
+      s.cluster.say('n3', s.cluster.votes(['n3'], 'prevote', 1, s.b));
       s.cluster.settle();
       expect([s.said().slice(-2), s.lock()]).toEqual([['prevote 1 nil', 'precommit 1 b'], 1]);
       if (restart !== '') {
@@ -159,7 +160,7 @@ describe('locks', () => {
     expect(s.said()).toContain('prevote 3 a on 0');
   });
 
-  it('what made a node lock is told to all while the round is undecided', () => {
+  it('the proof of a lock is broadcast while the round is undecided', () => {
     const s = stage();
     winsLock(s, 0, s.a);
     s.cluster.pass(20);
@@ -188,7 +189,7 @@ describe('the hidden lock (a faulty voter shows its prevote to one node only)', 
     for (const id of ['n1', 'n2', 'n3']) expect(cluster.values(id)).toEqual(['a', 'b']);
   });
 
-  it('votes of a voter that is silent by now are passed on to whoever lacks them', () => {
+  it('votes of a validator that has gone silent are relayed to peers that lack them', () => {
     const cluster = new Cluster(4, { puppets: ['n4'] });
     cluster.passes = ({ message }) => message.t === 'proposal' || message.t === 'bundles';
     cluster.propose('n1', 'a');

@@ -1,4 +1,4 @@
-# Deliberate bugs for test/planted-bugs: each from a real one or from a paper's warning. See that folder's README.
+# Mutations that the tests must detect, from real bugs and from warnings in the papers. See test/planted-bugs/README.md.
 - id: unlock-without-proof
   file: src/algorithm.ts
   anchor: ": i.locked.round;"
@@ -28,7 +28,8 @@
   file: src/height-votes.ts
   anchor: "return this.validators.table.isByzantineQuorum(weight);"
   replacement: "return this.validators.table.isMajority(weight);"
-  story: "Any two quorums must share a correct node; two majorities may share a liar only."
+  story: >-
+    Quorums are majorities, so two of them may share only a Byzantine node.
   run: { nodes: 7, attackers: [equivocating, equivocating] }
 - id: sign-state-not-replayed
   file: src/restoring.ts
@@ -41,14 +42,14 @@
   file: src/voting.ts
   anchor: "sendVotes(s, [{ vote: read.vote, signature: statement.signature }], pending.token);"
   replacement: "sendVotes(s, [{ vote: read.vote, signature: statement.signature }], 0);"
-  story: "A vote is sent before the log entry under it is flushed: after a crash the node has never said it, and says something else."
+  story: >-
+    A vote is sent before its log entry is fsynced, so the node can forget it in a crash and equivocate.
 - id: vote-counts-before-its-entry
   file: src/voting.ts
   anchor: "if (signature === null || token > s.fx.durable || read?.kind !== 'vote') continue;"
   replacement: "if (signature === null || read?.kind !== 'vote') continue;"
   story: >-
-    A node's own vote counts for its decision before it is on disk: what it decided with that vote, and acknowledged, can
-    be undone by its own forgetting.
+    A node counts its own vote before it is durable, so a crash can undo a decision that it acknowledged.
 - id: lock-forgotten-at-restart
   file: src/restoring.ts
   anchor: "  i.lock(locked);\n"
@@ -69,12 +70,14 @@
   file: src/algorithm.ts
   anchor: "castVote(s, 'precommit', pol.id, -1, writes);"
   replacement: "castVote(s, 'precommit', pol.id, -1);"
-  story: "The precommit is written without the block and the proof of lock that it stands on: a restarted node has locked a value that it does not have."
+  story: >-
+    A precommit is stored without its block and proof of lock, so a restarted node is locked on a value that it lacks.
 - id: decide-on-prevotes
   file: src/height-votes.ts
   anchor: "if (certificate.type === 'precommit') this.commit ??= certificate;"
   replacement: "this.commit ??= certificate; if (certificate.type === 'precommit') return;"
-  story: "One phase of votes is taken to be enough: a value with a proof of lock is decided, while others have not seen the proof and go on to another value."
+  story: >-
+    A value is decided on its proof of lock, while validators that have not seen the proof move to another value.
 - id: valid-value-not-proposed-again
   file: src/proposing.ts
   anchor: "const valid = i.valid.round >= 0 ? i.values.get(i.valid.key) : undefined;"
@@ -105,7 +108,8 @@
   file: src/height-votes.ts
   anchor: "return this.#isQuorum(most + this.validators.table.total - tally.any);"
   replacement: "return this.#isQuorum(most);"
-  story: "The early exit of cometbft#1430 done wrong: votes still to come are left out, so every round is given up after its first vote."
+  story: >-
+    The early round exit (CometBFT issue 1430) ignores outstanding votes, so every round ends after its first vote.
 - id: evidence-proposed-twice
   file: src/deciding.ts
   anchor: "if (!chain.isNewEvidence(proof)) s.evidence.delete(culprit);"
@@ -118,12 +122,15 @@
   file: src/algorithm.ts
   anchor: "const round = i.votes.skipTo(i.round);"
   replacement: "const round = null as number | null;"
-  story: "Line 55 left out: who falls behind by some rounds never joins the others, although more than a third of them say where they are."
+  story: >-
+    Line 55 is omitted, so a node that is some rounds behind never joins the others.
 - id: unlocking-called-amnesia
   file: src/evidence.ts
   anchor: "choice.round > lock.round && choice.polRound < lock.round;"
   replacement: "choice.round > lock.round;"
-  story: "Amnesia is charged without looking at the justification (correct flip-flopping, F3): whoever unlocked with a newer proof is convicted."
+  story: >-
+    Amnesia is charged without checking the cited proof of lock, so a validator that correctly changed its lock is
+    convicted.
   run:
     config: { timeoutProposeMs: 12, timeoutProposeDeltaMs: 1, timeoutVoteMs: 2, timeoutVoteDeltaMs: 1 }
     latency: [200, 8000]
@@ -132,29 +139,33 @@
   file: src/catch-up.ts
   anchor: "const blocks = decidedFrom(s, height + 1);"
   replacement: "const blocks = decidedFrom(s, height + 2);"
-  story: "Off by one in catching up: whoever lags is shown the block after the one it needs, and never gets any further."
+  story: >-
+    A lagging node is sent the block after the one it needs, so it never catches up.
 - id: rotation-not-in-the-snapshot
   file: src/chain-state.ts
   anchor: "writer.list(this.#rotation.priorities, (w, [id, priority]) => {"
   replacement: "writer.list(this.#rotation.priorities.map(([id]) => [id, 0] as const), (w, [id, priority]) => {"
-  story: "The proposer priorities are missing in the snapshot (cometbft keeps them in its state for this reason): an installed node expects other proposers than everybody else."
+  story: >-
+    Snapshots omit the proposer priorities, so a node that installs one expects different proposers than its peers.
 - id: proposal-of-the-first-in-the-list
   file: src/validators.ts
   anchor: "this.#priorities.set(chosen, most - total);"
   replacement: "this.#priorities.set(chosen, most);"
-  story: "Who proposes does not pay for it: the same validator proposes in every height and round, and a silent one stops the chain."
+  story: >-
+    The proposer's priority is not reduced, so one validator always proposes, and its failure halts the chain.
   run: { nodes: 4, attackers: [silent] }
 - id: signature-that-nobody-asked-for
   file: src/replica.ts
   anchor: "if (statement === null) return;"
   replacement: ""
-  story: "Every signature is taken for one that was asked for. One that a signer answers twice, or for the incarnation before, ends the process."
+  story: >-
+    Every signature is assumed to be pending, so a duplicate or one for the previous incarnation crashes the process.
   run: { check: stray-completion }
 - id: snapshot-goes-on-where-nothing-is-decided
   file: ../../consensus-kit/src/operations/snapshot.ts
   anchor: "if (endIndex > index || reached === index) return true;"
   replacement: "if (endIndex > index) return true;"
   story: >-
-    Found here by an audit. Blocks after the snapshot's last decision that decide nothing (reads, empty ones) go into it as far as a
-    member has them: no two snapshots are equal, none becomes stable, and logs grow for ever.
+    A snapshot includes later blocks without decisions, such as reads and empty blocks, as far as each member has them.
+    Snapshots then differ, none becomes stable, and logs grow forever.
   run: { workload: { readPercent: 85 } }

@@ -44,7 +44,7 @@ describe('last sign state', () => {
     expect(cluster.detail('n4', 'lockedRound')).toBe(0);
   });
 
-  it('says the same again after a restart, and nothing else', () => {
+  it('repeats the same statements after a restart, and no others', () => {
     const { cluster, a, b, said } = alone();
     cluster.say('n1', cluster.proposal('n1', 0, a));
     cluster.settle();
@@ -58,7 +58,7 @@ describe('last sign state', () => {
     expect(cluster.accused('n4')).toEqual([]);
   });
 
-  it('what was not flushed was never said', () => {
+  it('a statement that was not fsynced was never sent', () => {
     const { cluster, a, b, said } = alone();
     cluster.flushes = () => false;
     cluster.say('n1', cluster.proposal('n1', 0, a));

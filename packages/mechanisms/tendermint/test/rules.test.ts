@@ -32,7 +32,7 @@ describe('proposers by accumulated priority', () => {
     expect(turns({ a: 1, b: 1, c: 1 }, 7)).toEqual(['a', 'b', 'c', 'a', 'b', 'c', 'a']);
   });
 
-  it('in any stretch as long as the total weight, everybody proposes exactly as often as it weighs', () => {
+  it('in any span as long as the total weight, each validator proposes exactly as often as its weight', () => {
     const weights = { a: 5, b: 3, c: 1, d: 1 };
     const order = turns(weights, 200);
     for (let from = 0; from + 10 <= order.length; from++) {
@@ -47,7 +47,7 @@ describe('proposers by accumulated priority', () => {
     expect(turns({ a: 3, b: 1 }, 8).join('')).toBe('aabaaaba');
   });
 
-  it('who leaves is forgotten, and the rest goes on where it was', () => {
+  it('a removed validator is dropped, and the rotation continues', () => {
     const rotation = new ProposerRotation();
     const before = table({ a: 1, b: 1, c: 1, d: 1 });
     rotation.follow(before);
@@ -101,14 +101,14 @@ describe('votes of a height', () => {
     expect(votes.pol(0)?.votes.map(({ signer }) => signer)).toEqual(['a', 'b', 'd']);
   });
 
-  it('strangers and members without a vote count nothing', () => {
+  it('votes of non-members and removed validators are ignored', () => {
     const votes = votesOf({ a: 1, b: 1, c: 1, d: 1 });
     add(votes, 'abxyz', vote('precommit', 0, 1));
     expect(votes.commit).toBeNull();
     expect(votes.hasAny('precommit', 0)).toBe(false);
   });
 
-  it('a certificate holds although one of its signers told us something else', () => {
+  it('a certificate is accepted although one of its signers sent us a different vote', () => {
     const votes = votesOf({ a: 1, b: 1, c: 1, d: 1 });
     add(votes, 'c', vote('prevote', 0, 0));
     const pol = makeCertificate(vote('prevote', 0, 1), new Map(['a', 'b', 'c'].map((voter) => [voter, SIGNATURE])));
@@ -147,7 +147,7 @@ describe('votes of a height', () => {
     expect(votes.pol(0)?.votes).toHaveLength(3);
   });
 
-  it('of a height that is decided no more is kept, in whatever order somebody goes on to vote', () => {
+  it('storage for a decided height stays bounded, whatever a validator keeps voting', () => {
     const cluster = new Cluster(4, { puppets: ['n1', 'n2', 'n3', 'n4'] });
     const s = new State(cluster.setup, 0);
     const block = cluster.block('n1', 'a');
@@ -194,7 +194,7 @@ describe('the chain', () => {
     expect(chain.proposers().of(0)).not.toBe('d');
   });
 
-  it('takes no vote away once a third is guilty: then nobody is left to say who lies', () => {
+  it('removes no validator once a third of the weight is proven faulty', () => {
     let chain = grow(genesis, [guilty('d'), guilty('c', 2)]);
     for (let height = 2; height <= 9; height++) chain = grow(chain);
     expect(chain.validators.table.size).toBe(4);
@@ -244,7 +244,7 @@ describe('proposer-based timestamps', () => {
     expect(isTimely(1, 0, null, limits)).toBe(true);
   });
 
-  it('the clock goes on between two readings', () => {
+  it('the clock advances between two readings', () => {
     const clock = new WallClock();
     expect(clock.read(5)).toBeNull();
     clock.set(100, 5000, 5010);

@@ -5,8 +5,8 @@ import { Replica } from '../src/replica.ts';
 import { oneBlockOneVote, snapshotsAgree } from './invariants.ts';
 
 /**
- * How Tendermint is simulated; every runner of this room's simulations starts from this. The lock rule needs no invariant of its
- * own: who breaks it signs proof of it, and the judge refuses proof against an honest node.
+ * The simulation setup for Tendermint, shared by all runners. The lock rule needs no invariant of its own: a node that
+ * violates it signs the proof, and the oracle rejects proof against an honest node.
  */
 export const simulation: ComplianceOptions<'total-order'> = {
   plugin,
@@ -58,7 +58,8 @@ function isCharged(node: NodeView, offence: string): boolean {
 function restartsLocked(): (node: NodeView) => boolean {
   const looked = new WeakSet<object>();
   return ({ incarnation, mechanism, status }) => {
-    if (mechanism === null || status?.ready !== true || looked.has(mechanism)) return false; // not before its first step
+    // not before its first step
+    if (mechanism === null || status?.ready !== true || looked.has(mechanism)) return false;
     looked.add(mechanism);
     return incarnation > 1 && Number(status.detail['lockedRound']) >= 0;
   };
