@@ -1,24 +1,29 @@
 /**
- * @file How much a CPU second does on this machine while the tests run. On rented machines that changes by a factor of more than two
- * within hours, so seconds alone would refuse a change for what the neighbours do.
+ * @file Measures the machine's speed while the tests run. A shared virtual machine can slow down by a factor of two
+ * within hours, so a limit on CPU seconds alone would reject changes because of other tenants.
  */
 import { isMainThread, Worker, workerData } from 'node:worker_threads';
 
 /**
- * CPU microseconds of one `yardstick()` on a usual machine. Derived: its time beside a run of all tests on a slow machine, divided by
- * how much longer they took there than on a usual one.
+ * CPU microseconds of one `yardstick()` on a typical machine. It was calibrated against the duration of the whole test
+ * run on a slow and on a typical machine.
  */
 const USUAL_MICROS = 12_000;
 const EVERY_MS = 3000;
 
-/** Measures from now on, in a thread of its own. What it returns tells how many times slower than usual the machine was, at least 1. */
+/**
+ * Starts measuring on a worker thread. The returned function gives the slowdown relative to a typical machine, at least
+ * 1.
+ */
 export function watchPace(): () => number {
   const mean = new Int32Array(new SharedArrayBuffer(4));
   new Worker(new URL(import.meta.url), { workerData: mean }).unref();
   return () => Math.max(1, Atomics.load(mean, 0) / USUAL_MICROS);
 }
 
-/** What the tests do most: small objects, texts, maps. None of the project's code, which must not excuse itself by becoming slower. */
+/**
+ * A fixed workload that resembles the tests. It uses no project code, so a regression cannot raise its own time limit.
+ */
 function yardstick(): number {
   const start = process.threadCpuUsage();
   const rows = new Map<string, unknown>();

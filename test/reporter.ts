@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import type { Reporter, TestModule } from 'vitest/node';
 
-/** What the tests of one file did. */
+/** The results of one test file. */
 export interface FileReport {
   /** The Vitest project that it belongs to. */
   readonly part: string;
@@ -11,7 +11,7 @@ export interface FileReport {
   readonly skipped: readonly string[];
 }
 
-/** Writes to where HYPERSYNC_REPORT says; Vitest's own report in JSON does not tell projects apart. */
+/** Writes the results to the path in HYPERSYNC_REPORT. Vitest's own JSON report does not distinguish projects. */
 export default class FileReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[]): void {
     writeFileSync(process.env['HYPERSYNC_REPORT'] ?? '', JSON.stringify(modules.map(reportOf)));
@@ -22,7 +22,7 @@ function reportOf(module: TestModule): FileReport {
   const tests = [...module.children.allTests()].map((test) => ({ name: test.fullName, state: test.result().state }));
   const failures = tests.filter(({ state }) => state === 'failed').map(({ name }) => name);
   if (failures.length === 0 && !module.ok()) {
-    // Of a long log often only the end is kept.
+    // Include the error in the summary, because long logs are often truncated to their end.
     const [error] = [module, ...module.children.allSuites()].flatMap((suite) => suite.errors());
     failures.push(`does not load, or fails outside of its tests: ${error?.message.split('\n')[0] ?? 'see above'}`);
   }

@@ -1,5 +1,5 @@
-// `npm test`: every check and every test, in the order in which a failure is cheapest to hear of, each with its share of
-// time. `npm test -- unit attacks` runs only those parts. Ends with one line that machines count.
+// Runs every check and test for `npm test`, cheapest first, and compares each part with its time budget. `npm test --
+// unit attacks` runs only those parts. The last line of output is a machine-readable count.
 import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,15 +12,15 @@ import { IS_STRICT } from './strict.ts';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const bin = join(root, 'node_modules', '.bin');
 
-/** The promise of DESIGN 10 for the whole: ten minutes on two cores, in CPU seconds, which other work on the machine does not stretch. */
-const WHOLE = 2 * 600;
-/** Above the promise it is said; this much above it, at the pace of a usual machine, it is a fault. */
-const WHOLE_LATE = 2;
+/** The budget for a whole run: ten minutes on two cores. It is in CPU seconds so that other load does not count. */
+const CPU_BUDGET = 2 * 600;
+/** A run that exceeds its budget prints a warning. It fails at this multiple, adjusted for the machine's speed. */
+const FAILING_MULTIPLE = 2;
 
 interface Part {
   readonly name: string;
-  /** Its share of the time: seconds of wall time on two cores (DESIGN 10). */
-  readonly share: number;
+  /** The part's time budget, in seconds of wall time on two cores. */
+  readonly budget: number;
   readonly what: string;
   /** Too slow for a plain `npm test`. It runs with HYPERSYNC_STRICT=1, or when it is named. */
   readonly isStrictOnly?: true;
@@ -28,35 +28,35 @@ interface Part {
 
 interface Counts {
   readonly passed: number;
-  /** What failed, by name: said again at the end, where it is looked for. */
+  /** The names of the failed tests. They are repeated at the end of the output. */
   readonly failures: readonly string[];
   readonly skipped: readonly string[];
 }
 
-const UNIT: Part = { name: 'unit', share: 100, what: 'every room by itself' };
+const UNIT: Part = { name: 'unit', budget: 100, what: 'each package on its own' };
 
-/** Stages run one after the other, the parts of one at once: several of them mostly wait. */
+/** Stages run in sequence. The parts of one stage run concurrently, because several of them mostly wait. */
 const STAGES: readonly (readonly Part[])[] = [
-  [{ name: 'check', share: 15, what: 'types, lint, format, dead code' }],
-  [{ name: 'tidy', share: 5, what: 'the rules of the house' }],
-  // Not beside e2e and chaos: when they give this machine another address, Chromium drops the requests that it has queued.
+  [{ name: 'check', budget: 15, what: 'types, lint, format, dead code' }],
+  [{ name: 'tidy', budget: 5, what: 'repository rules' }],
+  // These must not overlap with e2e and chaos, which add network addresses. Chromium then drops its queued requests.
   [
-    { name: 'attacks', share: 30, what: 'the attack list, one row one test' },
-    { name: 'browser', share: 20, what: 'the dashboard in Chromium' },
+    { name: 'attacks', budget: 30, what: 'the attack catalog' },
+    { name: 'browser', budget: 20, what: 'the dashboard in Chromium' },
   ],
   IS_STRICT ? [UNIT] : [],
   [
     ...(IS_STRICT ? [] : [UNIT]),
-    { name: 'crash', share: 100, what: 'killed at every file-system operation' },
-    { name: 'sim', share: 130, what: 'mechanisms under seeded faults' },
-    { name: 'e2e', share: 100, what: 'real processes, the vendor’s bundle' },
-    { name: 'chaos', share: 60, what: 'hosts that die and lose their network, under load' },
-    { name: 'clients', share: 40, what: 'stock npm, pnpm and Verdaccio' },
+    { name: 'crash', budget: 100, what: 'killed at every file-system operation' },
+    { name: 'sim', budget: 130, what: 'mechanisms under seeded faults' },
+    { name: 'e2e', budget: 100, what: 'real processes with a vendor’s installer' },
+    { name: 'chaos', budget: 60, what: 'crashes and partitions under load' },
+    { name: 'clients', budget: 40, what: 'stock npm, pnpm and Verdaccio' },
   ],
-  [{ name: 'compat', share: 240, what: 'compatibility with every released commit', isStrictOnly: true }],
+  [{ name: 'compat', budget: 240, what: 'compatibility with every released commit', isStrictOnly: true }],
 ];
 
-/** Waits for the network while the checks run; a test that comes sooner, or where this fails, fetches them itself and says so. */
+/** Downloads the third-party clients while the checks run. If this is late or fails, the tests download them. */
 function fetchClients(): void {
   spawn(process.execPath, [join(root, 'test/clients/tools.ts')], { cwd: root, stdio: 'ignore' }).on('error', () => {});
 }
@@ -79,7 +79,7 @@ function runStage(parts: readonly Part[], folder: string): Row[] {
     const own = files.filter((file) => file.part === part.name);
     return {
       part,
-      // of the time of the stage so much as its files took of their time
+      // Divide the stage's wall time among its parts in proportion to the duration of their files.
       seconds: (seconds * own.reduce((sum, file) => sum + file.seconds, 0)) / Math.max(all, 1e-9),
       passed: own.reduce((sum, file) => sum + file.passed, 0),
       failures: own.flatMap((file) => file.failures),
@@ -101,7 +101,7 @@ function runVitest(parts: readonly Part[], folder: string): readonly FileReport[
   );
   const files = existsSync(report) ? (JSON.parse(readFileSync(report, 'utf8')) as FileReport[]) : [];
   if (status === 0 || files.some(({ failures }) => failures.length > 0)) return files;
-  // a threshold that is not met, or an error that belongs to no file
+  // The run failed without a failing test: a coverage threshold was missed, or an unhandled error occurred.
   const failures = ['something outside of a test (coverage, or an error): see above'];
   return [...files, { part: first.name, seconds: 0, passed: 0, failures, skipped: [] }];
 }
@@ -109,7 +109,7 @@ function runVitest(parts: readonly Part[], folder: string): readonly FileReport[
 function runChecks(): Counts {
   const commands: readonly (readonly string[])[] = [
     ['tsc', '-p', '.'],
-    // What runs in a browser has other globals.
+    // The dashboard runs in a browser and has different globals.
     ['tsc', '-p', 'packages/api/src/dashboard'],
     ['oxlint', '--type-aware', '--deny-warnings'],
     ['oxfmt', '--check'],
@@ -125,7 +125,7 @@ function execute(command: string, args: readonly string[], env: Readonly<Record<
     cwd: root,
     stdio: ['ignore', 'inherit', 'inherit'],
     shell: windows,
-    // a log is read without colours
+    // Disable colors when the output is not a terminal.
     env: {
       ...(process.stdout.isTTY ? {} : { NO_COLOR: '1' }),
       ...process.env,
@@ -140,7 +140,7 @@ function main(wanted: readonly string[]): number {
   const names = STAGES.flat().map((part) => part.name);
   const unknown = wanted.filter((name) => !names.includes(name));
   if (unknown.length > 0) {
-    process.stderr.write(`npm test: no part ${unknown.join(', ')}; there are ${names.join(', ')}.\n`);
+    process.stderr.write(`npm test: unknown part ${unknown.join(', ')}. The parts are ${names.join(', ')}.\n`);
     return 64;
   }
   const folder = mkdtempSync(join(tmpdir(), 'hypersync-test-'));
@@ -154,7 +154,7 @@ function main(wanted: readonly string[]): number {
   return report(rows, slowness());
 }
 
-/** CPU seconds of all processes that ended below this one, their own children included; 0 where the system does not say. */
+/** Returns the CPU seconds of all terminated descendant processes, or 0 on systems other than Linux. */
 function cpuOfChildren(): number {
   if (process.platform !== 'linux') return 0;
   const stat = readFileSync('/proc/self/stat', 'latin1');
@@ -163,21 +163,23 @@ function cpuOfChildren(): number {
 }
 
 function report(rows: readonly Row[], slowness: number): number {
-  process.stdout.write('\npart      seconds   share  passed  failed  skipped\n');
+  process.stdout.write('\npart      seconds  budget  passed  failed  skipped\n');
   for (const { part, seconds, passed, failures, skipped } of rows) {
-    const cells = [seconds.toFixed(1), part.share, passed, failures.length, skipped.length];
+    const cells = [seconds.toFixed(1), part.budget, passed, failures.length, skipped.length];
     const line = cells.map((cell) => String(cell).padStart(7)).join(' ');
-    process.stdout.write(`${part.name.padEnd(9)} ${line}${seconds > part.share ? '  over its share' : ''}\n`);
+    process.stdout.write(`${part.name.padEnd(9)} ${line}${seconds > part.budget ? '  over budget' : ''}\n`);
   }
   const skipped = rows.flatMap((row) => row.skipped);
   const failures = rows.flatMap((row) => row.failures);
   for (const name of skipped) process.stdout.write(`skipped: ${name}\n`);
   const spent = cpuOfChildren();
-  process.stdout.write(`all together: ${Math.round(performance.now() / 1000)} s, ${Math.round(spent)} s of CPU`);
-  process.stdout.write(spent > WHOLE ? `, more than ${WHOLE}\n` : '\n');
+  process.stdout.write(`total: ${Math.round(performance.now() / 1000)} s, ${Math.round(spent)} s of CPU`);
+  process.stdout.write(spent > CPU_BUDGET ? `, more than ${CPU_BUDGET}\n` : '\n');
   if (slowness > 1)
-    process.stdout.write(`this machine took ${slowness.toFixed(2)} times as long as a usual one for a fixed task\n`);
-  if (spent / slowness > WHOLE_LATE * WHOLE) failures.push('the time is over');
+    process.stdout.write(
+      `This machine was ${slowness.toFixed(2)} times slower than a typical one on a fixed workload.\n`,
+    );
+  if (spent / slowness > FAILING_MULTIPLE * CPU_BUDGET) failures.push('the run exceeded its CPU time limit');
   if (IS_STRICT && skipped.length > 0) failures.push('skips are not allowed here (HYPERSYNC_STRICT=1)');
   for (const name of failures) process.stdout.write(`failed: ${name}\n`);
   const passed = rows.reduce((sum, row) => sum + row.passed, 0);

@@ -1,5 +1,5 @@
 /**
- * As what lands is judged, for which there is more time than ten minutes: a test that is skipped fails the run, coverage is held (whose
- * measuring takes a third more time for `unit`), and searches that are samples take larger ones.
+ * Whether this is the strict run that CI uses. It fails on skipped tests, enforces the coverage threshold, takes larger
+ * samples in randomized searches and includes the compatibility suite.
  */
 export const IS_STRICT = process.env['HYPERSYNC_STRICT'] === '1';

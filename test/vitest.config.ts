@@ -4,7 +4,7 @@ import { defineConfig } from 'vitest/config';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-/** One project per time budget (DESIGN 10); `test/run.ts` runs them in order and holds the budgets. */
+/** Defines one Vitest project. `test/run.ts` runs the projects in order and checks their time budgets. */
 function project(name: string, include: string[], timeoutSeconds: number, exclude: string[] = []) {
   return {
     test: {
@@ -14,20 +14,20 @@ function project(name: string, include: string[], timeoutSeconds: number, exclud
       exclude: ['**/node_modules/**', '**/dist/**', ...exclude],
       testTimeout: timeoutSeconds * 1000,
       hookTimeout: timeoutSeconds * 1000,
-      // What is waited for comes in milliseconds, but on a busy machine the threads that sign may get none for a second.
+      // Conditions usually hold within milliseconds, but a busy machine can starve the signing threads for a second.
       expect: { poll: { timeout: 20_000 } },
-      // One process after the other runs all files: half of the time went into loading the same modules for each.
+      // Files share a worker process. With isolation, half of the time went into loading the same modules again.
       isolate: false,
-      // Node loads TypeScript itself. Through Vite each use of an import is a getter, which costs simulations a third.
+      // Let Node load TypeScript. Vite turns each use of an import into a getter, which slows simulations by a third.
       experimental: { viteModuleRunner: false },
       execArgv: [`--import=${new URL('preload.ts', import.meta.url).href}`],
     },
   };
 }
 
-/** Each is seconds of simulation: a part of its own, and without the price of measuring coverage. */
+/** Each compliance suite simulates for seconds, so they run with `sim` and without coverage overhead. */
 const COMPLIANCE = 'packages/mechanisms/*/test/compliance.test.ts';
-/** What `npm run docs` writes: tidy holds it, so that a stale page is seen before a commit. */
+/** Checks the output of `npm run docs`. It belongs to `tidy` so that `npm run check` finds a stale page. */
 const GENERATED = 'packages/*/test/generated.test.ts';
 /** A real browser against a running cluster. */
 const BROWSER = 'packages/api/test/dashboard.test.ts';
@@ -35,7 +35,7 @@ const BROWSER = 'packages/api/test/dashboard.test.ts';
 export default defineConfig({
   test: {
     root,
-    // Vitest leaves one core free for watching. Two cores take three: tests of clusters mostly wait.
+    // Vitest defaults to one worker fewer than there are cores. Cluster tests mostly wait, so two cores can run three.
     maxWorkers: Math.max(3, availableParallelism() - 1),
     globalSetup: 'test/e2e/shared.ts',
     projects: [
@@ -58,14 +58,14 @@ export default defineConfig({
       provider: 'v8',
       reporter: ['text-summary'],
       thresholds: { lines: 85 },
-      // Programs' wiring, and code that runs only in other processes, worker threads and confined realms, where it cannot be measured.
+      // Exclude entry points, and code that runs only in other processes, worker threads or the sandbox.
       exclude: [
         '**/main.ts',
         '**/worker.ts',
         'packages/host/src/sandbox/prelude/**',
         '**/*-validators.mjs',
         '**/compile-validators.ts',
-        // Figures and examples are run as programs; the dashboard runs in a browser.
+        // Benchmarks and examples run as separate programs, and the dashboard runs in a browser.
         'packages/{benchmark,examples}/**',
         'packages/api/src/dashboard/**',
       ],

@@ -1,4 +1,4 @@
-// Reference pages that follow from the schemas: the REST API and the configuration of a node.
+// Generates the reference pages for the REST API and the node configuration from their schemas.
 import { readFileSync } from 'node:fs';
 import { errorsOf, type Operation, type Schema } from '../api/src/contract/operation.ts';
 import { OPERATIONS } from '../api/src/contract/operations/index.ts';
@@ -6,7 +6,7 @@ import { NODE_SETTINGS } from '../manifest/src/node-setting-names.ts';
 
 const MARK = '<!-- Generated from the schemas by `npm run docs`. Do not edit. -->';
 
-/** Path below `packages/docs/` to text. */
+/** Maps each page's path, relative to `packages/docs/`, to its text. */
 export function referencePages(): ReadonlyMap<string, string> {
   return new Map([
     ['reference/rest-api.md', restApi()],
@@ -20,7 +20,7 @@ function restApi(): string {
     '',
     [`${operation.summary}.`, operation.description ?? ''].join(' ').trim(),
     '',
-    `Operation \`${id}\`; for ${operation.role === null ? 'everybody, also without a token' : `the role \`${operation.role}\` and above`}.`,
+    `The operation ID is \`${id}\`. It requires ${operation.role === null ? 'no credentials' : `the role \`${operation.role}\` or higher`}.`,
     ...parametersOf(operation),
     ...bodyOf(operation),
     '',
@@ -37,8 +37,8 @@ function restApi(): string {
     MARK,
     '# REST API',
     '',
-    'Components such as `Cluster` are described in [openapi.json](../../api/openapi.json), which a node also serves at `/openapi.json`. Errors are problem+json (RFC 9457) with a',
-    'code. Who may: [tokens and certificates](../../api/README.md#who-may).',
+    '[openapi.json](../../api/openapi.json) defines schemas such as `Cluster`; each node serves it at `/openapi.json`. Errors are',
+    'problem details (RFC 9457) with an error code. [TLS and access](../operations/access.md) explains credentials and roles.',
     '',
     ...sections,
   ].join('\n');
@@ -46,16 +46,24 @@ function restApi(): string {
 
 function parametersOf({ parameters = {}, idempotent }: Operation): readonly string[] {
   const rows = Object.entries(parameters).map(
-    ([name, { in: place, description, example }]) => `- \`${name}\` (${place}): ${description} Such as \`${example}\`.`,
+    ([name, { in: place, description, example }]) =>
+      `- \`${name}\` (${place}): ${description} Example: \`${example}\`.`,
   );
-  const key = '- `Idempotency-Key` (header): names the request; its repetitions have the same key.';
+  const key = '- `Idempotency-Key` (header): Identifies the request. Send the same key with every retry.';
   const all = idempotent === undefined ? rows : [...rows, key];
   return all.length === 0 ? [] : ['', ...all];
 }
 
 function bodyOf({ body }: Operation): readonly string[] {
   if (body === undefined) return [];
-  return ['', `Takes \`${body.schema}\`, such as`, '', '```json', JSON.stringify(body.example, null, 2), '```'];
+  return [
+    '',
+    `The request body has the schema \`${body.schema}\`. For example:`,
+    '',
+    '```json',
+    JSON.stringify(body.example, null, 2),
+    '```',
+  ];
 }
 
 function configuration(): string {
@@ -63,11 +71,11 @@ function configuration(): string {
   const rows = keysOf(JSON.parse(readFileSync(schema, 'utf8')) as Schema, []);
   return [
     MARK,
-    '# Configuration of a node',
+    '# Node settings',
     '',
-    'Keys of the YAML file, as `hypersync validate` checks them. Those with a variable have a flag of the same name, too: `CONSENSUS_BIND_ADDRESS`, `--bind-address`.',
+    'These are the keys of the YAML file. A key that has an environment variable also has a flag of the same name, such as\n`CONSENSUS_BIND_ADDRESS` and `--bind-address`. See [configuring a node](../operations/configuration.md).',
     '',
-    '| key | variable | default | |',
+    '| Key | Variable | Default | Description |',
     '|---|---|---|---|',
     ...rows.map((cells) => `| ${cells.join(' | ')} |`),
     '',

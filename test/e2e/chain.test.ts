@@ -117,7 +117,7 @@ describe.concurrent('a developer with an installation and an empty folder', () =
     run(process.execPath, [join(CHECKOUT, 'node_modules/typescript/bin/tsc'), '-p', folder]);
 
   it('runs the first program of the guide on a demo cluster; its types are right', async () => {
-    const guide = readFileSync(join(CHECKOUT, 'packages/docs/guides/integration.md'), 'utf8');
+    const guide = readFileSync(join(CHECKOUT, 'packages/docs/tutorials/first-application.md'), 'utf8');
     const [, program = ''] = /```ts\n(\/\/ first\.ts\n.*?)```/s.exec(guide) ?? [];
     const folder = project('first program', ['first.ts', program]);
     expect(await npmInstall(folder, vendor.path('pro/current/runtime'))).toMatchObject({ code: 0 });

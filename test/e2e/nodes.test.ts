@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { ANY_PORT, AT_ONCE, NodeHost, type Served } from './nodes.ts';
-import { COMMANDS, REQUESTS } from './readme.ts';
+import { COMMANDS, REQUESTS } from './example-session.ts';
 
 vi.setConfig(AT_ONCE);
 /** Beside other clusters, but after the test before it: it goes on from there, which saves starting another. */
@@ -56,7 +56,7 @@ describe('three processes of hypersync serve, with the files that hypersync cert
     expect(await ask(nodes[2]!, '/v1/values/color')).toMatchObject({ values: ['blue'] });
   });
 
-  describe('are the cluster of the README, which', () => {
+  describe('match the example session in the manual, which', () => {
     it('shows the eight commands and the six endpoints', () => {
       const eight = ['list', 'info', 'select', 'status', 'validate', 'tier-info', 'compare', 'recommend'];
       expect(new Set(COMMANDS.map(({ typed }) => typed.split(' ')[0]))).toEqual(new Set(eight));

@@ -8,12 +8,13 @@ const NODES = 7;
 const configOf = (id: string): URL => new URL(`../../packages/mechanisms/${id}/src/config.ts`, import.meta.url);
 const configurable = loadCatalog().mechanisms.filter(({ id }) => existsSync(configOf(id)));
 
-// A plugin imports nothing, so it has its defaults once more: they are what simulations run with, and the manifest's what hosts do.
-it.each(configurable)('$id takes for granted what manifests/defaults says', async ({ id, defaults }) => {
+// A plugin cannot import the manifests, so it repeats its defaults. Simulations use its copy, and hosts use the
+// manifest's.
+it.each(configurable)('the built-in defaults of $id match manifests/defaults', async ({ id, defaults }) => {
   const own = (await import(configOf(id).href)) as Partial<Record<string, Reader>>;
   const read = own['readConfig'] ?? own['readSettings'] ?? own['mergeConfig'];
   if (read === undefined) throw new Error(`config.ts of ${id} has none of readConfig, readSettings, mergeConfig`);
-  // As JSON: some settings are functions.
+  // Compare as JSON, because some settings are functions.
   const [assumed, shipped] = [{}, defaults].map((config) => JSON.stringify(read(config, NODES), null, 1));
   expect(assumed).toBe(shipped);
 });

@@ -12,7 +12,8 @@ describe.for(mechanismsWithBugs())('the planted bugs of %s', (mechanism) => {
   });
 
   const ledger = readLedger(mechanism);
-  if (ledger === null) return; // a list that grows: the run that ends with a ledger is still to come, and LEDGERS below says so
+  // a list that grows: the run that ends with a ledger is still to come, and LEDGERS below says so
+  if (ledger === null) return;
   it('were all caught when they were last searched for, and each invariant was needed', () => {
     expect(ledger.bugs.map(({ id }) => id).toSorted()).toEqual(
       plantedBugs(mechanism)

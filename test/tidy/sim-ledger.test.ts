@@ -4,13 +4,13 @@ import { unmet, type CampaignTotals } from '@hypersync/testkit/consensus';
 import { ledgerOf, seedLedgers } from '../sim/ledger.ts';
 import { simulatedMechanisms, simulationOfMechanism } from '../sim/simulations.ts';
 
-describe('the ledger of seeds', () => {
-  it('has a table that is in step', () => {
+describe('the recorded simulation results', () => {
+  it('match their summary table', () => {
     expect(readFileSync(seedLedgers.page, 'utf8')).toBe(seedLedgers.text());
   });
 
   it.each(simulatedMechanisms().filter((id) => seedLedgers.read(id) !== null))(
-    '%s had met all that is worth meeting',
+    'cover every fault and coverage goal of %s',
     async (mechanism) => {
       const { faults, coverage, seeds } = seedLedgers.read(mechanism)!;
       const totals = { faults, coverage } as unknown as CampaignTotals;
@@ -19,7 +19,7 @@ describe('the ledger of seeds', () => {
     },
   );
 
-  it('says the same for the same hashes, and something else for others', () => {
+  it('have a hash that depends on the trace hashes and their order', () => {
     const totals = (hashes: string[]): CampaignTotals => ({
       seeds: hashes.length,
       events: 1,

@@ -7,7 +7,7 @@ export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 const SKIP = new Set(['node_modules', 'dist', 'coverage', 'fixtures', '.git', '.quickstart']);
 
-/** Paths relative to the checkout, sorted, of all files below `folder` that `accept` wants. */
+/** Returns the sorted paths, relative to the checkout, of the files below `folder` that `accept` selects. */
 export function filesBelow(folder: string, accept: (path: string) => boolean): string[] {
   const found: string[] = [];
   const walk = (directory: string): void => {

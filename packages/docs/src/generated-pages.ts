@@ -1,6 +1,6 @@
 import { ERRORS, EXIT_CODES, LIMITS, type ErrorCode } from '@hypersync/base';
 
-/** Every generated page: path below `packages/docs/` to its text. */
+/** Maps the path of each generated page, relative to `packages/docs/`, to its text. */
 export function generatedPages(): ReadonlyMap<string, string> {
   const pages = new Map<string, string>();
   for (const code of errorCodes()) pages.set(`errors/${code}.md`, errorPage(code));
@@ -20,7 +20,7 @@ function errorPage(code: ErrorCode): string {
   return `${MARK}\n${explainError(code)}`;
 }
 
-/** The page of an error code, as Markdown: also what `hypersync explain` prints. */
+/** Returns the Markdown page of an error code. `hypersync explain` prints the same text. */
 export function explainError(code: ErrorCode): string {
   const row = ERRORS[code];
   return [
@@ -30,7 +30,7 @@ export function explainError(code: ErrorCode): string {
     '',
     `**What to do.** ${row.hint}`,
     '',
-    `Exit code ${row.exit} (${EXIT_CODES[row.exit]}); HTTP status ${row.http}. The message beside the code names the file, package or host at hand.`,
+    `The exit code is ${row.exit} (${EXIT_CODES[row.exit]}) and the HTTP status is ${row.http}.`,
     '',
   ].join('\n');
 }
@@ -43,9 +43,9 @@ function errorIndex(): string {
     MARK,
     '# Error codes',
     '',
-    'A code, once released, never changes its meaning.',
+    'A released code never changes its meaning.',
     '',
-    '| code | what | exit | HTTP |',
+    '| Code | Title | Exit code | HTTP status |',
     '|---|---|---|---|',
     ...rows,
     '',
@@ -61,9 +61,9 @@ function exitCodes(): string {
     MARK,
     '# Exit codes',
     '',
-    'The same in every program.',
+    'All programs use the same exit codes.',
     '',
-    '| exit | meaning | errors |',
+    '| Exit code | Meaning | Errors |',
     '|---|---|---|',
     ...rows,
     '',
@@ -74,11 +74,11 @@ function limits(): string {
   const rows = Object.entries(LIMITS).map(([name, value]) => `| \`${name}\` | ${value} |`);
   return [
     MARK,
-    '# Limits on input from outside',
+    '# Input limits',
     '',
-    'Bytes, unless the name says otherwise.',
+    'Values are in bytes unless the name says otherwise. [limits.ts](../../base/src/limits.ts) describes each limit.',
     '',
-    '| limit | value |',
+    '| Limit | Value |',
     '|---|---|',
     ...rows,
     '',

@@ -1,2 +1,2 @@
-/** @file Documents that are derived from data, so that no fact stands in two places. */
+/** @file Generates the manual's pages about error codes, exit codes and limits from the tables in `@hypersync/base`. */
 export { explainError, generatedPages } from './generated-pages.ts';

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { referencePages } from '../reference-tables.ts';
 import { generatedPages } from '../src/index.ts';
 
-const room = fileURLToPath(new URL('..', import.meta.url));
+const directory = fileURLToPath(new URL('..', import.meta.url));
 
 it('the generated pages are current (run `npm run docs`)', () => {
   const stale = [...generatedPages(), ...referencePages()]
@@ -14,13 +14,13 @@ it('the generated pages are current (run `npm run docs`)', () => {
   expect(stale).toEqual([]);
 });
 
-it('no page of a code that is gone is left', () => {
-  expect(readdirSync(join(room, 'errors')).filter((name) => !generatedPages().has(`errors/${name}`))).toEqual([]);
+it('no page remains for a removed error code', () => {
+  expect(readdirSync(join(directory, 'errors')).filter((name) => !generatedPages().has(`errors/${name}`))).toEqual([]);
 });
 
 function readText(path: string): string | null {
   try {
-    return readFileSync(join(room, path), 'utf8');
+    return readFileSync(join(directory, path), 'utf8');
   } catch {
     return null;
   }

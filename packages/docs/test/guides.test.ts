@@ -1,11 +1,7 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { judgeMove } from '../../host/src/index.ts';
 import { descriptors, guidesWithTables } from '../guide-tables.ts';
-
-const GUIDES = fileURLToPath(new URL('../guides', import.meta.url));
 
 it('the tables in the guides are current (run `npm run docs`)', async () => {
   const pages = [...(await guidesWithTables())];
@@ -13,8 +9,8 @@ it('the tables in the guides are current (run `npm run docs`)', async () => {
   for (const [, text] of pages) expect(text).toMatch(/^\| .* \|$/m);
 });
 
-it('the migration guide has the host’s own answer for every move', async () => {
-  const page = readFileSync(join(GUIDES, 'migration.md'), 'utf8');
+it('the migration guide matches the host’s rules for every pair of mechanisms', async () => {
+  const page = readFileSync(new URL('../operations/migration.md', import.meta.url), 'utf8');
   const losses = new Map([...page.matchAll(/^- \*\*(\w)\*\*: (.+)$/gm)].map(([, letter, loss]) => [letter, loss]));
   const cells = (line: string): string[] =>
     line
@@ -36,13 +32,4 @@ it('the migration guide has the host’s own answer for every move', async () =>
     }
   }
   expect(moves).toBe(14 * 13);
-});
-
-it('every link in the guides leads somewhere', () => {
-  const pages = readdirSync(GUIDES).filter((name) => name.endsWith('.md'));
-  const dead = pages.flatMap((page) => {
-    const links = [...readFileSync(join(GUIDES, page), 'utf8').matchAll(/\]\((?!https?:|#)([^)#]+)[^)]*\)/g)];
-    return links.map(([, link = '']) => link).filter((link) => !existsSync(join(dirname(join(GUIDES, page)), link)));
-  });
-  expect(dead).toEqual([]);
 });

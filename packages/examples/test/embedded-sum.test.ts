@@ -51,8 +51,8 @@ it('three nodes with a state machine of their own have one sum, also after a res
   await Promise.all(again.map((node) => node.stop({ drainMs: 0 })));
 });
 
-it('the guide to integration shows this very class', () => {
+it('the embedding guide shows this class', () => {
   const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8');
   const source = read('../src/embedded-sum/sum.ts');
-  expect(read('../../docs/guides/integration.md')).toContain(source.slice(source.indexOf('class Sum')));
+  expect(read('../../docs/applications/embedding.md')).toContain(source.slice(source.indexOf('class Sum')));
 });

@@ -1,9 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
+import { parseSync } from 'rolldown/utils';
 import { describe, expect, it } from 'vitest';
 import { filesBelow, read, ROOT } from './source-files.ts';
 
-/** DESIGN 3: the visible top level is fixed by the client. */
+/** The visible top level of the repository is fixed. */
 const TOP_LEVEL = [
   'CHANGELOG.md',
   'CONTRIBUTING.md',
@@ -26,25 +27,44 @@ const code = (path: string): boolean => /\.(ts|mjs|js)$/.test(path) && !path.end
 const ROOTS = ['packages', 'registry', 'installer', 'deployment', 'test', 'manifests', 'schemas'];
 const allCode = ROOTS.flatMap((root) => filesBelow(root, code));
 
-describe('the house', () => {
-  it('has the top level that the client fixed', () => {
+describe('the repository', () => {
+  it('has only the fixed top-level entries', () => {
     const visible = readdirSync(ROOT).filter(
       (name) => !name.startsWith('.') && name !== 'node_modules' && name !== 'coverage',
     );
     expect(visible.sort()).toEqual(TOP_LEVEL);
   });
 
-  it('runs its tests on the Node that the lock file brings', () => {
+  it('runs its tests on the Node that the lock file pins', () => {
     const [major, minor] = process.versions.node.split('.').map(Number) as [number, number];
     expect(major > 24 || (major === 24 && minor >= 15), process.version).toBe(true);
   });
 
-  it('has no dumping grounds', () => {
+  it('wraps comments at the width of the code', () => {
+    const tooWide = allCode
+      .filter((path) => !path.includes('/generated/'))
+      .flatMap((path) => {
+        const source = read(path);
+        const lines = parseSync(path, source).comments.flatMap(({ start, end }) =>
+          source.slice(source.lastIndexOf('\n', start) + 1, end).split('\n'),
+        );
+        return lines.filter((line) => line.length > 120).map((line) => `${path}: ${line.trim()}`);
+      });
+    expect(tooWide).toEqual([]);
+  });
+
+  it('keeps generated sources in generated/ folders', () => {
+    const generated = allCode.filter((path) => /^\/[/*] (@generated|Generated) /m.test(read(path)));
+    expect(generated.length).toBeGreaterThan(0);
+    expect(generated.filter((path) => !path.includes('/generated/'))).toEqual([]);
+  });
+
+  it('has no catch-all files', () => {
     expect(allCode.filter((path) => /\/(utils?|helpers?|misc|common)\.ts$/.test(path))).toEqual([]);
   });
 
   it('skips no test and leaves no reminder behind', () => {
-    // Put together from halves, so that this file is no finding of its own.
+    // The patterns are assembled from parts so that this file does not match them.
     const banned = [
       new RegExp(
         String.raw`\b(it|test|describe)\.(${['sk', 'ip'].join('')}|${['to', 'do'].join('')}|${['on', 'ly'].join('')})\b`,

@@ -1,16 +1,16 @@
 import { readFileSync } from 'node:fs';
 
-/** Something that the README shows being typed, and what it shows as the answer. */
+/** A command from the manual's example session, and the output that the page shows for it. */
 interface Example {
   readonly typed: string;
-  /** All of it. A line of `...` stands for any lines; `...` within a line, for any text there. */
+  /** Matches the whole output. A line of `...` matches any lines, and `...` within a line matches any text. */
   readonly answer: RegExp;
 }
 
-const README = readFileSync(new URL('../../README.md', import.meta.url), 'utf8');
+const PAGE = readFileSync(new URL('../../packages/docs/reference/example-session.md', import.meta.url), 'utf8');
 
 function examplesOf(program: string): readonly Example[] {
-  const examples = README.matchAll(new RegExp(`^\\$ ${program} (.+)\\n((?:(?!\\$|\`\`\`).*\\n)+)`, 'gm'));
+  const examples = PAGE.matchAll(new RegExp(`^\\$ ${program} (.+)\\n((?:(?!\\$|\`\`\`).*\\n)+)`, 'gm'));
   return [...examples].map(([, typed = '', shown = '']) => {
     const lines = shown.trimEnd().split('\n').map(patternOf);
     return { typed, answer: new RegExp(`^${lines.join('')}$`) };
@@ -24,12 +24,13 @@ function patternOf(line: string): string {
   return `${parts.join('.+')}\\n`;
 }
 
-/** Arguments of `hypersync`; but not `demo`, which runs until it is stopped, and prints little that is the same twice. */
-export const COMMANDS = examplesOf('hypersync').filter(({ typed }) => !typed.startsWith('demo '));
+/** The arguments of each `hypersync` command. */
+export const COMMANDS = examplesOf('hypersync');
 
-/** What `curl` would ask. */
+/** The request of each `curl` command. */
 export const REQUESTS = examplesOf('curl').map(({ typed, answer }) => {
   const [, method, path, body] = /^(?:-X (\w+) )?127\.0\.0\.1:8001(\/\S+)(?: --json '(.+)')?$/.exec(typed) ?? [];
-  if (path === undefined) throw new Error(`README.md: this is more than the test knows of curl: ${typed}`);
+  if (path === undefined)
+    throw new Error(`The example session uses curl options that this test cannot parse: ${typed}`);
   return { method: method ?? (body === undefined ? 'GET' : 'POST'), path, body, answer };
 });

@@ -1,0 +1,136 @@
+/** A workspace package, with the packages and libraries that it may import. It may import only from lower levels. */
+export interface PackageRules {
+  readonly path: string;
+  readonly name: string;
+  readonly level: number;
+  readonly imports: readonly string[];
+  readonly libraries: readonly string[];
+  /** The package must run inside the sandbox, so it may not import `node:*` modules. */
+  readonly pure?: true;
+}
+
+const MECHANISMS = [
+  'gossip',
+  'vector-clock',
+  'crdt',
+  'merkle-tree',
+  'simple-bft',
+  'quorum',
+  'raft',
+  'paxos',
+  'proof-of-stake',
+  'pbft',
+  'tendermint',
+  'hotstuff',
+  'riemannian-barycenter',
+  'geometric-consensus',
+] as const;
+
+function rules(level: number, path: string, imports: string, libraries = ''): PackageRules {
+  const words = (text: string): string[] => text.split(' ').filter((word) => word !== '');
+  return {
+    path,
+    name: `@hypersync/${path.split('/').at(-1)}`,
+    level,
+    imports: words(imports),
+    libraries: words(libraries),
+  };
+}
+
+export const PACKAGES: readonly PackageRules[] = [
+  rules(0, 'schemas', ''),
+  rules(0, 'manifests', ''),
+  rules(0, 'packages/base', ''),
+  { ...rules(1, 'packages/interface', 'base'), pure: true },
+  // Plugins have no node:crypto. The tests compare the kit's own SHA-256 with the audited @noble/hashes.
+  { ...rules(2, 'packages/consensus-kit', 'interface base', '@noble/hashes'), pure: true },
+  { ...rules(3, 'packages/governance', 'consensus-kit interface base'), pure: true },
+  rules(1, 'packages/manifest', 'base schemas manifests', 'ajv yaml semver'),
+  rules(
+    2,
+    'packages/trust',
+    'base schemas manifest',
+    '@sigstore/verify @sigstore/bundle @sigstore/protobuf-specs tuf-js @tufjs/models',
+  ),
+  rules(1, 'packages/entitlement', 'base', 'jose'),
+  rules(2, 'packages/registry-client', 'base manifest entitlement', 'npm-registry-fetch'),
+  rules(3, 'packages/store', 'base manifest trust'),
+  rules(
+    4,
+    'packages/publisher',
+    'base schemas manifest trust entitlement registry-client',
+    'commander tar @sigstore/sign @sigstore/bundle @tufjs/models rolldown typescript',
+  ),
+  rules(4, 'registry', 'base schemas manifest trust entitlement', 'fastify commander lru-cache pino tar'),
+  rules(4, 'installer', 'base manifest trust entitlement registry-client store', 'commander tar'),
+  rules(2, 'packages/network', 'interface base', '@grpc/grpc-js @bufbuild/protobuf'),
+  rules(
+    4,
+    'packages/host',
+    'base interface governance manifest trust entitlement store network',
+    'pino @prometheus-io/client',
+  ),
+  rules(3, 'packages/client', 'base interface network'),
+  rules(5, 'packages/api', 'base interface schemas manifest network host', 'fastify ajv'),
+  // `hypersync certs` needs network. The runtime re-exports consensus-kit and governance for applications.
+  rules(
+    6,
+    'packages/cli',
+    'base interface consensus-kit governance manifest docs network client host api',
+    'commander',
+  ),
+  rules(1, 'packages/docs', 'base'),
+  ...MECHANISMS.map((id): PackageRules => ({
+    ...rules(4, `packages/mechanisms/${id}`, 'interface consensus-kit governance base'),
+    name: `@hypersync/mechanism-${id}`,
+    pure: true,
+  })),
+  rules(
+    5,
+    'packages/testkit',
+    'base interface consensus-kit governance network manifest trust entitlement registry-client store',
+    'vitest fast-check tar @tufjs/models @sigstore/sign',
+  ),
+  rules(5, 'packages/examples', 'client host consensus-kit governance mechanism-crdt mechanism-pbft', 'yaml'),
+  rules(6, 'packages/benchmark', 'client base interface governance host manifest trust store testkit', '@grpc/grpc-js'),
+];
+
+/** The folders of the large packages, lowest first. A file may import only from its own folder and earlier ones. */
+export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
+  'packages/host/src': [
+    'primitives',
+    'state',
+    'sandbox',
+    'sandbox/prelude',
+    'storage',
+    'storage/wal',
+    'plugins',
+    'driver',
+    'epoch',
+    'datadir',
+    'telemetry',
+    'audit',
+    'replay',
+    'requests',
+    'migration',
+    'lifecycle',
+    'node',
+    'recovery',
+    'metrics',
+    'service',
+    'embedded',
+    '.',
+  ],
+  'packages/network/src': [
+    'generated',
+    'primitives',
+    'tls',
+    'grpc',
+    'discovery',
+    'peer',
+    'rpc',
+    'rpc-server',
+    'rpc-client',
+    '.',
+  ],
+};

@@ -1,0 +1,40 @@
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect, it } from 'vitest';
+import { filesBelow, read, ROOT } from './source-files.ts';
+
+const pages = filesBelow('.', (path) => path.endsWith('.md'));
+
+const withoutCodeBlocks = (page: string) => read(page).replaceAll(/^ *```.*?^ *```/gms, '');
+
+/** Returns the anchors that Markdown renderers derive from a page's headings. */
+function anchorsOf(page: string) {
+  const headings = [...withoutCodeBlocks(page).matchAll(/^#+ (.+)$/gm)];
+  return headings.map(([, text = '']) =>
+    text
+      .toLowerCase()
+      .replaceAll(/[^\p{L}\d _-]/gu, '')
+      .replaceAll(' ', '-'),
+  );
+}
+
+function linksOf(page: string) {
+  const links = withoutCodeBlocks(page)
+    .replaceAll(/`[^`\n]*`/g, '')
+    .matchAll(/\]\((?!https?:)([^)#]*)(?:#([^)]*))?\)/g);
+  return [...links].map(([, path, anchor]) => ({ page, target: path ? join(dirname(page), path) : page, anchor }));
+}
+
+it('every link in a Markdown page leads to an existing file and heading', () => {
+  const broken = pages
+    .flatMap(linksOf)
+    .filter(({ target, anchor }) => !existsSync(join(ROOT, target)) || (anchor && !anchorsOf(target).includes(anchor)));
+  expect(broken.map(({ page, target, anchor }) => `${page} -> ${target}#${anchor ?? ''}`)).toEqual([]);
+});
+
+it('the index of the manual links to every written page', () => {
+  const index = 'packages/docs/README.md';
+  const linked = new Set([index, ...linksOf(index).map(({ target }) => target)]);
+  const manual = pages.filter((page) => /^packages\/docs\/(?!errors|benchmarks)/.test(page));
+  expect(manual.filter((page) => !linked.has(page))).toEqual([]);
+});
