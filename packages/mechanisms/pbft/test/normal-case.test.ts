@@ -206,7 +206,7 @@ describe('the normal case', () => {
     cluster.inject('n1', 'n7', cluster.prePrepare(0, 1, [bundle]));
     for (let i = 0; i < 5; i++) cluster.inject('n2', 'n7', cluster.vote('PREPARE', 'n2', 0, 1, digest));
     cluster.inject('n1', 'n7', cluster.vote('PREPARE', 'n1', 0, 1, digest)); // the primary has already voted
-    cluster.inject('n3', 'n7', cluster.vote('PREPARE', 'n4', 0, 1, digest)); // n4's word in n3's mouth
+    cluster.inject('n3', 'n7', cluster.vote('PREPARE', 'n4', 0, 1, digest)); // n4's vote, sent by n3
     cluster.settle();
     expect(cluster.said('n7', 'COMMIT')).toEqual([]);
     for (const id of ['n4', 'n5']) cluster.inject(id, 'n7', cluster.vote('PREPARE', id, 0, 1, digest));

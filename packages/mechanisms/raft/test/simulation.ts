@@ -4,7 +4,7 @@ import { figureThree, figureTwo, leasesAreDisjoint } from './invariants.ts';
 
 const ELECTION_TIMEOUT_MS = 150;
 const NOTHING = { proposals: 0, timeouts: 0 } as const;
-/** n1 campaigns first, and wins. */
+/** Only n1 campaigns. */
 const ONE_CANDIDATE = { nodes: 3, timers: [0], proposers: [0] } as const;
 
 /** How this mechanism is simulated: by the compliance suite, the long runs, the planted bugs and the explorer alike. */

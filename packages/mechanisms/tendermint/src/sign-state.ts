@@ -7,7 +7,7 @@ const ORDER: Readonly<Record<SignedStep, number>> = { propose: 1, prevote: 2, pr
 
 /**
  * The last sign state, as in CometBFT's private validator: the highest (height, round, step) that this node has signed.
- * Nothing is signed at or below it, whatever the rest of the state says. It is rebuilt from the journal, where each
+ * Nothing is signed at or below it, regardless of the other state. It is rebuilt from the journal, where each
  * statement is fsynced before its signature is sent.
  */
 export class SignState {
