@@ -19,6 +19,7 @@ export interface Machine {
   readonly isAdministrator: boolean;
 }
 
+/** The parameters of a self-test process. */
 export interface SelfTestRequest {
   /** The absolute path of the runtime's entry file. */
   readonly runtime: string;
@@ -27,6 +28,7 @@ export interface SelfTestRequest {
   readonly signal: AbortSignal;
 }
 
+/** How a self-test process ended. */
 export interface SelfTestOutcome {
   /** Null if the process was killed or could not be started. */
   readonly exitCode: number | null;
@@ -36,6 +38,7 @@ export interface SelfTestOutcome {
   readonly stderr: string;
 }
 
+/** Extracts a gzipped tarball in memory, and returns its files by path. */
 export type Unpack = (tarball: Uint8Array) => Promise<ReadonlyMap<string, Uint8Array>>;
 
 /** All external dependencies of the installer. `system.ts` supplies the real ones, and tests supply fakes. */

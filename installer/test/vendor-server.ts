@@ -10,7 +10,10 @@ export interface ServedVendor {
   close(): Promise<void>;
 }
 
-/** The fake vendor's current state on a port of this machine, by the addresses of formats.md 5. No entitlement: that is the server's. */
+/**
+ * The fake vendor's current state on a port of this machine, by the addresses of formats.md 5. No entitlement: that is
+ * the server's.
+ */
 export async function serveVendor(options: FakeVendorOptions = {}): Promise<ServedVendor> {
   const served: { -readonly [K in keyof ServedVendor]?: ServedVendor[K] } = { before: () => {} };
   const server = createServer((request, response) => {

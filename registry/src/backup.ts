@@ -8,6 +8,7 @@ import { fsck, type FsckReport } from './fsck.ts';
 import { treeFingerprint } from './tree-files.ts';
 import { listTree } from './tree-listing.ts';
 
+/** The result of {@link backup}. */
 export interface BackupReport {
   readonly schemaVersion: 1;
   readonly kind: 'backup';

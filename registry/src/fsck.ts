@@ -23,6 +23,7 @@ export interface Fault {
   readonly message: string;
 }
 
+/** The result of {@link fsck}. */
 export interface FsckReport {
   readonly schemaVersion: 1;
   readonly kind: 'fsck';

@@ -36,7 +36,10 @@ export const TOKENS: readonly TokenKind[] = ['none', ...BAD, ...(Object.keys(GOO
 export const TARGETS: readonly Target[] = ['core', 'basic', 'pro', 'nowhere', 'open', 'whoami'];
 const RANK: Readonly<Partial<Record<Target, number>>> = { core: 0, basic: 1, pro: 2 };
 
-/** Token, then the status for a package of CORE, Basic, PRO, of no name, an open resource, whoami. The whole of DESIGN 6. */
+/**
+ * Token, then the status for a package of CORE, Basic, PRO, of no name, an open resource, whoami. The whole of DESIGN
+ * 6.
+ */
 export const MATRIX: Readonly<Record<TokenKind, readonly number[]>> = {
   none: [200, 401, 401, 401, 200, 401],
   garbage: [401, 401, 401, 401, 200, 401],

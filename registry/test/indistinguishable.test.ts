@@ -79,8 +79,8 @@ async function stepsOf(identity: Identity, address: string, base: string): Promi
 }
 
 /**
- * Attack N23, equal timing: not measured by a clock, which says more of the machine than of us. Whoever has no license makes
- * the server do the same work, step by step, for a name that exists and for one that does not.
+ * Attack N23, equal timing: not measured by a clock, which says more of the machine than of us. Whoever has no license
+ * makes the server do the same work, step by step, for a name that exists and for one that does not.
  */
 describe.each(WITHOUT.map((identity) => [identity.kind, identity] as const))('%s', (_, identity) => {
   it.each(['', '/tiers/core', '/tiers/pro', '/tiers/qm-imperium'].flatMap((view) => ADDRESSES.map((at) => view + at)))(

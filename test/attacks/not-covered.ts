@@ -1,4 +1,7 @@
-/** Rows of the list that wait for a later room, each with what it waits for. Counted by the suite, never skipped silently. */
+/**
+ * Rows of the list that wait for a later room, each with what it waits for. Counted by the suite, never skipped
+ * silently.
+ */
 export const NOT_COVERED: readonly { readonly id: string; readonly reason: string }[] = [
   { id: 'T30', reason: 'a second, per-customer repository (Director) does not exist yet' },
   { id: 'T31', reason: 'manifests per customer come with the Director' },

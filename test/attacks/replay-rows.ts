@@ -3,7 +3,9 @@ import { fakeTufKey, type SignedJson } from '@hypersync/testkit';
 import type { AttackRow, Bench } from './fixture.ts';
 import { DAY, later, remember, serveAgain, take } from './repository.ts';
 
-/** D1: what was validly signed once, served again, held back, or lost: rollback, freeze, fast-forward, a damaged cache. */
+/**
+ * D1: what was validly signed once, served again, held back, or lost: rollback, freeze, fast-forward, a damaged cache.
+ */
 export const REPLAY_ROWS: readonly AttackRow[] = [
   {
     id: 'T12',

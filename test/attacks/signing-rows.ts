@@ -2,7 +2,10 @@ import { fakeTufKey } from '@hypersync/testkit';
 import type { AttackRow, Bench } from './fixture.ts';
 import { current, take } from './repository.ts';
 
-/** D1: who signed a role, with which keys, and how a root hands over to the next. `before`: installed once from the honest vendor. */
+/**
+ * D1: who signed a role, with which keys, and how a root hands over to the next. `before`: installed once from the
+ * honest vendor.
+ */
 export const SIGNING_ROWS: readonly AttackRow[] = [
   {
     id: 'T01',

@@ -3,7 +3,9 @@ import { openRegistry, secretOf } from '@hypersync/registry-client';
 import { openBench } from '../../registry/test/fixture.ts';
 import { asRun, demand, type AttackRow, type Bench } from './fixture.ts';
 
-/** The product's own server over the vendor's published tree, and a host that asks it for PRO with a smaller license. */
+/**
+ * The product's own server over the vendor's published tree, and a host that asks it for PRO with a smaller license.
+ */
 async function escape(
   bench: Bench,
   tier: TierId | null,

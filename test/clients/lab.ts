@@ -181,8 +181,8 @@ async function startVerdaccio(tools: Tools, folder: string, servers: Set<number>
 }
 
 /**
- * A customer's project with its own home, caches and credentials. Of this machine's settings nothing reaches the client,
- * and whatever is not 127.0.0.1 goes to a proxy that does not exist.
+ * A customer's project with its own home, caches and credentials. Of this machine's settings nothing reaches the
+ * client, and whatever is not 127.0.0.1 goes to a proxy that does not exist.
  */
 export class Project {
   readonly folder: string;

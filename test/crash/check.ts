@@ -8,7 +8,10 @@ export interface Disk {
   readonly locks?: LockFiles;
 }
 
-/** What an interruption left must be whole, and the same command must then finish. Throws with everything one needs to know. */
+/**
+ * What an interruption left must be whole, and the same command must then finish. Throws with everything one needs to
+ * know.
+ */
 export async function checkOutcome(
   scenario: Scenario,
   root: string,
@@ -56,7 +59,9 @@ function currentIn(root: string, fs: FileSystem): number | null {
   return Number(/^generations\/(\d+)$/.exec(fs.readLink(`${root}/current`))?.[1]);
 }
 
-/** Work in progress. Below `trust` it may stay for an hour: a refresh needs no lock, so another process could own it. */
+/**
+ * Work in progress. Below `trust` it may stay for an hour: a refresh needs no lock, so another process could own it.
+ */
 function leftovers(root: string, fs: FileSystem): readonly string[] {
   const folders = ['', '/store', '/generations', '/license', '/journal', '/bin'];
   return folders.flatMap((folder) =>

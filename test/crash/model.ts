@@ -28,7 +28,9 @@ export interface Tally {
 
 const ROOT = '/var/lib/hypersync';
 
-/** Runs the command once to learn its operations, then once for each of them with the fault there. On a disk in memory. */
+/**
+ * Runs the command once to learn its operations, then once for each of them with the fault there. On a disk in memory.
+ */
 export async function hitEveryOperation(scenario: Scenario, fault: Fault): Promise<Tally> {
   const start = new MemoryDisk();
   for (const { release, argv } of scenario.before) await succeed(release, argv, start);

@@ -1,5 +1,6 @@
-// The crash matrix for the nine plugins of PRO: `node test/crash/pro.ts`. Every fault at every operation of every command, in
-// memory, then SIGKILL on the real disk. Takes several minutes; the two-plugin form of it runs with `npm test`.
+// The crash matrix for the nine plugins of PRO: `node test/crash/pro.ts`. Every fault at every operation of every
+// command, in memory, then SIGKILL on the real disk. Takes several minutes; the two-plugin form of it runs with `npm
+// test`.
 import { availableParallelism } from 'node:os';
 import { ERRORS, hitEveryOperation, KILLS, MORE_ERRORS } from './model.ts';
 import { KillRig } from './real.ts';

@@ -8,7 +8,9 @@ export interface Ended {
   readonly stderr: string;
 }
 
-/** One whole command of the installer on this disk. The self-test is a process of its own; here it is only its outcome. */
+/**
+ * One whole command of the installer on this disk. The self-test is a process of its own; here it is only its outcome.
+ */
 export async function runCommand(
   release: Release,
   root: string,

@@ -21,7 +21,10 @@ export interface Scenario {
   readonly trees: number;
 }
 
-/** A vendor with two releases that differ in one plugin, and the four commands that change an installation. `box`: for the license. */
+/**
+ * A vendor with two releases that differ in one plugin, and the four commands that change an installation. `box`: for
+ * the license.
+ */
 export async function makeScenarios(
   box: string,
   tier: TierId,

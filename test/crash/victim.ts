@@ -1,7 +1,7 @@
 /**
- * @file One command of the installer as a process that kills itself: `node victim.ts JOB`, a JSON file. At the operation
- * that the job names it sends itself SIGKILL, which nothing can catch; without one it runs to the end and writes how many
- * operations there were.
+ * @file One command of the installer as a process that kills itself: `node victim.ts JOB`, a JSON file. At the
+ * operation that the job names it sends itself SIGKILL, which nothing can catch; without one it runs to the end and
+ * writes how many operations there were.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { nodeFileSystem } from '@hypersync/store';

@@ -1,6 +1,7 @@
 const encoder = new TextEncoder();
 const strictDecoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
+/** Encodes text as UTF-8. */
 export function toUtf8(text: string): Uint8Array {
   return encoder.encode(text);
 }
@@ -15,6 +16,7 @@ export function fromUtf8(bytes: Uint8Array): string {
 
 const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
 
+/** Encodes bytes as lower-case hex. */
 export function toHex(bytes: Uint8Array): string {
   let text = '';
   for (const byte of bytes) text += HEX[byte];
@@ -32,6 +34,7 @@ export function fromHex(text: string): Uint8Array {
   return bytes;
 }
 
+/** Compares two byte arrays. It is not constant-time. */
 export function bytesEqual(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) return false;
   for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;

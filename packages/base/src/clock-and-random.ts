@@ -5,6 +5,7 @@ export interface Clock {
   now(): number;
 }
 
+/** A source of random bytes. */
 export interface Random {
   /** Returns `length` random bytes: unpredictable from `systemRandom`, reproducible from `seededRandom`. */
   bytes(length: number): Uint8Array;
@@ -12,6 +13,7 @@ export interface Random {
 
 export const systemClock: Clock = { now: () => Date.now() };
 
+/** Creates a clock that stays at `now` until `set` is called. */
 export function fixedClock(now: number): Clock & { set(now: number): void } {
   let current = now;
   return { now: () => current, set: (next) => void (current = next) };

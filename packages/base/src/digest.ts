@@ -11,6 +11,7 @@ export function sha256Hex(bytes: Uint8Array): string {
   return hash('sha256', bytes, 'hex');
 }
 
+/** Checks whether a value is a string of 128 lower-case hex digits. */
 export function isSha512Hex(value: unknown): value is Sha512Hex {
   return typeof value === 'string' && /^[0-9a-f]{128}$/.test(value);
 }

@@ -3,6 +3,7 @@ import type { JsonValue } from './canonical-json.ts';
 import { HyperSyncError } from './error.ts';
 import { fromUtf8 } from './bytes.ts';
 
+/** The limits for {@link parseJson}. */
 export interface JsonLimits {
   readonly maxBytes: number;
   readonly maxDepth: number;

@@ -10,6 +10,7 @@ export type LicenseState = 'none' | 'not-yet' | 'active' | 'grace' | 'expired' |
 /** An action that a license may allow. `run` and `diagnose` are always allowed. */
 export type LicenseAction = 'fetch' | 'install' | 'upgrade' | 'scale-out' | 'run' | 'diagnose';
 
+/** The result of {@link decide}. `code` is set if the action is not allowed. */
 export interface Decision {
   readonly allowed: boolean;
   readonly code:

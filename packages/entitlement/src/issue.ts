@@ -6,6 +6,7 @@ export interface LicenseTerms extends License {
   readonly vendor: string;
 }
 
+/** The key that signs licenses. `kid` must be listed in `license-keys.json`. */
 export interface LicenseSigner {
   readonly kid: string;
   /** Returns the 64-byte Ed25519 signature of `message`. */

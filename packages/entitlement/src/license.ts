@@ -14,6 +14,7 @@ export interface LicenseKeySet {
   readonly revokedSerials: readonly string[];
 }
 
+/** A public key that verifies licenses, as an Ed25519 JWK. */
 export interface LicenseKey {
   readonly kid: string;
   readonly kty: 'OKP';

@@ -41,6 +41,7 @@ export interface LockFile {
   readonly plugins: Readonly<Record<string, LockedArtifact>>;
 }
 
+/** Serializes a lock file as canonical JSON, its only valid encoding. */
 export function serializeLockFile(lock: LockFile): Uint8Array {
   return canonicalJsonBytes(lock as unknown as JsonValue);
 }

@@ -91,6 +91,7 @@ export type DiscoveryConfiguration =
   | { readonly kind: 'srv'; readonly name: string }
   | { readonly kind: 'kubernetes'; readonly service: string };
 
+/** A cluster member as listed in the node configuration. */
 export interface PeerConfiguration {
   readonly id: string;
   /** `host:port`, or null if the address comes from `discovery`. */

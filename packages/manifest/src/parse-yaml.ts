@@ -15,6 +15,7 @@ import {
   type YAMLWarning,
 } from 'yaml';
 
+/** The limits for {@link parseYaml}. */
 export interface YamlLimits {
   readonly maxBytes: number;
   readonly maxDepth: number;

@@ -55,6 +55,7 @@ const WANTED: Readonly<Record<Consistency, number>> = {
   approximate: 0,
 };
 
+/** The display name of each guarantee class. */
 export const GUARANTEE_NAMES: Readonly<Record<MechanismFacts['guarantee'], string>> = {
   'total-order': 'total order',
   register: 'linearizable register',

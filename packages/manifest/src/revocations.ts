@@ -9,6 +9,7 @@ import { readInstallationDocument } from './read-installation-document.ts';
  */
 export type YankLevel = 'hidden' | 'warn' | 'block' | 'quarantine';
 
+/** The yank of one package version. */
 export interface Revocation {
   readonly package: string;
   readonly version: string;
@@ -19,6 +20,7 @@ export interface Revocation {
   readonly at: string;
 }
 
+/** The contents of `revocations.json`: all yanked versions. */
 export interface RevocationList {
   readonly schemaVersion: 1;
   readonly kind: 'revocations';
@@ -29,6 +31,7 @@ export function parseRevocationList(bytes: Uint8Array, source: string): Revocati
   return readInstallationDocument('revocations', bytes, source);
 }
 
+/** Returns the yank of a package version, or null if it is not yanked. */
 export function yankOf(list: RevocationList, name: string, version: string): Revocation | null {
   return list.yanked.find((entry) => entry.package === name && entry.version === version) ?? null;
 }

@@ -23,6 +23,7 @@ export interface ConfigurationRule {
   readonly why: string;
 }
 
+/** The rules in `validation-rules.yaml`. */
 export interface Rules {
   readonly catalog: readonly CatalogRule[];
   readonly configuration: readonly ConfigurationRule[];

@@ -24,6 +24,7 @@ export interface PackageRule {
   readonly source: string;
 }
 
+/** The contents of `policy.json`: the signing keys, and which packages each may sign. */
 export interface SignerPolicy {
   readonly schemaVersion: 1;
   readonly kind: 'signer-policy';

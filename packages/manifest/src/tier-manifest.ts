@@ -40,6 +40,7 @@ export interface MechanismFacts {
   readonly firstTier: TierId;
 }
 
+/** A mechanism plugin in a tier manifest. */
 export interface PluginEntry extends ArtifactEntry {
   readonly mechanism: MechanismFacts;
   /** The version of the mechanism interface that the plugin was built for. */
@@ -49,6 +50,7 @@ export interface PluginEntry extends ArtifactEntry {
   readonly config: Readonly<Record<string, unknown>>;
 }
 
+/** The host runtime in a tier manifest. */
 export interface RuntimeEntry extends ArtifactEntry {
   /** The path of the entry file within the package. */
   readonly entry: string;
@@ -67,6 +69,7 @@ export interface EvidenceDemand {
   readonly license: boolean;
 }
 
+/** The signed contents of one tier in one release. */
 export interface TierManifest {
   readonly schemaVersion: 1;
   readonly kind: 'tier-manifest';

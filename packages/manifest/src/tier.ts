@@ -35,6 +35,7 @@ export function tierCovers(held: TierId, wanted: TierId): boolean {
   return TIERS.indexOf(wanted) <= TIERS.indexOf(held);
 }
 
+/** Returns `held` and all lower tiers, lowest first. */
 export function tiersCoveredBy(held: TierId): readonly TierId[] {
   return TIERS.filter((tier) => tierCovers(held, tier));
 }

@@ -6,6 +6,7 @@ import { VENDOR_VALIDATORS } from './generated/vendor-validators.mjs';
 
 const VALIDATORS = { ...INSTALLATION_VALIDATORS, ...NODE_VALIDATORS, ...VENDOR_VALIDATORS };
 
+/** The names of all schemas that {@link validateDocument} accepts. */
 export const SCHEMA_IDS = Object.keys(VALIDATORS) as readonly SchemaId[];
 
 /**

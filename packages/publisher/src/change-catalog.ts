@@ -41,6 +41,7 @@ export interface ChangeContext {
   readonly dryRun: boolean;
 }
 
+/** The options common to all commands that change the registry tree. */
 export interface ChangeOptions {
   /**
    * Computes the plan without writing anything.
@@ -60,6 +61,7 @@ export interface ChangeOptions {
   readonly onStep?: (step: string) => void;
 }
 
+/** The outcome of a change to the registry tree. */
 export interface ChangeResult {
   readonly plan: PublicationPlan;
   /** False for a dry run, or if there was nothing to write. */

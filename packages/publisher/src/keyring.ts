@@ -58,6 +58,7 @@ export const ROLE_SHAPES: Readonly<Record<string, { keys: number; threshold: num
   targets: { keys: 2, threshold: 2 },
 };
 
+/** All signing roles of a vendor. */
 export const KEY_ROLES: readonly KeyRole[] = [
   'root',
   'targets',
@@ -84,6 +85,7 @@ export function isTufRole(role: KeyRole): role is Exclude<KeyRole, 'plugins' | '
 const INDEX = 'keys.json';
 const NEXT = 'keys.next.json';
 
+/** Reads the public records of a workspace's keys. It needs no passphrase. */
 export function readKeys(workspace: Pick<Workspace, 'paths'>): readonly KeyRecord[] {
   const path = join(workspace.paths.keys, INDEX);
   const bytes = readBounded(path, LIMITS.policyBytes);

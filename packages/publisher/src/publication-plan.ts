@@ -13,6 +13,7 @@ export interface TierChange {
   readonly withdrawn: boolean;
 }
 
+/** What one tier will contain after a publication. */
 export interface TierOutlook {
   readonly tier: TierId;
   readonly title: string;

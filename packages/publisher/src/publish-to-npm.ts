@@ -9,12 +9,14 @@ import { namesIn } from './tree-transaction.ts';
 import { readHeads, type TufHeads } from './tuf-author.ts';
 import type { Workspace } from './workspace.ts';
 
+/** A standard npm registry to mirror a release to. */
 export interface NpmTarget {
   /** The base URL of the npm registry. */
   readonly address: string;
   readonly token: Secret | null;
 }
 
+/** The versions that were mirrored, each as `name@version`. */
 export interface NpmResult {
   readonly published: readonly string[];
   /** The versions that the registry already had with the same digest. */

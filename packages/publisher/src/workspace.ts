@@ -20,6 +20,7 @@ export interface VendorFacts {
   readonly source: string;
 }
 
+/** A progress report: the name of a step, and what it is working on. */
 export type ProgressEvent = { readonly step: string; readonly detail: string };
 
 /** A vendor's working directory, which contains its settings, keys, builds, registry tree and licenses. */

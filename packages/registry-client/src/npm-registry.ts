@@ -16,6 +16,7 @@ import type { Registry } from './registry.ts';
 import { withRetries } from './retry.ts';
 import { memorySink } from './transport.ts';
 
+/** Extracts a gzipped tarball in memory, and returns its files by path. */
 export type Unpack = (tarball: Uint8Array) => Promise<ReadonlyMap<string, Uint8Array>>;
 
 /**

@@ -14,6 +14,7 @@ import { isObject } from './npm-registry.ts';
 import { realWait, withRetries, type Wait } from './retry.ts';
 import type { Secret } from './secret.ts';
 
+/** A package to publish, and the npm registry to publish it to. */
 export interface PublishRequest {
   readonly address: string;
   readonly token: Secret | null;

@@ -35,6 +35,7 @@ export interface RegistryOptions {
   readonly patience?: TransferTimeouts;
 }
 
+/** The progress of one tarball download, in bytes. */
 export interface DownloadProgress {
   readonly name: string;
   readonly received: number;

@@ -7,6 +7,7 @@ import type { LockFiles } from './locks.ts';
 import type { TransactionContext } from './transaction.ts';
 import { removeTree } from './tree.ts';
 
+/** What a garbage collection removed. */
 export interface Collected {
   readonly generations: readonly number[];
   readonly trees: readonly Sha512Hex[];

@@ -33,6 +33,7 @@ export interface VerifiedPlugin {
   readonly files: ReadonlyMap<string, Uint8Array>;
 }
 
+/** A generation whose metadata and files have all been verified from the trust anchor. */
 export interface VerifiedGeneration {
   readonly id: number;
   readonly lock: LockFile;

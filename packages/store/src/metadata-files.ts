@@ -4,6 +4,7 @@ import { codeOf, writeError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import { makeFolders } from './folders.ts';
 
+/** A `MetadataStore` backed by a directory. */
 export interface FileMetadataStore extends MetadataStore {
   /** Writes several files with shared fsyncs. Each file is replaced atomically, but the set is not. */
   writeAll(files: ReadonlyMap<string, Uint8Array>): Promise<void>;

@@ -31,6 +31,7 @@ import {
   type TransactionEvent,
 } from './transaction.ts';
 
+/** The unverified status of one generation. */
 export interface GenerationSummary {
   readonly id: number;
   readonly current: boolean;
@@ -42,6 +43,7 @@ export interface GenerationSummary {
   readonly health: 'untested' | 'healthy' | 'unhealthy';
 }
 
+/** The generations of an installation, and any problem that needs recovery. */
 export interface StoreState {
   readonly current: number | null;
   readonly generations: readonly GenerationSummary[];
@@ -73,6 +75,7 @@ export interface Store {
   use(generation: number): () => void;
 }
 
+/** The operations available while holding the installation lock. */
 export interface WriteSession {
   readonly state: StoreState;
   /**
@@ -119,6 +122,7 @@ export interface StoreOptions {
 
 const LOCK_POLL_MS = 50;
 
+/** Opens the store of an installation. Nothing is created until the first `write`. */
 export function openStore(options: StoreOptions): Store {
   const { root, fs, clock } = options;
   const layout = layoutOf(root);

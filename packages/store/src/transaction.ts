@@ -40,6 +40,7 @@ export interface GenerationContent {
   readonly plugins: ReadonlyMap<string, GenerationArtifact>;
 }
 
+/** A progress event of a transaction. `healed` reports recovery from an interrupted command. */
 export type TransactionEvent =
   | { readonly event: 'tree-written'; readonly name: string; readonly bytes: number }
   | { readonly event: 'generation-written'; readonly generation: number }

@@ -17,6 +17,7 @@ export interface MetadataStore {
   remove(name: string): Promise<void>;
 }
 
+/** Creates an in-memory {@link MetadataStore}. */
 export function memoryMetadataStore(): MetadataStore {
   const files = new Map<string, Uint8Array>();
   return {

@@ -45,7 +45,8 @@ test('roots from before the anchor are kept for a runtime whose anchor is older,
       name.endsWith('.root.json'),
     );
   expect(await rootsKept()).toEqual(['3.root.json', '4.root.json']);
-  // The public keys that signed root 3 are known to all: a root that names one of them vouches for it, and cannot sign itself.
+  // The public keys that signed root 3 are known to all: a root that names one of them vouches for it, and cannot sign
+  // itself.
   const third = JSON.parse(vendor.anchorAt(3).root) as SignedJson;
   const signers = (third['signatures'] as unknown as { keyid: string }[]).map(({ keyid }) => keyid);
   const signer = signers.find((id) => Object.hasOwn(third['signed'].keys, id));

@@ -36,6 +36,7 @@ export const ERRORS = {
   ...API_ERRORS,
 } as const;
 
+/** A stable error code, such as `HS-1001`. */
 export type ErrorCode = keyof typeof ERRORS;
 
 /** Looks up an untrusted code, such as one from a user or a log. Returns null if it is unknown. */
