@@ -10,7 +10,7 @@ export interface Member {
   readonly linkpath?: string;
   readonly mode?: number;
   readonly uid?: number;
-  /** Changes the finished header block; the checksum is made right again. */
+  /** Edits the encoded header block. The checksum is recomputed afterwards. */
   readonly edit?: (header: Buffer) => void;
   readonly badChecksum?: boolean;
 }

@@ -13,7 +13,7 @@ beforeEach(async () => {
 const finding = (json: { findings: { id: string; status: string; code: string | null }[] }, id: string) =>
   json.findings.find((one) => one.id === id);
 
-it('looks at everything and changes nothing', async () => {
+it('checks everything and changes nothing', async () => {
   const run = await host.json('doctor');
   expect(run).toMatchObject({ code: 0, json: { ok: true, tier: 'core' } });
   expect(run.json.findings.map(({ id }: { id: string }) => id)).toEqual(
@@ -22,7 +22,7 @@ it('looks at everything and changes nothing', async () => {
   expect(host.disk.stat(ROOT)).toBeNull();
 });
 
-it('ends with the code of what is wrong, and goes on to the rest', async () => {
+it('exits with the code of the failed check, and still runs the others', async () => {
   await host.run('--tier', 'core');
   const name = host.disk.readDirectory(`${ROOT}/store`)[0];
   host.disk.remove(`${ROOT}/store/${name}/LICENSE`);
@@ -43,7 +43,7 @@ it('says that a license is missing for the tier that was asked about', async () 
   expect(run.code).toBe(77);
 });
 
-it('tells what an interrupted command left, as do all readers, and none of them heals', async () => {
+it('reports an interrupted command, like all read-only commands, without recovering', async () => {
   await host.run('--tier', 'core');
   const intent = {
     action: 'upgrade',

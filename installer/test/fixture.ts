@@ -22,13 +22,13 @@ export const failed: SelfTestOutcome = {
   stderr: '',
 };
 
-/** One host in memory: a disk, a clock, and the vendor's registry at its door. */
+/** An in-memory host with a disk, a clock and a fake registry. */
 export class Host {
   disk = new MemoryDisk();
   readonly clock;
   readonly vendor: FakeVendor;
   selfTest: (request: { runtime: string; root: string }) => SelfTestOutcome | Promise<SelfTestOutcome> = () => passed;
-  /** What the next runs use instead of the defaults. */
+  /** Overrides of the default environment for later runs. */
   overrides: Partial<InstallerEnvironment> = {};
   registry: (options: RegistryOptions) => Registry;
   readonly opened: RegistryOptions[] = [];
@@ -75,12 +75,12 @@ export class Host {
     try {
       json = JSON.parse(stdout);
     } catch {
-      // Text.
+      // Runs a command with text output.
     }
     return { code, stdout, stderr: err.join(''), json };
   }
 
-  /** The same, as JSON. */
+  /** Runs a command with JSON output. */
   json(...argv: string[]): Promise<Run> {
     return this.run(...argv, '--output', 'json');
   }

@@ -45,7 +45,7 @@ describe('a new host', () => {
     expect(await host.json('upgrade')).toMatchObject({ code: 0, json: { generation: 2, previous: 1 } });
   });
 
-  it('is told once, and at once, what is no matter of one artifact', async () => {
+  it('reports an error that affects all artifacts once, immediately', async () => {
     let asked = 0;
     const honest = host.registry;
     host.registry = (options) => ({
@@ -62,7 +62,7 @@ describe('a new host', () => {
     });
   });
 
-  it('writes nothing any more once it has ended, whatever still arrives', async () => {
+  it('writes nothing after it has failed, even if downloads still arrive', async () => {
     let arrive = (): void => {};
     const later = new Promise<void>((resolve) => (arrive = resolve));
     const honest = host.registry;
@@ -88,7 +88,7 @@ describe('a new host', () => {
     expect(written).toEqual([]);
   });
 
-  it('shows the license only where it is needed', async () => {
+  it('sends the license only where it is needed', async () => {
     const shown: string[] = [];
     const honest = host.registry;
     host.registry = (options) => {
@@ -109,7 +109,7 @@ describe('a new host', () => {
   });
 });
 
-describe('the license decides first', () => {
+describe('the license is checked first', () => {
   it('no license: exit 77 without a request, and nothing on disk', async () => {
     const run = await host.json('--tier', 'pro');
     expect(run).toMatchObject({ code: 77, json: { error: { code: 'HS-1301', details: { covers: ['CORE'] } } } });
@@ -117,7 +117,7 @@ describe('the license decides first', () => {
     nothingOnDisk();
   });
 
-  it('a smaller license: exit 77 names the tiers that it covers', async () => {
+  it('a license for a lower tier: exit 77 names the tiers that it covers', async () => {
     const run = await host.run('--tier', 'pro', '--license', await license('basic'));
     expect(run.code).toBe(77);
     expect(run.stderr).toContain('CORE, Basic');
@@ -125,7 +125,7 @@ describe('the license decides first', () => {
     nothingOnDisk();
   });
 
-  it('a forged, a revoked, an early one', async () => {
+  it('rejects a forged, a revoked and a not yet valid license', async () => {
     const [head, body] = (await vendor.license('pro')).split('.');
     expect((await host.run('--tier', 'pro', '--license', writeSecret(`${head}.${body}.${'A'.repeat(86)}`))).code).toBe(
       77,
@@ -168,7 +168,7 @@ describe('the license decides first', () => {
     }
   });
 
-  it('L10 a smaller tier drops plugins, after a question', async () => {
+  it('L10 a lower tier removes plugins after confirmation', async () => {
     await host.run('--tier', 'pro', '--license', await license('pro'));
     const smaller = await license('basic', { serial: 'L-2' });
     const refused = await host.json('--tier', 'basic', '--license', smaller);
@@ -222,7 +222,7 @@ describe('a second run', () => {
     expect((await host.run('verify', '--generation', '1')).code).toBe(0);
   });
 
-  it('brings a withdrawal to the disk although no plugin changed', async () => {
+  it('writes a generation for a yank even if no plugin changed', async () => {
     vendor.revocations.push({
       package: '@hypersync/mechanism-gossip',
       version: '1.0.0',
@@ -239,7 +239,7 @@ describe('a second run', () => {
 });
 
 describe('plans', () => {
-  it('show, save, and are applied exactly', async () => {
+  it('can be shown, saved and applied exactly', async () => {
     const shown = await host.run('plan', '--tier', 'core', '--out', 'p.json');
     expect(shown).toMatchObject({ code: 0, stdout: expect.stringContaining('3 to add') });
     expect(host.disk.stat(ROOT)).toBeNull();
@@ -269,8 +269,8 @@ describe('plans', () => {
   });
 });
 
-describe('what a release or a machine can lack', () => {
-  it('Node of its own, which then stays with the installation, also with one that is there already', async () => {
+describe('preflight and download failures', () => {
+  it('copies the Node.js of the installer into a new or existing installation', async () => {
     const bare = new Host(vendor);
     await bare.run('--tier', 'core');
     bare.overrides = { bringsNode: true, nodePath: bare.file('/tmp/node', 'x'.repeat(20_000_000)) };
@@ -282,7 +282,7 @@ describe('what a release or a machine can lack', () => {
     expect(new TextDecoder().decode(bare.disk.readFile(`${ROOT}/bin/hypersync`, 10_000))).toContain('bin/nodejs');
   });
 
-  it('space, Node, interface; memory and cores are warnings', async () => {
+  it('checks disk space, Node.js and interface versions; memory and cores are only warnings', async () => {
     const full = new Host(vendor);
     full.disk.freeBytes = () => 1000;
     expect(await full.json('--tier', 'core')).toMatchObject({ code: 73, json: { error: { code: 'HS-1602' } } });
@@ -301,7 +301,7 @@ describe('what a release or a machine can lack', () => {
     expect((await new Host(vendor).json('--tier', 'core')).json.error.code).toBe('HS-1605');
   });
 
-  it('bytes that are not the signed ones leave the old generation and no tree', async () => {
+  it('a digest mismatch keeps the old generation and leaves no tree', async () => {
     await host.run('--tier', 'core');
     const before = host.disk.readDirectory(`${ROOT}/store`);
     const made = await vendor.addPlugin('gossip', '1.1.0');
@@ -314,7 +314,7 @@ describe('what a release or a machine can lack', () => {
     expect(host.current).toBe('generations/1');
   });
 
-  it('T29 one artifact of many that cannot be had: the whole tier stays', async () => {
+  it('T29 one unavailable artifact leaves the whole tier unchanged', async () => {
     await host.run('--tier', 'core');
     await vendor.addPlugin('gossip', '1.1.0');
     await vendor.addPlugin('crdt', '1.1.0');
@@ -326,8 +326,8 @@ describe('what a release or a machine can lack', () => {
   });
 });
 
-describe('the kind of the registry', () => {
-  it('is taken for granted at the vendor’s own address, and asked for at any other', async () => {
+describe('registry kind', () => {
+  it('is assumed for the compiled-in URL, and detected for any other', async () => {
     await host.run('plan', '--tier', 'core');
     expect(host.opened.map(({ kind }) => kind)).toEqual(['hypersync', 'hypersync']);
     host.opened.length = 0;
@@ -335,7 +335,7 @@ describe('the kind of the registry', () => {
     expect(host.opened[0]?.kind).toBe('auto');
   });
 
-  it('is asked for after all where the vendor’s address has no metadata', async () => {
+  it('is detected if the compiled-in URL has no metadata', async () => {
     const honest = host.registry;
     host.registry = (options) =>
       options.kind === 'hypersync' && host.opened.length <= 2

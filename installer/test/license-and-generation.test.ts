@@ -13,7 +13,7 @@ async function install(tier: string, ...[licensed, terms]: Parameters<FakeVendor
   return (await host.run('--tier', tier, '--yes', '--license', license)).code;
 }
 
-/** What a node of the current generation is told by the license that is kept. */
+/** The result of checking the saved license as a node of the current generation would. */
 async function kept(): Promise<string> {
   const generation = await loadGeneration({ root: ROOT, anchor: vendor.anchor, fs: host.disk });
   const keys = parseLicenseKeys(generation.licenseKeys, 'license-keys.json');
@@ -27,8 +27,8 @@ beforeEach(async () => {
   expect(await install('pro', 'pro', { serial: 'L-1', expires: vendor.now + 10 * DAY })).toBe(0);
 });
 
-describe('a generation that comes back has a license that it knows', () => {
-  it('after a rollback, also where the new one is signed by a key that came later', async () => {
+describe('a restored generation can verify its license', () => {
+  it('after a rollback, even if the new license is signed by a newer key', async () => {
     vendor.licenseKeyring.push(fakeSigningKey('licenses-2', 'ed25519'));
     await vendor.addPlugin('raft', '1.1.0');
     vendor.publish();
@@ -38,14 +38,14 @@ describe('a generation that comes back has a license that it knows', () => {
     expect(await kept()).toBe('pro with L-2 for pro');
   });
 
-  it('after a self-test that failed: the one that it had', async () => {
+  it('after a failed self-test, which restores the previous license', async () => {
     host.selfTest = () => failed;
     expect(await install('basic', 'basic', { serial: 'L-2', sequence: 2 })).not.toBe(0);
     expect(await kept()).toBe('pro with L-1 for pro');
   });
 });
 
-it('in grace an installation may become smaller', async () => {
+it('an installation can move to a lower tier during the grace period', async () => {
   for (const role of ['timestamp', 'snapshot', 'targets'] as const) vendor.repository.lifetimes[role] = 400;
   vendor.publish();
   host.clock.set(vendor.now + 12 * DAY);

@@ -12,7 +12,7 @@ const DAY = 86_400_000;
 let vendor: FakeVendor;
 /** The host with a network. */
 let online: Host;
-/** Has none: the attempt alone is a failure. */
+/** The offline host. Any connection attempt fails the test. */
 let isolated: Host;
 let license: string;
 
@@ -50,14 +50,14 @@ function edited(change: (files: Map<string, Uint8Array>) => void): Uint8Array {
 }
 
 describe('a bundle', () => {
-  it('says what it is and until when, and the same release gives the same bytes', async () => {
+  it('reports its contents and expiry, and is reproducible', async () => {
     const run = await make();
     expect(run).toMatchObject({ code: 0, json: { kind: 'bundle', tier: 'pro', release: 1, artifacts: 5, file: FILE } });
     const first = made();
     expect(run.json.bytes).toBe(first.length);
     expect((await make()).json.sha512).toBe(run.json.sha512);
     expect(Buffer.compare(made(), first)).toBe(0);
-    // The end that it names is the end that is kept.
+    // The reported expiry is the one that is enforced.
     carry(first);
     isolated.clock.set(Date.parse(run.json.expires) - 60_000);
     expect((await install()).code).toBe(0);
@@ -85,7 +85,7 @@ describe('a bundle', () => {
     expect(online.disk.stat(FILE)).toBeNull();
   });
 
-  it('asks which tier where none is given and none is installed', async () => {
+  it('requires --tier if nothing is installed', async () => {
     expect(await online.json('bundle')).toMatchObject({ code: 64, json: { error: { code: 'HS-1002' } } });
     await online.json('--tier', 'core');
     expect(await online.json('bundle')).toMatchObject({
@@ -96,7 +96,7 @@ describe('a bundle', () => {
 });
 
 describe('a host without a network', () => {
-  it('installs the same as one with it, by the same checks, and upgrades', async () => {
+  it('installs and upgrades with the same result and checks as an online host', async () => {
     await bundled();
     expect(await install()).toMatchObject({ code: 0, json: { changed: true, tier: 'pro' } });
     await online.json('--tier', 'pro', '--license', license);
@@ -109,7 +109,7 @@ describe('a host without a network', () => {
     expect(await isolated.json('upgrade', '--offline', FILE)).toMatchObject({ code: 0, json: { generation: 2 } });
   });
 
-  it('plans, applies the plan, and lets the doctor look, without a connection', async () => {
+  it('runs plan, apply and doctor without a connection', async () => {
     await bundled();
     const common = ['--tier', 'pro', '--license', license, '--offline', FILE];
     expect(await isolated.json('plan', ...common, '--out', '/tmp/plan.json')).toMatchObject({
@@ -121,7 +121,7 @@ describe('a host without a network', () => {
     expect((await isolated.json('apply', '/tmp/plan.json', '--license', license, '--offline', FILE)).code).toBe(0);
   });
 
-  it('also with an installer from before a new root', async () => {
+  it('works with an installer that predates a root rotation', async () => {
     vendor.repository.rotateRoot();
     vendor.publish();
     online.overrides = { anchor: vendor.anchor };
@@ -130,7 +130,7 @@ describe('a host without a network', () => {
     expect((await install()).code).toBe(0);
   });
 
-  it('needs a license that counts, as with a network', async () => {
+  it('requires a valid license, as it does online', async () => {
     await bundled();
     expect((await isolated.json('--tier', 'pro', '--offline', FILE)).code).toBe(77);
     vendor.revokedSerials.push('L-0001');
@@ -207,7 +207,7 @@ describe('what is refused, with nothing installed', () => {
     expect(await install()).toMatchObject({ code: 78, json: { error: { code: 'HS-1004' } } });
   });
 
-  it('a bundle for another tier, another vendor’s, and one from before what this host has', async () => {
+  it('a bundle for another tier, from another vendor, or older than the installed release', async () => {
     await online.json('bundle', '--tier', 'core', '--out', FILE);
     carry(made());
     expect((await install()).json.error.code).toBe('HS-1615');

@@ -62,7 +62,7 @@ describe('every command', () => {
     for (const option of ['--root', '--output', '--config']) expect(run.stdout).toContain(option);
   });
 
-  it('answers --output json with what a shipped schema describes', async () => {
+  it('prints --output json that matches a shipped schema', async () => {
     const runs: [string, Run][] = [
       ['plan', await host.json('plan', '--tier', 'core')],
       ['install', await host.json('--tier', 'core')],
@@ -83,7 +83,7 @@ describe('every command', () => {
     expect(new Set(runs.map(([, run]) => run.json.kind))).toEqual(new Set(kinds));
   });
 
-  it('answers --output ndjson with events, then the result or the error', async () => {
+  it('prints --output ndjson as events followed by the result or error', async () => {
     for (const argv of [['--tier', 'core'], ['upgrade'], ['--tier', 'gold'], ['rollback', '--to', '9']]) {
       const { stdout } = await host.run(...argv, '--output', 'ndjson');
       const lines = stdout
@@ -105,7 +105,7 @@ describe('every command', () => {
 });
 
 describe('--out', () => {
-  it.each(['plan', 'bundle'])('%s replaces a file whole, and nothing that is no file', async (command) => {
+  it.each(['plan', 'bundle'])('%s replaces a regular file atomically, and nothing else', async (command) => {
     const folder = mkdtempSync(join(tmpdir(), 'hyper install '));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     host.overrides = { fs: nodeFileSystem };
@@ -128,7 +128,7 @@ describe('wrong usage', () => {
     [['--teir', 'core'], /Did you mean --tier\?/],
     [['rollback', '--to'], /argument missing/],
     [['verify', 'extra'], /too many arguments/],
-  ])('%j: exit 64 and a way on', async (argv, words) => {
+  ])('%j: exits with 64 and gives a hint', async (argv, words) => {
     expect(await host.run(...argv)).toMatchObject({ code: 64, stdout: '', stderr: expect.stringMatching(words) });
   });
 
@@ -152,7 +152,7 @@ describe('wrong usage', () => {
     expect(host.disk.stat('/var/lib/hypersync')).toBeNull();
   });
 
-  it('is not coloured and not live where it is not a terminal, and both where it is', async () => {
+  it('uses colour and a live progress line only on a terminal', async () => {
     expect((await host.run('--tier', 'gold')).stderr).not.toContain('\u001b');
     const written: string[] = [];
     host.overrides = { stderr: { isTTY: true, write: (text) => written.push(text) } };

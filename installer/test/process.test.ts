@@ -58,7 +58,7 @@ it('installs, tests itself with a process of the installed runtime, and rolls ba
   expect(await run(root, 'validate')).toMatchObject({ code: 0 });
 });
 
-it('a runtime that hangs is stopped, and nothing is in place, as before', async () => {
+it('kills a runtime that hangs, and leaves no generation active', async () => {
   const other = await serveVendor({
     mechanisms: ['gossip'],
     tiers: ['core'],
@@ -77,7 +77,7 @@ it('a runtime that hangs is stopped, and nothing is in place, as before', async 
   expect(existsSync(join(root, 'current'))).toBe(false);
 });
 
-it('SIGINT during a download, a closed terminal during a self-test: exit 130, the old generation is in place', async () => {
+it('SIGINT during a download or SIGHUP during a self-test exits with 130 and keeps the old generation', async () => {
   const root = join(box, 'interrupt');
   await run(root, '--tier', 'core');
   const before = readlinkSync(join(root, 'current'));
@@ -144,7 +144,7 @@ it('two installers at once: one works, the other says 75, or waits and then has 
   expect(readlinkSync(join(root, 'current'))).toBe('generations/2');
 });
 
-it('an installation goes on to its end when nobody reads what it says any more', async () => {
+it('an installation completes after its output pipe is closed', async () => {
   const root = join(box, 'unheard');
   const { child, ended } = start(root, '--tier', 'core');
   served.before = () => {
@@ -156,7 +156,7 @@ it('an installation goes on to its end when nobody reads what it says any more',
   expect((await run(root, 'generations')).stdout).toMatch(/^\* +1 .* healthy /);
 });
 
-it('an answer that a full disk did not take is no success', async () => {
+it('fails if its output cannot be written to a full disk', async () => {
   const full = openSync('/dev/full', 'w');
   const argv = ['--import', WITH_ANCHOR, MAIN, '--help'];
   const { status } = spawnSync(process.execPath, argv, {

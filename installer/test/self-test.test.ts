@@ -11,7 +11,7 @@ beforeEach(async () => {
   host = new Host(vendor);
 });
 
-it('first installation that fails: nothing is in place', async () => {
+it('a failed first installation leaves no generation active', async () => {
   host.selfTest = () => failed;
   const run = await host.json('--tier', 'core');
   expect(run).toMatchObject({ code: 83, json: { error: { code: 'HS-1608' } } });
@@ -57,17 +57,17 @@ it('tests what an interrupted command left untested', async () => {
   expect(tests).toBe(1);
 });
 
-describe('a rollback to the generation that is in place', () => {
+describe('a rollback to the active generation', () => {
   beforeEach(async () => void (await host.run('--tier', 'core')));
 
-  it('leaves it there when its self-test fails', async () => {
+  it('keeps it active if its self-test fails', async () => {
     host.selfTest = () => ({ ...passed, exitCode: null, timedOut: true });
     const run = await host.json('rollback', '--to', '1');
     expect(run).toMatchObject({ code: 83, json: { error: { message: expect.stringContaining('1 stays in place') } } });
     expect(host.current).toBe('generations/1');
   });
 
-  it('leaves it there when the user gives up', async () => {
+  it('keeps it active if interrupted', async () => {
     const interrupted = new AbortController();
     host.overrides = { interrupted: interrupted.signal };
     host.selfTest = () => (interrupted.abort(), failed);
@@ -77,7 +77,7 @@ describe('a rollback to the generation that is in place', () => {
   });
 });
 
-describe('a generation whose command ended before its self-test, and that then fails it', () => {
+describe('an untested generation that later fails its self-test', () => {
   const upgradeUntested = async (): Promise<void> => {
     await vendor.addPlugin('gossip', '1.1.0');
     vendor.publish();
@@ -86,7 +86,7 @@ describe('a generation whose command ended before its self-test, and that then f
   };
   beforeEach(async () => void (await host.run('--tier', 'core')));
 
-  it('gives way to the last that passed', async () => {
+  it('is replaced by the last healthy one', async () => {
     await upgradeUntested();
     host.selfTest = () => failed;
     const run = await host.json('upgrade');
@@ -98,7 +98,7 @@ describe('a generation whose command ended before its self-test, and that then f
     expect((await host.json('generations')).json.generations[1].health).toBe('unhealthy');
   });
 
-  it('stays when the user gives up, or where none is left that passed', async () => {
+  it('stays active if the test is interrupted or there is no healthy one', async () => {
     await upgradeUntested();
     const interrupted = new AbortController();
     host.overrides = { interrupted: interrupted.signal };

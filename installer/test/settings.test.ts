@@ -24,7 +24,7 @@ function config(text: string): string {
 }
 
 describe('where settings come from', () => {
-  it('a flag goes before the environment, which goes before the file, which goes before the default', async () => {
+  it('flags override the environment, which overrides the file and the defaults', async () => {
     const path = config('tier: core\nroot: /srv/file\nregistry: http://127.0.0.1:1\n');
     await host.run('--config', path);
     expect(host.disk.stat('/srv/file/current')).not.toBeNull();
@@ -36,7 +36,7 @@ describe('where settings come from', () => {
     expect(host.disk.stat('/srv/flag/current')).not.toBeNull();
   });
 
-  it('the default root is the system’s for its owner, and below the user’s data for others (XDG)', async () => {
+  it('the default root is system-wide for root, and under the XDG data home for others', async () => {
     const machine = { node: 'v24.21.0', cores: 8, memoryBytes: 2 ** 40, home: '/home/u', isAdministrator: false };
     host.overrides = { machine };
     await host.run('--tier', 'core');
@@ -46,7 +46,7 @@ describe('where settings come from', () => {
     expect(host.disk.stat('/data/hypersync/current')).not.toBeNull();
   });
 
-  it('paths are relative to where they were written, and a home is a home', async () => {
+  it('resolves paths against their source, and expands ~', async () => {
     await host.run('--tier', 'core', '--root', 'a/../b//c/');
     expect(host.disk.stat('/tmp/b/c/current')).not.toBeNull();
     await host.run('--config', config('tier: core\nroot: roots/x\n'));
@@ -71,13 +71,13 @@ describe('what is refused', () => {
     expect(json.error).toMatchObject({ code, message: expect.stringMatching(words) });
   });
 
-  it('a file that was named and is not there, or is a folder', async () => {
+  it('a named file that is missing or is a directory', async () => {
     for (const path of [join(box, 'none.yaml'), box]) {
       expect((await host.json('generations', '--config', path)).json.error.code).toBe('HS-1004');
     }
   });
 
-  it('a license, token or authority file that cannot be read', async () => {
+  it('an unreadable license, token or CA file', async () => {
     for (const option of ['--license', '--token-file', '--ca']) {
       const run = await host.json('--tier', 'core', option, join(box, 'none'));
       if (option === '--license') expect(run.code, 'CORE needs none, so it is not looked at').toBe(0);
@@ -85,7 +85,7 @@ describe('what is refused', () => {
     }
   });
 
-  it('the environment is judged like the rest', async () => {
+  it('validates environment variables like other sources', async () => {
     host.overrides = { env: { HYPERSYNC_OUTPUT: 'xml' } };
     expect((await host.run('generations')).stderr).toContain('HYPERSYNC_OUTPUT is "xml"');
     host.overrides = { env: { HYPERSYNC_OUTPUT: 'json' } };

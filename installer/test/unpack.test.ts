@@ -10,7 +10,7 @@ const refused = (bytes: Uint8Array, name: string, code = 'HS-1604') =>
   expect(() => unpackTarball(bytes, 'x'), name).toThrow(expect.objectContaining({ code, exitCode: 80 }) as Error);
 const file = (path: string): Member => ({ path, body: 'x' });
 
-describe('an honest archive', () => {
+describe('a valid archive', () => {
   it('gives the files of the signed list, without the leading folder', () => {
     const tarball = archive(...good);
     const files = unpackArtifact(tarball, entryFor(GOOD, tarball));
@@ -115,7 +115,7 @@ describe('archives that are refused as a whole', () => {
       member({ path: 'package/PaxHeader', body: record, edit: (header) => void header.write(type, 156, 'latin1') });
     const extended = (bytes: Uint8Array, name: string) => {
       refused(bytes, name);
-      // A size that is not there is found by the parser before; everything else is refused for being an extension.
+      // The parser catches a missing size first; everything else is rejected as an extended header.
       if (!name.startsWith('size')) expect(() => unpackTarball(bytes, 'x'), name).toThrow('extended headers');
     };
     const record = (text: string): string => {
@@ -180,7 +180,7 @@ describe('archives that are refused as a whole', () => {
   });
 });
 
-describe('an archive is read as every other reader reads it', () => {
+describe('an archive has only one interpretation', () => {
   it('X18: no bytes behind the end of a file', () => {
     const padded = Buffer.from(member(file('package/x')));
     padded[padded.length - 1] = 1;
@@ -198,7 +198,7 @@ describe('an archive is read as every other reader reads it', () => {
     expect(() => unpackTarball(bytes, 'x')).toThrow('carries data');
   });
 
-  it('whatever one byte of a header says: refused, or just what the library itself reads', () => {
+  it('any single-byte header change is rejected or read as the tar package reads it', () => {
     const outcomes = { refused: 0, same: 0 };
     for (let at = 0; at < 512; at++) {
       for (const value of [0, 0x20, 0x2f, 0x31, 0x35, 0x67, 0x78, 0xff]) {
@@ -250,7 +250,7 @@ describe('files that are not the signed ones (X19)', () => {
   });
 });
 
-describe('a package.json that says something else than the manifest', () => {
+describe('a package.json that disagrees with the manifest', () => {
   it.each([
     ['N16 another name', { name: '@hypersync/evil' }],
     ['N16 another version', { version: '9.9.9' }],

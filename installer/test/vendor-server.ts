@@ -5,15 +5,12 @@ import { createFakeVendor, type FakeVendor, type FakeVendorOptions } from '@hype
 export interface ServedVendor {
   readonly vendor: FakeVendor;
   readonly address: string;
-  /** Called for each request before it is answered; a promise that never resolves is a server that hangs. */
+  /** Called before each request is served. A promise that never resolves simulates a hung server. */
   before: (path: string) => Promise<void> | void;
   close(): Promise<void>;
 }
 
-/**
- * The fake vendor's current state on a port of this machine, by the addresses of formats.md 5. No entitlement: that is
- * the server's.
- */
+/** Serves the fake vendor's current state on loopback, at a HyperSync registry's URLs but without access control. */
 export async function serveVendor(options: FakeVendorOptions = {}): Promise<ServedVendor> {
   const served: { -readonly [K in keyof ServedVendor]?: ServedVendor[K] } = { before: () => {} };
   const server = createServer((request, response) => {
@@ -37,7 +34,7 @@ export async function serveVendor(options: FakeVendorOptions = {}): Promise<Serv
   return Object.assign(served, { address, close }) as ServedVendor;
 }
 
-/** What the vendor serves at a path of formats.md 5, already decoded and without its first slash. */
+/** Returns what the vendor serves at a registry path, which is already decoded and has no leading slash. */
 export function bytesAt(vendor: FakeVendor, path: string): Uint8Array | null {
   const tuf = /^-\/hypersync\/tuf\/(.+)$/.exec(path)?.[1];
   if (tuf !== undefined) return vendor.repository.files.get(tuf) ?? null;

@@ -1,6 +1,6 @@
 /**
- * @file Makes `src/main.ts` a vendor's installer, for tests with real processes: `node --import with-anchor.ts main.ts
- * ...`. The anchor, which a bundle has compiled in, comes from the file that TEST_ANCHOR names.
+ * @file Gives `src/main.ts` a trust anchor, for tests with real processes: `node --import with-anchor.ts main.ts ...`.
+ * The anchor is read from the file that TEST_ANCHOR names.
  */
 import { readFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';

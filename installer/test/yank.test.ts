@@ -29,7 +29,7 @@ it.each(['hidden', 'warn'] as const)('%s: installed with a warning', async (leve
   expect(run).toMatchObject({ code: 0, stderr: expect.stringContaining('1.0.1 instead') });
 });
 
-it('block: not installed anew, but kept where it is', async () => {
+it('block: cannot be newly installed, but an installed copy stays', async () => {
   await host.run('--tier', 'core');
   yank('block');
   expect((await host.run('--tier', 'core')).code).toBe(0);
@@ -41,7 +41,7 @@ it('block: not installed anew, but kept where it is', async () => {
   expect(other.disk.stat(ROOT)).toBeNull();
 });
 
-it('quarantine: neither installed nor kept nor verified nor gone back to', async () => {
+it('quarantine: cannot be installed, kept, verified or rolled back to', async () => {
   await host.run('--tier', 'core');
   yank('quarantine');
   expect((await host.json('--tier', 'core')).json.error.code).toBe('HS-1212');
@@ -65,7 +65,7 @@ describe('rollback with an older generation', () => {
     await upgrade('1.1.0');
   });
 
-  it('passes one by that holds a quarantined version, and says so; generations shows it', async () => {
+  it('skips and reports one with a quarantined version, which generations also shows', async () => {
     yank('quarantine', '1.1.0');
     await upgrade('1.2.0');
     const quarantined = ['@hypersync/mechanism-gossip 1.1.0'];
@@ -80,7 +80,7 @@ describe('rollback with an older generation', () => {
     expect(run.stderr).toMatch(/generation 2 is passed by: .*1\.1\.0 is quarantined: it loses messages/);
   });
 
-  it('passes one by that is damaged, but not where it was asked for', async () => {
+  it('skips a damaged one unless it was requested with --to', async () => {
     await upgrade('1.2.0');
     host.disk.remove(`${ROOT}/generations/2/seal.json`);
     expect((await host.run('rollback', '--to', '2')).code).toBe(80);
@@ -88,24 +88,27 @@ describe('rollback with an older generation', () => {
   });
 });
 
-it.each(['snapshot', 'revocations'])('a quarantine outlives a refresh that breaks off at the %s', async (missing) => {
-  await host.run('--tier', 'core');
-  yank('quarantine');
-  expect((await host.json('upgrade')).json.error.code).toBe('HS-1212');
-  const honest = host.registry;
-  host.registry = (options) => {
-    const registry = honest(options);
-    const metadata: typeof registry.metadata = (path, maxBytes) => {
-      if (path.includes(missing)) throw new HyperSyncError('HS-1401', 'the network is gone');
-      return registry.metadata(path, maxBytes);
+it.each(['snapshot', 'revocations'])(
+  'a quarantine survives a refresh that is interrupted at the %s',
+  async (missing) => {
+    await host.run('--tier', 'core');
+    yank('quarantine');
+    expect((await host.json('upgrade')).json.error.code).toBe('HS-1212');
+    const honest = host.registry;
+    host.registry = (options) => {
+      const registry = honest(options);
+      const metadata: typeof registry.metadata = (path, maxBytes) => {
+        if (path.includes(missing)) throw new HyperSyncError('HS-1401', 'the network is gone');
+        return registry.metadata(path, maxBytes);
+      };
+      return { ...registry, metadata };
     };
-    return { ...registry, metadata };
-  };
-  yank('hidden', '0.9.0');
-  expect((await host.run('upgrade')).code).toBe(69);
-  expect(await host.json('verify')).toMatchObject({ code: 81, json: { error: { code: 'HS-1212' } } });
-  expect((await host.run('rollback', '--to', '1')).code).toBe(81);
-});
+    yank('hidden', '0.9.0');
+    expect((await host.run('upgrade')).code).toBe(69);
+    expect(await host.json('verify')).toMatchObject({ code: 81, json: { error: { code: 'HS-1212' } } });
+    expect((await host.run('rollback', '--to', '1')).code).toBe(81);
+  },
+);
 
 it('without the trust folder, later generations still know of a quarantine', async () => {
   await host.run('--tier', 'core');
@@ -118,7 +121,7 @@ it('without the trust folder, later generations still know of a quarantine', asy
   expect((await host.run('rollback')).code).toBe(81);
 });
 
-it('a command that looked before another one installed something newer takes nothing back', async () => {
+it('a command with an older catalog does not undo a newer installation', async () => {
   const honest = host.registry;
   let isFirst = true;
   host.registry = (options) => {

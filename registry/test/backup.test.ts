@@ -42,7 +42,7 @@ function contents(root: string): Record<string, string> {
   return Object.fromEntries(files.sort().map((path) => [path, readFileSync(join(root, path)).toString('base64')]));
 }
 
-test('a folder: the same files, sound, and a server starts on it', async () => {
+test('a directory backup has the same files, passes fsck and can be served', async () => {
   const to = join(folder, 'copy');
   const report = await backup(tree, to, clock());
   checkOutput(report);
@@ -56,7 +56,7 @@ test('a folder: the same files, sound, and a server starts on it', async () => {
   await server.close();
 });
 
-test('a tar, which any tar unpacks to the same files; twice the same bytes', async () => {
+test('a tar backup is reproducible, and the tar program unpacks it to the same files', async () => {
   for (const name of ['one.tar', 'two.tar']) await backup(tree, join(folder, name), clock());
   expect(readFileSync(join(folder, 'one.tar'))).toEqual(readFileSync(join(folder, 'two.tar')));
   mkdirSync(join(folder, 'unpacked'));
@@ -81,7 +81,7 @@ test('a tar does not depend on modes, times or hard links, and ends with registr
   expect(names.slice(-2)).toEqual(['tuf/metadata/timestamp.json', 'registry.json']);
 });
 
-test('what the publisher keeps comes along, its lock and staging do not', async () => {
+test('includes the state of the publisher, but not its lock or staging area', async () => {
   mkdirSync(join(tree, '.publish/staging'), { recursive: true });
   for (const name of ['lock', 'lock-journal', 'staging/0', 'catalog.json'])
     writeFileSync(join(tree, '.publish', name), '{}');
@@ -89,13 +89,13 @@ test('what the publisher keeps comes along, its lock and staging do not', async 
   expect(readdirSync(join(folder, 'copy/.publish'))).toEqual(['catalog.json']);
 });
 
-/** What a publisher does, during the copy. */
+/** Simulates a publication during the copy. */
 function publishAgain(): void {
   writeFileSync(join(tree, 'registry.json.new'), readFileSync(join(tree, 'registry.json')));
   renameSync(join(tree, 'registry.json.new'), join(tree, 'registry.json'));
 }
 
-test('a publication meanwhile: copied anew until none came between', async () => {
+test('restarts the copy until no publication interferes', async () => {
   let publications = 2;
   let reads = 0;
   const racing = { now: () => (reads++, publications-- > 0 && publishAgain(), vendor.now) };
@@ -105,7 +105,7 @@ test('a publication meanwhile: copied anew until none came between', async () =>
   expect(contents(join(folder, 'copy'))).toEqual(contents(tree));
 });
 
-test('a publication that never ends: try again later, and nothing is left', async () => {
+test('gives up on a publication that never ends, and leaves nothing behind', async () => {
   mkdirSync(join(tree, '.publish'));
   writeFileSync(join(tree, '.publish/journal.json'), '{}');
   let waits = 0;

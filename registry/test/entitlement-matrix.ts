@@ -1,6 +1,6 @@
 import type { TierId } from '@hypersync/manifest';
 
-/** Who asks. The e2e tests make the same tokens with real licenses. */
+/** The kinds of caller. The e2e tests create the same tokens from real licenses. */
 export type TokenKind =
   | 'none'
   | 'garbage'
@@ -15,15 +15,15 @@ export type TokenKind =
   | 'pro'
   | 'qm-imperium';
 
-/** What is asked for: a package of that tier, one that exists nowhere, or what is open to all. */
+/** The kinds of resource: a package of a tier, a nonexistent package, or a public resource. */
 export type Target = TierId | 'nowhere' | 'open' | 'whoami';
 
-/** The surface through which it is asked for. */
+/** The API through which the resource is requested. */
 export type Surface = 'root' | `tiers/${TierId}`;
 
 const BAD: readonly TokenKind[] = ['garbage', 'basic-auth', 'other-key', 'revoked', 'expired', 'not-yet'];
 
-/** Tokens that count, with the tier that they are for; a license in its grace still fetches. */
+/** The valid tokens and their tiers. A license in its grace period can still fetch. */
 const GOOD: Readonly<Partial<Record<TokenKind, number>>> = {
   core: 0,
   basic: 1,
@@ -37,8 +37,8 @@ export const TARGETS: readonly Target[] = ['core', 'basic', 'pro', 'nowhere', 'o
 const RANK: Readonly<Partial<Record<Target, number>>> = { core: 0, basic: 1, pro: 2 };
 
 /**
- * Token, then the status for a package of CORE, Basic, PRO, of no name, an open resource, whoami. The whole of DESIGN
- * 6.
+ * The access table: for each token, the status for a CORE, Basic, PRO and nonexistent package, a public resource and
+ * whoami.
  */
 export const MATRIX: Readonly<Record<TokenKind, readonly number[]>> = {
   none: [200, 401, 401, 401, 200, 401],
@@ -55,7 +55,7 @@ export const MATRIX: Readonly<Record<TokenKind, readonly number[]>> = {
   'qm-imperium': [200, 200, 200, 404, 200, 200],
 };
 
-/** Within `/tiers/<slug>/` the tier itself is needed, and what it lacks is not there, whatever the license. */
+/** A `/tiers/<slug>/` view requires that tier, and hides packages outside it whatever the license. */
 export function statusInView(token: TokenKind, target: Target, view: 'core' | 'basic' | 'pro'): number {
   if (target === 'open') return 200;
   if (BAD.includes(token)) return 401;

@@ -10,7 +10,7 @@ beforeAll(async () => {
 });
 afterAll(async () => bench[Symbol.asyncDispose]());
 
-/** The package of each target. `nowhere` has a good name, so that only its absence can show. */
+/** The package of each target. `nowhere` has a valid name, so that only its absence can affect the response. */
 const BASES: Readonly<Partial<Record<Target, string>>> = {
   core: 'mechanism-gossip',
   basic: 'mechanism-raft',
@@ -18,7 +18,7 @@ const BASES: Readonly<Partial<Record<Target, string>>> = {
   nowhere: 'mechanism-nowhere',
 };
 
-/** Every address under which a package can be asked for, in every spelling that a client may use. */
+/** Every URL of a package, in every spelling that a client may use. */
 const SPELLINGS: readonly (readonly [string, (base: string) => string])[] = [
   ['packument, slash', (base) => `/@hypersync/${base}`],
   ['packument, %2f', (base) => `/@hypersync%2f${base}`],
@@ -120,7 +120,7 @@ test('without a license, what exists and what does not cannot be told apart (att
   expect(new Set(answers).size).toBe(1);
 });
 
-test('a refusal names the tier that has it, and nothing that it should not', async () => {
+test('a 403 names the required tier and reveals nothing else', async () => {
   const answer = await bench.get('/@hypersync%2fmechanism-paxos', { token: tokens.get('core') ?? null });
   expect(answer.headers['content-type']).toBe('application/problem+json; charset=utf-8');
   expect(answer.json()).toMatchObject({
@@ -134,7 +134,7 @@ test('a refusal names the tier that has it, and nothing that it should not', asy
   expect(JSON.stringify(answer.json())).not.toContain(bench.tree);
 });
 
-test('the reason of a refused license is told', async () => {
+test('a rejected license gets the reason', async () => {
   const reasons: Record<string, string> = {};
   for (const kind of ['expired', 'not-yet', 'revoked', 'other-key', 'basic-auth'] as const) {
     reasons[kind] = (await bench.get('/-/whoami', { token: tokens.get(kind) ?? null })).json()['detail'] ?? '';
@@ -148,7 +148,7 @@ test('the reason of a refused license is told', async () => {
   });
 });
 
-/** Spellings that must not reach anything, whoever asks. With a license they are 404, without one 401. */
+/** Spellings that must never resolve. They get 404 with a license and 401 without. */
 const ODD = [
   '/@hypersync%252fmechanism-gossip',
   '/@hypersync%5cmechanism-gossip',
@@ -195,7 +195,7 @@ test.each(ODD)('%s reaches nothing', async (target) => {
 });
 
 test.each(['PUT', 'POST', 'DELETE', 'PATCH', 'OPTIONS', 'PROPFIND'])(
-  '%s is 405 with a way out, whoever asks',
+  '%s is 405 with a hint, for every caller',
   async (method) => {
     for (const kind of ['none', 'pro'] as const) {
       for (const target of [

@@ -15,7 +15,7 @@ export interface Bench extends AsyncDisposable {
   readonly tree: string;
   readonly address: string;
   readonly server: RegistryServer;
-  /** The raw target goes out as it is: no client tidies the encoding. */
+  /** Sends the request target verbatim, without normalizing its encoding. */
   get(
     target: string,
     options?: { token?: string | null; method?: string; headers?: Record<string, string> },

@@ -29,13 +29,13 @@ async function faults(now = vendor.now): Promise<string[]> {
   return report.faults.map(({ kind, path, message }) => `${kind}: ${path}: ${message}`);
 }
 
-test('a sound tree has no fault, and the report says what was looked at', async () => {
+test('an intact tree has no faults, and the report counts what was checked', async () => {
   const report = await fsck(tree, fixedClock(vendor.now));
   expect(report).toMatchObject({ ok: true, faults: [], checked: { packages: 5, versions: 5, tiers: 3 } });
   expect(report.checked.files).toBeGreaterThan(30);
 });
 
-/** What is done to the tree, and what fsck says of it, in full. */
+/** Each kind of damage, and the complete faults that fsck reports for it. */
 const DAMAGE: readonly (readonly [string, () => void, readonly string[]])[] = [
   [
     'a changed tarball',

@@ -7,7 +7,7 @@ import { parseAddress } from '../src/resource.ts';
 import { readTree, type Tree } from '../src/tree.ts';
 import { makeTree } from './fixture.ts';
 
-/** Addresses of a package in every way, as `entitlement.test.ts` spells them out; spelling is settled before. */
+/** Every kind of URL for a package. `entitlement.test.ts` covers their alternative spellings. */
 const ADDRESSES = [
   '/@hypersync/NAME',
   '/@hypersync/NAME/1.0.0',
@@ -31,7 +31,7 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-/** The same value; whatever is read, looked up or called on it, at any depth, is told. */
+/** Wraps a value so that every read, lookup and call on it is recorded, at any depth. */
 function watched<T extends object>(value: T, path: string, tell: (step: string) => void): T {
   const wrap = (inner: unknown, name: string): unknown => {
     if (typeof inner === 'function') {
@@ -56,7 +56,7 @@ function watched<T extends object>(value: T, path: string, tell: (step: string) 
   });
 }
 
-/** Every step that answering takes, with the package's name taken out, and how it ends. */
+/** Records every step of resolving a request and its outcome, with the package name removed. */
 async function stepsOf(identity: Identity, address: string, base: string): Promise<readonly string[]> {
   const steps: string[] = [];
   const tell = (step: string): void =>
@@ -66,7 +66,7 @@ async function stepsOf(identity: Identity, address: string, base: string): Promi
     throw new Error('a refusal reads no file');
   };
   const answerer = createResolver(watched(tree, 'tree', tell), { read }, 'https://registry.example');
-  // What is looked at once per state of the tree, whoever asks.
+  // This is read once per snapshot of the tree, regardless of the caller.
   steps.length = 0;
   try {
     await answerer.resolve({ address: parseAddress(address.replaceAll('NAME', base)), identity, abbreviated: false });
@@ -79,8 +79,8 @@ async function stepsOf(identity: Identity, address: string, base: string): Promi
 }
 
 /**
- * Attack N23, equal timing: not measured by a clock, which says more of the machine than of us. Whoever has no license
- * makes the server do the same work, step by step, for a name that exists and for one that does not.
+ * Attack N23, timing: for an unlicensed caller, the server must do the same steps whether or not a package exists.
+ * Comparing steps is more reliable than measuring time.
  */
 describe.each(WITHOUT.map((identity) => [identity.kind, identity] as const))('%s', (_, identity) => {
   it.each(['', '/tiers/core', '/tiers/pro', '/tiers/qm-imperium'].flatMap((view) => ADDRESSES.map((at) => view + at)))(
@@ -93,7 +93,7 @@ describe.each(WITHOUT.map((identity) => [identity.kind, identity] as const))('%s
   );
 });
 
-it('the steps are really seen: for who may, they differ', async () => {
+it('the recorded steps do differ for a licensed caller', async () => {
   const licensed: Identity = { kind: 'licensed', tier: 'pro', customer: 'c', serial: 's' };
   const known = await stepsOf(licensed, '/@hypersync/NAME', 'mechanism-paxos');
   expect(known.at(-1)).toBe('answered');

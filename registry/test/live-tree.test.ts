@@ -21,11 +21,11 @@ async function publishRevocation(bench: Bench): Promise<void> {
   await writeVendorTree(bench.vendor, bench.tree);
 }
 
-test('a journal that cannot be looked for is an error, not a publication without end', async () => {
+test('an inaccessible journal is an error, not an endless publication', async () => {
   const { errors, logger } = listening();
   await using bench = await openBench({ server: { logger } });
   const token = await bench.vendor.license('pro');
-  // Any user is refused here; a folder of another user refuses in the same way.
+  // This fails for every user, in the same way as a directory that belongs to another user.
   const folder = join(bench.tree, '.publish');
   symlinkSync('.publish', folder);
   await publishRevocation(bench);
@@ -79,7 +79,7 @@ test('bundles, timestamp and roots are of the same state as everything else', as
 test.each([
   [`packages/${RAFT}/-`, BUNDLE, 'mechanism-raft-1.0.0.sigstore.json'],
   ['tuf/metadata', '/-/hypersync/tuf/metadata/2.root.json', '2.root.json'],
-])('what comes alone into %s is picked up, too', async (folder, address, name) => {
+])('a change to only %s is picked up', async (folder, address, name) => {
   await using bench = await openBench();
   const { vendor, tree } = bench;
   const token = await vendor.license('pro');

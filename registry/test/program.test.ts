@@ -42,7 +42,7 @@ function json(text: string, kind: string): Record<string, unknown> {
   return value;
 }
 
-test('serve answers, says where in one line, logs to stderr, and stops when told to', async () => {
+test('serve prints its address, answers requests, logs to stderr and stops on request', async () => {
   const token = await vendor.license('pro');
   let status = 0;
   const { exitCode, stdout, stderr } = await run(
@@ -70,7 +70,7 @@ test('serve answers, says where in one line, logs to stderr, and stops when told
   expect(stderr).not.toContain(token);
 });
 
-test('serve goes on when nobody reads its log any more', async () => {
+test('serve keeps running after its log pipe is closed', async () => {
   const main = fileURLToPath(new URL('../src/main.ts', import.meta.url));
   const args = ['serve', '--tree', tree, '--port', '0', '--output', 'json'];
   const child = spawn(process.execPath, [main, ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
@@ -78,7 +78,7 @@ test('serve goes on when nobody reads its log any more', async () => {
   const { address } = json(line, 'serving') as { address: string };
   child.stdout.destroy();
   child.stderr.destroy();
-  // Each is logged before the next is asked.
+  // Each request is logged before the next is sent.
   for (let i = 0; i < 3; i++) expect((await fetch(`${address}/-/ping`)).status).toBe(200);
   child.kill('SIGTERM');
   expect(await once(child, 'exit')).toEqual([0, null]);

@@ -45,8 +45,8 @@ async function republish(bench: Bench): Promise<void> {
   }
 }
 
-describe('answers', () => {
-  test('the tarball is exactly what was published, for ever, for whoever was allowed to see it', async () => {
+describe('responses', () => {
+  test('the tarball is exactly what was published, and is privately cacheable as immutable', async () => {
     await using bench = await openBench();
     const token = await bench.vendor.license('pro');
     const answer = await bench.get(TARBALL, { token });
@@ -167,7 +167,7 @@ describe('answers', () => {
     expect(attestations).toEqual([{ predicateType: 'https://slsa.dev/provenance/v1', bundle: bundle.json() }]);
   });
 
-  test('search objects have every field that npm prints, and only what is in sight is found', async () => {
+  test('search results have every field that npm prints, and include only visible packages', async () => {
     await using bench = await openBench();
     const names = async (query: string, token: string | null): Promise<string[]> => {
       const answer = (await bench.get(`/-/v1/search?${query}`, { token })).json() as unknown as {
@@ -280,7 +280,7 @@ describe('withdrawn versions', () => {
     expect(tags['latest']).toBeDefined();
   });
 
-  test('quarantine: 410 with reason and replacement, only for who may know of it', async () => {
+  test('quarantine: 410 with reason and replacement, only for licensed callers', async () => {
     await using bench = await withYank('quarantine', (vendor) => vendor.addPlugin('raft', '1.1.0'));
     const addresses = [
       `/${RAFT}/-/mechanism-raft-1.1.0.tgz`,
@@ -338,7 +338,7 @@ describe('withdrawn versions', () => {
   }
 });
 
-/** What tells the server that something was published. */
+/** The change by which the server detects a publication. */
 function touch(bench: Bench): void {
   const file = join(bench.tree, 'registry.json');
   writeFileSync(`${file}.new`, readFileSync(file));
@@ -346,7 +346,7 @@ function touch(bench: Bench): void {
 }
 
 describe('a tree that changes', () => {
-  test('what is published is served without a restart, and a license revoked meanwhile counts no more', async () => {
+  test('serves a publication without a restart, and rejects a newly revoked license', async () => {
     await using bench = await openBench();
     const token = await bench.vendor.license('pro');
     expect(Object.keys((await packumentOf(bench, PACKUMENT, token)).versions)).toEqual(['1.0.0']);
@@ -408,7 +408,7 @@ describe('a tree that changes', () => {
     expect(Object.keys((await packumentOf(bench, PACKUMENT, token)).versions)).toEqual(['1.0.0', '1.1.0']);
   });
 
-  test('a new state that cannot be read is not served; the old one goes on, and the log says so', async () => {
+  test('keeps serving the old snapshot and logs an error if the new one cannot be read', async () => {
     const errors: object[] = [];
     const logger = { info: () => undefined, warn: () => undefined, error: (facts: object) => void errors.push(facts) };
     await using bench = await openBench({ server: { logger } });
@@ -448,7 +448,7 @@ describe('a tree that changes', () => {
     const manifest = [...bench.vendor.repository.files.keys()].find((path) => path.startsWith('targets/pro/')) ?? '';
     for (const [file, address, status] of [
       [`tuf/${manifest}`, `/-/hypersync/tuf/${manifest}`, 500],
-      // The state before it is served on.
+      // The previous snapshot is still served.
       [
         `packages/${RAFT}/-/mechanism-raft-1.0.0.sigstore.json`,
         '/-/hypersync/bundles/mechanism-raft-1.0.0.sigstore.json',
@@ -519,7 +519,7 @@ describe('start', () => {
     rmSync(tree, { recursive: true });
   });
 
-  test('expired metadata is served (clients refuse it): a server that hid it would hide why', async () => {
+  test('expired metadata is served, so that clients can report why they reject it', async () => {
     await using bench = await openBench({ server: { clock: fixedClock(Date.parse('2040-01-01')) } });
     expect((await bench.get('/-/hypersync/tuf/metadata/timestamp.json')).status).toBe(200);
   });
@@ -573,7 +573,7 @@ describe('what a server must not do', () => {
     expect(answer.status).toBe(431);
   });
 
-  test('stopping finishes what was begun', async () => {
+  test('shutdown completes in-flight requests', async () => {
     const bench = await openBench();
     const token = await bench.vendor.license('pro');
     const answers = Array.from({ length: 20 }, () => bench.get(TARBALL, { token }));

@@ -44,7 +44,7 @@ test('a large tarball that is replaced is hashed anew', async () => {
   expect((await store.read('a.tgz', second)).sha512).toBe(second);
 });
 
-test('without a digest, the file states its own', async () => {
+test('computes the digest if none is given', async () => {
   const store = createTarballStore(folder, LIMITS);
   const small = put('a.tgz', seededRandom(1).bytes(100));
   const large = put('b.tgz', seededRandom(1).bytes(300_000));

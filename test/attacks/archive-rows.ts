@@ -8,17 +8,19 @@ import { archive, END, member, type Member } from '../../installer/test/archives
 import type { AttackCase, AttackRow, Bench } from './fixture.ts';
 
 const RAFT = '@hypersync/mechanism-raft';
-/** The files of the attacker's plugin: signed, listed, and as honest as any. What is hostile is the archive. */
+/** The files of the attacker's plugin. They are validly signed and listed; only the archive is malicious. */
 const FILES = pluginFiles('raft', '1.1.0', soloPluginSource('raft', '1.1.0'));
 const GOOD: readonly Buffer[] = [...FILES].map(([path, body]) => member({ path: `package/${path}`, body }));
 
-/** A release whose raft is this archive; digest, bundle and manifest were all made for it. */
+/** Publishes a release with this archive as raft, and with a matching digest, bundle and manifest. */
 async function release({ vendor }: Bench, tarball: Uint8Array, files = FILES): Promise<void> {
   await vendor.addPlugin('raft', '1.1.0', { tarball, files });
   vendor.publish();
 }
 
-/** `saying` names the protection that has to refuse: the signed list alone would refuse every extra file. */
+/**
+ * `saying` identifies the check that must reject it, because the signed file list alone would reject any extra file.
+ */
 function hostile(label: string, tarball: () => Uint8Array, saying: RegExp): AttackCase {
   return { label, arrange: (bench) => release(bench, tarball()), expected: 'HS-1604', saying };
 }
@@ -34,7 +36,7 @@ const named = (path: string, saying = /is not a path that a package may have/): 
     saying,
   );
 
-/** A member of a type that `tar` has a letter for. */
+/** An archive member with the given tar type flag. */
 const typed = (letter: string, path: string, linkpath?: string): Buffer =>
   member({
     path,
@@ -77,7 +79,7 @@ const withBit = (at: (length: number) => number) => (whole: Buffer) => {
 
 const plain = Buffer.concat([...GOOD, END]);
 
-/** Plants a link where the installer is about to write, after it has looked and before it opens. */
+/** Plants a link where the installer is about to write, between its check and its open. */
 function raced(outside: string): FileSystem {
   let planted = false;
   return {
@@ -92,7 +94,7 @@ function raced(outside: string): FileSystem {
   };
 }
 
-/** D3: the archive itself. Every case is a validly signed release; only its tarball is hostile. */
+/** Attacks in the archive. Every case is a validly signed release with a malicious tarball. */
 export const ARCHIVE_ROWS: readonly AttackRow[] = [
   {
     id: 'X01',

@@ -1,7 +1,7 @@
 import { fakeSigningKey, type ArtifactRequest, type SignedJson } from '@hypersync/testkit';
 import type { AttackCase, AttackRow, Bench } from './fixture.ts';
 
-/** The attacker's plugin goes into the next release; the manifest lists honestly what was made. */
+/** Publishes the attacker's plugin in the next release, with a manifest that lists its real digests. */
 function plugin(label: string, expected: string, edit: (bench: Bench) => Partial<ArtifactRequest>): AttackCase {
   return {
     label,
@@ -18,7 +18,7 @@ const bundleEdit = (label: string, expected: string, editBundle: (bundle: Signed
 const statementEdit = (label: string, expected: string, statement: (statement: SignedJson) => void): AttackCase =>
   plugin(label, expected, () => ({ statement }));
 
-/** D2: what is signed, by whom, about what. */
+/** Attacks on artifact signatures, signers and statements. */
 export const ARTIFACT_ROWS: readonly AttackRow[] = [
   {
     id: 'N01',

@@ -24,7 +24,7 @@ const ROWS: readonly AttackRow[] = [
   ...CRASH_ROWS,
 ];
 
-/** The whole list: its letters, and how many rows each has. */
+/** The attack catalog: the number of attacks for each prefix. */
 const LIST = { T: 33, N: 33, X: 19, L: 10, C: 8 };
 
 let carriedOut = 0;
@@ -39,7 +39,7 @@ describe.each(ROWS.map((row) => [row.id, row.name, row] as const))('%s %s', (_id
       const run = await (attack.command?.(bench) ?? bench.install());
       expect(outcomeOf(run)).toBe(attack.expected);
       if (attack.expected !== 'accepted') {
-        // A refusal is a typed error, its exit code, and nothing changed on disk.
+        // A rejection must have the expected error code and exit code, and must change nothing on disk.
         expect(run.code).toBe(ERRORS[attack.expected as ErrorCode].exit);
         expect(run.json.error.message).toMatch(attack.saying ?? /./);
         if (attack.leaves === 'current') expect(bench.current).toBe(before.current);

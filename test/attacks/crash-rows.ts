@@ -12,7 +12,7 @@ import { hitEveryOperation, type Fault } from '../crash/model.ts';
 import { makeScenarios } from '../crash/scenarios.ts';
 import { asRun, type AttackCase, type AttackRow, type Bench } from './fixture.ts';
 
-/** One command of the crash matrix with one fault, at every operation; the matrix itself is `test/crash`. */
+/** Runs one command with one kind of fault at every operation. `test/crash` has the full matrix. */
 function everywhere(command: 'upgrade' | 'rollback', fault: Fault): AttackCase {
   const lasting = fault.lasting === undefined ? '' : ` ${fault.lasting}`;
   return {
@@ -39,14 +39,14 @@ async function release(bench: Bench, version: string): Promise<void> {
   bench.vendor.publish();
 }
 
-/** Two generations, the second in place. */
+/** Installs two generations, leaving the second active. */
 async function twice(bench: Bench): Promise<void> {
   await bench.installOnce();
   await release(bench, '1.1.0');
   await bench.installOnce();
 }
 
-/** A first command stands in its self-test and holds the lock; it ends well once the case is over. */
+/** Starts a command that blocks in its self-test while holding the lock. It succeeds once the case is over. */
 async function holdTheLock(bench: Bench): Promise<void> {
   bench.host.overrides = { ...bench.host.overrides, locks: memoryLockFiles() };
   await twice(bench);
@@ -70,7 +70,7 @@ async function holdTheLock(bench: Bench): Promise<void> {
 }
 const holders = new WeakMap<Bench, () => Promise<Run>>();
 
-/** The first command was not disturbed, and what it made is whole. */
+/** The first command was not disturbed, and its generation is intact. */
 async function firstIsWhole(bench: Bench): Promise<void> {
   const first = await holders.get(bench)?.();
   if (first?.code !== 0) throw new Error(`the first command: ${first?.stderr}`);
@@ -86,7 +86,7 @@ const second = (label: string, command: (bench: Bench) => Promise<Run>): AttackC
   check: firstIsWhole,
 });
 
-/** The next command on this host meets the fault at the first operation that `where` describes. */
+/** Injects the fault into the next command, at the first operation that matches `where`. */
 async function faultAt(bench: Bench, kind: DiskFault['kind'], where: string): Promise<void> {
   const start = bench.host.disk;
   bench.host.disk = start.clone();
@@ -99,7 +99,7 @@ async function faultAt(bench: Bench, kind: DiskFault['kind'], where: string): Pr
   bench.host.overrides = { ...bench.host.overrides, fs: faultyDisk(start, { kind, at }) };
 }
 
-/** An upgrade dies just before it would switch: generation 3 is written and not in place. */
+/** Kills an upgrade just before its switch, so that generation 3 is written but not active. */
 async function staged(bench: Bench): Promise<void> {
   await release(bench, '1.9.0');
   await faultAt(bench, 'kill', `rename ${bench.root}/current`);
@@ -130,13 +130,13 @@ const selfTest = (label: string, outcome: SelfTestOutcome, expected: string): At
   };
 };
 
-/** Somebody else's process with the lock of this root, killed before the case goes on. */
+/** Starts another process that holds the installation lock, and kills it before the case continues. */
 async function deadOwner(bench: Bench): Promise<void> {
   bench.useRealDisk();
   await bench.installOnce();
   await release(bench, '1.1.0');
   const script = `import { nodeFileSystem, openStore } from '@hypersync/store';
-    // The timer has to reach the promise: what nothing reaches is collected, and the lock with it.
+    // The timer must reference the promise, or it would be garbage collected and release the lock.
     const held = new Set();
     const store = openStore({ root: process.argv[1], fs: nodeFileSystem, clock: Date });
     await store.write('install', async () => { console.log('held'); await new Promise((resolve) => setInterval(() => held.has(resolve), 1000)); });`;
@@ -151,7 +151,7 @@ async function deadOwner(bench: Bench): Promise<void> {
   if (refused.json?.error?.code !== 'HS-1502') throw new Error(`the living owner was not respected: ${refused.stderr}`);
 }
 
-/** D4, C: concurrency and crashes; C08 is in `network-rows.ts`. */
+/** Concurrency and crash attacks. C08 is in `network-rows.ts`. */
 export const CRASH_ROWS: readonly AttackRow[] = [
   {
     id: 'C01',

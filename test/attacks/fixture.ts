@@ -9,7 +9,7 @@ import { Host, ROOT, type Run } from '../../installer/test/fixture.ts';
 import { bytesAt } from '../../installer/test/vendor-server.ts';
 import { serve, type Handler, type TestServer } from '../../packages/registry-client/test/servers.ts';
 
-/** One row of the attack list (D1 to D4): one or several cases, each with the outcome that the row demands. */
+/** One attack in the catalog, with one or more cases and their required outcomes. */
 export interface AttackRow {
   readonly id: string;
   readonly name: string;
@@ -18,23 +18,23 @@ export interface AttackRow {
 
 export interface AttackCase {
   readonly label: string;
-  /** `installed`: the host has installed the honest release once before the attack. Default: a fresh host. */
+  /** `installed` means that the host installs the genuine release before the attack. The default is a fresh host. */
   readonly before?: 'fresh' | 'installed';
   /** What the attacker does. */
   readonly arrange?: (bench: Bench) => unknown;
   /** The command under attack; default `--tier PRO` with a PRO license. */
   readonly command?: (bench: Bench) => Promise<Run>;
-  /** The code of the refusal, or `accepted` where the right answer is to go on. */
+  /** The expected error code, or `accepted` if the command must succeed. */
   readonly expected: string;
-  /** Words of the refusal, where another protection would give the same code for the same input. */
+  /** Text that the error must contain, if another check would give the same code for this input. */
   readonly saying?: RegExp;
-  /** `current`: the command may write, but must leave the generation that was in place. Default: nothing may change. */
+  /** `current` lets the command write, provided that the active generation stays. By default nothing may change. */
   readonly leaves?: 'everything' | 'current';
-  /** What must hold beside the outcome; throws where it does not. */
+  /** Additional assertions. */
   readonly check?: (bench: Bench, run: Run) => unknown;
 }
 
-/** Answers a request itself, or leaves it to the honest vendor with false. */
+/** Handles a request, or returns false to leave it to the genuine vendor. */
 export type Tamper = (...exchange: Parameters<Handler>) => boolean;
 
 /** A vendor, and a host (disk in memory) on which the real installer runs. */
@@ -43,7 +43,7 @@ export class Bench {
   readonly host: Host;
   tier = 'PRO';
   license: string | null = null;
-  /** Words added to the default command. */
+  /** Arguments added to the default command. */
   readonly extra: string[] = [];
   root = ROOT;
   /** Called at every request for trust metadata. */
@@ -75,7 +75,7 @@ export class Bench {
     return this.host.clock;
   }
 
-  /** The disk that the installer works on, without the faults that a case puts between. */
+  /** The installer's disk, without any faults that a case injects. */
   get fs(): FileSystem {
     return this.root === ROOT ? this.host.disk : nodeFileSystem;
   }
@@ -101,7 +101,7 @@ export class Bench {
     this.#closing.push(close);
   }
 
-  /** From now on the vendor is a web server on this machine, reached by the real registry client. */
+  /** Switches to serving the vendor over loopback HTTP, through the real registry client. */
   async online(tamper: Tamper = () => false, patience?: TransferTimeouts): Promise<TestServer> {
     const server = await serve((request, response) => {
       if (tamper(request, response)) return;
@@ -114,7 +114,7 @@ export class Bench {
     return server;
   }
 
-  /** The real registry client against this address; only the pauses between its attempts are left out. */
+  /** Uses the real registry client for this URL, without delays between retries. */
   reach(address: string, patience?: TransferTimeouts): void {
     this.extra.push('--registry', address);
     this.host.overrides = {
@@ -133,7 +133,7 @@ export class Bench {
     };
   }
 
-  /** Instead of the disk in memory. */
+  /** Replaces the in-memory disk. */
   useRealDisk(): void {
     this.root = join(this.folder, 'root');
     this.extra.push('--root', this.root);
@@ -150,13 +150,13 @@ export class Bench {
     }
   }
 
-  /** Where `current` leads; null where nothing is installed. */
+  /** The target of `current`, or null if nothing is installed. */
   get current(): string | null {
     const path = `${this.root}/current`;
     return this.fs.stat(path) === null ? null : this.fs.readLink(path);
   }
 
-  /** What must not change when a command refuses: trees, generations, current. */
+  /** Captures what a rejected command must not change: trees, generations and `current`. */
   installation(): readonly string[] {
     const { fs: disk, root } = this;
     const below = (path: string): string[] => {
@@ -166,19 +166,19 @@ export class Bench {
       if (stat.kind === 'file') return [`${path} ${Buffer.from(disk.readFile(path, 1e9)).toString('base64url')}`];
       return [path, ...disk.readDirectory(path).flatMap((name) => below(`${path}/${name}`))];
     };
-    // Empty folders of the layout are no content.
+    // Ignore the layout's empty directories.
     return ['store', 'generations', 'current']
       .flatMap((name) => below(`${root}/${name}`))
       .filter((line) => !/\/(store|generations)$/.test(line));
   }
 }
 
-/** For what must hold beside the outcome. */
+/** An assertion for use in additional checks. */
 export function demand(holds: boolean, otherwise: string): void {
   if (!holds) throw new Error(otherwise);
 }
 
-/** A step outside the installer, judged as if it were a command: its error is its exit. */
+/** Runs a step outside the installer and reports its error as if it were a command's result. */
 export async function asRun(work: () => unknown): Promise<Run> {
   try {
     await work();
@@ -189,7 +189,7 @@ export async function asRun(work: () => unknown): Promise<Run> {
   }
 }
 
-/** `accepted`, or the code of the refusal. */
+/** `accepted`, or the error code. */
 export function outcomeOf(run: Run): string {
   if (run.code === 0) return 'accepted';
   const { error } = (run.json ?? {}) as { error?: { code?: string } };

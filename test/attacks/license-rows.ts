@@ -18,7 +18,7 @@ async function partsOf(
   return (await bench.vendor.license(...license)).split('.') as [string, string, string];
 }
 
-/** A PRO license whose header is the attacker's, sealed as he says. */
+/** A PRO license with a header and signature of the attacker's choice. */
 function forged(
   label: string,
   header: (bench: Bench) => object,
@@ -42,13 +42,13 @@ const head = (bench: Bench): { alg: string; typ: string; kid: string } => ({
   kid: bench.vendor.licenseKey.id,
 });
 
-/** Metadata that stays fresh for as long as a license may run, so that only the license's dates decide. */
+/** Metadata that outlives any license, so that only the license dates matter. */
 function longLived({ vendor }: Bench): void {
   for (const role of ['timestamp', 'snapshot', 'targets']) vendor.repository.lifetimes[role] = 400;
   vendor.publish();
 }
 
-/** PRO installed under a license that ends in ten days with fourteen of grace; then the clock moves on. */
+/** Installs PRO with a license that expires in ten days and has a 14-day grace period, then advances the clock. */
 async function installedThen(bench: Bench, days: number): Promise<void> {
   longLived(bench);
   bench.license = await bench.vendor.license('pro', { expires: bench.vendor.now + 10 * DAY });
@@ -71,7 +71,7 @@ function configure(bench: Bench, yaml: string): void {
 
 const planned = '/tmp/plan.json';
 
-/** D4, L: licenses. */
+/** Attacks on licenses. */
 export const LICENSE_ROWS: readonly AttackRow[] = [
   {
     id: 'L01',

@@ -25,7 +25,7 @@ const status =
   (_, response) =>
     void response.writeHead(code).end();
 
-/** The honest vendor on a web server, but for one path. */
+/** Serves the genuine vendor over HTTP, except for one path. */
 const at =
   (path: string, answer: Answer) =>
   (bench: Bench): Promise<TestServer> =>
@@ -85,7 +85,7 @@ async function stock(bench: Bench, edit: (packument: Packument) => void = () => 
 
 const SLOW = { idleMs: 300, minBytesPerSecond: 1000, graceMs: 300 };
 
-/** One byte now and then, for ever. */
+/** Sends one byte at a time, slowly and forever. */
 const drip: Answer = (_, response) => {
   response.writeHead(200);
   const timer = setInterval(() => response.write(' '), 50);
@@ -105,7 +105,7 @@ const half: Answer = (request, response) => {
   response.write('x'.repeat(request.headers.range === undefined ? 100 : 1), () => response.destroy());
 };
 
-/** The vendor's bytes of raft in two halves: the second answer is the attacker's. */
+/** Serves raft's tarball in two halves, the second of which comes from the attacker. */
 function splice(second: (bytes: Buffer, start: number) => { range: string; body: Uint8Array }) {
   return (bench: Bench): Promise<TestServer> => {
     const bytes = Buffer.from(bench.vendor.artifacts.get(`${RAFT}@1.0.0`)?.tarball ?? []);
@@ -129,7 +129,7 @@ async function throughProxy(bench: Bench, proxy: TestServer): Promise<void> {
   bench.host.overrides = { ...bench.host.overrides, env: { HTTPS_PROXY: proxy.address } };
 }
 
-/** What lies between the vendor and the host, and what it serves: T25, the registry's part of D2, C08. */
+/** Attacks by the network or the registry server. */
 export const NETWORK_ROWS: readonly AttackRow[] = [
   {
     id: 'T25',
@@ -372,5 +372,5 @@ export const NETWORK_ROWS: readonly AttackRow[] = [
   },
 ];
 
-/** The other site of a case, for what it must not have seen. */
+/** The second server of a case, used to check what it must not have received. */
 const publicSites = new WeakMap<Bench, TestServer>();

@@ -1,7 +1,4 @@
-/**
- * Rows of the list that wait for a later room, each with what it waits for. Counted by the suite, never skipped
- * silently.
- */
+/** Attacks that have no test, each with the reason. The suite counts and prints them. */
 export const NOT_COVERED: readonly { readonly id: string; readonly reason: string }[] = [
   { id: 'T30', reason: 'a second, per-customer repository (Director) does not exist yet' },
   { id: 'T31', reason: 'manifests per customer come with the Director' },

@@ -10,7 +10,7 @@ import { asRun, demand, type AttackCase, type AttackRow, type Bench } from './fi
 
 const RAFT = '@hypersync/mechanism-raft';
 
-/** A release in which raft's package.json says more than it may. */
+/** Publishes a release in which raft's package.json has forbidden fields. */
 function boastful(label: string, extra: Record<string, unknown>, expected = 'HS-1613'): AttackCase {
   return {
     label,
@@ -24,7 +24,7 @@ function boastful(label: string, extra: Record<string, unknown>, expected = 'HS-
   };
 }
 
-/** A manifest of the honest vendor in which raft's entry is changed, signed like any other. */
+/** Publishes a validly signed manifest with a modified entry for raft. */
 function listed(label: string, edit: (entry: TierManifest['plugins'][number]) => object, expected: string): AttackCase {
   return {
     label,
@@ -39,7 +39,7 @@ function listed(label: string, edit: (entry: TierManifest['plugins'][number]) =>
   };
 }
 
-/** D2: what a package, its manifest and its version may not say. */
+/** Attacks through a package's contents, manifest entry or version. */
 export const REGISTRY_ROWS: readonly AttackRow[] = [
   {
     id: 'N15',

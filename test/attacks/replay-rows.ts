@@ -4,7 +4,7 @@ import type { AttackRow, Bench } from './fixture.ts';
 import { DAY, later, remember, serveAgain, take } from './repository.ts';
 
 /**
- * D1: what was validly signed once, served again, held back, or lost: rollback, freeze, fast-forward, a damaged cache.
+ * Attacks that replay, withhold or lose validly signed metadata: rollback, freeze, fast-forward and a damaged cache.
  */
 export const REPLAY_ROWS: readonly AttackRow[] = [
   {

@@ -2,7 +2,7 @@ import type { Bench } from './fixture.ts';
 
 export const DAY = 86_400_000;
 
-/** Where the present version of a role lies. */
+/** The path of a role's current version. */
 export const current = (bench: Bench, role: string): string =>
   role === 'timestamp' ? 'metadata/timestamp.json' : `metadata/${bench.vendor.repository.versions[role]}.${role}.json`;
 
@@ -16,7 +16,7 @@ export function serveAgain(bench: Bench, files: ReadonlyMap<string, Uint8Array>)
   for (const [path, bytes] of files) bench.vendor.repository.files.set(path, bytes);
 }
 
-/** So many days later, so that nothing is refused for having the same time. */
+/** Advances the clock by a number of days, so that nothing is rejected for having the same time. */
 export function later(bench: Bench, days = 0.1): void {
   bench.vendor.repository.now += days * DAY;
   bench.clock.set(bench.vendor.repository.now);

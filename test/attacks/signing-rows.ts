@@ -2,10 +2,7 @@ import { fakeTufKey } from '@hypersync/testkit';
 import type { AttackRow, Bench } from './fixture.ts';
 import { current, take } from './repository.ts';
 
-/**
- * D1: who signed a role, with which keys, and how a root hands over to the next. `before`: installed once from the
- * honest vendor.
- */
+/** Attacks on role signatures, keys and root rotation. `before` means that the genuine release is installed first. */
 export const SIGNING_ROWS: readonly AttackRow[] = [
   {
     id: 'T01',

@@ -3,9 +3,7 @@ import { openRegistry, secretOf } from '@hypersync/registry-client';
 import { openBench } from '../../registry/test/fixture.ts';
 import { asRun, demand, type AttackRow, type Bench } from './fixture.ts';
 
-/**
- * The product's own server over the vendor's published tree, and a host that asks it for PRO with a smaller license.
- */
+/** Runs the real registry on the vendor's tree, and a host that requests PRO with a license for a lower tier. */
 async function escape(
   bench: Bench,
   tier: TierId | null,
@@ -40,7 +38,7 @@ const ESCAPES: readonly (readonly [string, Asked])[] = [
   ],
 ];
 
-/** Every address of a package, for a license that does not cover it and for one that does not exist. */
+/** Every URL of a package, tested with an insufficient license and with none. */
 const PATHS = [
   '/@hypersync%2fmechanism-paxos',
   '/@hypersync/mechanism-paxos',
@@ -53,7 +51,7 @@ const PATHS = [
   '/tiers/pro/@hypersync%2fmechanism-paxos',
 ];
 
-/** What the registry says to a token of a smaller tier, on every path at once. */
+/** Collects the registry's responses on every path to a token for a lower tier. */
 async function everyPath(bench: Bench): Promise<void> {
   const server = await openBench({ vendor: bench.vendor });
   bench.closing(() => server[Symbol.asyncDispose]());
@@ -72,7 +70,7 @@ async function everyPath(bench: Bench): Promise<void> {
   demand(bodies.size === 1, 'without a license, what exists and what does not can be told apart');
 }
 
-/** N23: the registry is the judge, so a client that skips its own checks gains nothing. */
+/** N23: the registry enforces access, so a client gains nothing by skipping its own checks. */
 export const TIER_ESCAPE: AttackRow = {
   id: 'N23',
   name: 'a tier entered by its direct addresses',

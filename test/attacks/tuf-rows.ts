@@ -3,7 +3,7 @@ import type { SignedJson } from '@hypersync/testkit';
 import type { AttackRow, Bench } from './fixture.ts';
 import { current, remember, take } from './repository.ts';
 
-/** D1: what metadata lists and looks like: delegations, names, sizes, shapes, targets. */
+/** Attacks on the content and format of metadata: delegations, names, sizes and targets. */
 export const TUF_ROWS: readonly AttackRow[] = [
   {
     id: 'T20',

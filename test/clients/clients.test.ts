@@ -1,5 +1,4 @@
-// Stock npm, pnpm and Verdaccio, unmodified: what customers have already must work with a license as token, and refuse
-// without one.
+// Unmodified npm, pnpm and Verdaccio must work with a license as the token, and must be denied without one.
 import { createServer, type Server } from 'node:http';
 import { once } from 'node:events';
 import { readdirSync, writeFileSync } from 'node:fs';
@@ -93,13 +92,13 @@ describe('pnpm', () => {
     expect([...customer.installed()].sort()).toEqual(names(lab.packages));
   });
 
-  it('finds the signature of every package good', async () => {
+  it('verifies the signature of every package', async () => {
     const audit = await customer.pnpm('audit', 'signatures');
     expect(audit.status, words(audit)).toBe(0);
     expect(words(audit)).toMatch(/\b9\b/);
   });
 
-  it('sees a signature that was changed on the way, and nothing wrong where none was', async () => {
+  it('detects a signature that was changed in transit, and accepts an unchanged one', async () => {
     const project = new Project(lab, { packages: lab.packages, tokenFile: lab.licenses.PRO, lockOf: customer });
     project.useRegistry(altering.address, lab.licenses.PRO);
     const honest = await project.pnpm('audit', 'signatures');
@@ -131,7 +130,7 @@ describe('a stock Verdaccio', () => {
     return ['--registry', lab.verdaccio.address, '--registry-kind', 'npm', '--token-file', tokenFile];
   };
 
-  it('serves hyper-install: all of PRO, verified, and it decides values', async () => {
+  it('serves all of PRO to hyper-install, which verifies and self-tests it', async () => {
     const args = ['--tier', 'PRO', '--license', lab.licenses.PRO, ...stock(lab.verdaccio.tokenFile)];
     const done = await install('stock-host', ...args);
     expect(done.status, words(done)).toBe(0);
@@ -147,7 +146,7 @@ describe('a stock Verdaccio', () => {
     expect(manifest.roleVersion).toBe(1);
   });
 
-  it('gets nothing past the license, though it would serve everything', async () => {
+  it('does not bypass the license check, although it serves everything', async () => {
     const refused = await install('stock-guest', '--tier', 'PRO', ...stock(lab.verdaccio.tokenFile));
     expect(refused.status, words(refused)).toBe(77);
     const tooLittle = ['--tier', 'PRO', '--license', lab.licenses.Basic, ...stock(lab.verdaccio.tokenFile)];
@@ -155,7 +154,7 @@ describe('a stock Verdaccio', () => {
     expect(readdirSync(lab.folder)).not.toContain('stock-guest');
   });
 
-  it('is said to refuse a wrong token', async () => {
+  it('rejects a wrong token, and the installer reports it', async () => {
     const refused = await install('stock-stranger', '--tier', 'CORE', ...stock(written('wrong')));
     expect(refused.status).not.toBe(0);
     expect(JSON.parse(refused.stdout)).toMatchObject({ kind: 'error' });
@@ -175,7 +174,7 @@ interface Altering {
   alter: boolean;
 }
 
-/** Passes everything on; when told to, gives raft a signature that is genuine, but made for another package. */
+/** A proxy that can be told to give raft a genuine signature of another package. */
 async function altered(): Promise<Altering> {
   const ask = (path: string, token: string | undefined): Promise<Response> =>
     fetch(`${lab.registry.address}${path}`, { headers: token === undefined ? {} : { authorization: token } });

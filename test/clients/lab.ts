@@ -1,6 +1,6 @@
-// A vendor with everything published, its registry, a stock Verdaccio, and stock clients, in one temporary folder.
-// `node test/clients/lab.ts` keeps one running until its standard input ends and prints where everything is: benchmarks
-// start it as a program, since their room may not reach in here.
+// Sets up a vendor with everything published, its registry, Verdaccio and standard npm clients in a temporary
+// directory. `node test/clients/lab.ts` prints the locations and runs until its stdin closes; benchmarks start it that
+// way because they may not import test code.
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ import { stockTools, type Tools } from './tools.ts';
 export interface Served {
   readonly address: string;
   readonly pid: number;
-  /** What this registry takes as bearer token. */
+  /** The bearer token that this registry accepts. */
   readonly tokenFile: string;
 }
 
@@ -27,7 +27,7 @@ export interface Lab {
   readonly installer: string;
   readonly licenses: Readonly<Record<'Advanced' | 'PRO' | 'Basic', string>>;
   readonly registry: Served;
-  /** Holds the same packages and `@hypersync/metadata`; nothing without its token. */
+  /** Has the same packages plus `@hypersync/metadata`, and requires its own token. */
   readonly verdaccio: Served;
   readonly tools: Tools;
   readonly packages: readonly PublishedPackage[];
@@ -43,7 +43,7 @@ export interface PublishedPackage {
 }
 
 export interface RunningLab extends Lab, Disposable {
-  /** hyper-publish puts everything into Verdaccio. Rejects when it fails or, its work done, does not end. */
+  /** Mirrors everything to Verdaccio with hyper-publish. Rejects if that fails or does not exit. */
   fillVerdaccio(): Promise<void>;
 }
 
@@ -67,7 +67,7 @@ export async function startLab(): Promise<RunningLab> {
   }
 }
 
-/** Only ends a run that hangs: `build` takes half a minute on a slow machine with other work. */
+/** This only guards against hangs: `build` can take half a minute on a slow, busy machine. */
 const PUBLISHER_MS = 180_000;
 
 type Publisher = (...args: readonly string[]) => Promise<void>;
@@ -143,7 +143,7 @@ function pluginsIn(tree: string): readonly PublishedPackage[] {
     });
 }
 
-/** Stock, without plugins: nobody reads or publishes without a token. */
+/** A default Verdaccio configuration that requires a token to read or publish. */
 async function startVerdaccio(tools: Tools, folder: string, servers: Set<number>): Promise<Served> {
   mkdirSync(folder, { recursive: true });
   const config = join(folder, 'config.yaml');
@@ -154,7 +154,7 @@ async function startVerdaccio(tools: Tools, folder: string, servers: Set<number>
     JSON.stringify({
       storage: join(folder, 'storage'),
       auth: { htpasswd: { file: join(folder, 'htpasswd'), max_users: 1 } },
-      // Its other form of token holds the password, and costs one bcrypt with each request.
+      // Verdaccio's other token format contains the password, and costs one bcrypt per request.
       security: { api: { legacy: false, jwt: { sign: { expiresIn: '1d' } } } },
       uplinks: {},
       packages: { '@hypersync/*': rules, '**': rules },
@@ -181,8 +181,8 @@ async function startVerdaccio(tools: Tools, folder: string, servers: Set<number>
 }
 
 /**
- * A customer's project with its own home, caches and credentials. Of this machine's settings nothing reaches the
- * client, and whatever is not 127.0.0.1 goes to a proxy that does not exist.
+ * Creates a customer's project with its own home, caches and credentials. The client inherits no settings from this
+ * machine, and all traffic except to 127.0.0.1 goes to a nonexistent proxy.
  */
 export class Project {
   readonly folder: string;
@@ -196,7 +196,7 @@ export class Project {
     this.#tools = lab.tools;
     const dependencies = Object.fromEntries(options.packages.map(({ name, version }) => [name, version]));
     this.write('package.json', JSON.stringify({ name: 'customer', version: '1.0.0', private: true, dependencies }));
-    // What the documentation tells pnpm's users: releases are there for use, not to be waited for.
+    // Disable pnpm's minimum release age, as the documentation recommends.
     this.write('pnpm-workspace.yaml', "minimumReleaseAgeExclude: ['@hypersync/*']\n");
     this.useRegistry(options.address ?? lab.registry.address, options.tokenFile);
     for (const lock of ['package-lock.json', 'pnpm-lock.yaml']) {
@@ -253,7 +253,7 @@ export class Project {
 
 const NOWHERE = 'http://127.0.0.1:9';
 
-/** Home, caches and stores below `folder`; no road to the internet. */
+/** An environment with home, caches and stores under `folder`, and no internet access. */
 function clientEnvironment(folder: string): NodeJS.ProcessEnv {
   const home = join(folder, '.home');
   mkdirSync(home, { recursive: true });
@@ -280,7 +280,7 @@ function stop(pid: number): void {
   try {
     process.kill(pid, 'SIGTERM');
   } catch {
-    // it ended by itself
+    // it has already exited
   }
 }
 

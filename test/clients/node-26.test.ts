@@ -12,10 +12,10 @@ const MECHANISMS = 14;
 
 const run = promisify(execFile);
 
-it('every mechanism does the same on Node 26, to the last bit', async () => {
+it('every mechanism gives bit-identical results on Node.js 26', async () => {
   const { node26 } = stockTools();
   expect((await run(node26, ['--version'])).stdout).toMatch(/^v26\./);
-  // What the project's own Node does is in the ledgers, and sim/slice.sim.ts holds it to that.
+  // The recorded results come from the project's own Node.js version, and sim/slice.sim.ts checks it against them.
   const here = simulatedMechanisms().map((id) => `${id} 1..1 ${hashOf({ hashes: [seedLedgers.read(id)!.first] })}`);
   const { stdout } = await run(node26, [SIM, '--hash-only', '--seeds', '1', '--jobs', '1']);
   expect(here).toHaveLength(MECHANISMS);

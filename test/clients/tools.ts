@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { installedOnDemand } from '../../packages/benchmark/src/on-demand.ts';
 
-/** Absolute paths of stock programs; each is started with `process.execPath` or by itself, as `command` says. */
+/** The absolute paths of third-party programs. `command` says whether each runs directly or with `process.execPath`. */
 export interface Tools {
   readonly npm: readonly string[];
   readonly pnpm: readonly string[];
   readonly verdaccio: readonly string[];
-  /** The next major, for what must not depend on it; the file may be missing where there is none for the platform. */
+  /** The next major version of Node.js. The file may be missing on platforms that have no build of it. */
   readonly node26: string;
 }
 

@@ -9,8 +9,8 @@ export interface Disk {
 }
 
 /**
- * What an interruption left must be whole, and the same command must then finish. Throws with everything one needs to
- * know.
+ * Checks that the state after an interruption is intact and that repeating the command succeeds. Throws with full
+ * context.
  */
 export async function checkOutcome(
   scenario: Scenario,
@@ -60,7 +60,8 @@ function currentIn(root: string, fs: FileSystem): number | null {
 }
 
 /**
- * Work in progress. Below `trust` it may stay for an hour: a refresh needs no lock, so another process could own it.
+ * Lists temporary files. Those in `trust` may stay for an hour, because a lock-free refresh in another process could
+ * own them.
  */
 function leftovers(root: string, fs: FileSystem): readonly string[] {
   const folders = ['', '/store', '/generations', '/license', '/journal', '/bin'];

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ERRORS, hitEveryOperation, KILLS, type Fault } from './model.ts';
 import { makeScenarios, type Scenario } from './scenarios.ts';
 
-/** What a failed self-test adds is the way back; the way there has met every fault as `upgrade`. */
+/** A failed self-test adds only the rollback; the `upgrade` scenario already covers every fault before it. */
 const MATRIX: readonly (readonly [Scenario['name'], readonly Fault[]])[] = [
   ...(['install', 'upgrade', 'rollback'] as const).map((name) => [name, [...KILLS, ...ERRORS]] as const),
   // Writes no file that could be torn.

@@ -3,11 +3,11 @@ import { checkOutcome } from './check.ts';
 import { runCommand } from './run-command.ts';
 import type { Scenario } from './scenarios.ts';
 
-/** What happens at the operation. */
+/** The fault to inject at an operation. */
 export type Fault = Omit<DiskFault, 'at'>;
 
 export const KILLS: readonly Fault[] = [{ kind: 'kill' }, { kind: 'torn' }];
-/** The machine may die with a process that is killed; what was not synced is then lost in each of these ways. */
+/** A killed process may be a power loss. Unsynced data is then lost in each of these ways. */
 const POWER_CUTS: readonly PowerCut[] = ['all', 'contents', 'some'];
 export const ERRORS: readonly Fault[] = [
   { kind: 'ENOSPC' },
@@ -16,11 +16,11 @@ export const ERRORS: readonly Fault[] = [
   { kind: 'EIO', lasting: 'for-good' },
 ];
 
-/** For the long form: they take the same ways through the code as the errors above. */
+/** Used only in the long run, because they take the same code paths as the errors above. */
 export const MORE_ERRORS: readonly Fault[] = [{ kind: 'EROFS', lasting: 'for-good' }, { kind: 'EMFILE' }];
 
 export interface Tally {
-  /** Operations at which the command was hit, times what may be left of the disk. */
+  /** The number of fault points, multiplied by the possible disk states after each. */
   points: number;
   old: number;
   new: number;
@@ -29,7 +29,8 @@ export interface Tally {
 const ROOT = '/var/lib/hypersync';
 
 /**
- * Runs the command once to learn its operations, then once for each of them with the fault there. On a disk in memory.
+ * Runs the command on an in-memory disk once to list its operations, then once per operation with the fault injected
+ * there.
  */
 export async function hitEveryOperation(scenario: Scenario, fault: Fault): Promise<Tally> {
   const start = new MemoryDisk();
@@ -50,7 +51,7 @@ export async function hitEveryOperation(scenario: Scenario, fault: Fault): Promi
     );
     const where = `${fault.kind}${fault.lasting === 'for-good' ? ' for good' : ''} at ${operation}`;
     if (!faulty.fired) throw new Error(`${scenario.name}, ${where}: the operation was never reached`);
-    // A simulated death shows as an unexpected error; a disk error must be one that a person can act on.
+    // A simulated kill surfaces as an unexpected error, but a disk error must have an actionable code.
     if (fault.kind !== 'kill' && fault.kind !== 'torn') requireWords(ended, `${scenario.name}, ${where}`);
     const cuts = fault.kind === 'kill' ? POWER_CUTS : [];
     // taken before anything is done with the disk
@@ -66,7 +67,7 @@ export async function hitEveryOperation(scenario: Scenario, fault: Fault): Promi
 type Outcome = 'old' | 'new';
 const outcomes = new WeakMap<Scenario, Map<string, Outcome>>();
 
-/** Many faults leave the same disk, and what follows depends on nothing else: each different one is checked once. */
+/** Many faults leave the same disk state, which alone determines what follows, so check each distinct state once. */
 async function outcomeOf(scenario: Scenario, disk: MemoryDisk, where: string): Promise<Outcome> {
   const known = outcomes.get(scenario) ?? new Map<string, Outcome>();
   outcomes.set(scenario, known);
@@ -77,7 +78,7 @@ async function outcomeOf(scenario: Scenario, disk: MemoryDisk, where: string): P
   return outcome;
 }
 
-/** Exit 0 where the operation was not needed after all; else a code of the table, never "unexpected". */
+/** Expect exit 0 if the operation was not essential, and otherwise a specific error code, never HS-1001. */
 function requireWords({ code, stderr }: { code: number; stderr: string }, where: string): void {
   if (code === 0 || (/error HS-\d{4}/.test(stderr) && !stderr.includes('HS-1001'))) return;
   throw new Error(`${where}: exit ${code}, ${stderr}`);

@@ -30,7 +30,7 @@ try {
       console.log(`${scenario.name}, ${what}: ${points} points, ${old} old, ${done} new`);
       all += points;
     }
-    // The real processes have a self-test that passes; what follows a failed one is the model's.
+    // The real processes always pass their self-test; the in-memory model covers a failed one.
     if (scenario.selfTest === 'fails') continue;
     const { points, old, new: done } = await rig.killEverywhere(scenario, availableParallelism());
     console.log(`${scenario.name}, SIGKILL of a process: ${points} points, ${old} old, ${done} new`);

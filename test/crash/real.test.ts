@@ -15,7 +15,7 @@ beforeAll(async () => {
 });
 afterAll(() => rig.close());
 
-// The budget is the runner's; this limit only ends a run that hangs, also on a machine with other work.
+// The test runner enforces the time budget. This timeout only guards against hangs on a busy machine.
 it.each(NAMES)('%s, a process killed by SIGKILL at every change of the disk', { timeout: 400_000 }, async (name) => {
   const scenario = scenarios.find((one) => one.name === name);
   if (scenario === undefined) throw new Error(`no scenario ${name}`);

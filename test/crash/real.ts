@@ -13,7 +13,10 @@ import type { Scenario } from './scenarios.ts';
 import { saveRelease } from './vendor.ts';
 import type { Job } from './victim.ts';
 
-/** A folder for processes that die, with the victim bundled: from source its start would take most of the time. */
+/**
+ * Creates a directory with a bundled copy of the process to kill, because starting it from source would dominate the
+ * run time.
+ */
 export class KillRig {
   readonly box = mkdtempSync(join(tmpdir(), 'hs crash '));
   readonly #victim = join(this.box, 'victim');
@@ -38,8 +41,8 @@ export class KillRig {
   }
 
   /**
-   * Kills the command with SIGKILL at every change that it makes to the disk, each time on a fresh copy of the starting
-   * point, `width` processes at a time. (Half-written files are the model's: they look the same on every disk.)
+   * Kills the command with SIGKILL at every change that it makes to the disk, each time on a fresh copy of the initial
+   * state, with `width` processes at a time. The in-memory model covers half-written files.
    */
   async killEverywhere(scenario: Scenario, width: number): Promise<Tally> {
     const folder = join(this.box, scenario.name);
@@ -88,7 +91,7 @@ export class KillRig {
     writeFileSync(file, JSON.stringify(job));
     const child = spawn(process.execPath, [join(this.#victim, 'victim.mjs'), file], {
       stdio: ['ignore', 'ignore', 'pipe'],
-      // Filled by the undisturbed run; most of a victim's short life is compiling.
+      // The fault-free run fills the compile cache, because compilation takes most of each process's time.
       env: { ...process.env, NODE_COMPILE_CACHE: join(this.box, 'compiled') },
     });
     let stderr = '';

@@ -8,9 +8,7 @@ export interface Ended {
   readonly stderr: string;
 }
 
-/**
- * One whole command of the installer on this disk. The self-test is a process of its own; here it is only its outcome.
- */
+/** Runs one installer command on this disk, with the self-test replaced by its outcome. */
 export async function runCommand(
   release: Release,
   root: string,

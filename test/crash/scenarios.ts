@@ -4,26 +4,26 @@ import type { TierId } from '@hypersync/manifest';
 import { createFakeVendor } from '@hypersync/testkit';
 import type { Release } from './vendor.ts';
 
-/** One command under test: how its start is reached, and between which two states it may be interrupted. */
+/** One command under test: how to prepare its initial state, and the states that an interruption may leave. */
 export interface Scenario {
   readonly name: 'install' | 'upgrade' | 'rollback' | 'gc' | 'failing upgrade';
   /** Commands that prepare the root, each against one of the releases. */
   readonly before: readonly { readonly release: Release; readonly argv: readonly string[] }[];
   readonly release: Release;
-  /** Reaches the same goal however often it is run. */
+  /** The command under test, which must be idempotent. */
   readonly argv: readonly string[];
-  /** Generations that may be in place after an interruption; null for none. */
+  /** The generations that may be active after an interruption. Null means none. */
   readonly old: number | null;
   readonly new: readonly number[];
-  /** Of the interrupted command; the one after it always passes. */
+  /** The self-test outcome of the interrupted command. That of the repeated command always passes. */
   readonly selfTest: 'passes' | 'fails';
   /** Trees in the store once the command has been finished. */
   readonly trees: number;
 }
 
 /**
- * A vendor with two releases that differ in one plugin, and the four commands that change an installation. `box`: for
- * the license.
+ * Creates a vendor with two releases that differ in one plugin, and a scenario for each command that changes an
+ * installation. The license is written to `box`.
  */
 export async function makeScenarios(
   box: string,
@@ -70,7 +70,7 @@ export async function makeScenarios(
       selfTest: 'passes',
       trees: whole,
     },
-    // Its generation fails the self-test and gives way; the next command may finish it or write another.
+    // The generation fails its self-test and is rolled back. The next command may complete it or write another.
     {
       name: 'failing upgrade',
       before: [install],

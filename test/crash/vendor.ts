@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Registry } from '@hypersync/registry-client';
 import type { TrustAnchor } from '@hypersync/trust';
 
-/** What a vendor had published at one moment: enough to install from, small enough to hand to another process. */
+/** A snapshot of what a vendor has published, small enough to pass to another process. */
 export interface Release {
   readonly anchor: TrustAnchor;
   readonly now: number;
@@ -13,7 +13,7 @@ export interface Release {
   readonly artifacts: ReadonlyMap<string, { readonly tarball: Uint8Array; readonly bundle: Uint8Array }>;
 }
 
-/** The moment as a registry, without a network: what is tested here is the disk. */
+/** Serves a snapshot as a registry without a network, because these tests are about the disk. */
 export function registryOf(release: Release): Registry {
   const artifact = (name: string, version: string) => {
     const found = release.artifacts.get(`${name}@${version}`);

@@ -1,7 +1,6 @@
 /**
- * @file One command of the installer as a process that kills itself: `node victim.ts JOB`, a JSON file. At the
- * operation that the job names it sends itself SIGKILL, which nothing can catch; without one it runs to the end and
- * writes how many operations there were.
+ * @file Runs one installer command from a JSON job file: `node victim.ts JOB`. The process sends itself SIGKILL at the
+ * operation that the job names. If it names none, the process runs to completion and records its operations.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { nodeFileSystem } from '@hypersync/store';
@@ -13,7 +12,7 @@ export interface Job {
   readonly release: string;
   readonly root: string;
   readonly argv: readonly string[];
-  /** Null: only count, and write the operations to `log`. */
+  /** Null to only count the operations and write them to `log`. */
   readonly fault: { readonly kind: 'kill'; readonly at: number } | null;
   readonly log: string;
 }

@@ -39,7 +39,7 @@ describe('canonical JSON (RFC 8785)', () => {
 });
 
 describe('digests', () => {
-  it('match the standard’s vector and go to and fro', () => {
+  it('match the standard test vector and convert both ways', () => {
     const hex = sha512Hex(toUtf8('abc'));
     expect(hex.slice(0, 32)).toBe('ddaf35a193617abacc417349ae204131');
     expect(hexFromIntegrity(sha512Integrity(hex))).toBe(hex);
@@ -70,20 +70,20 @@ describe('errors', () => {
     expect(error.toJSON()).toMatchObject({ code: 'HS-1005', message: 'The disk is full.', details: { free: 0 } });
     expect(error.hint).toContain('Free space');
   });
-  it('wrap what is not ours and leave ours alone', () => {
+  it('wrap foreign errors and pass through a HyperSyncError', () => {
     const cause = new Error('boom');
     expect(errorFrom(cause)).toMatchObject({ code: 'HS-1001', message: 'boom', cause });
     const ours = new HyperSyncError('HS-1002', 'x');
     expect(errorFrom(ours)).toBe(ours);
     expect(isHyperSyncError({ name: 'HyperSyncError', code: 'HS-1002' })).toBe(false);
   });
-  it('are looked up by codes from outside, which may be anything', () => {
+  it('can be looked up by any untrusted string', () => {
     expect(describeError('HS-1001')?.exit).toBe(70);
     expect(describeError('toString')).toBeNull();
   });
 });
 
-describe('seams', () => {
+describe('test clocks and randomness', () => {
   it('give the same bytes for the same seed', () => {
     const bytes = (seed: number) => toHex(seededRandom(seed).bytes(16));
     expect(bytes(7)).toBe(bytes(7));

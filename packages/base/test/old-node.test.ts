@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { ERRORS } from '../src/index.ts';
 import { OLDEST_NODE, refuseOldNode } from '../src/old-node.ts';
 
-it('the oldest Node is the one that npm is told', async () => {
+it('the oldest supported Node.js matches engines in package.json', async () => {
   const { default: project } = await import('../../../package.json', { with: { type: 'json' } });
   expect(project.engines.node).toBe(`>=${OLDEST_NODE}`);
 });
@@ -14,14 +14,17 @@ function refusal(node: string): { readonly code: number | null; readonly said: s
   return { code, said };
 }
 
-it.each(['18.19.0', '20.20.2', '24.14.9', '23.99.0'])('refuses Node %s, in the words of the table', (version) => {
-  const { code, said } = refusal(version);
-  const { title, hint, exit } = ERRORS['HS-1601'];
-  expect(code).toBe(exit);
-  for (const words of [title, hint, `/usr/bin/node is ${version}`, `Node ${OLDEST_NODE} or newer`])
-    expect(said).toContain(words);
-});
+it.each(['18.19.0', '20.20.2', '24.14.9', '23.99.0'])(
+  'rejects Node.js %s with the text of the error table',
+  (version) => {
+    const { code, said } = refusal(version);
+    const { title, hint, exit } = ERRORS['HS-1601'];
+    expect(code).toBe(exit);
+    for (const words of [title, hint, `/usr/bin/node is ${version}`, `Node ${OLDEST_NODE} or newer`])
+      expect(said).toContain(words);
+  },
+);
 
-it.each([`${OLDEST_NODE}.0`, '24.21.0', '26.0.0', process.versions.node])('says nothing in Node %s', (version) => {
+it.each([`${OLDEST_NODE}.0`, '24.21.0', '26.0.0', process.versions.node])('accepts Node.js %s silently', (version) => {
   expect(refusal(version)).toEqual({ code: null, said: '' });
 });

@@ -6,13 +6,13 @@ const parse = (text: string) => parseJson(toUtf8(text), limits);
 const refused = (code: string, words: string) =>
   expect.objectContaining({ code, message: expect.stringContaining(words) });
 
-describe('JSON from outside', () => {
+describe('untrusted JSON', () => {
   it('reads what JSON.parse reads', () => {
     const text = '{"a":[1,-2.5e3,"\\u0041\\"\\\\"],"b":{"a":null,"":true}}';
     expect(parse(text)).toEqual(JSON.parse(text));
   });
 
-  it('refuses a key that stands twice, also when written with an escape', () => {
+  it('rejects a duplicate key, even if it is escaped', () => {
     expect(() => parse('{"a":1,"a":2}')).toThrow(refused('HS-1003', 'twice'));
     expect(() => parse('{"a":1,"\\u0061":2}')).toThrow(refused('HS-1003', 'twice'));
     expect(() => parse('{"x":{"k":1},"y":{"k":1}}')).not.toThrow();

@@ -36,7 +36,7 @@ describe('the states of a license', () => {
 });
 
 describe('decisions (L04, L06, L09)', () => {
-  // Rows: state; columns: what it allows. Running and diagnosing stand in every row.
+  // The actions that each state allows. All of them include running and diagnosing.
   it.each([
     ['active', 50, ['fetch', 'install', 'upgrade', 'scale-out', 'run', 'diagnose']],
     ['grace', 105, ['fetch', 'upgrade', 'run', 'diagnose']],
@@ -62,7 +62,7 @@ describe('decisions (L04, L06, L09)', () => {
     expect(refusal.reason).toContain('core, basic, pro');
   });
 
-  it('needs no license for the smallest tier, whatever the state of the one at hand', () => {
+  it('needs no license for the lowest tier, whatever the state of the given one', () => {
     expect(at(50, 'install', 'core', null).allowed).toBe(true);
     expect(at(500, 'install', 'core').allowed).toBe(true);
     expect(at(50, 'install', 'basic', null)).toMatchObject({ allowed: false, code: 'HS-1301', covers: ['core'] });

@@ -96,7 +96,7 @@ describe('a license', () => {
   });
 });
 
-describe('a license after a later one of the customer was used (L05)', () => {
+describe('a license that a newer one may supersede (L05)', () => {
   const judge = async (kept: Partial<LicenseTerms>, signer = vendor.signer): Promise<void> => {
     const license = await verifyLicense(await issueLicense({ ...TERMS, sequence: 4 }, vendor.signer), KEYS);
     refuseSuperseded(license, await issueLicense({ ...TERMS, ...kept }, signer), KEYS);
@@ -113,11 +113,11 @@ describe('a license after a later one of the customer was used (L05)', () => {
     ['an earlier one', { sequence: 3 }],
     ['one of the same number', { sequence: 4, serial: 'HS-0002' }],
     ['one of another customer', { sequence: 5, customer: 'Robots & Daughters' }],
-  ])('is taken where it was %s', async (_, kept) => {
+  ])('is accepted if the saved one was %s', async (_, kept) => {
     await judge(kept);
   });
 
-  it('is taken where the later one is not signed by a key that counts, or is no license at all', async () => {
+  it('is accepted if the newer one is malformed or not signed by a published key', async () => {
     await judge({ sequence: 5 }, keyPair('license-1').signer);
     const license = await verifyLicense(await issueLicense(TERMS, vendor.signer), KEYS);
     for (const kept of ['', 'a.b.c', 'x'.repeat(100_000)]) refuseSuperseded(license, kept, KEYS);
@@ -180,7 +180,7 @@ describe('forged tokens (L02)', () => {
     }
   });
 
-  it('another spelling of the same bytes', async () => {
+  it('a non-canonical encoding of the same bytes', async () => {
     const token = await issueLicense(TERMS, vendor.signer);
     // 64 bytes leave four spare bits in the last character of their base64url.
     const next = (character: string): string => String.fromCharCode(character.charCodeAt(0) + 1);

@@ -39,7 +39,7 @@ describe('the manifests of this repository', () => {
     }
   });
 
-  test('no file of the room is left unread', () => {
+  test('every file in manifests/ is read', () => {
     const files = readdirSync(ROOM, { recursive: true, encoding: 'utf8' }).filter((name) =>
       /\.(ya?ml|json)$/.test(name),
     );
@@ -51,7 +51,7 @@ describe('the manifests of this repository', () => {
     );
   });
 
-  test('a tier changes what it says and nothing else', () => {
+  test('a tier overrides only the listed keys', () => {
     const standard = catalog.mechanisms.find((mechanism) => mechanism.id === 'crdt')?.defaults;
     expect(effectiveConfig(catalog, 'basic', 'crdt')).toEqual(standard);
     expect(effectiveConfig(catalog, 'core', 'crdt')).toEqual({
@@ -121,7 +121,7 @@ describe('an edited copy', () => {
     expect(mechanisms.at(-1)).toMatchObject({ id: 'own', capabilities: { tolerates: 'none' } });
   });
 
-  /** File, from, to; then what the person reads and is told to do. */
+  /** The file, the old and new text, and the expected message and hint. */
   const EDITS: readonly (readonly [
     name: string,
     file: string,
@@ -293,7 +293,7 @@ describe('an edited copy', () => {
     );
   });
 
-  test('a missing file and a file too much are named', () => {
+  test('names a missing file and an unexpected file', () => {
     rmSync(join(copy, 'profiles/raft.yaml'));
     expect(refusal()).toMatchObject({ code: 'HS-1107', message: 'profiles/raft.yaml is missing.' });
     cpSync(join(ROOM, 'profiles/raft.yaml'), join(copy, 'profiles/raft.yaml'));
@@ -314,7 +314,7 @@ describe('rules between the keys of a configuration', () => {
     ],
   };
 
-  test('a broken rule is said with numbers and reason', () => {
+  test('reports a violated rule with its values and reason', () => {
     expect(configurationProblems(rules, 'raft', { electionTimeoutMs: 200, heartbeatIntervalMs: 50 })).toEqual([
       {
         key: 'electionTimeoutMs',

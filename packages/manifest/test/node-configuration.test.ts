@@ -30,7 +30,7 @@ function refusal(text: string | null, given?: Given): { code: string; message: s
   throw new Error('was accepted');
 }
 
-/** The client's own example, with `raft` for a mechanism that every test may name. */
+/** A typical configuration file, using `raft` as the mechanism. */
 const SEED = `
 consensus:
   node_id: "node-1"
@@ -62,7 +62,7 @@ consensus:
 const SHORT = 'consensus: { node_id: a, protocol: { type: raft }, security: { tls_enabled: false } }';
 
 describe('a configuration', () => {
-  it('is read as it was designed', () => {
+  it('is parsed and resolved', () => {
     expect(read(SEED)).toMatchObject({
       nodeId: 'node-1',
       bindAddress: '0.0.0.0:7000',
@@ -140,7 +140,7 @@ describe('a configuration', () => {
 
 const FLAGS = { 'node-id': 'a', 'protocol-type': 'raft', 'tls-enabled': 'false' };
 
-describe('what is wrong is said with its place and what to do', () => {
+describe('errors give the position and a fix', () => {
   const edit = (from: string, to: string): string => {
     expect(SEED).toContain(from);
     return SEED.replace(from, to);
@@ -246,7 +246,7 @@ describe('what is wrong is said with its place and what to do', () => {
     expect(refused.hint).toMatch(hint);
   });
 
-  it('names the flag or the variable where it was that', () => {
+  it('names the flag or variable that set the value', () => {
     const environment = { CONSENSUS_PROTOCOL_RETRIES: 'many' };
     expect(refusal(SEED, { environment })).toMatchObject({
       code: 'HS-1007',
@@ -262,7 +262,7 @@ describe('what is wrong is said with its place and what to do', () => {
     });
   });
 
-  it('asks which node it is where nothing says anything', () => {
+  it('reports that no configuration was given', () => {
     const { code, message, hint } = refusal(null);
     expect([code, message]).toEqual(['HS-1007', expect.stringContaining('No configuration was named')]);
     expect(hint).toContain('hypersync certs');
@@ -277,7 +277,7 @@ describe('the schema', () => {
     );
   const schema = readSchemas().get('node-configuration') as Part;
 
-  it('says of every key when a change takes effect', () => {
+  it('documents when a change to each key takes effect', () => {
     const silent = keys(schema, '').filter(
       ([, { description }]) =>
         !/reloaded on SIGHUP|takes effect at a restart|never changes|hypersync (migrate|members)$/.test(

@@ -8,7 +8,7 @@ const written = catalog.mechanisms.filter(({ id }) =>
   existsSync(new URL(`../../mechanisms/${id}/src/index.ts`, import.meta.url)),
 );
 
-/** The catalog knows mechanisms by name only, and so does this test. */
+/** Like the catalog, this test refers to mechanisms only by name. */
 async function pluginOf(id: string): Promise<MechanismPlugin> {
   const module = (await import(/* @vite-ignore */ `@hypersync/mechanism-${id}`)) as { default: MechanismPlugin };
   return module.default;

@@ -39,7 +39,7 @@ describe('recommend', () => {
     expect(first).toMatchObject({ mechanism, fits: true });
   });
 
-  it('says what is in the way of each that does not fit', () => {
+  it('gives the reasons why each other mechanism does not fit', () => {
     const reasons = new Map(
       judge({ faults: 'byzantine', nodes: 3, tier: 'basic', roundTripMs: 150 }).map((one) => [
         one.mechanism,
@@ -53,18 +53,18 @@ describe('recommend', () => {
     expect(reasons.get('crdt')).toContain('promises only: all come to hold the same');
   });
 
-  it('counts on every member of a mechanism that can lose none', () => {
+  it('reports zero tolerated failures for a mechanism without fault tolerance', () => {
     const raft = source('raft');
     const fixed = { ...raft, capabilities: { ...raft.capabilities, tolerates: 'none' } } as const;
     expect([1, 3, 25].map((nodes) => survives(fixed, nodes))).toEqual([0, 0, 0]);
   });
 
-  it('knows the tier that allows so many nodes', () => {
+  it('names the lowest tier that allows the node count', () => {
     const [first] = judge({ nodes: 13, tier: 'basic' }).filter(({ mechanism }) => mechanism === 'raft');
     expect(first).toMatchObject({ fits: false, tier: 'pro', reasons: ['needs the tier PRO for 13 nodes'] });
   });
 
-  it('holds machines that are too small against it', () => {
+  it('excludes mechanisms that need a larger machine', () => {
     const reasons = judge({ memoryBytes: 2 ** 20, cpuCores: 0.1 }).flatMap((one) => one.reasons);
     expect(reasons).toContain('needs 512 MiB');
     expect(reasons).toContain('needs 1 core');
@@ -72,7 +72,7 @@ describe('recommend', () => {
 });
 
 describe('messages per decision', () => {
-  it('are those that were measured, and lie on the measured growth between and beyond', () => {
+  it('match the measurements, and are interpolated and extrapolated from them', () => {
     const raft = source('raft');
     for (const { nodes, messages } of raft.costs) expect(messagesPerDecision(raft, nodes)).toBeCloseTo(messages);
     const [at3, at6, at64] = [3, 6, 64].map((nodes) => messagesPerDecision(raft, nodes) ?? 0);

@@ -7,7 +7,7 @@ import { parseYaml, SCHEMA_IDS, TIERS, validateDocument, type SchemaId } from '.
 
 const FIXTURES = new URL('fixtures/', import.meta.url);
 
-/** What a person reads for each malformed document: message, then what to do. */
+/** The expected message and hint for each malformed document. */
 const MALFORMED: Readonly<Record<string, readonly [code: string, message: string, hint?: string]>> = {
   'alias-bomb.tier-overrides.yaml': ['HS-1104', 'an anchor is not accepted at line 3, column 7.'],
   'bad-key-name.mechanism-defaults.yaml': [
@@ -152,7 +152,7 @@ describe('schemas', () => {
     });
   });
 
-  test('output is held against the schema of its kind', () => {
+  test('output is validated against the schema of its kind', () => {
     const serving = { schemaVersion: 1, kind: 'serving', tree: 't', address: 'a', origin: 'o', release: 1 };
     expect(() => checkOutput(serving)).not.toThrow();
     expect(() => checkOutput({ ...serving, release: -1 })).toThrow(

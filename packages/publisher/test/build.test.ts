@@ -10,7 +10,7 @@ import { packTarball } from '../src/build/tarball.ts';
 let box = '';
 const checkouts: string[] = [];
 
-/** A checkout in small: one plugin that uses a shared room, and a runtime with an anchor and a lazy chunk. */
+/** A minimal checkout: one plugin that uses a shared package, and a runtime with an anchor and a lazy chunk. */
 function makeCheckout(folder: string): string {
   const write = (path: string, text: string): void => {
     mkdirSync(join(folder, path, '..'), { recursive: true });
@@ -71,7 +71,7 @@ const runtime = (checkout: string) =>
     offer: '{"tiers":["Gold"]}',
   });
 
-/** File contents of a tarball, by a reader that is not the one that wrote it. */
+/** Reads a tarball's files with an implementation independent of the writer. */
 function untar(bytes: Uint8Array): Map<string, { text: string; mode: string; mtime: string; uid: string }> {
   const raw = gunzipSync(bytes);
   const files = new Map<string, { text: string; mode: string; mtime: string; uid: string }>();
@@ -98,7 +98,7 @@ describe('a plugin', () => {
     expect((await plugin(FIRST())).sha512).toBe((await plugin(SECOND())).sha512);
   });
 
-  it('is one self-contained file with its papers, no scripts and no dependencies', async () => {
+  it('is one self-contained file plus metadata, without scripts or dependencies', async () => {
     const built = await plugin(FIRST());
     const files = untar(built.tarball);
     expect([...files.keys()]).toEqual(
@@ -152,7 +152,7 @@ describe('a plugin', () => {
   });
 });
 
-it('an archive never cuts a name off', async () => {
+it('an archive never truncates a name', async () => {
   await expect(packTarball(new Map([[`${'a'.repeat(128)}.json`, new Uint8Array(1)]]))).rejects.toMatchObject({
     code: 'HS-1707',
   });
@@ -185,11 +185,11 @@ describe('the runtime', () => {
   });
 });
 
-describe('what is loaded late but whole', () => {
+describe('chunk groups', () => {
   const write = (folder: string, files: Readonly<Record<string, string>>): void => {
     for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
   };
-  /** Two commands that share a library and a helper: left alone, each set of sharers is a chunk. */
+  /** Two commands that share a library and a helper. By default, each shared set of modules gets its own chunk. */
   const make = async (together: readonly string[]): Promise<ReadonlyMap<string, string>> => {
     const folder = mkdtempSync(join(box, 'together-'));
     write(folder, {
@@ -215,7 +215,7 @@ describe('what is loaded late but whole', () => {
   const fileWith = (files: ReadonlyMap<string, string>, text: string): string | undefined =>
     [...files].find(([, code]) => code.includes(text))?.[0];
 
-  it('is one chunk with all that it imports, and what it loads late itself is not in it', async () => {
+  it('put a module and its static imports into one chunk, without its lazy imports', async () => {
     const files = await make(['run.js']);
     const chunk = fileWith(files, 'the lib');
     expect(fileWith(files, 'the help')).toBe(chunk);
@@ -223,14 +223,14 @@ describe('what is loaded late but whole', () => {
     expect(fileWith(files, 'globalThis.common')).toBe('main.mjs');
   });
 
-  it('has what an earlier one of the list holds from there', async () => {
+  it('reuse modules from an earlier group', async () => {
     const files = await make(['help.js', 'run.js']);
     expect(fileWith(files, 'the help')).not.toBe(fileWith(files, 'the lib'));
   });
 });
 
 describe('libraries', () => {
-  /** The small checkout with a compiler's configuration, and a plugin that has something for others. */
+  /** The minimal checkout with a tsconfig.json and a plugin that exports a library. */
   function withLibrary(name: string, library: string): string {
     const checkout = join(box, name);
     cpSync(FIRST(), checkout, { recursive: true });
@@ -249,7 +249,7 @@ describe('libraries', () => {
     return checkout;
   }
 
-  it('are what a source package exports beside its program: code without imports, and types of just what they need', async () => {
+  it('are the extra exports of a source package, bundled without imports and with only the types they need', async () => {
     const reader = [
       "import type { Bytes } from '@hypersync/base';",
       "import { kit } from 'kit';",

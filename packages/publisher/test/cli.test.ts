@@ -136,7 +136,7 @@ describe('hyper-publish', () => {
     expect(result.stderr).toContain(words);
   });
 
-  it('tells an error to programs too', async () => {
+  it('prints errors as JSON too', async () => {
     const result = await run(['publish', 'raft', '--output', 'json', '--passphrase-file', pass()]);
     expect(result.code).toBe(65);
     expect(result.json()).toMatchObject({ schemaVersion: 1, kind: 'error', error: { code: 'HS-1711', exitCode: 65 } });

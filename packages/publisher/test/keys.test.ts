@@ -193,7 +193,7 @@ describe('rotation', () => {
       await expect(client.tierManifest('core')).resolves.toMatchObject({ manifest: { release: 2 } });
   });
 
-  it('of the license key replaces a lost one, and its licenses go on counting', async () => {
+  it('of the license key replaces a lost one, and its licenses stay valid', async () => {
     const issue = () =>
       issueWorkspaceLicense(vendor.workspace, vendor.passphrase, { customer: 'Globex', tier: 'pro', days: 30 });
     const { token } = await issue();
@@ -251,7 +251,7 @@ describe('rotation', () => {
     expect(readTree(vendor.workspace.paths.tree)).toEqual(before);
   });
 
-  it('of the npm key leaves the old one listed with its end, for what it signed', async () => {
+  it('of the npm key keeps the old one listed with its expiry', async () => {
     await rotate('npm');
     const { keys } = JSON.parse(readFileSync(join(vendor.workspace.paths.tree, 'keys/npm-keys.json'), 'utf8')) as {
       keys: { expires: string | null }[];
@@ -297,7 +297,7 @@ describe('rotation', () => {
     expect(readTree(vendor.workspace.directory)).toEqual(before);
   });
 
-  it('names a key that is not there, and a role that is none', async () => {
+  it('reports an unknown key and an unknown role', async () => {
     await expect(rotate('plugins', ['plugins-7'])).rejects.toMatchObject({ code: 'HS-1717' });
     await expect(rotate('mirrors' as KeyRole)).rejects.toMatchObject({ code: 'HS-1717' });
   });

@@ -57,7 +57,7 @@ describe('a license', () => {
     await expect(issue({ serial: '../../etc' })).rejects.toMatchObject({ code: 'HS-1715' });
   });
 
-  it('counts no more once it is revoked', async () => {
+  it('is rejected once it is revoked', async () => {
     const { token, terms } = await issue();
     await revokeLicense(vendor.workspace, vendor.passphrase, terms.serial);
     await expect(verified(token.reveal())).rejects.toMatchObject({ code: 'HS-1307' });

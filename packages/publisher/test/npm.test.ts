@@ -13,7 +13,7 @@ let vendor: VendorBox;
 let server: Server;
 let address = '';
 
-/** As much of an npm registry as publishing and installing need: versions merge, a version never changes. */
+/** A minimal npm registry for publishing and installing: versions are merged and are immutable. */
 function stockRegistry(): Server {
   const packages = new Map<
     string,

@@ -10,7 +10,7 @@ for (const name of readdirSync(ROOM).filter((file) => file.startsWith('output-')
   ajv.addSchema(schema, name.replace('.schema.json', ''));
 }
 
-/** Holds a program's JSON against the schema that its `kind` names. */
+/** Validates a program's JSON output against the schema that its `kind` names. */
 export function checkOutput(value: unknown): void {
   const schema = `output-${(value as { kind: string }).kind}`;
   expect(ajv.getSchema(schema), schema).toBeDefined();

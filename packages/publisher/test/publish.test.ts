@@ -86,7 +86,7 @@ describe('publish', () => {
     expect(readTree(vendor.workspace.paths.tree)).toEqual(before);
   });
 
-  it('renews what runs out, with no new release', async () => {
+  it('renews expiring metadata without a new release', async () => {
     await run();
     vendor.clock.set(vendor.clock.now() + 40 * 86_400_000);
     await expect(vendor.client()).rejects.toMatchObject({ code: 'HS-1207' });
@@ -94,7 +94,7 @@ describe('publish', () => {
     await expect((await vendor.client()).tierManifest('core')).resolves.toMatchObject({ manifest: { release: 1 } });
   });
 
-  it('renews the root by its own keys before it runs out', async () => {
+  it('renews the root with its own keys before it expires', async () => {
     await run();
     vendor.clock.set(vendor.clock.now() + 200 * 86_400_000);
     await run();
@@ -113,7 +113,7 @@ describe('publish', () => {
     expect(readTree(vendor.workspace.paths.tree)).toEqual(before);
   });
 
-  it('goes on with the next version where one was built again after it was published', async () => {
+  it('skips a rebuilt published version if a later version exists', async () => {
     await run();
     vendor.addMechanism('gossip', 'globalThis.changed = 1;\n');
     await vendor.build(undefined, ['gossip']);
@@ -233,7 +233,7 @@ describe('yank', () => {
   });
 
   it.each(['hidden', 'warn', 'block', 'quarantine'] as const)(
-    '%s: tiers go back to the version before, and clients are told',
+    '%s: tiers fall back to the previous version, and clients are notified',
     async (level) => {
       expect((await coreVersions())['gossip']).toBe('1.1.0');
       await withdraw(level, '1.0.0');
@@ -254,14 +254,14 @@ describe('yank', () => {
     },
   );
 
-  it('is taken back with the level none', async () => {
+  it('is undone by the level none', async () => {
     await withdraw('block');
     await withdraw('none');
     expect((await coreVersions())['gossip']).toBe('1.1.0');
     expect((await vendor.client()).revocations.yanked).toEqual([]);
   });
 
-  it('without any other version, the manifest goes on naming it and the revocation decides', async () => {
+  it('keeps the version in the manifest if there is no other, and relies on the revocation', async () => {
     await withdraw('quarantine');
     const { plan } = await yank(vendor.workspace, vendor.passphrase, {
       package: 'gossip@1.0.0',

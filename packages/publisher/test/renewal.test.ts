@@ -9,7 +9,7 @@ import { makeVendorBox, NOW, readTree, removeTemplates, vendorThat, type VendorB
 const DAY = 86_400_000;
 
 let vendor: VendorBox;
-/** What the publisher is told. */
+/** Collects the publisher's progress notes. */
 let notes: string[];
 const workspace = () =>
   openWorkspace({
@@ -56,7 +56,7 @@ describe('offline keys', () => {
   };
   const keyFile = (id: string): string => join(vendor.workspace.paths.keys, `${id}.pem`);
 
-  it('of targets are asked for from half of its life on, and everything else goes on until it has run out', async () => {
+  it('of targets are requested after half of its lifetime, and required only at expiry', async () => {
     unmount('targets-1', 'targets-2');
     vendor.clock.set(NOW + 100 * DAY);
     await vendor.build('1.1.0', ['gossip']);
@@ -96,7 +96,7 @@ describe('a publisher whose clock was fast', () => {
     return store;
   };
 
-  it('signs the time again once the clock is right, so that licenses count again', async () => {
+  it('signs a new timestamp once the clock is right, so that licenses are accepted again', async () => {
     await publishedAt(10);
     expect((await vendor.client()).latestSignedTime).toBe(NOW + 10 * DAY);
     expect(await publish(workspace(), vendor.passphrase)).toMatchObject({ written: true });
@@ -105,7 +105,7 @@ describe('a publisher whose clock was fast', () => {
     expect(await publish(vendor.workspace, vendor.passphrase)).toMatchObject({ written: false });
   });
 
-  it.each([10, 400])('by %i days: a new timestamp key frees hosts that saw it', async (days) => {
+  it.each([10, 400])('by %i days: a new timestamp key recovers hosts that accepted it', async (days) => {
     const store = await publishedAt(days);
     await rotateKeys(vendor.workspace, vendor.passphrase, { role: 'timestamp' });
     expect((await vendor.client({ store })).latestSignedTime).toBe(NOW);

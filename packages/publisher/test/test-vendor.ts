@@ -32,7 +32,7 @@ export interface VendorBox {
   readonly passphrase: Secret;
   readonly clock: ReturnType<typeof fixedClock>;
   build(version?: string, only?: readonly string[]): Promise<readonly StoredBuild[]>;
-  /** A customer with an installer made when root `rootVersion` was the newest. */
+  /** A customer whose installer was built when root `rootVersion` was the newest. */
   client(options?: { store?: MetadataStore; rootVersion?: number; anchor?: TrustAnchor }): Promise<TrustedCatalog>;
   addMechanism(id: string, text?: string): void;
   remove(): void;
@@ -60,7 +60,7 @@ export async function makeVendorBox(mechanisms: readonly string[] = CORE): Promi
 
 const templates = new Map<string, Promise<VendorBox>>();
 
-/** A vendor of its own for one test, copied from one that was made once per file. */
+/** Creates a separate vendor for one test by copying a template that is built once per file. */
 export async function vendorThat(has: 'built' | 'published'): Promise<VendorBox> {
   const making = templates.get(has) ?? make(has);
   templates.set(has, making);

@@ -31,7 +31,7 @@ describe('commitFiles', () => {
   const NEW = { 'a.json': 'new a', 'b.json': 'new b', 'deep/c.json': 'new c' };
   const now = (): object => Object.fromEntries(readTree(tree, hidden));
 
-  it('dies at every step: before the journal nothing has happened, after it the next run finishes', () => {
+  it('a crash before the journal has no effect, and a crash after it is completed by the next run', () => {
     const steps: string[] = [];
     commitFiles(tree, files, (step) => void steps.push(step));
     expect(now()).toEqual(NEW);
@@ -67,7 +67,7 @@ describe('commitFiles', () => {
     expect(now()).toEqual(NEW);
   });
 
-  it('does not finish with other bytes than were decided', () => {
+  it('does not complete with bytes that differ from the journal', () => {
     expect(() =>
       commitFiles(tree, files, (step) => {
         if (step === 'place a.json') throw new Error('dead');
@@ -106,7 +106,7 @@ describe('a publisher that dies', () => {
     await vendor.build('1.1.0', ['gossip']);
     const seen = new Set<string>();
     for (;;) {
-      // Staging is private to the publisher; the test of `commitFiles` dies in it.
+      // Staging is private to the publisher; the `commitFiles` tests cover crashes during it.
       const next = dieAt((step) => !step.startsWith('stage') && !seen.has(step) && seen.add(step).size > 0);
       try {
         await publish(vendor.workspace, vendor.passphrase, next);
@@ -161,7 +161,7 @@ describe('two publishers at once', () => {
     vendor.remove();
   });
 
-  it('keep a folder in which the server, whoever runs it, can look for the journal, and a lock that only they can take', async () => {
+  it('keep the journal directory accessible to the server, and the lock private', async () => {
     const tree = mkdtempSync(join(tmpdir(), 'hyper-lock-'));
     const mode = (path: string): number => statSync(join(tree, path)).mode & 0o777;
     mkdirSync(join(tree, '.publish'), { mode: 0o700 });
@@ -170,7 +170,7 @@ describe('two publishers at once', () => {
     rmSync(tree, { recursive: true });
   });
 
-  it('the second is told when it does not want to wait, and a killed one holds nothing', async () => {
+  it('the second fails if it does not wait, and a killed one releases the lock', async () => {
     const tree = mkdtempSync(join(tmpdir(), 'hyper-lock-'));
     const program = join(tree, 'holder.mjs');
     const lock = new URL('../src/tree-lock.ts', import.meta.url).href;

@@ -24,7 +24,7 @@ const part = (response: ServerResponse, start: number, bytes: Uint8Array = BYTES
       'content-length': BYTES.length - start,
     })
     .end(bytes.subarray(start));
-/** Announces all, sends `until` bytes, hangs up. */
+/** Declares the full length, sends `until` bytes and disconnects. */
 const breakOff = (response: ServerResponse, until: number): void => {
   response.writeHead(200, { 'content-length': BYTES.length });
   response.write(BYTES.subarray(0, until), () => response.destroy());
@@ -48,7 +48,7 @@ test('fetches the tarball from its place, reports progress, and sends the licens
   await registry.close();
 });
 
-test('goes on where the connection broke', async () => {
+test('resumes after a broken connection', async () => {
   await using server = await serve((request, response) => {
     if (request.headers.range === undefined) breakOff(response, 60_000);
     else part(response, from(request.headers.range));
@@ -58,7 +58,7 @@ test('goes on where the connection broke', async () => {
   expect(server.seen.map((request) => request.range)).toEqual([undefined, 'bytes=60000-']);
 });
 
-test('goes on in the next process from the partial file, and removes it', async () => {
+test('resumes in a later process from the partial file, and removes it', async () => {
   let broken = true;
   await using server = await serve((request, response) => {
     if (!broken) part(response, from(request.headers.range));
@@ -75,7 +75,7 @@ test('goes on in the next process from the partial file, and removes it', async 
   expect(readdirSync(partials)).toEqual([]);
 });
 
-test('a partial file that was tampered with costs one more fetch and is never believed', async () => {
+test('a tampered partial file is detected and costs one more download', async () => {
   writeFileSync(join(partials, `${WANTED.sha512}.partial`), new Uint8Array(60_000));
   await using server = await serve((request, response) => {
     const start = from(request.headers.range);
@@ -87,7 +87,7 @@ test('a partial file that was tampered with costs one more fetch and is never be
   expect(server.seen.map((request) => request.range)).toEqual(['bytes=60000-', undefined]);
 });
 
-test('a server that always resumes with other bytes is given up after the second whole (attack C08)', async () => {
+test('gives up after one restart if a server always resumes with wrong bytes (attack C08)', async () => {
   const other = seededRandom(8).bytes(BYTES.length);
   await using server = await serve((request, response) => {
     if (request.headers.range === undefined) breakOff(response, 60_000);
@@ -106,7 +106,7 @@ test('a server that ignores ranges is read from the start', async () => {
   expect(await registry.tarball(WANTED)).toEqual(BYTES);
 });
 
-test('a range that cannot be had is given up, not asked for again', async () => {
+test('does not request an unsatisfiable range again', async () => {
   writeFileSync(join(partials, `${WANTED.sha512}.partial`), BYTES.subarray(0, 50_000));
   await using server = await serve((request, response) => {
     if (request.headers.range === undefined) whole(request, response);
@@ -223,7 +223,7 @@ test.each(['1.2.3/../../x', '../1.0.0', '1.2', 'v1.2.3', '1.2.3+build', `1.2.3-$
   },
 );
 
-test('stops at once when told to, and keeps what it has', async () => {
+test('stops immediately when aborted, and saves the partial download', async () => {
   const stop = new AbortController();
   await using server = await serve((_, response) => {
     response.writeHead(200, { 'content-length': BYTES.length });

@@ -11,7 +11,7 @@ const WANTED = { name: RAFT, version: '1.0.0', size: TARBALL.length, sha512: sha
 const failsWith = (code: string, message: RegExp | string = /./) =>
   expect.objectContaining({ code, message: expect.stringMatching(message) });
 
-/** A stock registry with two packages; `edit` changes a packument before it is served. */
+/** A standard npm registry with two packages. `edit` changes a packument before it is served. */
 function stock(
   edit: (
     packument: { versions: Record<string, { dist: Record<string, unknown> }> } & Record<string, unknown>,
@@ -86,7 +86,7 @@ test('auto knows our registry by its TUF timestamp', async () => {
   expect((await open(server, 'auto')).kind).toBe('hypersync');
 });
 
-test('a bundle that was not carried along, and limits', async () => {
+test('a bundle missing from the metadata package, and size limits', async () => {
   await using server = await serve(stock());
   const registry = await open(server);
   await expect(registry.bundle({ name: RAFT, version: '2.0.0', size: 12 })).rejects.toThrow(
@@ -159,7 +159,7 @@ test('an endless packument is cut off', async () => {
   await expect((await open(server)).tarball(WANTED)).rejects.toThrow(failsWith('HS-1008'));
 });
 
-test('a packument that unfolds without end is cut off while it unfolds', async () => {
+test('a packument that decompresses without end is cut off', async () => {
   const bomb = gzipSync(Buffer.alloc(64 * 1024 * 1024, ' '));
   await using server = await serve(
     (_, response) => void response.writeHead(200, { 'content-encoding': 'gzip' }).end(bomb),
@@ -193,7 +193,7 @@ test.each([
   await expect((await open(server)).tarball(WANTED)).rejects.toThrow(failsWith(code, 'words of the registry'));
 });
 
-/** What a publisher sends, kept as npm registries do. */
+/** Stores what a publisher sends, as an npm registry does. */
 function accepting(): {
   handler: Handler;
   held: Map<string, { versions: Record<string, { dist: Record<string, unknown> }> } & Record<string, unknown>>;
@@ -256,7 +256,7 @@ test('of two publishers at once, the second learns whose bytes won', async () =>
   const { handler, held } = accepting();
   let first = true;
   await using server = await serve((request, response) => {
-    // The packument appears between the look and the PUT.
+    // The packument appears between the existence check and the PUT.
     if (request.method === 'GET' && first) {
       first = false;
       held.set(`/${RAFT}`, { versions: { '1.0.0': { dist: { integrity: sha512Integrity(sha512Hex(TARBALL)) } } } });

@@ -16,7 +16,7 @@ export interface TestServer {
 
 const fixture = (name: string): string => readFileSync(new URL(`fixtures/${name}`, import.meta.url), 'utf8');
 
-/** The authority that signed the certificate of `serveTls`; it is in nobody's roots. */
+/** The CA that signed the certificate of `serveTls`. It is not trusted by default. */
 export const testAuthority = (): string => fixture('ca.pem');
 
 export async function serve(handler: Handler): Promise<TestServer> {

@@ -56,7 +56,7 @@ test('a bundle of another size than the manifest names is refused', async () => 
   expect(server.seen.at(-1)?.path).toBe('/-/hypersync/bundles/mechanism-raft-1.0.0.sigstore.json');
 });
 
-/** N33 and the answers of DESIGN 6: each status has its own code; only trouble is asked again. */
+/** Attack N33: each status has its own error code, and only transient failures are retried. */
 test.each([
   [400, 'HS-1417', 1],
   [401, 'HS-1411', 1],
@@ -74,7 +74,7 @@ test.each([
   expect(server.seen.length).toBe(requests);
 });
 
-test("the registry's own words are passed on, printable and bounded", async () => {
+test('quotes the message of the registry, sanitized and truncated', async () => {
   const problem = { code: 'HS-1803', detail: `PRO has it.\u001b[2J${'x'.repeat(1000)}`, tier: 'pro', secret: 'no' };
   await using server = await serve((_, response) => void response.writeHead(403).end(JSON.stringify(problem)));
   const registry = await connect(server.address);
@@ -87,7 +87,7 @@ test("the registry's own words are passed on, printable and bounded", async () =
   expect(JSON.stringify(error)).not.toContain('secret');
 });
 
-test('trouble that passes is not noticed', async () => {
+test('retries a transient failure', async () => {
   let requests = 0;
   await using server = await serve(
     (_, response) => void (++requests < 3 ? response.writeHead(503).end() : response.end('{}')),
@@ -111,14 +111,14 @@ test('pauses grow, are jittered, and obey Retry-After', async () => {
   expect(pauses.map((pause) => Math.round(pause / 10) * 10)).toEqual([100, 200, 400, 3000]);
 });
 
-test('a server that says nothing is given up (attack T25)', async () => {
+test('times out on an idle server (attack T25)', async () => {
   const patience = { idleMs: 60, minBytesPerSecond: 1, graceMs: 60_000 };
   await using server = await serve(() => undefined);
   const registry = await connect(server.address, { patience });
   await expect(registry.metadata(TIMESTAMP, 100)).rejects.toThrow(failsWith('HS-1402', 'no byte for 60 ms'));
 });
 
-test('a server that creeps is given up (attack T25)', async () => {
+test('times out on a server that is too slow (attack T25)', async () => {
   const patience = { idleMs: 60_000, minBytesPerSecond: 1000, graceMs: 60 };
   await using server = await serve((_, response) => {
     const timer = setInterval(() => response.write('x'), 10);
@@ -130,7 +130,7 @@ test('a server that creeps is given up (attack T25)', async () => {
   );
 });
 
-test('waiting for a free connection does not count as silence', async () => {
+test('waiting for a pooled connection does not count as idle time', async () => {
   const patience = { idleMs: 750, minBytesPerSecond: 1, graceMs: 60_000 };
   await using server = await serve((_, response) => void setTimeout(() => response.end('{}'), 300));
   const registry = await connect(server.address, { patience });
@@ -147,7 +147,7 @@ test('nothing listens: unreachable', async () => {
   await expect(registry.metadata(TIMESTAMP, 100)).rejects.toThrow(failsWith('HS-1401', 'ECONNREFUSED'));
 });
 
-test('what answers is not HTTP', async () => {
+test('a response that is not HTTP', async () => {
   await using server = await serve((_, response) => void response.socket?.end('SSH-2.0-OpenSSH_9.9\r\n'));
   const registry = await connect(server.address);
   await expect(registry.metadata(TIMESTAMP, 100)).rejects.toThrow(failsWith('HS-1407', 'not HTTP'));
@@ -187,7 +187,7 @@ test.each([
   expect(server.seen.length).toBe(1);
 });
 
-test('redirects in a circle end', async () => {
+test('a redirect loop is rejected', async () => {
   await using server = await serve(
     (request, response) => void response.writeHead(307, { location: `${request.url}x` }).end(),
   );

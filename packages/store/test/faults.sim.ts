@@ -41,7 +41,7 @@ async function installed(...contents: Content[]): Promise<MemoryDisk> {
   return disk;
 }
 
-/** Runs the action once to learn its operations, then once per operation with the fault there. */
+/** Runs the action once to list its operations, then once per operation with the fault injected there. */
 async function atEveryOperation(
   start: MemoryDisk,
   action: (fs: FileSystem) => Promise<unknown>,
@@ -65,7 +65,7 @@ async function atEveryOperation(
   return runs;
 }
 
-/** Old or new, nothing between; the next command heals; the same command again arrives. */
+/** Checks that the old or new generation is active, that recovery works, and that repeating the command succeeds. */
 async function expectOldOrNew(disk: MemoryDisk, where: string, seen: Set<string>): Promise<void> {
   const found = await gossip(disk);
   seen.add(found);
@@ -76,8 +76,8 @@ async function expectOldOrNew(disk: MemoryDisk, where: string, seen: Set<string>
   expect(await gossip(disk), where).toBe('1.1.0');
 }
 
-/** The whole matrix, with disk errors and through the installer, is in test/crash; here are the store's own steps. */
-describe('every operation can be the last one', () => {
+/** These tests cover the store's own steps. test/crash has the full matrix, with disk errors and the installer. */
+describe('a crash at any operation', () => {
   it('an upgrade ends in the old or the new generation', async () => {
     const seen = new Set<string>();
     const runs = await atEveryOperation(
@@ -118,7 +118,7 @@ describe('every operation can be the last one', () => {
     );
   });
 
-  it('healing can be killed as well', async () => {
+  it('recovery can be killed too', async () => {
     const start = await installed(before);
     const dry = faultyDisk(start.clone(), null);
     await commit(dry, after);
@@ -151,7 +151,7 @@ describe('every operation can be the last one', () => {
     expect(leftovers(ROOT, disk)).toEqual([]);
   });
 
-  it('a command that fails after its switch says that the new generation is in place', async () => {
+  it('a command that fails after its switch says that the new generation is active', async () => {
     const start = await installed(before);
     const dry = faultyDisk(start.clone(), { kind: 'EROFS', at: Infinity });
     await commit(dry, after);
@@ -189,7 +189,7 @@ describe.each(['all', 'contents', 'some'] as const)('the power can fail at every
     });
   });
 
-  it('of healing', async () => {
+  it('of recovery', async () => {
     const start = await installed(before);
     const dry = faultyDisk(start.clone(), null);
     await commit(dry, after);

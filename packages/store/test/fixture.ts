@@ -15,7 +15,7 @@ export function freshRoot(): string {
   return join(folder, 'root');
 }
 
-/** Folders of trees are read-only; as root that does not matter, as a user it would. */
+/** Tree directories are read-only, which prevents cleanup by any user other than root. */
 function makeWritable(folder: string): void {
   for (const entry of readdirSync(folder, { withFileTypes: true, recursive: true })) {
     if (entry.isDirectory()) nodeFileSystem.changeMode(join(entry.parentPath, entry.name), 0o755);
@@ -42,7 +42,7 @@ export function storeAt(root: string, fs: FileSystem = nodeFileSystem): Store {
 export const verify = (root: string, vendor: FakeVendor, generation?: number, fs: FileSystem = nodeFileSystem) =>
   loadGeneration({ root, anchor: vendor.anchor, fs, ...(generation === undefined ? {} : { generation }) });
 
-/** Whatever work in progress left: names with a dot, the journal's entry. */
+/** Lists leftovers of unfinished work: dot-prefixed names and the journal entry. */
 export function leftovers(root: string, fs: FileSystem = nodeFileSystem): string[] {
   const names = (folder: string): readonly string[] => (fs.stat(folder) === null ? [] : fs.readDirectory(folder));
   const folders = [root, `${root}/store`, `${root}/generations`, `${root}/license`];

@@ -33,7 +33,7 @@ it('starts what is current, also through a link, with the arguments as they are'
   expect(execFileSync(join(box, 'hypersync'), ['list'], { encoding: 'utf8' })).toBe('list\n');
 });
 
-it('takes another Node where its own is gone, and says what to do where there is none', async () => {
+it('falls back to the Node.js in PATH, and gives a hint if there is none', async () => {
   await keep(join(box, 'gone'));
   install();
   // A machine with the two programs that the script needs, and nothing else.
@@ -47,7 +47,7 @@ it('takes another Node where its own is gone, and says what to do where there is
   expect(start()).toMatchObject({ status: 0, stdout: 'list\n' });
 });
 
-it('starts with the Node that the installer brought, also when that one is gone', async () => {
+it('uses its copy of the Node.js of the installer after the original is removed', async () => {
   const brought = join(box, 'node');
   writeFileSync(brought, `#!/bin/sh\necho brought\nexec '${process.execPath}' "$@"\n`);
   await keep(brought, true);

@@ -41,7 +41,7 @@ function edit(path: string, change: (bytes: Buffer) => Buffer): void {
   writeFileSync(path, change(bytes));
 }
 
-/** Rewrites lock.json and the seal, as an attacker with the disk but without the vendor's keys would. */
+/** Rewrites lock.json and seal.json, as an attacker with disk access but without the vendor's keys could. */
 function forgeLock(root: string, change: (lock: Record<string, JsonValue>) => void): void {
   const folder = join(root, 'generations/1');
   const lock = JSON.parse(fromUtf8(readFileSync(join(folder, 'lock.json')))) as Record<string, JsonValue>;
@@ -56,7 +56,7 @@ function forgeLock(root: string, change: (lock: Record<string, JsonValue>) => vo
 }
 
 describe('a loaded generation', () => {
-  it('has every plugin with the bytes that were hashed, and what admitted it', async () => {
+  it('has every plugin with its hashed bytes and its evidence', async () => {
     const root = await installedRoot();
     const generation = await verify(root, vendor);
     expect([...generation.plugins.keys()]).toEqual(['crdt', 'gossip']);
@@ -192,7 +192,7 @@ describe('one changed byte is refused with exit 80', () => {
   });
 });
 
-describe('a forged record is refused although the seal was forged with it', () => {
+describe('a forged lock file is rejected even with a matching checksum manifest', () => {
   const forgeries: [string, (lock: Record<string, JsonValue>) => void][] = [
     ['release', (lock) => Object.assign(lock['manifest'] as object, { release: 99 })],
     ['role version', (lock) => Object.assign(lock['manifest'] as object, { roleVersion: 99 })],

@@ -8,7 +8,7 @@ import { faultyDisk, installFake, MemoryDisk, powerCut } from '@hypersync/testki
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { freshRoot, leftovers, sharedVendor, storeAt, verify } from './fixture.ts';
 
-/** Another process that takes the lock of a root and never gives it back. */
+/** Starts another process that takes the installation lock and never releases it. */
 async function otherHolder(root: string) {
   const script = `
     const { openStore, nodeFileSystem } = await import(${JSON.stringify(import.meta.resolve('@hypersync/store'))});
@@ -97,7 +97,7 @@ describe('the root', () => {
     expect(leftovers(root)).toEqual([]);
   });
 
-  it('is never somebody else’s folder', async () => {
+  it('rejects a directory with unrelated content', async () => {
     const root = freshRoot();
     mkdirSync(root, { recursive: true });
     writeFileSync(join(root, 'thesis.txt'), 'draft');
@@ -122,10 +122,10 @@ describe('the root', () => {
     await expect(writing).rejects.toMatchObject({ code, exitCode: 73 });
   });
 
-  it('stays its owner’s, also where root writes to it', async () => {
+  it('keeps its owner when root writes to it', async () => {
     const root = freshRoot();
     mkdirSync(root);
-    // Whoever is not root can only look whether it stays theirs.
+    // A user other than root can only check that the files remain theirs.
     const [uid, gid] = process.getuid!() === 0 ? [4711, 4712] : [process.getuid!(), process.getgid!()];
     chownSync(root, uid, gid);
     await installFake(await sharedVendor(), 'core', root);

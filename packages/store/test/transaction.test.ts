@@ -21,7 +21,7 @@ describe('commit', () => {
     expect(leftovers(root)).toEqual([]);
   });
 
-  it('counts on, keeps the old generation and shares trees that did not change', async () => {
+  it('increments the generation, keeps the old one and shares unchanged trees', async () => {
     const vendor = await smallVendor();
     const root = freshRoot();
     await installFake(vendor, 'core', root);
@@ -123,7 +123,7 @@ describe('commit', () => {
     const content = await generationContent(vendor, 'core');
     const staging = join(root, 'store', `.new-sha512-${content.runtime.artifact.entry.tarball.sha512}`);
     await storeAt(root).write('raced', async (session) => {
-      // After the lock was taken and everything unfinished was swept away: somebody else has the folder open.
+      // Plant the link after locking and recovery, as a concurrent attacker could.
       symlinkSync(outside, staging);
       await expect(session.commit(content)).rejects.toMatchObject({ code: 'HS-1009' });
     });
@@ -199,7 +199,7 @@ describe('garbage collection', () => {
     expect(leftovers(root)).toEqual([]);
   });
 
-  it('does not count the current one among those to keep: rollback has somewhere to go', async () => {
+  it('does not count the current generation towards --keep, so that rollback has a target', async () => {
     const { vendor, root } = await three();
     const done = await storeAt(root).write('gc', (session) => session.collectGarbage(1));
     expect(done.generations).toEqual([1]);

@@ -61,7 +61,7 @@ test.each(['ed25519', 'ml-dsa-87'] as const)(
   },
 );
 
-/** A bundle made by `edit` that has to be refused although the manifest lists its bytes. */
+/** A bundle changed by `edit`, which must be rejected even though the manifest lists its digest. */
 const refused: [string, Partial<ArtifactRequest>, string, string][] = [
   [
     'N06: another subject name',
@@ -268,7 +268,7 @@ test('a revoked key verifies nothing, and a package without a rule has no signer
   await expectRefusal(() => verifyArtifact(claim, { ...rules, policy: two }), 'HS-1214', 'names 2 times');
 });
 
-test('a quarantined version is refused with reason and replacement; a blocked one is the installer’s to judge', async () => {
+test('a quarantined version is rejected with reason and replacement; a blocked one is left to the installer', async () => {
   const artifact = await made();
   const yank = {
     package: artifact.entry.name,
@@ -284,7 +284,7 @@ test('a quarantined version is refused with reason and replacement; a blocked on
   vendor.revocations.length = 0;
 });
 
-test('at load, the same evidence is judged without the tarball', async () => {
+test('at load, the same evidence is verified without the tarball', async () => {
   const artifact = await made();
   const rules = {
     policy: vendor.policy,

@@ -30,7 +30,7 @@ test('roots are followed one by one, and the newest is in force', async () => {
   expect((await openStoredCatalog({ anchor: vendor.anchorAt(1), files: catalog.files() })).rootVersion).toBe(4);
 });
 
-test('roots from before the anchor are kept for a runtime whose anchor is older, and only true ones', async () => {
+test('valid roots older than the anchor are kept for a runtime with an older anchor', async () => {
   const vendor = await createFakeVendor({ tiers: ['core'] });
   for (let i = 0; i < 3; i++) rotate(vendor);
   const files = (await open(vendor, { anchor: vendor.anchorAt(3) })).files();
@@ -45,8 +45,7 @@ test('roots from before the anchor are kept for a runtime whose anchor is older,
       name.endsWith('.root.json'),
     );
   expect(await rootsKept()).toEqual(['3.root.json', '4.root.json']);
-  // The public keys that signed root 3 are known to all: a root that names one of them vouches for it, and cannot sign
-  // itself.
+  // Root 3's signing keys are public, so a forged root can list them. It cannot carry their signatures itself.
   const third = JSON.parse(vendor.anchorAt(3).root) as SignedJson;
   const signers = (third['signatures'] as unknown as { keyid: string }[]).map(({ keyid }) => keyid);
   const signer = signers.find((id) => Object.hasOwn(third['signed'].keys, id));
@@ -107,7 +106,7 @@ test('an attacker who owns the store cannot bring his own root', async () => {
 test.each([
   ['empty', ''],
   ['cut off', '{"signatures":['],
-])('T32: a stored root that is %s heals from the anchor', async (_name, text) => {
+])('T32: a stored root that is %s is recovered from the anchor', async (_name, text) => {
   const vendor = await createFakeVendor({ tiers: ['core'] });
   rotate(vendor);
   const store = memoryMetadataStore();
@@ -214,7 +213,7 @@ test('the timestamp is asked for together with the next root: one round trip, no
   expect(asked.filter((path) => path === 'metadata/timestamp.json')).toHaveLength(1);
 });
 
-test('what was offered under an earlier root is not taken for what is offered under the last', async () => {
+test('a timestamp prefetched under an earlier root is fetched again', async () => {
   const vendor = await createFakeVendor({ tiers: ['core'] });
   const before = await vendor.source.fetch('metadata/timestamp.json', 1 << 20);
   rotate(vendor);
@@ -226,7 +225,7 @@ test('what was offered under an earlier root is not taken for what is offered un
   expect(catalog.files().get('timestamp.json')).not.toEqual(before);
 });
 
-test('a timestamp that cannot be had is told as that, also where it was asked for early', async () => {
+test('a failed timestamp prefetch is reported as a timestamp failure', async () => {
   const vendor = await createFakeVendor({ tiers: ['core'] });
   const fetch: MetadataSource['fetch'] = async (path, maxBytes) => {
     if (path === 'metadata/timestamp.json') throw new HyperSyncError('HS-1402', 'it stands still');

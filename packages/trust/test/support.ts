@@ -10,7 +10,7 @@ import {
 } from '@hypersync/trust';
 import { expect } from 'vitest';
 
-/** A client with its own memory, at the vendor's time unless told otherwise. */
+/** Creates a client with its own metadata store. Its clock defaults to the vendor's. */
 export function open(
   vendor: FakeVendor,
   options: { store?: MetadataStore; anchor?: TrustAnchor; now?: number; source?: MetadataSource } = {},
@@ -23,7 +23,7 @@ export function open(
   });
 }
 
-/** The refusal's code and message; fails the test when nothing was refused. */
+/** Returns the error's code and message, and fails the test if nothing was thrown. */
 export async function refusalOf(attempt: Promise<unknown> | (() => unknown)): Promise<string> {
   try {
     await (typeof attempt === 'function' ? attempt() : attempt);

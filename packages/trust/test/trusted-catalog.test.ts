@@ -72,7 +72,7 @@ test('a kept generation is verified without asking the time, but not below the f
   await expectRefusal(raised.tierManifest('core'), 'HS-1219');
 });
 
-/** The same repository through tuf-js's own client: what we accept is standard TUF, not a dialect. */
+/** Runs the tuf-js client against the same repository, to confirm that it is standard TUF. */
 async function stockClient(vendor: FakeVendor, target: string): Promise<number> {
   const directory = mkdtempSync(join(tmpdir(), 'tuf-'));
   try {
@@ -126,7 +126,7 @@ test('concurrent runs over one store agree', async () => {
   for (const catalog of catalogs) await expect(catalog.tierManifest('core')).resolves.toBeDefined();
 });
 
-test('what another run learned while this one waited for an answer counts', async () => {
+test('uses newer metadata that a concurrent run stored in the meantime', async () => {
   const vendor = await createFakeVendor({ tiers: ['core'], mechanisms: ['gossip'] });
   const store = memoryMetadataStore();
   const old = vendor.repository.files.get('metadata/timestamp.json')!;

@@ -188,7 +188,7 @@ test.each([
         many(() => ({ keyids: [], threshold: 1 })),
       ),
   ],
-])('T21, T24: %s beyond number in a document that nobody signed are refused at once', async (_name, role, change) => {
+])('T21, T24: too many %s in an unsigned document are rejected immediately', async (_name, role, change) => {
   const vendor = await small();
   vendor.repository.rotateRoot({ signed: { [role]: change }, signers: { root: [] } });
   const start = performance.now();
@@ -257,7 +257,7 @@ test.each(['timestamp', 'snapshot'])('T16: after a fast-forward of the %s, rotat
   vendor.repository.versions[role] = 2;
   vendor.publish();
   await expectRefusal(open(vendor, { store }), 'HS-1206');
-  // An added key alone leaves the old one valid; only the rule of TUF 5.3.11 makes the client forget.
+  // Adding a key leaves the old one valid, so only TUF 5.3.11 makes the client discard its state.
   vendor.repository.keys[role]?.push(fakeTufKey());
   vendor.repository.rotateRoot();
   vendor.publish();
@@ -290,7 +290,7 @@ test('T17, L04: a clock that was set back does not make expired metadata fresh',
   vendor.repository.now += 5 * DAY;
   vendor.publish();
   expect((await open(vendor, { store })).latestSignedTime).toBe(vendor.now);
-  // The files are lost, so only the remembered signed time is left to tell.
+  // The files are lost, so only the stored signed time can reveal the wrong clock.
   for (const name of ['timestamp.json', 'snapshot.json']) await store.remove(name);
   for (const [path, bytes] of stale) files(vendor).set(path, bytes);
   await expectRefusal(open(vendor, { store, now: vendor.now - 5 * DAY }), 'HS-1207', 'timestamp.json expired');
@@ -419,7 +419,7 @@ test('T30: a tier key that signs an old release counter in a newer role is refus
 });
 
 test.each(['timestamp.json', 'snapshot.json', 'targets.json', 'policy.json', 'accepted.json', 'core.manifest.json'])(
-  'T32: a damaged stored %s heals',
+  'T32: a damaged stored %s is recovered',
   async (name) => {
     const vendor = await small();
     const store = memoryMetadataStore();
@@ -442,7 +442,7 @@ const DAMAGED = [
   '{"rootVersion":0,"onlineKeys":[],"signedTime":0,"releases":{"core":{"release":"9","keys":[]}}}',
 ];
 
-test('a stored timestamp that no trusted key signed is not believed, so nobody can lock a host out with it', async () => {
+test('ignores a stored timestamp that no trusted key signed, so it cannot lock a host out', async () => {
   const [vendor, attacker] = [await small(), await small()];
   attacker.repository.versions['timestamp'] = 1_000_000;
   attacker.publish();
