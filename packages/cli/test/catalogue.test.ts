@@ -11,22 +11,22 @@ describe('choosing a mechanism needs no installation', () => {
   it('recommend names one, its tier and reasons, and what speaks against the others', async () => {
     const { code, out } = await program(null, 'recommend', '--faults', 'byzantine', '--nodes', '4', '--tier', 'core');
     expect(code).toBe(0);
-    expect(out).toMatch(/^simple-bft \(tier CORE and above\)\n {2}promises one order of all operations\n/);
-    expect(out).toMatch(/ {2}raft +believes a member that lies; needs the tier Basic\n/);
+    expect(out).toMatch(/^simple-bft \(tier CORE and above\)\n {2}provides total order\n/);
+    expect(out).toMatch(/ {2}raft +does not tolerate Byzantine faults; needs the Basic tier\n/);
   });
 
   it('recommend says so where nothing fits', async () => {
     const { out } = await program(null, 'recommend', '--nodes', '2', '--failures', '1');
-    expect(out).toMatch(/^No mechanism does all of that/);
+    expect(out).toMatch(/^No mechanism meets all of these requirements/);
   });
 
   it.each([
-    [['compare', 'raft'], 64, /Two different mechanisms/],
+    [['compare', 'raft'], 64, /At least two different mechanisms/],
     [['compare', 'raft', 'rafft'], 64, /There is no mechanism "rafft"/],
     [['info', 'pbft', '--tier', 'core'], 64, /CORE has no mechanism "pbft"/],
     [['tier-info', 'platinum'], 64, /QM Imperium/],
-    [['recommend', '--nodes', 'many'], 64, /--nodes "many"/],
-    [['explain', 'HS-0001'], 64, /no error code/],
+    [['recommend', '--nodes', 'many'], 64, /--nodes must be an integer .* not "many"/],
+    [['explain', 'HS-0001'], 64, /error code "HS-0001" does not exist/],
     [['completion', 'csh'], 64, /bash, zsh or fish/],
   ])('%j: exit %i', async (argv, exit, message) => {
     const { code, err } = await program(null, ...argv);
@@ -44,13 +44,13 @@ describe('choosing a mechanism needs no installation', () => {
     const pages = await Promise.all(codes.map(async (code) => (await program(null, 'explain', code)).out));
     const emptied = pages.filter((text) => text.includes('empty'));
     expect(emptied).toContainEqual(expect.stringMatching(/^HS-2050: /));
-    expect(emptied.filter((text) => !/under a new name, with an empty data folder/.test(text))).toEqual([]);
+    expect(emptied.filter((text) => !/with a new name and an empty data directory/.test(text))).toEqual([]);
   });
 
   it('explain says what to do for each reason of a rejection', async () => {
     const { out } = await program(null, 'explain', 'HS-2018');
     // Of the interface's reasons those that no repetition mends.
-    for (const reason of ['too-large', 'unsupported', 'invalid']) expect(out).toContain(`${reason}: `);
+    for (const reason of ['too-large', 'unsupported', 'invalid']) expect(out).toContain(`For ${reason}, `);
   });
 
   it.each(['bash', 'zsh'])('completion for %s completes commands, flags and mechanisms', async (shell) => {
@@ -88,7 +88,7 @@ describe('validate', () => {
   it('says who it is for, from a checkout, too', async () => {
     const { code, out } = await program(null, 'validate', file('{ type: raft }'));
     expect(code).toBe(0);
-    expect(out).toMatch(/is fine: a is one of 3 members with raft\. The plugin itself was not asked/);
+    expect(out).toMatch(/is valid: node "a" is one of 3 members, with raft\. The plugin did not check its settings/);
   });
 
   it('asks the plugin where it is installed', async () => {
@@ -102,13 +102,13 @@ describe('validate', () => {
     );
     expect(JSON.parse(fine.out)).toMatchObject({ askedPlugin: true, members: 3 });
     const { code, err } = await program(host, 'validate', file('{ type: raft, config: { maxPending: -1 } }'));
-    expect([code, err]).toEqual([78, expect.stringMatching(/HS-2015[^]*raft refuses protocol\.config\.maxPending/)]);
+    expect([code, err]).toEqual([78, expect.stringMatching(/HS-2015[^]*raft rejects protocol\.config\.maxPending/)]);
   });
 
   it('misses the keys that a signing mechanism needs', async () => {
     const keyless = file('{ type: simple-bft }', ['b', 'c', 'd']);
     const { code, err } = await program(hostWith('simple-bft'), 'validate', keyless);
-    expect([code, err]).toEqual([78, expect.stringMatching(/HS-2056[^]*no public key is stated for a, b, c, d/)]);
+    expect([code, err]).toEqual([78, expect.stringMatching(/HS-2056[^]*have no public key: a, b, c, d/)]);
   });
 
   it('points at line and column', async () => {

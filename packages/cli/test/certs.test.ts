@@ -113,11 +113,11 @@ it.each([
 });
 
 it.each([
-  ['a=127.0.0.1', /is not name=host:port/],
-  ['A=127.0.0.1:1', /is not name=host:port/],
-  ['..=127.0.0.1:1', /is not name=host:port/],
-  ['a=x:1,a=y:1', /a name twice/],
-  ['a=x:1,b=x:1', /an address twice/],
+  ['a=127.0.0.1', /is not of the form name=host:port/],
+  ['A=127.0.0.1:1', /is not of the form name=host:port/],
+  ['..=127.0.0.1:1', /is not of the form name=host:port/],
+  ['a=x:1,a=y:1', /a duplicate name/],
+  ['a=x:1,b=x:1', /a duplicate address/],
 ])('%s is refused, and nothing is written', async (nodes, message) => {
   const { code, err } = await certs(nodes);
   expect(code).toBe(64);

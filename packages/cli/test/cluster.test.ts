@@ -44,7 +44,7 @@ describe('what a running cluster is asked', () => {
       node: 'n1',
     });
     expect(await json(client('read', 'color', '--output', 'json'))).toMatchObject({ kind: 'reading', values: ['red'] });
-    expect(await client('read', 'nothing')).toMatchObject({ code: 0, out: '', err: 'nothing holds nothing.\n' });
+    expect(await client('read', 'nothing')).toMatchObject({ code: 0, out: '', err: 'Key "nothing" has no value.\n' });
   });
 
   it('propose what comes from standard input, as far as it may go', async () => {
@@ -101,7 +101,9 @@ describe('what a running cluster is asked', () => {
     });
     const { code, out } = await admin('status');
     expect(code).toBe(0);
-    expect(out).toMatch(/n1 works; n\d leads 3 members\n1 more may fail/);
+    expect(out).toMatch(
+      /Node "n1" is ready\. The cluster has 3 members and is led by node "n\d"\.\nThe cluster tolerates 1 more failure\./,
+    );
   });
 
   it('members', async () => {
@@ -114,7 +116,7 @@ describe('what a running cluster is asked', () => {
     const add = (who: string, ...key: readonly string[]) => admin('members', 'add', `${who}=127.0.0.1:1`, ...key);
     expect(await add('n4')).toMatchObject({ code: 64, err: expect.stringContaining('--public-key') });
     const again = await add('n2', '--public-key', 'a'.repeat(64));
-    expect(again).toMatchObject({ code: 64, err: expect.stringContaining('n2 is a member already') });
+    expect(again).toMatchObject({ code: 64, err: expect.stringContaining('Node "n2" is already a member') });
   });
 
   it('snapshot: saved, verified, restored; a damaged one is refused before anything is written', async () => {
@@ -134,7 +136,7 @@ describe('what a running cluster is asked', () => {
     expect((await client('read', 'kept')).out).toBe('changed\n');
     expect(await client('snapshot', 'verify', file)).toMatchObject({
       code: 0,
-      out: expect.stringContaining('is whole'),
+      out: expect.stringContaining('is intact'),
     });
     expect(await client('snapshot', 'restore', file)).toMatchObject({ code: 0 });
     expect((await client('read', 'kept')).out).toBe('as it was\n');
@@ -170,7 +172,7 @@ describe('what a running cluster is asked', () => {
       possible: true,
       move: 'direct',
     });
-    expect((await admin('migrate', 'plan', '--to', 'crdt')).out).toMatch(/needs --allow-weaker/);
+    expect((await admin('migrate', 'plan', '--to', 'crdt')).out).toMatch(/requires --allow-weaker/);
     expect(await admin('migrate', 'start', '--to', 'crdt')).toMatchObject({
       code: 78,
       err: expect.stringContaining('HS-2055'),
@@ -180,10 +182,12 @@ describe('what a running cluster is asked', () => {
       effect: 'migrated',
     });
     expect(await json(admin('migrate', 'status', '--output', 'json'))).toMatchObject({ epoch: 2, mechanism: 'paxos' });
-    expect((await admin('migrate', 'verify')).out).toMatch(/^Epoch 2 of paxos: (Every member|Nobody)/);
+    expect((await admin('migrate', 'verify')).out).toMatch(/^Epoch 2 of paxos: (Every member|No member)/);
     await expect
       .poll(async () => (await admin('migrate', 'verify')).out)
-      .toBe('Epoch 2 of paxos: Every member began with the same state. Signed by n1, n2, n3: high confidence.\n');
+      .toBe(
+        'Epoch 2 of paxos: Every member started with the same state. The epoch certificate is signed by "n1", "n2", "n3" (high confidence).\n',
+      );
     expect(await json(admin('migrate', 'verify', '--output', 'json'))).toMatchObject({
       certificate: { epoch: 2, mechanism: 'paxos', signatures: [{ member: 'n1' }, { member: 'n2' }, { member: 'n3' }] },
     });
@@ -195,7 +199,7 @@ describe('what a running cluster is asked', () => {
 describe('whom a command talks to', () => {
   it('a node that does not answer is exit 69, and says where it was looked for', async () => {
     const finished = await program(null, 'status', '--api', 'http://127.0.0.1:1');
-    expect(finished).toMatchObject({ code: 69, err: expect.stringContaining('http://127.0.0.1:1 does not answer') });
+    expect(finished).toMatchObject({ code: 69, err: expect.stringContaining('http://127.0.0.1:1 is unreachable') });
   });
 
   it('without an address, the flags that give one are named', async () => {

@@ -14,7 +14,10 @@ it('demo says why its nodes do not start, and leaves nothing behind', async () =
   // From source a node trusts nobody, and says so.
   const self = [process.execPath, fileURLToPath(new URL('../src/main.ts', import.meta.url))];
   const { code, err } = await programWith({ self }, hostWith('raft'), 'demo');
-  expect([code, err]).toEqual([80, expect.stringMatching(/error HS-2001 [^]*n\d: This runtime was not published/)]);
+  expect([code, err]).toEqual([
+    80,
+    expect.stringMatching(/error HS-2001 [^]*Node "n\d": This runtime has no trust anchor/),
+  ]);
   expect(readdirSync(folder)).toEqual([]);
   rmSync(folder, { recursive: true });
 });

@@ -24,7 +24,7 @@ describe('a node that takes connections and falls silent, as one that was frozen
     new Remote({ api, token: null, credentials: null, interrupted: new AbortController().signal }).withTimeout(50);
   const silent = {
     code: 'HS-2213',
-    message: expect.stringMatching(/says nothing for 0.05 s/),
+    message: expect.stringMatching(/has not responded for 0.05 s/),
     hint: expect.stringContaining('--api URL'),
   };
 

@@ -46,7 +46,9 @@ it('tells of the file what it tells of the folder, also of the time before a res
   expect(last.out).toContain('decides {"index":2}');
   expect(first.out).toContain('decides {"index":1}');
   expect(first.out).not.toContain('decides {"index":2}');
-  expect(first.err).toMatch(/incarnations 1 to 2. This is incarnation 1:\n[1-9]\d* answers are the same, 0 differ/);
+  expect(first.err).toMatch(
+    /incarnations 1 to 2. Replaying incarnation 1:\n[1-9]\d* results match the recording, 0 differ/,
+  );
 });
 
 it('runs it on no other bytes than were recorded', async () => {
@@ -54,18 +56,18 @@ it('runs it on no other bytes than were recorded', async () => {
   expect(await program(other, 'replay', file)).toMatchObject({
     code: 65,
     out: '',
-    err: expect.stringContaining('other bytes'),
+    err: expect.stringContaining('is a different build'),
   });
 });
 
 it.each([
-  ['is cut or damaged: 1 of 2', (bytes: Buffer) => bytes.subarray(0, -1)],
+  ['is truncated or corrupt: only 1 of 2', (bytes: Buffer) => bytes.subarray(0, -1)],
   [
-    'is cut or damaged: 0 of 2',
+    'is truncated or corrupt: only 0 of 2',
     (bytes: Buffer) => Buffer.from(bytes.toString('latin1').replace('before', 'BEFORE'), 'latin1'),
   ],
-  ['is no saved record', () => Buffer.from('{ "a": "support bundle" }')],
-  ['is no saved record', () => Buffer.alloc(64)],
+  ['is not a saved recording', () => Buffer.from('{ "a": "support bundle" }')],
+  ['is not a saved recording', () => Buffer.alloc(64)],
 ])('refuses a file that %s', async (words, change) => {
   const changed = join(folder, 'changed');
   writeFileSync(changed, change(readFileSync(file)));

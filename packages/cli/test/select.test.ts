@@ -48,7 +48,7 @@ it('takes only what the node can start with, and one choice only', async () => {
   expect(await select('raft', '--protocol-config', '{"maxPending":-1}')).toBe('HS-2015');
   expect(chosen()).toBe(false);
   const answers = await Promise.all([select('raft'), select('raft', '--protocol-config', '{"maxPending":9}')]);
-  expect(answers.sort()).toEqual(['HS-2311', expect.stringContaining('begins with raft')]);
+  expect(answers.sort()).toEqual(['HS-2311', expect.stringContaining('will start with raft')]);
   stop.abort();
   await ended;
   const audit = readFileSync(join(folder, 'n1/data/audit/000000000001.ndjson'), 'utf8');
@@ -60,7 +60,7 @@ it('takes only what the node can start with, and one choice only', async () => {
 
 it('takes no other choice while a node starts that has one', async () => {
   serve();
-  expect(await select('raft')).toContain('begins with raft');
+  expect(await select('raft')).toContain('will start with raft');
   stop.abort();
   await ended;
   serve();

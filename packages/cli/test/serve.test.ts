@@ -181,14 +181,17 @@ describe('a node of hypersync serve', () => {
       return { code, out, err };
     };
     const lonely = await status();
-    expect(lonely).toMatchObject({ code: 83, err: expect.stringMatching(/n1 sees no quorum[^]*Start n2, n3/) });
-    expect(lonely.out).toContain('not every member has said yet that it is in epoch 1');
+    expect(lonely).toMatchObject({
+      code: 83,
+      err: expect.stringMatching(/Node "n1" cannot reach a quorum[^]*Start .* \("n2", "n3"\)/),
+    });
+    expect(lonely.out).toContain('Not every member has confirmed epoch 1 yet');
     expect(lonely.out + lonely.err).not.toMatch(/migration|status\(\)/);
     rmSync(join(folder, 'n1/data'), { recursive: true });
     writeFileSync(configuration, readFileSync(configuration, 'utf8').replace('data_dir', 'join: true\n  $&'));
     const newcomer = await status();
     expect(newcomer).toMatchObject({ code: 83, err: expect.stringContaining('hypersync members add') });
-    expect(newcomer.out).toContain('n1 waits to be let into the cluster');
+    expect(newcomer.out).toContain('Node "n1" is waiting to be added to the cluster');
     expect(newcomer.out + newcomer.err).not.toMatch(/not responding|is unreachable|[Rr]estart/);
   });
 
@@ -205,8 +208,12 @@ describe('a node of hypersync serve', () => {
     expect(await ask('secret-read', 'migrate', 'start', '--to', 'raft')).toContain('HS-2302');
     expect(await node.stop()).toBe(0);
     const refused = {
-      'HS-2301': { count: 1, last: 'The token is not known here.', from: '127.0.0.1' },
-      'HS-2302': { count: 1, last: 'This needs the role admin; the-reader has read.', from: '127.0.0.1' },
+      'HS-2301': { count: 1, last: 'The token is unknown or revoked.', from: '127.0.0.1' },
+      'HS-2302': {
+        count: 1,
+        last: 'Client "the-reader" has the role read, but this request requires admin.',
+        from: '127.0.0.1',
+      },
     };
     expect(node.told('api.refused')).toMatchObject([refused]);
     const audit = readFileSync(join(folder, 'n1/data/audit/000000000001.ndjson'), 'utf8').trim().split('\n');

@@ -22,11 +22,17 @@ it('keeps the promise of a transport inside one process, until a link is cut', a
 
   network.cut('n1', 'n2');
   expect(n1.send('n2', 1, Uint8Array.of(3), 'control')).toBe(false);
-  expect(n1.peers().find(({ id }) => id === 'n2')).toMatchObject({ connected: false, dropped: 2, problem: 'the peer is unreachable' });
+  expect(n1.peers().find(({ id }) => id === 'n2')).toMatchObject({
+    connected: false,
+    dropped: 2,
+    problem: 'the peer is unreachable',
+  });
   network.heal();
   expect(n1.send('n2', 1, Uint8Array.of(4), 'control')).toBe(true);
   n2.connect([]);
-  expect(n1.peers().find(({ id }) => id === 'n2')?.problem).toBe('HS-2205: node "n2" does not list node "n1" as a member');
+  expect(n1.peers().find(({ id }) => id === 'n2')?.problem).toBe(
+    'HS-2205: node "n2" does not list node "n1" as a member',
+  );
   n2.connect(peers);
   await n2.close();
   expect(n1.send('n2', 1, Uint8Array.of(5), 'control')).toBe(false);
