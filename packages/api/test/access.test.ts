@@ -14,7 +14,7 @@ import { ask, catalog, hostWith, tokenFor } from './running.ts';
 
 const tokens = (['read', 'write', 'admin'] as const).map(tokenFor);
 
-describe('who may use the API', () => {
+describe('API access', () => {
   let host: Host;
   beforeAll(async () => void (host = await hostWith('raft')));
 
@@ -22,7 +22,7 @@ describe('who may use the API', () => {
     ['read', 'GET', '/v1/tiers'],
     ['write', 'POST', '/v1/proposals'],
     ['admin', 'POST', '/v1/cluster/migration'],
-  ])('only those with the role %s or a higher one: %s %s', async (needed, method, path) => {
+  ])('requires the role %s or higher: %s %s', async (needed, method, path) => {
     const api = await openApi({ host, catalog, node: null, listen: '127.0.0.1:0', tokens });
     const codeFor = async (token?: string): Promise<unknown> => {
       const body = method === 'GET' ? {} : { body: {} };
@@ -37,7 +37,7 @@ describe('who may use the API', () => {
     await api.close();
   });
 
-  it('not who asks on and on without waiting for answers', async () => {
+  it('closes a connection with too many pipelined requests', async () => {
     const api = await openApi({ host, catalog, node: null, listen: '127.0.0.1:0', tokens });
     const answersTo = async (count: number): Promise<number> => {
       const get = (more = ''): string => `GET /livez HTTP/1.1\r\nhost: a\r\n${more}\r\n`;
@@ -54,7 +54,7 @@ describe('who may use the API', () => {
     await api.close();
   });
 
-  it('reads no body that is sent to where nothing is, and so nobody is asked for a token', async () => {
+  it('rejects an unknown path without reading its body or asking for a token', async () => {
     const api = await openApi({ host, catalog, node: null, listen: '127.0.0.1:0', tokens });
     const answer = await fetch(`${api.address}/nope`, {
       method: 'POST',
@@ -65,7 +65,7 @@ describe('who may use the API', () => {
     await api.close();
   });
 
-  it('also while strangers hold all connections; who has shown a token keeps theirs', async () => {
+  it('stays reachable when unauthenticated connections fill the limit, and keeps authenticated ones', async () => {
     const api = await openApi({ host, catalog, node: null, listen: '127.0.0.1:0', tokens });
     const open = (): Socket => connect(Number(new URL(api.address).port), '127.0.0.1').on('error', () => {});
     const statusOn = (socket: Socket): Promise<string> =>
@@ -83,13 +83,13 @@ describe('who may use the API', () => {
     await api.close();
   });
 
-  it('listens to others only with tokens and TLS', async () => {
+  it('listens beyond loopback only with tokens and TLS', async () => {
     const open = (more: object) => openApi({ host, catalog, node: null, listen: '0.0.0.0:0', tokens: null, ...more });
     await expect(open({})).rejects.toMatchObject({ code: 'HS-2312' });
     await expect(open({ tokens })).rejects.toMatchObject({ code: 'HS-2312' });
   });
 
-  it('speaks TLS 1.3 with a certificate, and with the next one without a restart', async () => {
+  it('uses TLS 1.3 and reloads its certificate without a restart', async () => {
     const { authority, nodes } = issueCertificates({ nodes: [{ id: 'n1', hosts: ['127.0.0.1'] }] });
     const tls = nodes.get('n1')!;
     const api = await openApi({ host, catalog, node: null, listen: '0.0.0.0:0', tokens, tls });
@@ -137,7 +137,7 @@ function signedOtherwise(certificate: string): string {
 }
 
 describe('certificates in place of tokens', () => {
-  it('open what their role allows; those of other authorities nothing', async () => {
+  it('grant their role; those of other CAs grant nothing', async () => {
     const host = await hostWith('raft');
     const clients = [
       { name: 'eye', role: 'read' },
@@ -172,10 +172,10 @@ describe('certificates in place of tokens', () => {
     expect(await codeFor('GET', '/v1/tiers', {})).toBe('HS-2301');
     const stranger = issueCertificates({ nodes: [], clients });
     expect(await codeFor('GET', '/v1/tiers', by(stranger.clients.get('ops')!))).toBe('HS-2301');
-    // A token counts more: who shows a wrong one is nobody.
+    // A token takes precedence, so a wrong one fails even with a valid certificate.
     const headers = { authorization: 'Bearer secret-other' };
     expect(await codeFor('GET', '/v1/tiers', { ...ops, headers })).toBe('HS-2301');
-    // What the list says of a certificate counts before what it says itself.
+    // An access list entry overrides the role in the certificate.
     const listed = (role: 'read' | 'none') => {
       const key = new X509Certificate(ops.cert).publicKey.export({ type: 'spki', format: 'der' });
       const sha256 = createHash('sha256').update(key).digest('hex');
@@ -199,7 +199,7 @@ describe('certificates in place of tokens', () => {
 describe('a file of tokens', () => {
   const digest = 'ab'.repeat(32);
 
-  it('has one on each line, and remarks', () => {
+  it('has one token per line and allows comments', () => {
     const text = `# who may\nread  grafana ${digest}\n\nadmin ops ${digest} # on call\n`;
     expect(parseTokens(text, 'tokens').map(({ role, name }) => `${role} ${name}`)).toEqual([
       'read grafana',
@@ -208,7 +208,7 @@ describe('a file of tokens', () => {
   });
 
   it.each([`root ops ${digest}`, 'read ops', 'read ops secret-token', `read a ${digest}\nread a ${digest}`])(
-    'is refused with the line %s, whose secret is not repeated',
+    'is rejected for the line %s, without quoting the secret',
     (text) => {
       expect(() => parseTokens(text, 'tokens')).toThrow(/^tokens/);
       expect(() => parseTokens(text, 'tokens')).not.toThrow(/secret/);
@@ -216,34 +216,34 @@ describe('a file of tokens', () => {
   );
 });
 
-describe('the doorkeeper', () => {
+describe('the authenticator', () => {
   const request = (token: string, address = '10.0.0.1') => ({
     headers: { authorization: `Bearer ${token}` },
     address,
   });
 
-  it('stops whoever asks too much, and only them, until time has passed', () => {
+  it('rate-limits each caller separately until its bucket refills', () => {
     const clock = fixedClock(0);
-    const doorkeeper = new Authenticator(tokens, clock);
-    for (let i = 0; i < 2000; i++) doorkeeper.admit(request('secret-read'), 'read');
-    expect(() => doorkeeper.admit(request('secret-read'), 'read')).toThrow(/2000 requests/);
-    expect(doorkeeper.admit(request('secret-write'), 'read').role).toBe('write');
+    const authenticator = new Authenticator(tokens, clock);
+    for (let i = 0; i < 2000; i++) authenticator.admit(request('secret-read'), 'read');
+    expect(() => authenticator.admit(request('secret-read'), 'read')).toThrow(/2000 requests/);
+    expect(authenticator.admit(request('secret-write'), 'read').role).toBe('write');
     clock.set(1);
-    expect(doorkeeper.admit(request('secret-read'), 'read').role).toBe('read');
+    expect(authenticator.admit(request('secret-read'), 'read').role).toBe('read');
   });
 
-  it('tells who guesses to wait long before, and lets others at that address in', () => {
-    const doorkeeper = new Authenticator(tokens, fixedClock(0));
+  it('throttles failed authentications early, without affecting valid callers at that address', () => {
+    const authenticator = new Authenticator(tokens, fixedClock(0));
     const codes = Array.from({ length: 25 }, (_, i) => {
       try {
-        return doorkeeper.admit(request(`guess-${i}`), 'read').name;
+        return authenticator.admit(request(`guess-${i}`), 'read').name;
       } catch (error) {
         return (error as { code: string }).code;
       }
     });
     expect(codes.slice(0, 20).every((code) => code === 'HS-2301')).toBe(true);
     expect(codes.slice(20).every((code) => code === 'HS-2305')).toBe(true);
-    expect(doorkeeper.admit(request(''), null).role, 'a probe').toBe('read');
-    expect(doorkeeper.admit(request('secret-read'), 'read').role).toBe('read');
+    expect(authenticator.admit(request(''), null).role, 'a probe').toBe('read');
+    expect(authenticator.admit(request('secret-read'), 'read').role).toBe('read');
   });
 });

@@ -15,20 +15,20 @@ describe('the API over a cluster', () => {
   });
   afterAll(() => running[Symbol.asyncDispose]());
 
-  it('says what runs, as each node sees it', async () => {
+  it('reports the status as each node sees it', async () => {
     const { status, body } = await ask(running.apis[1]!, '/v1/cluster');
     expect(status).toBe(200);
     expect(body).toMatchObject({ node: 'n2', epoch: 1, mechanism: { id: 'raft' }, mayStillFail: 1, fault: null });
   });
 
-  it('has a value decided, and reads it at another node', async () => {
+  it('decides a value and reads it at another node', async () => {
     const proposed = await ask(running.apis[0]!, '/v1/proposals', { body: { key: 'color', value: 'blue' } });
     expect(proposed).toMatchObject({ status: 200, body: { success: true, value: 'blue', node: 'n1' } });
     const reading = await ask(running.apis[2]!, '/v1/values/color');
     expect(reading).toMatchObject({ status: 200, body: { key: 'color', values: ['blue'], node: 'n3' } });
   });
 
-  it('takes a key away only if it holds what was expected', async () => {
+  it('deletes a key only if it holds the expected value', async () => {
     const [api] = running.apis;
     const release = async (expected: string) =>
       (await ask(api!, '/v1/proposals', { body: { key: 'lock', value: null, expected } })).body['success'];
@@ -39,7 +39,7 @@ describe('the API over a cluster', () => {
     expect((await ask(api!, '/v1/values/lock')).body['values']).toEqual([]);
   });
 
-  it('lets a repetition take effect once, also at another node', async () => {
+  it('applies a retry once, even at another node', async () => {
     const request = { body: { key: 'count', value: 'one', expected: null }, headers: { 'idempotency-key': 'k-1' } };
     const patient = { ...request, body: { ...request.body, timeoutMs: 20_000 } };
     const first = await ask(running.apis[0]!, '/v1/proposals', request);
@@ -52,14 +52,14 @@ describe('the API over a cluster', () => {
     expect(other.body['success']).toBe(false);
   });
 
-  it('refuses a key that came with another request', async () => {
+  it('rejects an Idempotency-Key that was used with another request', async () => {
     const headers = { 'idempotency-key': 'k-3' };
     await ask(running.apis[0]!, '/v1/proposals', { body: { value: 'a' }, headers });
     const { status, body } = await ask(running.apis[0]!, '/v1/proposals', { body: { value: 'b' }, headers });
     expect([status, body['code']]).toEqual([422, 'HS-2310']);
   });
 
-  it('writes another request under the same key where nobody remembers the first', async () => {
+  it('executes a different request with a used key at a node that has not seen the key', async () => {
     const headers = { 'idempotency-key': 'k-4' };
     for (const [i, value] of ['a', 'b'].entries())
       expect(await ask(running.apis[i]!, '/v1/proposals', { body: { key: 'reused', value }, headers })).toMatchObject({
@@ -68,13 +68,13 @@ describe('the API over a cluster', () => {
     expect((await ask(running.apis[0]!, '/v1/values/reused')).body['values']).toEqual(['b']);
   });
 
-  it('answers bytes that are no text as base64', async () => {
+  it('returns non-UTF-8 bytes as base64', async () => {
     const value = { base64: 'AP8=' };
     await ask(running.apis[0]!, '/v1/proposals', { body: { key: 'a/b c', value } });
     expect((await ask(running.apis[0]!, '/v1/values/a%2Fb%20c')).body['values']).toEqual([value]);
   });
 
-  it('keeps a live cluster to its mechanism, and names the migration', async () => {
+  it('rejects a selection on a running cluster and names the migration command', async () => {
     const selection = { method: 'PUT', body: { mechanism: 'raft', config: { electionTimeoutMs: 700 } } };
     const { status, body } = await ask(running.apis[0]!, '/v1/cluster/mechanism', selection);
     expect([status, body['code']]).toEqual([409, 'HS-2308']);
@@ -87,7 +87,7 @@ describe('the API over a cluster', () => {
     expect(body).toMatchObject({ details: { tier: 'advanced', installed: 'pro' } });
   });
 
-  it('refuses clusters that the mechanism is not made for', async () => {
+  it('rejects cluster sizes that the mechanism does not support', async () => {
     const members = Array.from({ length: 26 }, (_, i) => ({ id: `m${i}`, address: '' }));
     const target = { mechanism: 'raft', members };
     const { body } = await ask(running.apis[0]!, '/v1/cluster/migration/plan', { body: target });
@@ -98,7 +98,7 @@ describe('the API over a cluster', () => {
     expect(one.body['code']).toBe('HS-2014');
   });
 
-  it('has the plugin itself judge a configuration', async () => {
+  it('lets the plugin validate a configuration', async () => {
     const judge = (config: object) =>
       ask(running.apis[0]!, '/v1/mechanisms/raft/validate', { body: { config, nodes: 3 } });
     expect((await judge({ electionTimeoutMs: 2000 })).body).toMatchObject({ valid: true, judge: 'plugin' });
@@ -108,7 +108,7 @@ describe('the API over a cluster', () => {
     expect(keys).toEqual(expect.arrayContaining(['electionTimeoutMs', 'no']));
   });
 
-  it('has one configuration judged at a time, and few that wait', async () => {
+  it('validates one configuration at a time, with a bounded queue', async () => {
     let open = 0;
     let most = 0;
     const count = (worker: Worker): void => {
@@ -125,7 +125,7 @@ describe('the API over a cluster', () => {
     expect((await judge()).body['valid']).toBe(true);
   });
 
-  it('tells all events to who has seen more than there are: the node was started again', async () => {
+  it('returns all events if the requested number is from before a restart', async () => {
     const after = async (number: number) =>
       (await ask(running.apis[0]!, `/v1/cluster/events?after=${number}`)).body['events'] as { number: number }[];
     expect((await after(100_000))[0]).toMatchObject({ number: 1 });
@@ -146,18 +146,18 @@ describe('the API over a cluster', () => {
     expect((await ask(running.apis[0]!, String(body['type']))).body['code']).toBe(code);
   });
 
-  it('answers probes that want no body', async () => {
+  it('answers HEAD probes', async () => {
     const { status, body } = await fetch(`${running.apis[0]!.address}/readyz`, { method: 'HEAD' });
     expect([status, body]).toEqual([200, null]);
   });
 
-  it('tells a wrong method from a wrong address', async () => {
+  it('distinguishes a wrong method from a wrong path', async () => {
     const { status, headers, body } = await ask(running.apis[0]!, '/v1/proposals');
     expect([status, body['code'], headers.get('allow')]).toEqual([405, 'HS-2304', 'POST']);
     expect((await ask(running.apis[0]!, '/v1/nothing')).body['code']).toBe('HS-2303');
   });
 
-  it('lets no browser run, frame or guess anything, and its own page only what this server sends', async () => {
+  it('sets security headers, and limits the dashboard to same-origin resources', async () => {
     const policy = async (path: string): Promise<string | null> => {
       const { headers } = await fetch(`${running.apis[0]!.address}${path}`);
       expect(headers.get('x-content-type-options')).toBe('nosniff');
@@ -170,7 +170,7 @@ describe('the API over a cluster', () => {
     expect(page).not.toContain('unsafe');
   });
 
-  it('refuses what a page of another site makes a browser ask', async () => {
+  it('rejects cross-origin requests', async () => {
     const cancel = async (origin: string): Promise<unknown> => {
       const path = '/v1/cluster/migration/cancel';
       return (await ask(running.apis[0]!, path, { method: 'POST', headers: { origin } })).body;
@@ -180,7 +180,7 @@ describe('the API over a cluster', () => {
     expect(await cancel(running.apis[0]!.address)).toEqual({ cancelled: false });
   });
 
-  it('refuses requests under a foreign name while it has no tokens', async () => {
+  it('rejects a non-loopback Host header when it has no tokens', async () => {
     const socket = createConnection(Number(new URL(running.apis[0]!.address).port), '127.0.0.1');
     socket.write('GET /v1/cluster HTTP/1.1\r\nHost: evil.example\r\nConnection: close\r\n\r\n');
     let answer = '';
@@ -189,7 +189,7 @@ describe('the API over a cluster', () => {
   });
 });
 
-it('without one order of all operations a repetition may write again, as the contract says', async () => {
+it('without total order a retry may write again, as the contract says', async () => {
   await using running = await startRunning({ mechanisms: ['crdt'] });
   const [first, other] = running.apis as [Api, Api];
   const request = { body: { key: 'color', value: 'blue' }, headers: { 'idempotency-key': 'k-1' } };
@@ -207,7 +207,7 @@ it('without one order of all operations a repetition may write again, as the con
   expect(OPERATIONS.propose.description).toMatch(/total-order .* once, .* Other mechanisms may write .* again/);
 });
 
-it('tells in whose trace a request is', async () => {
+it('passes on the trace context of a request', async () => {
   const seen: unknown[] = [];
   const traces = {
     span: (name: string, parent: string | undefined, request: () => Promise<unknown>) => {
@@ -226,14 +226,14 @@ it('tells in whose trace a request is', async () => {
   ]);
 });
 
-it('says nothing about what it did not foresee', () => {
+it('withholds the message of an unexpected error', () => {
   const problem = problemOf(errorOf(new Error('cannot read /etc/secret')));
   expect([problem.status, problem.code]).toEqual([500, 'HS-1001']);
   expect(JSON.stringify(problem)).not.toContain('secret');
 });
 
 describe('an API before its cluster has formed', () => {
-  it('is alive, neither started nor ready, and takes the choice of a mechanism', async () => {
+  it('is live but neither started nor ready, and accepts a mechanism selection', async () => {
     const host = await hostWith('raft');
     const chosen: Selection[] = [];
     const select = async (selection: Selection): Promise<void> => void chosen.push(selection);

@@ -24,7 +24,7 @@ describe('the contract', () => {
   });
   afterAll(() => running[Symbol.asyncDispose]());
 
-  /** What comes after a cluster has changed is in order; streams have tests of their own. */
+  /** Operations that change the cluster run in order. Streams have their own tests. */
   const LAST = ['selectMechanism', 'startMigration'];
   const examples = operations.filter(([id]) => !['leaderz', 'watchDecisions'].includes(id));
   const ordered = examples.toSorted(([a], [b]) => LAST.indexOf(a) - LAST.indexOf(b));
@@ -35,7 +35,7 @@ describe('the contract', () => {
     expect((await ask(running.apis[0]!, exampleOf(operation), request)).status).toBeLessThan(500);
   });
 
-  it('holds for who leads, and for a selection of what runs already', async () => {
+  it('holds for the leader probe and for selecting the running mechanism', async () => {
     const [node] = running.nodes;
     const agreed = (): boolean => running.nodes.every(({ leader }) => leader !== null && leader === node!.leader);
     await node!.until(agreed, 20_000);
@@ -46,11 +46,11 @@ describe('the contract', () => {
     expect(body).toMatchObject({ mechanism: 'paxos', effect: 'unchanged' });
   });
 
-  it('was seen to hold for every operation', () => {
+  it('was checked for every operation', () => {
     expect(examples.map(([id]) => id).filter((id) => !answered.has(id))).toEqual([]);
   });
 
-  it('has examples that obey it', async () => {
+  it('has valid examples', async () => {
     const checks = new RequestValidator();
     for (const [id, operation] of operations) {
       const { body, parameters = {} } = operation;

@@ -23,7 +23,7 @@ const compiled = new Map<string, ValidateFunction>();
 /** Operations that were seen to work, by id. */
 export const answered = new Set<string>();
 
-/** What is wrong with an answer by either document; empty where nothing is. */
+/** Validates a response against both documents and returns the problems. */
 export function complaints(request: { method: string; path: string }, answer: Answer): readonly string[] {
   return published.flatMap((document, i) => {
     const found = operationAt(document, request);
@@ -49,7 +49,7 @@ export function complaints(request: { method: string; path: string }, answer: An
 export interface Answer {
   readonly status: number;
   readonly type: string;
-  /** Null for what is no JSON. */
+  /** Null if the text is not JSON. */
   readonly body: unknown;
 }
 

@@ -10,7 +10,7 @@ const source = readFileSync(new URL('browser/accessibility.ts', import.meta.url)
 const accessibility = stripTypeScriptTypes(source.replace('export ', ''));
 const PAGES = ['', 'members', 'mechanism', 'migration', 'events', 'tiers', 'trust', 'choose'];
 
-/** The real thing in a real browser. */
+/** Tests the dashboard in a real browser. */
 describe.skipIf(executablePath === undefined)('the dashboard (needs the Debian package chromium)', () => {
   let running: Running;
   let browser: Browser;
@@ -39,7 +39,7 @@ describe.skipIf(executablePath === undefined)('the dashboard (needs the Debian p
     return { page, context, faults };
   }
 
-  it('is below 100 kB, and asks nobody but the node', async () => {
+  it('is below 100 kB and makes requests only to the node', async () => {
     const context = await browser.newContext();
     const page = await context.newPage();
     const sizes: Promise<number>[] = [];
@@ -89,7 +89,7 @@ describe.skipIf(executablePath === undefined)('the dashboard (needs the Debian p
     await context.close();
   });
 
-  it('never shows old news as healthy', async () => {
+  it('never shows stale data as healthy', async () => {
     const { page, context } = await open();
     await page.waitForSelector('header.healthy');
     await context.setOffline(true);
@@ -114,7 +114,7 @@ describe.skipIf(executablePath === undefined)('the dashboard (needs the Debian p
     await api.close();
   });
 
-  it('shows who vouched for the plugins, what the tiers have, and how two mechanisms differ', async () => {
+  it('shows the plugin signers, the tiers, and a comparison of two mechanisms', async () => {
     const { page, context } = await open();
     const { sha512 } = running.host.plugin('paxos').entry.tarball;
     await page.click('nav a[href="#/trust"]');
@@ -129,7 +129,7 @@ describe.skipIf(executablePath === undefined)('the dashboard (needs the Debian p
     await context.close();
   });
 
-  it('shows a leader that goes away, the next one, and a migration that waits for the first', async () => {
+  it('shows a leader failure, the next leader, and a migration that waits for the failed node', async () => {
     const { nodes, apis } = running;
     const gone = nodes.find(({ id }) => id === nodes[0]!.leader)!;
     const left = nodes.find((node) => node !== gone)!;

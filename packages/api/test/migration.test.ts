@@ -25,7 +25,7 @@ it('another key or address of a member is a change', async () => {
   expect(await to(members.map((one) => (one.id === 'b' ? { ...one, address: '10.0.9.9:7000' } : one)))).toBe(2);
 });
 
-/** What is done, and what has become durable in the audit log, in their order. */
+/** Returns the actions and durable audit entries, in order. */
 async function storyOf(handler: typeof startMigration, outcome: () => unknown): Promise<readonly string[]> {
   const story: string[] = [];
   const act = (): unknown => (story.push('the act'), outcome());
@@ -42,14 +42,14 @@ async function storyOf(handler: typeof startMigration, outcome: () => unknown): 
   return story;
 }
 
-it('the audit log has who asked for a migration before it begins, and how it ended', async () => {
+it('audits the requester of a migration before it starts, and its outcome', async () => {
   const begun = ['ops migration.asked', 'the act'];
   expect(await storyOf(startMigration, () => ({ to: {} }))).toEqual([...begun, 'ops migration.done']);
   const fails = (): Promise<never> => Promise.reject(new HyperSyncError('HS-2053', 'No.'));
   expect(await storyOf(startMigration, fails)).toEqual([...begun, 'ops migration.failed', 'refused']);
 });
 
-it('the audit log has who wanted to cancel before it is tried, and calls cancelled only what was', async () => {
+it('audits a cancellation before trying it, and records success only if it worked', async () => {
   const tried = ['ops migration.cancelling', 'the act'];
   expect(await storyOf(cancelMigration, () => false)).toEqual(tried);
   expect(await storyOf(cancelMigration, () => true)).toEqual([...tried, 'ops migration.cancelled']);

@@ -59,7 +59,7 @@ export interface Answered {
   readonly status: number;
   readonly headers: Headers;
   readonly text: string;
-  /** Empty where the answer is no JSON. */
+  /** Empty if the response is not JSON. */
   readonly body: Record<string, unknown>;
 }
 
@@ -70,7 +70,7 @@ export interface Asking {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** Every answer that a test gets is held against both published documents. */
+/** Sends a request and validates the response against both published documents. */
 export async function ask(
   api: Api,
   path: string,

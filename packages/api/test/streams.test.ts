@@ -40,7 +40,7 @@ async function* eventsOf(body: ReadableStream<Uint8Array>, controller: AbortCont
   }
 }
 
-it('has a bounded number of readers, and room again when one leaves', async () => {
+it('limits the number of streams, and frees a slot when one closes', async () => {
   const streams = new Streams();
   const open = (): Readable => {
     const { body } = streams.answer(
@@ -56,7 +56,7 @@ it('has a bounded number of readers, and room again when one leaves', async () =
   for (const reader of readers) reader.destroy();
 });
 
-it('keeps nothing of the times that it had to wait for a reader', async () => {
+it('leaks no listeners while waiting for a slow client', async () => {
   const listeners: number[] = [];
   async function* large(): AsyncGenerator<object> {
     for (let i = 0; i < 8; i++) {
@@ -76,13 +76,13 @@ describe('what an API streams', () => {
     running = await startRunning();
     const { nodes } = running;
     await nodes[0]!.propose('first', { timeoutMs: 20_000 });
-    // each has it, so that who follows decisions from now on does not hear of it anywhere
+    // Wait until every node has it, so that no new watch delivers it.
     for (const node of nodes)
       await node.until(() => node.member.state.applied >= nodes[0]!.member.state.applied, 20_000);
   });
   afterAll(() => running[Symbol.asyncDispose]());
 
-  it('events: the past first, then what comes, and on after the last one seen', async () => {
+  it('events: past ones first, then new ones, resuming after the last one seen', async () => {
     const [api, node] = [running.apis[0]!, running.nodes[0]!];
     const seen: Received[] = [];
     for await (const received of await follow(api, '/v1/cluster/events')) {
@@ -109,7 +109,7 @@ describe('what an API streams', () => {
     });
   });
 
-  it('decisions that changed nothing as such, and keys that were taken away', async () => {
+  it('unapplied decisions and deletions', async () => {
     const decisions = await follow(running.apis[0]!, '/v1/decisions');
     const [node] = running.nodes;
     await node!.propose({ key: 'lock', value: 'first', expected: null });
@@ -145,7 +145,7 @@ describe('what an API streams', () => {
     }
   });
 
-  it('a gap, where decisions are asked for that are not kept', async () => {
+  it('a gap, if the requested decisions are no longer retained', async () => {
     const decisions = await follow(running.apis[1]!, '/v1/decisions', { 'last-event-id': '0-7' });
     expect((await decisions.next()).value).toMatchObject({
       id: '1-0',
@@ -155,7 +155,7 @@ describe('what an API streams', () => {
     await decisions.return(undefined);
   });
 
-  it('ends when other tokens count: whoever still may comes back', async () => {
+  it('ends when the tokens change, and an authorized client can resume', async () => {
     const decisions = await follow(running.apis[1]!, '/v1/decisions');
     running.apis[1]!.changeTokens([]);
     expect((await decisions.next()).done).toBe(true);

@@ -8,7 +8,7 @@ import { hostWith } from '../../api/test/running.ts';
 import { program } from './program.ts';
 
 describe('choosing a mechanism needs no installation', () => {
-  it('recommend names one, its tier and reasons, and what speaks against the others', async () => {
+  it('recommend names a mechanism, its tier and reasons, and why the others do not fit', async () => {
     const { code, out } = await program(null, 'recommend', '--faults', 'byzantine', '--nodes', '4', '--tier', 'core');
     expect(code).toBe(0);
     expect(out).toMatch(/^simple-bft \(tier CORE and above\)\n {2}provides total order\n/);
@@ -39,7 +39,7 @@ describe('choosing a mechanism needs no installation', () => {
       expect((await program(null, 'explain', code)).out).toMatch(/^HS-1301: /);
   });
 
-  it('explain sends no member back under its name without what it promised', async () => {
+  it('explain never advises rejoining under the same name with an empty data directory', async () => {
     const codes = Object.keys(ERRORS).filter((code) => code.startsWith('HS-20'));
     const pages = await Promise.all(codes.map(async (code) => (await program(null, 'explain', code)).out));
     const emptied = pages.filter((text) => text.includes('empty'));
@@ -49,7 +49,7 @@ describe('choosing a mechanism needs no installation', () => {
 
   it('explain says what to do for each reason of a rejection', async () => {
     const { out } = await program(null, 'explain', 'HS-2018');
-    // Of the interface's reasons those that no repetition mends.
+    // The rejection reasons of the plugin interface that a retry cannot fix.
     for (const reason of ['too-large', 'unsupported', 'invalid']) expect(out).toContain(`For ${reason}, `);
   });
 
@@ -85,7 +85,7 @@ describe('validate', () => {
     return path;
   }
 
-  it('says who it is for, from a checkout, too', async () => {
+  it('names the node and its cluster, even from a checkout', async () => {
     const { code, out } = await program(null, 'validate', file('{ type: raft }'));
     expect(code).toBe(0);
     expect(out).toMatch(/is valid: node "a" is one of 3 members, with raft\. The plugin did not check its settings/);
@@ -105,7 +105,7 @@ describe('validate', () => {
     expect([code, err]).toEqual([78, expect.stringMatching(/HS-2015[^]*raft rejects protocol\.config\.maxPending/)]);
   });
 
-  it('misses the keys that a signing mechanism needs', async () => {
+  it('reports missing keys for a signing mechanism', async () => {
     const keyless = file('{ type: simple-bft }', ['b', 'c', 'd']);
     const { code, err } = await program(hostWith('simple-bft'), 'validate', keyless);
     expect([code, err]).toEqual([78, expect.stringMatching(/HS-2056[^]*have no public key: a, b, c, d/)]);

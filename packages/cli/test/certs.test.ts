@@ -45,7 +45,7 @@ it('writes a folder for every node that can be copied to its host as it is', asy
   }
 });
 
-it('renews certificates, and leaves what others rely on', async () => {
+it('renews certificates and keeps signing keys and configurations', async () => {
   await certs(THREE);
   const before = ['ca.crt', 'ca.key', 'a/signing.key'].map(read);
   const old = read('a/node.crt');
@@ -55,12 +55,12 @@ it('renews certificates, and leaves what others rely on', async () => {
   expect(['ca.crt', 'ca.key', 'a/signing.key'].map(read)).toEqual(before);
   expect(read('a/node.crt')).not.toBe(old);
   expect(configuration('a').protocol.type).toBe('paxos');
-  // The others run already: who comes later founds nothing.
+  // The others are already running, so a later node joins instead of bootstrapping.
   expect(configuration('d')).toMatchObject({ joins: true, peers: [{ id: 'a' }, { id: 'b' }, { id: 'c' }] });
   expect(configuration('a').joins).toBe(false);
 });
 
-it('a newcomer knows who is there, though only it was named', async () => {
+it('lists the existing members in the configuration of a new node', async () => {
   await certs(THREE, '--mechanism', 'paxos');
   const before = read('a/node.crt');
   const { out } = await program(null, 'certs', '--nodes', 'd=10.0.0.4:7000', '--out', folder);
@@ -77,7 +77,7 @@ it('a newcomer knows who is there, though only it was named', async () => {
   expect(out).toContain(`hypersync members add d=10.0.0.4:7000 --public-key ${configuration('d').publicKey}\n`);
 });
 
-it('makes certificates for clients, also later, with the authority that is there', async () => {
+it('issues client certificates, also later, from the existing CA', async () => {
   await certs(THREE, '--clients', 'shop=write');
   const clients = ['--clients', 'eye=read,ops=admin', '--out', folder, '--output', 'json'];
   const { code, out } = await program(null, 'certs', ...clients);
@@ -96,7 +96,7 @@ it('makes certificates for clients, also later, with the authority that is there
     expect(certificate.checkIssued(new X509Certificate(read('ca.crt')))).toBe(true);
     expect(certificate.checkPrivateKey(createPrivateKey(read(`clients/${name}/client.key`)))).toBe(true);
     expect(statSync(join(folder, `clients/${name}/client.key`)).mode & 0o777).toBe(0o600);
-    // It only dials: nobody takes it for a server.
+    // Client usage only, so it cannot act as a server.
     expect(certificate.keyUsage).toEqual(['1.3.6.1.5.5.7.3.2']);
   }
 });

@@ -35,7 +35,7 @@ async function json(finished: Promise<Finished>): Promise<Record<string, unknown
   return value;
 }
 
-describe('what a running cluster is asked', () => {
+describe('commands against a running cluster', () => {
   it('propose and read', async () => {
     expect(await client('propose', 'color', 'blue')).toMatchObject({ code: 0, out: 'decided: color = blue\n' });
     expect(await client('read', 'color')).toMatchObject({ code: 0, out: 'blue\n' });
@@ -47,7 +47,7 @@ describe('what a running cluster is asked', () => {
     expect(await client('read', 'nothing')).toMatchObject({ code: 0, out: '', err: 'Key "nothing" has no value.\n' });
   });
 
-  it('propose what comes from standard input, as far as it may go', async () => {
+  it('propose reads standard input up to the size limit', async () => {
     let chunks = 0;
     const from = (text: string, most: number) =>
       async function* stdin() {
@@ -69,12 +69,12 @@ describe('what a running cluster is asked', () => {
     expect((await client('read', 'once')).out).toBe('a\n');
   });
 
-  it('a value cannot steer the terminal of who reads it', async () => {
+  it('a value cannot inject terminal control sequences', async () => {
     await client('propose', 'evil', '\u001b]0;owned\u0007\u001b[2Jred');
     expect((await client('read', 'evil')).out).toBe('red\n');
   });
 
-  it('watch, until it is told to stop', async () => {
+  it('watch runs until interrupted', async () => {
     const stop = new AbortController();
     const lines: Record<string, unknown>[] = [];
     const stdout = {
@@ -85,7 +85,7 @@ describe('what a running cluster is asked', () => {
     };
     const argv = ['watch', '--clients', clients.address, '--output', 'json'];
     const watching = programWith({ stdout, interrupted: stop.signal }, null, ...argv);
-    // Until the watch has begun there is nobody to tell.
+    // The watch misses writes made before it has started.
     while (!stop.signal.aborted) await client('propose', 'seen', 'yes');
     expect((await watching).code).toBe(0);
     for (const line of lines) checkOutput(line);
@@ -143,19 +143,19 @@ describe('what a running cluster is asked', () => {
     expect((await client('read', 'newer')).out).toBe('stays\n');
   });
 
-  it('snapshot: a line without an end is not read to its end', async () => {
+  it('snapshot: an unterminated line is rejected at the size limit', async () => {
     const { code, err } = await client('snapshot', 'verify', '/dev/zero');
     expect([code, err]).toEqual([65, expect.stringMatching(/HS-1008[^]*\/dev\/zero/)]);
   });
 
-  it('select answers a live cluster with the migration that leads there', async () => {
+  it('select on a running cluster prints the migration command', async () => {
     expect(await json(admin('select', 'raft', '--output', 'json'))).toMatchObject({ nodes: [{ effect: 'unchanged' }] });
     const { code, err } = await admin('select', 'paxos');
     expect(code).toBe(78);
     expect(err).toContain('hypersync migrate start --to paxos');
   });
 
-  it('a support bundle: readable, and without what nobody else should know', async () => {
+  it('a support bundle is readable and redacted', async () => {
     const file = join(folder, 'bundle.json');
     const told = await json(admin('support-bundle', '--out', file, '--output', 'json'));
     expect(told).toMatchObject({ kind: 'support-bundle', file });
@@ -196,8 +196,8 @@ describe('what a running cluster is asked', () => {
   });
 });
 
-describe('whom a command talks to', () => {
-  it('a node that does not answer is exit 69, and says where it was looked for', async () => {
+describe('choosing the target node', () => {
+  it('an unreachable node gives exit 69 and names the address', async () => {
     const finished = await program(null, 'status', '--api', 'http://127.0.0.1:1');
     expect(finished).toMatchObject({ code: 69, err: expect.stringContaining('http://127.0.0.1:1 is unreachable') });
   });
@@ -209,7 +209,7 @@ describe('whom a command talks to', () => {
     }
   });
 
-  it('shows the token of a file, and what the API says of it', async () => {
+  it('sends the token from a file, and reports a rejection by the API', async () => {
     await using guarded = await startRunning({ nodes: 3, api: { tokens: [tokenFor('read')] } });
     const file = join(folder, 'token');
     writeFileSync(file, 'secret-read\n');

@@ -11,7 +11,7 @@ afterEach(() => void vi.unstubAllEnvs());
 it('demo says why its nodes do not start, and leaves nothing behind', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'hypersync demo '));
   vi.stubEnv('TMPDIR', folder);
-  // From source a node trusts nobody, and says so.
+  // Run from source, a node has no trust anchor and reports that.
   const self = [process.execPath, fileURLToPath(new URL('../src/main.ts', import.meta.url))];
   const { code, err } = await programWith({ self }, hostWith('raft'), 'demo');
   expect([code, err]).toEqual([

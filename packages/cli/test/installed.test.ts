@@ -109,7 +109,7 @@ describe('usage', () => {
     expect(err).toMatch(message);
   });
 
-  it('help is help', async () => {
+  it('prints help', async () => {
     const { code, out } = await program(null, '--help');
     expect(code).toBe(0);
     expect(out).toMatch(/self-test/);

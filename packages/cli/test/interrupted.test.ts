@@ -18,7 +18,7 @@ describe('a command that is interrupted', () => {
   const folder = mkdtempSync(join(tmpdir(), 'hypersync interrupted '));
   const file = join(folder, 'cluster.snapshot');
   beforeAll(async () => {
-    // As a process that is frozen: it takes connections, and never says a word.
+    // Acts like a frozen process: it accepts connections and never responds.
     server = createServer((socket) => socket.on('error', () => {}).once('data', () => stop.abort()));
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -45,9 +45,9 @@ describe('a command that is interrupted', () => {
     expect([code, err]).toEqual([130, expect.stringContaining('HS-1006')]);
   });
 
-  it.each(['SIGINT', 'SIGHUP'] as const)('%s: also while it reads what somebody writes', async (signal) => {
+  it.each(['SIGINT', 'SIGHUP'] as const)('%s: also while it reads its input', async (signal) => {
     const child = spawn(process.execPath, [MAIN, 'propose', 'color', '-', '--clients', address]);
-    // More than fits between two processes: when it is gone, somebody reads.
+    // More than the pipe buffer holds, so a completed write proves that the command is reading.
     await new Promise((resolve) => child.stdin.write(Buffer.alloc(900_000), resolve));
     child.kill(signal);
     expect(await once(child, 'exit')).toEqual([130, null]);

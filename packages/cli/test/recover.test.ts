@@ -11,7 +11,7 @@ import { program, programWith } from './program.ts';
 const folder = mkdtempSync(join(tmpdir(), 'hypersync recover '));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-it('recover finds the data of a service where its unit has put it, leaves it to a node that runs, and makes none elsewhere', async () => {
+it('recover uses the --data-dir of a service, refuses while the node runs, and creates no other directory', async () => {
   const host = hostWith('raft');
   const nodes = `n1=127.0.0.1:${await freePort()},n2=127.0.0.1:1,n3=127.0.0.1:2`;
   expect(await program(null, 'certs', '--nodes', nodes, '--out', folder)).toMatchObject({ code: 0 });

@@ -4,10 +4,10 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Remote } from '../src/remote.ts';
 import { program } from './program.ts';
 
-describe('a node that takes connections and falls silent, as one that was frozen', () => {
+describe('a frozen node that accepts connections and stops responding', () => {
   let server: Server;
   let api = '';
-  /** What it still says before. */
+  /** What it sends before it freezes. */
   let said = '';
   beforeEach(async () => {
     said = '';
@@ -28,24 +28,24 @@ describe('a node that takes connections and falls silent, as one that was frozen
     hint: expect.stringContaining('--api URL'),
   };
 
-  it.each(['', '{"node":'])('is given up, also in the middle of an answer: %j', async (words) => {
+  it.each(['', '{"node":'])('times out, even in the middle of a response: %j', async (words) => {
     said = words;
     await expect(remote().request('GET', '/v1/cluster')).rejects.toMatchObject(silent);
   });
 
-  it('is given up in the middle of a stream', async () => {
+  it('times out in the middle of a stream', async () => {
     said = 'one\ntw';
     const lines = remote().lines('/v1/snapshot');
     expect(await lines.next()).toEqual({ done: false, value: 'one' });
     await expect(lines.next()).rejects.toMatchObject(silent);
   });
 
-  it('is found without http:// before its address, where that leads nowhere else', async () => {
+  it('is reached without http:// on a loopback address', async () => {
     const { code, err } = await program(null, 'status', '--wait', '1', '--api', api.replace('http://', ''));
     expect([code, err]).toEqual([69, expect.stringContaining(`HS-2213: The node at ${api} has not responded`)]);
   });
 
-  it('status --wait ends with its time, and says what to do', async () => {
+  it('status --wait ends at its timeout and gives a remedy', async () => {
     const begun = performance.now();
     const { code, err } = await program(null, 'status', '--wait', '1', '--api', api);
     expect([code, err]).toEqual([69, expect.stringMatching(/HS-2213: .* has not responded [^]*What to do: /)]);
@@ -54,7 +54,7 @@ describe('a node that takes connections and falls silent, as one that was frozen
 });
 
 it.each(['node-1:8001', '0.0.0.0:0', 'localhost:80010', 'ftp://localhost', 'http://', ''])(
-  '--api %j is refused with what to write',
+  '--api %j is rejected with the expected form',
   async (api) => {
     const { code, err } = await program(null, 'members', '--api', api);
     expect([code, err]).toEqual([64, expect.stringContaining('http://host:port')]);

@@ -29,7 +29,7 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
-it('saves a record without an installation, for its owner alone, and over no other file', async () => {
+it('saves a recording without an installation, readable only by its owner, and never overwrites a file', async () => {
   const told: unknown = JSON.parse(saved.out);
   checkOutput(told);
   const { size, mode } = statSync(file);
@@ -40,7 +40,7 @@ it('saves a record without an installation, for its owner alone, and over no oth
   expect((await replay('--save', join(folder, 'two'), dataDir, dataDir)).code).toBe(64);
 });
 
-it('tells of the file what it tells of the folder, also of the time before a restart', async () => {
+it('replays a saved file like the data directory, including earlier incarnations', async () => {
   const [ofFolder, last, first] = [await replay(dataDir), await replay(file), await replay(file, '--incarnation', '1')];
   expect([last.code, last.out]).toEqual([0, ofFolder.out]);
   expect(last.out).toContain('decides {"index":2}');
@@ -51,7 +51,7 @@ it('tells of the file what it tells of the folder, also of the time before a res
   );
 });
 
-it('runs it on no other bytes than were recorded', async () => {
+it('refuses a plugin build other than the recorded one', async () => {
   const other = handMadeHost([{ ...SEQUENCER, source: `${SEQUENCER.source}\n` }]);
   expect(await program(other, 'replay', file)).toMatchObject({
     code: 65,
@@ -74,7 +74,7 @@ it.each([
   expect(await replay(changed)).toMatchObject({ code: 65, out: '', err: expect.stringContaining(words) });
 });
 
-it('refuses nonsense whose checksums fit, and saves nothing where nothing was recorded', async () => {
+it('rejects malformed content with valid checksums, and saves nothing if nothing was recorded', async () => {
   const forged = join(folder, 'forged');
   cpSync(dataDir, forged, { recursive: true });
   writeFileSync(join(forged, 'epochs/1/record/000002-000001.record'), encodeChunk(Buffer.of(0, 99, 200)), {

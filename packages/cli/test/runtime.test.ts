@@ -45,7 +45,7 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-it('refuses a runtime without its worker: there is nothing to confine plugins with', async () => {
+it('refuses a runtime without its worker, which plugins need for their sandbox', async () => {
   const bare = await createFakeVendor({ mechanisms: [], tiers: ['core'] });
   const other = join(root, 'bare');
   await installFake(bare, 'core', other);
@@ -63,7 +63,7 @@ it('keeps the installer from removing the generation while it is open', async ()
   expect((await gc()).generations).toEqual([host.generation]);
 });
 
-it('lists what is installed, from the installation that it lies in', async () => {
+it('lists the mechanisms of the installation that contains it', async () => {
   const { code, stdout } = await runtime('list', '--output', 'json');
   expect(JSON.parse(stdout)).toMatchObject({ tier: 'core', runtime: '1.0.1', mechanisms: [{ id: 'simple-bft' }] });
   expect(code).toBe(0);
@@ -73,7 +73,7 @@ it('says the version that it was published as', async () => {
   expect(await runtime('--version')).toMatchObject({ code: 0, stdout: '1.0.1\n' });
 });
 
-it('passes its self-test in confined workers made from verified bytes', async () => {
+it('passes its self-test in sandboxed workers built from verified bytes', async () => {
   const { code, stdout, stderr } = await runtime('self-test', '--output', 'json');
   expect(JSON.parse(stdout)).toMatchObject({
     ok: true,

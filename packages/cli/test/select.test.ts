@@ -32,7 +32,7 @@ function serve(): void {
   ended = programWith({ interrupted: stop.signal }, host, 'serve', ...flags);
 }
 
-/** As soon as somebody listens. */
+/** Selects a mechanism as soon as the API listens. */
 async function select(...argv: readonly string[]): Promise<string> {
   for (;;) {
     const { code, out, err } = await program(null, 'select', ...argv, '--api', api);
@@ -42,7 +42,7 @@ async function select(...argv: readonly string[]): Promise<string> {
 
 const chosen = (): boolean => existsSync(join(folder, 'n1/data/selection.json'));
 
-it('takes only what the node can start with, and one choice only', async () => {
+it('accepts only one selection, and only one that the node can start with', async () => {
   serve();
   expect(await select('simple-bft')).toBe('HS-2014');
   expect(await select('raft', '--protocol-config', '{"maxPending":-1}')).toBe('HS-2015');
@@ -58,7 +58,7 @@ it('takes only what the node can start with, and one choice only', async () => {
   ]);
 });
 
-it('takes no other choice while a node starts that has one', async () => {
+it('rejects another selection while the node starts with the first', async () => {
   serve();
   expect(await select('raft')).toContain('will start with raft');
   stop.abort();

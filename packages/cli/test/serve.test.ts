@@ -23,7 +23,7 @@ beforeEach(async () => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-/** Certificates that were made so many days from now; what is there already is renewed. */
+/** Issues or renews certificates as if it were this many days from now. */
 async function certify(nodes: string, days = 0): Promise<void> {
   const clock = fixedClock(systemClock.now() + days * 86_400_000);
   expect(await programWith({ clock }, null, 'certs', '--nodes', nodes, '--out', folder)).toMatchObject({ code: 0 });
@@ -31,14 +31,14 @@ async function certify(nodes: string, days = 0): Promise<void> {
 
 interface Served {
   readonly api: string;
-  /** Lines of its log that tell such an event. */
+  /** Returns the log lines with this event ID. */
   readonly told: (event: string) => readonly Record<string, unknown>[];
   readonly hangUp: () => void;
   /** As SIGTERM; resolves to the exit code. */
   readonly stop: () => Promise<number>;
 }
 
-/** A member whose cluster is away, in this process: it runs, and everybody who may can ask it. */
+/** Runs one member in this process. Its peers are down, but it serves its API. */
 async function serve(
   env: Readonly<Record<string, string>> = {
     CONSENSUS_API_TOKENS: join(folder, 'tokens'),
@@ -100,7 +100,7 @@ describe('what keeps a node from starting', () => {
 });
 
 describe('a node of hypersync serve', () => {
-  it('tells when the certificates expire that it shows now, not those of its start', async () => {
+  it('reports the expiry of the current certificates after a reload', async () => {
     const nodes = `n1=127.0.0.1:${await freePort()},n2=127.0.0.1:1,n3=127.0.0.1:2`;
     await certify(nodes);
     const node = await serve();
@@ -133,7 +133,7 @@ describe('a node of hypersync serve', () => {
     expect(await node.stop()).toBe(0);
   });
 
-  it('beyond loopback and without tokens, lets those into the REST API who have a certificate', async () => {
+  it('beyond loopback and without tokens, admits REST callers with a certificate', async () => {
     await certify(`n1=127.0.0.1:${await freePort()},n2=127.0.0.1:1,n3=127.0.0.1:2`);
     const port = await freePort();
     const written = readFileSync(configuration, 'utf8');
@@ -152,7 +152,7 @@ describe('a node of hypersync serve', () => {
     expect(await node.stop()).toBe(0);
   });
 
-  it('tells the collector at traces_endpoint of a request, at the latest when it stops', async () => {
+  it('exports the trace of a request to traces_endpoint, at the latest when it stops', async () => {
     await certify(`n1=127.0.0.1:${await freePort()},n2=127.0.0.1:1,n3=127.0.0.1:2`);
     const [port, collected] = [await freePort(), [] as string[]];
     await using collector = createServer((request, response) => {
@@ -170,7 +170,7 @@ describe('a node of hypersync serve', () => {
     expect(collected.join()).toMatch(new RegExp(`"traceId":"${trace}".*"name":"read"`));
   });
 
-  it('says by status why it does not work, and what to do next', async () => {
+  it('status explains why the node is not ready and what to do', async () => {
     await certify(`n1=127.0.0.1:${await freePort()},n2=127.0.0.1:1,n3=127.0.0.1:2`);
     writeFileSync(join(folder, 'token'), 'secret-read');
     const status = async () => {
@@ -195,7 +195,7 @@ describe('a node of hypersync serve', () => {
     expect(newcomer.out + newcomer.err).not.toMatch(/not responding|is unreachable|[Rr]estart/);
   });
 
-  it('writes down who was refused at the REST API, in its log and its audit log', async () => {
+  it('records REST API rejections in its log and audit log', async () => {
     await certify(`n1=127.0.0.1:${await freePort()},n2=127.0.0.1:1,n3=127.0.0.1:2`);
     const node = await serve();
     const token = join(folder, 'token');

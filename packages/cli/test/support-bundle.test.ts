@@ -11,7 +11,7 @@ let folder = '';
 beforeAll(() => void (folder = mkdtempSync(join(tmpdir(), 'hypersync bundle '))));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-it('a support bundle is made with a license that has expired, and tells neither whose it is nor a password', async () => {
+it('a support bundle works with an expired license, and omits the licensee and passwords', async () => {
   const plain = await hostWith('raft');
   const dates = { issuedAt: 0, notBefore: 0, expires: Date.UTC(2025, 0, 2), graceDays: 0, sequence: 1, floor: 0 };
   const license = { customer: 'Globex', serial: 's-4711', tier: 'pro', nodes: 0, ...dates };
@@ -41,7 +41,7 @@ it('a support bundle is made with a license that has expired, and tells neither 
   expect(text).not.toMatch(/Globex|4711|ops|hunter|4f1c/);
 });
 
-it('a support bundle takes the place of no file, and does not blame a full disk for it', async () => {
+it('a support bundle never overwrites a file, and does not report that as a full disk', async () => {
   const file = join(folder, 'there');
   writeFileSync(file, 'mine');
   const { code, err } = await program(null, 'support-bundle', '--out', file);

@@ -5,7 +5,7 @@ import { readCommandLine as installerLine } from '../../../installer/src/program
 import { runProgram as runRegistry } from '../../../registry/src/program.ts';
 import { readCommandLine } from '../src/program.ts';
 
-/** As it is released: whoever raises it has raised what the program says. */
+/** The version in package.json, which is what gets released. */
 function versionOf(folder: string): string {
   const manifest = readFileSync(new URL(`../../../${folder}/package.json`, import.meta.url), 'utf8');
   return (JSON.parse(manifest) as { readonly version: string }).version;

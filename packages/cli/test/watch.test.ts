@@ -4,7 +4,7 @@ import { openClientService } from '@hypersync/network';
 import { expect, it } from 'vitest';
 import { startRunning } from '../../api/test/running.ts';
 
-it('a watch misses nothing when its node is lost and the cluster goes on with another mechanism', async () => {
+it('a watch misses nothing when its node is lost and the cluster migrates', async () => {
   await using running = await startRunning({ mechanisms: ['raft', 'paxos'] });
   const [first, second] = running.nodes as [(typeof running.nodes)[0], (typeof running.nodes)[0]];
   const open = (node: typeof first) =>
@@ -23,7 +23,7 @@ it('a watch misses nothing when its node is lost and the cluster goes on with an
       if (told.at(-1) === String(last)) return;
     }
   };
-  // The watch has begun when the node answers what was asked after it.
+  // The watch has started once the node answers a later request.
   await client.status();
   await Promise.all([write(1), follow(1)]);
   await lost.close({ drainMs: 0 });

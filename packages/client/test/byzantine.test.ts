@@ -14,7 +14,7 @@ const holding = (value: string) => ({ position, values: [toUtf8(value)], node: '
 const causal = (node: string) =>
   ({ class: 'causal', epoch: 1, dot: { node, counter: 1 }, context: { a: 1, b: 1, c: 1 } }) as const;
 
-/** Of nodes that each show the certificate of that name. */
+/** Connects to nodes that each present the certificate with the given name. */
 async function clientOf(timeoutMs: number, ...nodes: readonly [string, Partial<ClientHandler>][]): Promise<Client> {
   const addresses: string[] = [];
   for (const [id, handler] of nodes) {
@@ -33,13 +33,13 @@ async function clientOf(timeoutMs: number, ...nodes: readonly [string, Partial<C
   return client;
 }
 
-it('a liar at two addresses has one voice', async () => {
+it('a Byzantine node at two addresses has one vote', async () => {
   const liar = { read: async () => holding('a lie') };
   const client = await clientOf(2000, ['a', liar], ['a', liar], ['b', { read: async () => holding('true') }]);
   await expect(client.read('k')).rejects.toMatchObject({ code: 'HS-2215' });
 });
 
-it('what kind of order there is, on which an update depends, is not taken from a liar', async () => {
+it('a Byzantine node cannot change the guarantee class on which an update depends', async () => {
   const client = await clientOf(
     2000,
     ['a', { read: async () => holding('v') }],
@@ -56,7 +56,7 @@ it('nodes that have seen the same agree, though each names itself in a causal po
 });
 
 it.each([false, true])(
-  'a busy node and a liar (retryable: %s) do not make a refusal of what another has taken',
+  'a busy node and a Byzantine one (retryable: %s) cannot make an accepted write look rejected',
   async (retryable) => {
     const repeats: number[] = [];
     const committed = { position, result: null, certificate: new Uint8Array(), node: 'any' };

@@ -14,7 +14,7 @@ import { asDecided, connect, type Client } from '../src/index.ts';
 const position = { class: 'total-order', epoch: 1, index: 1 } as const;
 const proof = Uint8Array.of(7);
 
-/** In front of a node; can stop carrying anything without ending a connection. */
+/** A proxy in front of a node that can stop forwarding without closing connections. */
 class Line {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
@@ -93,7 +93,7 @@ describe('a client', () => {
     return client;
   };
 
-  it('updates what is there: again when somebody was faster, and in place of the siblings that it has read', async () => {
+  it('update retries after a concurrent write, and replaces the siblings that it read', async () => {
     let isFirst = true;
     const { service, asked } = await node(() => {
       if (!isFirst) return null;
@@ -140,7 +140,7 @@ describe('a client', () => {
     expect((await client.read('lock')).value).toBeUndefined();
   });
 
-  it('takes an expectation that is undefined, as of a key that a read found empty, for nothing', async () => {
+  it('treats expected: undefined as no value', async () => {
     const client = to([(await node()).service]);
     const take = async (who: string): Promise<boolean> => {
       const { value } = await client.read('job');
@@ -149,7 +149,7 @@ describe('a client', () => {
     expect(await Promise.all([take('ada'), take('bob')])).toEqual([true, false]);
   });
 
-  it('takes a value as a read gave it: to compare with, and to write', async () => {
+  it('accepts a value from a read as expected or new value', async () => {
     const client = to([(await node()).service]);
     await client.propose('stock', 5);
     const { value } = await client.read('stock');
@@ -158,14 +158,14 @@ describe('a client', () => {
     expect((await client.read('copy')).value?.json()).toBe(5);
   });
 
-  it('names what is decided as the write itself does: an expectation that is undefined is one, too', () => {
+  it('asDecided encodes a write like propose, including expected: undefined', () => {
     const plain = asDecided('job', 'ada');
     const ifFree = asDecided('job', 'ada', { expected: null });
     expect(asDecided('job', 'ada', { expected: undefined })).toEqual(ifFree);
     expect(ifFree).not.toEqual(plain);
   });
 
-  it('refuses what is too large by itself: the connection, and what else is under way, stays', async () => {
+  it('rejects an oversized write without affecting the connection or other requests', async () => {
     const { service, asked } = await node();
     const client = to([service]);
     const half = 'x'.repeat(600_000);
@@ -194,13 +194,13 @@ describe('a client', () => {
     await expect(client.read('a')).rejects.toMatchObject({ code: 'HS-2213', message: 'This client was closed.' });
   });
 
-  it('needs an address, and a token that is one; it never shows the token', () => {
+  it('requires an address and a well-formed token, and never prints the token', () => {
     expect(() => connect({ addresses: [], insecure: true })).toThrow(/addresses/);
     const broken = (): unknown => connect({ addresses: ['a:1'], insecure: true, token: 'se\ncret' });
     expect(broken).toThrow(/^token: (?!.*cret)/);
   });
 
-  it('repeats what may pass, under the same session and sequence', async () => {
+  it('retries transient errors with the same session and sequence', async () => {
     let failures = 2;
     const { service, asked } = await node(() => {
       if (failures-- > 0) throw new HyperSyncError('HS-2017', 'no quorum yet');
@@ -210,12 +210,12 @@ describe('a client', () => {
     expect(new Set(asked.map(({ session }) => `${session?.id}/${session?.sequence}`)).size).toBe(1);
   });
 
-  it('does not read another key in the place of one that is no text', async () => {
+  it('rejects a key that is not valid Unicode instead of reading another', async () => {
     const { service } = await node();
     await expect(to([service]).read('\ud800')).rejects.toMatchObject({ code: 'HS-2019' });
   });
 
-  it('does not repeat what was refused for good', async () => {
+  it('does not retry a permanent rejection', async () => {
     const { service, asked } = await node(() => {
       throw new HyperSyncError('HS-2019', 'a register cannot do that');
     });
@@ -223,7 +223,7 @@ describe('a client', () => {
     expect(asked).toHaveLength(1);
   });
 
-  it('goes on with another node when one is lost', async () => {
+  it('fails over when a node is lost', async () => {
     const [first, second] = [await node(), await node()];
     const client = to([first.service, second.service]);
     await client.propose('a', '1');
@@ -232,7 +232,7 @@ describe('a client', () => {
     expect([first.asked.length, second.asked.length]).toEqual([1, 1]);
   });
 
-  it('leaves a node that sees no quorum, and tells the next one that the write may have been done', async () => {
+  it('leaves a node without a quorum, and sends the retry age to the next one', async () => {
     const first = await node(() => {
       throw new HyperSyncError('HS-2059', 'n hears too few of the others');
     });
@@ -243,7 +243,7 @@ describe('a client', () => {
   });
 
   it.each(['HS-2052', 'HS-2024'] as const)(
-    'leaves a node that is out (%s), or says so where it has no other',
+    'leaves a failed node (%s), or reports the error if it has no other',
     async (code) => {
       const first = await node(() => {
         throw new HyperSyncError(code, 'out');
@@ -256,7 +256,7 @@ describe('a client', () => {
     },
   );
 
-  it('does not call a repetition what was refused before it could be done', async () => {
+  it('sends no retry age if the earlier attempt cannot have taken effect', async () => {
     let isFirst = true;
     const { service, asked } = await node(() => {
       if (!isFirst) return;
@@ -268,7 +268,7 @@ describe('a client', () => {
     expect(asked[1]).not.toHaveProperty('repeats');
   });
 
-  it('leaves open whether a write took effect, whatever refuses its repetition', async () => {
+  it('reports an unknown outcome whatever error rejects the retry', async () => {
     const refusal = new HyperSyncError('HS-2212', 'too much at once');
     const later: readonly (() => unknown)[] = [
       () => Promise.reject(refusal),
@@ -292,7 +292,7 @@ describe('a client', () => {
     await expect(to([silent.service], 300).propose('a', 'b')).rejects.toMatchObject({ code: 'HS-2017' });
   });
 
-  it('tries another node soon where one takes its connection and says nothing', async () => {
+  it('soon tries another node if one accepts the connection and stays silent', async () => {
     const mute = createServer(() => {});
     await new Promise<void>((resolve) => void mute.listen(0, '127.0.0.1', resolve));
     open.push({ close: () => mute.close() });
@@ -315,7 +315,7 @@ describe('a client', () => {
     expect([first.asked.length, second.asked.length]).toEqual([1, 1]);
   }, 20_000);
 
-  describe('that was told how many nodes may lie', () => {
+  describe('with Byzantine fault tolerance', () => {
     const liar = { position: { ...position, index: 9 }, values: [toUtf8('a lie')] };
     const careful = async (count: number, liars: number, timeoutMs = 5000): Promise<Client> => {
       const nodes = await Promise.all(
@@ -331,13 +331,13 @@ describe('a client', () => {
       return client;
     };
 
-    it('believes what one more than these say', async () => {
+    it('accepts f + 1 matching replies', async () => {
       const client = await careful(4, 1);
       expect(await client.propose('a', 'b')).toMatchObject({ success: true, position });
       expect((await client.read('a')).value?.text()).toBe('b');
     });
 
-    it('does without those that are away', async () => {
+    it('tolerates unreachable nodes', async () => {
       const [first, second, gone] = [await node(), await node(), await node()];
       await gone.service.close({ drainMs: 0 });
       const addresses = [gone, first, second].map(({ service }) => service.address);
@@ -347,14 +347,14 @@ describe('a client', () => {
       expect([first.asked.length, second.asked.length]).toEqual([1, 1]);
     });
 
-    it('believes nobody where there is no such answer, and takes no fewer nodes than that needs', async () => {
+    it('fails without f + 1 matching replies, and requires 2f + 1 addresses', async () => {
       const [honest, one, other] = [
         await node(),
         await node(undefined, undefined, liar),
         await node(undefined, undefined, { ...liar, values: [toUtf8('another lie')] }),
       ];
       const addresses = [honest, one, other].map(({ service }) => service.address);
-      // Named twice, it has one voice all the same.
+      // An address that is listed twice still has one vote.
       const client = connect({
         addresses: [...addresses, one.service.address],
         insecure: true,
@@ -367,7 +367,7 @@ describe('a client', () => {
     });
   });
 
-  it('watches on after the last decision it was told, however often the watch breaks', async () => {
+  it('resumes a watch after the last delivered decision, however often it breaks', async () => {
     const from: (LogPosition | null)[] = [];
     // Two decisions, and the node ends the watch; of the first six it keeps only the last.
     const { service } = await node(undefined, async function* (asked) {
@@ -395,7 +395,7 @@ describe('a client', () => {
     await expect(to([service], 200).watch().next()).rejects.toMatchObject({ code: 'HS-2213' });
   });
 
-  it('gives up when its time is over, and says that the write may still happen', async () => {
+  it('times out, and says that the write may still take effect', async () => {
     const { service } = await node(() => {
       throw new HyperSyncError('HS-2017', 'no quorum yet');
     });

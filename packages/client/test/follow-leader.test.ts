@@ -29,7 +29,7 @@ function stage(leader: string) {
   };
   const client = new FollowLeader(['a', 'b', 'c'], connect, () => world.now);
   const write = () => client.propose({ value: new Uint8Array() });
-  /** Who answers after so many calls. */
+  /** Returns the node that answers after this many calls. */
   const after = async (calls: number): Promise<string> => {
     await Promise.all(Array.from({ length: calls }, write));
     await turn();
@@ -49,14 +49,14 @@ it('goes to the leader once it is busy, and on to the next one', async () => {
   expect([...world.open]).toEqual([]);
 });
 
-it('is back where it began when the leader is lost', async () => {
+it('returns to the initial node when the leader is lost', async () => {
   const { world, after } = stage('c');
   expect(await after(100)).toBe('c');
   world.down = 'c';
   expect(await after(0)).toBe('a');
 });
 
-it('leaves a leader that is cut off, and nobody else', async () => {
+it('leaves a partitioned leader and no other node', async () => {
   const { world, client, after } = stage('c');
   await after(100);
   world.alone = 'c';
@@ -66,21 +66,21 @@ it('leaves a leader that is cut off, and nobody else', async () => {
   expect(new Set(world.left)).toEqual(new Set('c'));
 });
 
-it('stays with its watch, also one that begins while it looks', async () => {
+it('stays with a watched node, even if the watch starts during the leader lookup', async () => {
   const { client, after } = stage('c');
   const busy = after(100);
   client.watch();
   expect(await busy).toBe('a');
 });
 
-it('stays where it cannot reach the leader, and does not look again at once', async () => {
+it('stays put if the leader is unreachable, and pauses before the next lookup', async () => {
   const { world, after } = stage('c');
   world.down = 'c';
   expect([await after(100), await after(1000)]).toEqual(['a', 'a']);
   expect(world.dialled).toBe(3);
 });
 
-it('leaves nothing open when it is closed while it looks', async () => {
+it('leaves nothing open when closed during a leader lookup', async () => {
   const { world, client, after } = stage('c');
   const busy = after(100);
   client.close();

@@ -12,13 +12,13 @@ afterEach(async () => {
   await Promise.all([...open].map(close));
 });
 
-/** What `members.example` is said to be: addresses of the loopback network, which has more than one. */
+/** The addresses that `members.example` resolves to, all in the loopback network. */
 let answer: readonly string[] = [];
 const names = {
   lookup: () => Promise.resolve(answer.map((address) => ({ address, family: 4 }))),
   resolveSrv: () => Promise.reject(new Error('not asked')),
 };
-/** Nobody waits for longer than a moment. */
+/** Keeps all delays short. */
 const time = {
   ...systemTime,
   wake: (at: number, callback: () => void) => systemTime.wake(Math.min(at, systemTime.monotonic() + 20_000), callback),
@@ -41,7 +41,7 @@ async function close(one: Member): Promise<void> {
   await one.transport.close({ drainMs: 0 });
 }
 
-it('finds out who is at which address, and again when somebody moves', async () => {
+it('learns which member is at which address, and again when one moves', async () => {
   const port = await freePort();
   answer = ['127.0.0.3', '127.0.0.1', '127.0.0.2'];
   const [n1, n2, n3] = [
@@ -56,7 +56,7 @@ it('finds out who is at which address, and again when somebody moves', async () 
   await eventually(() => expect([n1, n2, moved].map(allConnected)).toEqual([true, true, true]));
 });
 
-it('finds two that have changed places', async () => {
+it('finds two members that have swapped addresses', async () => {
   const port = await freePort();
   answer = ['127.0.0.1', '127.0.0.2', '127.0.0.3'];
   const n1 = await member('n1', '127.0.0.1', port);
@@ -67,7 +67,7 @@ it('finds two that have changed places', async () => {
   await eventually(() => expect([n1, ...after].map(allConnected)).toEqual([true, true, true]));
 });
 
-it('looks for a member that has moved where nobody else was met', () => {
+it('looks for a moved member at the unconfirmed addresses', () => {
   const whereabouts = new AddressBook({ bytes: () => Uint8Array.of(255, 3) });
   const nameless = (...addresses: string[]) => addresses.map((address) => ({ id: null, address }));
   whereabouts.update(nameless('a:1', 'b:1', 'c:1'));
@@ -94,7 +94,7 @@ it('does not wait at the silent address that a member has left', async () => {
   await eventually(() => expect(allConnected(n1)).toBe(true));
 });
 
-it('doubts where a member is only when it was not met there for some attempts', () => {
+it('tries unlikely addresses only after several failed attempts', () => {
   const whereabouts = new AddressBook({ bytes: () => Uint8Array.of(0, 0) });
   whereabouts.update([{ id: null, address: 'new:1' }]);
   const attempts = (): string[] =>
@@ -104,7 +104,7 @@ it('doubts where a member is only when it was not met there for some attempts', 
   expect(attempts().indexOf('old:1')).toBe(8);
 });
 
-it('says of whom nothing is known', async () => {
+it('reports members without a known address', async () => {
   const n1 = await member('n1', '127.0.0.1');
   const problems = n1.transport.peers().map(({ problem }) => problem);
   expect(problems).toEqual(['No address is known yet for node "n2".', 'No address is known yet for node "n3".']);

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { certifiedClient, holderOf, type ClientToken } from '../src/rpc-server/auth.ts';
 import { issueCertificates } from '../src/index.ts';
 
-it('what a later line takes back is taken back, of a token and of a certificate alike', () => {
+it('a later line revokes a token or a certificate', () => {
   const certificate = new X509Certificate(issueCertificates({ nodes: [] }).authority.certificate);
   const digests = ['secret', certificate.raw].map((one) => createHash('sha256').update(one).digest('hex'));
   const lines = (role: ClientToken['role']): ClientToken[] => digests.map((sha256) => ({ name: 'ops', role, sha256 }));

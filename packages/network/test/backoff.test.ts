@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { retryDelay } from '../src/primitives/backoff.ts';
 
-it('a retry comes at any moment up to a bound that doubles, so that those who lost the same peer do not come back together', () => {
+it('retry delays use full jitter up to a bound that doubles', () => {
   const drawn = (byte: number) => ({ bytes: (count: number) => new Uint8Array(count).fill(byte) });
   const latest = Array.from({ length: 10 }, (_, attempt) => Math.round(retryDelay(attempt, drawn(255))));
   expect(latest).toEqual([100, 200, 400, 800, 1600, 3200, 5000, 5000, 5000, 5000]);

@@ -17,7 +17,7 @@ describe('issueCertificates', () => {
     for (const address of hosts.slice(1)) expect(node.checkIP(address)).toBe(address);
   });
 
-  it('goes on with an authority that exists', () => {
+  it('reuses an existing CA', () => {
     const { authority } = issueCertificates({ nodes: [] });
     const later = issueCertificates({ nodes: [{ id: 'n2', hosts: [] }], authority });
     expect(later.authority).toBe(authority);

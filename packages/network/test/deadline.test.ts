@@ -6,7 +6,7 @@ afterEach(() => void vi.runAllTimers().useRealTimers());
 
 const never = new Promise<never>(() => {});
 
-it('ends each call after its own time, and at most a hundredth later', async () => {
+it('expires each call after its own timeout, at most 1% late', async () => {
   const lateness: number[] = [];
   for (const [pause, ms] of [
     [0, 10_000],
@@ -24,7 +24,7 @@ it('ends each call after its own time, and at most a hundredth later', async () 
   expect(lateness.map((share) => share >= 0 && share <= 0.01)).toEqual(Array.from({ length: 6 }, () => true));
 });
 
-it('has one timer for calls that end together, which spares those that were answered', async () => {
+it('shares one timer among calls that expire together, and skips answered ones', async () => {
   const late = vi.fn<() => string>(() => 'late');
   const calls = [Promise.resolve('answer'), never, Promise.reject(new Error('no'))];
   const ends = Promise.allSettled(calls.map((call) => withDeadline(call, 1000, late)));

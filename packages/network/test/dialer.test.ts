@@ -7,7 +7,7 @@ import { dial } from '../src/grpc/dialer.ts';
 describe.each([
   ['with TLS', {}],
   ['in plain text', null],
-])('who hangs up on somebody who says nothing, %s', (_, tls) => {
+])('closing a connection to a silent server, %s', (_, tls) => {
   const call = async () => {
     const server = createServer((socket) => socket.resume().on('error', () => {})).listen(0, '127.0.0.1');
     onTestFinished(() => void server.close());
@@ -25,7 +25,7 @@ describe.each([
     await expect.poll(() => socket.destroyed).toBe(true);
   });
 
-  it('makes none afterwards', async () => {
+  it('opens no socket afterwards', async () => {
     const sockets: Socket[] = [];
     const note = (made: unknown): unknown => sockets.push((made as { readonly socket: Socket }).socket);
     subscribe('net.client.socket', note);
@@ -37,7 +37,7 @@ describe.each([
     expect(sockets).toHaveLength(1);
   });
 
-  it('leaves none that waits for a connection', async () => {
+  it('leaves no socket that is still connecting', async () => {
     const made = Promise.withResolvers<unknown>();
     subscribe('net.client.socket', made.resolve);
     onTestFinished(() => void unsubscribe('net.client.socket', made.resolve));

@@ -34,7 +34,7 @@ function follow(source: DiscoverySource, names?: Resolver): void {
   discovery = discover(source, handlers, { time, ...(names === undefined ? {} : { names }) });
 }
 
-/** Lets the pause end that the follower is in, once it is; somebody is missed. */
+/** Signals a missing member and ends the pause of the discovery loop, once it has begun. */
 async function goOn(): Promise<void> {
   discovery.miss();
   await eventually(() => expect(pauses).toHaveLength(1));
@@ -48,7 +48,7 @@ beforeEach(() => {
 afterEach(() => discovery.stop());
 
 describe('DNS', () => {
-  it('tells changes only, and a failure once, through which the last list stays', async () => {
+  it('reports only changes, and a failure once, while keeping the last list', async () => {
     const failure = new Error('queryA ESERVFAIL');
     const answers = [['10.0.0.2', '::1'], ['::1', '10.0.0.2'], failure, failure, ['10.0.0.3']];
     let asked = 0;
@@ -77,7 +77,7 @@ describe('DNS', () => {
     ]);
   });
 
-  it('asks again only when somebody is missed', async () => {
+  it('queries again only when a member is missing', async () => {
     let asked = 0;
     const lookup = () => Promise.resolve([{ address: `10.0.0.${++asked}`, family: 4 }]);
     follow({ kind: 'dns', name: 'peers.example', port: 7000 }, { lookup, resolveSrv: () => Promise.resolve([]) });
@@ -164,7 +164,7 @@ describe('Kubernetes', () => {
     return { kind: 'kubernetes', service: 'hs', port: 'peers', api: { address, account } } as const;
   };
 
-  it('lists the pods of a headless service, and again when the watch rings', async () => {
+  it('lists the pods of a headless service, and again on a watch event', async () => {
     slices = slice(['hs-0', '10.1.0.1'], ['hs-1', '10.1.0.2']);
     follow(service());
     await eventually(() => expect(watches).toHaveLength(1));
@@ -190,7 +190,7 @@ describe('Kubernetes', () => {
     expect(failures).toEqual([]);
   });
 
-  it('says what the API refused, and goes on when it no longer does', async () => {
+  it('reports an API rejection, and recovers when it ends', async () => {
     [status, slices] = [403, slice(['hs-0', '10.1.0.1'])];
     follow(service());
     await eventually(() => expect(failures[0]?.message).toContain('returned status 403'));
@@ -199,7 +199,7 @@ describe('Kubernetes', () => {
     await eventually(() => expect(found).toHaveLength(1));
   });
 
-  it('says once that it may not watch, and then looks every five seconds', async () => {
+  it('reports a forbidden watch once, then polls every five seconds', async () => {
     const waited: number[] = [];
     const source = kubernetesSource(service(), async (ms) => void waited.push(ms), time);
     const { signal } = new AbortController();
@@ -216,23 +216,23 @@ describe('Kubernetes', () => {
     await expect(source.change(signal)).rejects.toThrow('returned status 403');
   });
 
-  it('reads no answer without end', async () => {
+  it('limits the size of a response', async () => {
     slices = { items: Array.from({ length: 100 }, () => 'x'.repeat(100_000)) };
     follow(service());
     await eventually(() => expect(failures[0]?.message).toContain('exceeds the size limit'));
   });
 
-  it('gives up an API that says nothing, and a watch whose other end is gone', async () => {
+  it('times out on a silent API and on a dead watch connection', async () => {
     const source = kubernetesSource(service(), () => Promise.resolve(), time);
     const { signal } = new AbortController();
     slices = slice(['hs-0', '10.1.0.1']);
     await source.list(signal);
     expect(pauses).toEqual([]);
-    // Nothing rings, nor does the API end the watch, as it was asked to: then the list has to be read again.
+    // No event arrives and the API ignores the watch timeout, so the list must be read again.
     const rung = source.change(signal);
     await eventually(() => expect(watches).toHaveLength(1));
     const left = new Promise((resolve) => watches[0]?.once('close', resolve));
-    // By the time of another answer, the beginning of this one has come.
+    // After another full round trip, the headers of this response have arrived.
     await source.list(signal);
     expect(pauses).toHaveLength(1);
     pauses[0]?.();

@@ -7,7 +7,7 @@ import { Outbox } from '../src/peer/outbox.ts';
 import { FRAME_PAYLOAD } from '../src/grpc/frame-writer.ts';
 import { FrameSchema, PartSchema } from './generated/peer_pb.ts';
 
-/** What the hand-written reader makes of a frame; null where it is none. */
+/** Decodes a frame with the hand-written reader; null if it is malformed. */
 function read(bytes: Uint8Array): { parts: Part[]; beat: Beat } | null {
   const parts: Part[] = [];
   const beat: { ping: number | null; pong: number | null } = { ping: null, pong: null };
@@ -43,7 +43,7 @@ describe('a frame, against generated code', () => {
     );
   });
 
-  it('is never misread: what one reader takes from bent bytes, the other takes too', () => {
+  it('is never misread: both readers agree on corrupted bytes', () => {
     const bent = fc.tuple(frames, fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 3 }), fc.nat(3));
     fc.assert(
       fc.property(bent, ([frame, changes, cut]) => {
@@ -71,7 +71,7 @@ describe('a frame, against generated code', () => {
     );
   });
 
-  it('passes over fields of later versions', () => {
+  it('skips unknown fields', () => {
     const later = Uint8Array.of(0x20, 0xff, 0x01, 0x2a, 2, 9, 9, 0x31, 1, 2, 3, 4, 5, 6, 7, 8, 0x3d, 1, 2, 3, 4);
     const known = encodeFrame([{ channel: 1, remaining: 0, payload: Uint8Array.of(7) }], { ping: 5, pong: null });
     expect(read(Buffer.concat([later, known, later]))).toEqual(read(known));

@@ -13,7 +13,7 @@ import { allConnected, credentialsOf, eventually, openMember, testAuthority, typ
 
 const LIMITS = { queueBytes: 200_000, messageBytes: 100_000, connections: 20 };
 
-// n3 is under attack by whoever has the certificate of n1; n2 is a good peer of it all the time.
+// An attacker with the certificate of n1 targets n3, while n2 stays a correct peer.
 let n2: Member;
 let n3: Member;
 const dialled: Dialled[] = [];
@@ -101,14 +101,14 @@ it('reads no gRPC message beyond the size of a frame', async () => {
   await stillServes();
 });
 
-it('does not believe a peer that claims to be another one', async () => {
+it('rejects a peer that claims another identity', async () => {
   const { ended } = call('n1', n3, { 'hypersync-from': 'n2' });
   expect(await ended).toContain('HS-2206: the certificate names node "n1", not node "n2"');
   expect(refused('HS-2206')).toBe(1);
   await stillServes();
 });
 
-it('lets no client in, whatever its certificate calls it', async () => {
+it('rejects client certificates, whatever name they carry', async () => {
   const clients = [{ name: 'n1', role: 'admin' }] as const;
   const issued = issueCertificates({ nodes: [], clients, authority: testAuthority });
   const tls = tlsOptions({ ca: testAuthority.certificate, ...issued.clients.get('n1')! });
@@ -118,7 +118,7 @@ it('lets no client in, whatever its certificate calls it', async () => {
   await stillServes();
 });
 
-it('tells a server that has another certificate nothing, whatever it would accept', async () => {
+it('sends nothing to a server with the wrong certificate', async () => {
   const calls: unknown[] = [];
   const impostor = await listen({
     address: '127.0.0.1:0',
@@ -138,13 +138,13 @@ it('tells a server that has another certificate nothing, whatever it would accep
   await impostor.close();
 });
 
-it('is not dialled by whom it dials, and knows two lanes', async () => {
+it('rejects a call from the side that must not dial, and unknown lanes', async () => {
   expect(await call('n3', n2).ended).toContain('HS-2207: node "n3" must not dial node "n2"');
   expect(await call('n1', n3, { 'hypersync-lane': 'fast' }).ended).toContain('HS-2207: lane "fast" does not exist');
   await stillServes();
 });
 
-/** Below gRPC, whose client library reads on and on, and ends what was refused: nobody does that with this stream. */
+/** Opens a raw HTTP/2 stream. The gRPC client would keep reading and close a rejected call; this does neither. */
 function openStream(to: Member, said: Readonly<Record<string, string>> = {}) {
   const { ca, certificate, key } = credentialsOf('n1');
   const options = { ca, cert: certificate, key, checkServerIdentity: () => undefined };
@@ -185,7 +185,7 @@ it('holds a bounded amount for a peer that does not read, and drops the rest', a
   await stillServes();
 });
 
-it('gives up a connection on which it hears nothing', async () => {
+it('replaces a silent connection', async () => {
   n2.transport.connect(['n1', 'n3'].map((id) => ({ id, address: n3.transport.address })));
   const { ended, accepted } = call('n1', n2);
   await accepted;
@@ -193,7 +193,7 @@ it('gives up a connection on which it hears nothing', async () => {
   expect(n2.transport.peers().find(({ id }) => id === 'n1')?.problem).toContain('the connection timed out');
 });
 
-it('answers a flood of heartbeats once a turn, not once each', async () => {
+it('answers a flood of heartbeats once per batch', async () => {
   const { stream, accepted } = call('n1', n3);
   await accepted;
   let answers = 0;
@@ -223,7 +223,7 @@ it('refuses connections beyond its limit, and keeps those it has', async () => {
   await stillServes();
 });
 
-it('lets a member in while all places are taken by connections that say nothing', async () => {
+it('admits a member while idle unauthenticated connections fill the limit', async () => {
   const [host, port] = n3.transport.address.split(':') as [string, string];
   for (let i = 0; i < 2 * LIMITS.connections; i++) sockets.push(connect(Number(port), host).on('error', () => {}));
   await eventually(() => expect(refused('HS-2208')).toBeGreaterThanOrEqual(LIMITS.connections));

@@ -31,7 +31,7 @@ it('ends a connection that never begins its handshake', async () => {
   expect(refusals).toEqual([expect.stringContaining('timeout')]);
 });
 
-it('takes a handshake without a certificate for no introduction', async () => {
+it('does not count a handshake without a certificate as authentication', async () => {
   const { port, refusals } = await listening(60_000, false);
   const sockets: Socket[] = [];
   while (sockets.length < 5) {
@@ -43,7 +43,7 @@ it('takes a handshake without a certificate for no introduction', async () => {
   expect(refusals).toEqual(['too many connections']);
 });
 
-// Elsewhere 127.0.0.2 is no address of this machine.
+// On other systems 127.0.0.2 is not a local address.
 it.runIf(process.platform === 'linux')(
   'takes no second connection from one address and port, whose calls it could not tell apart (needs Linux)',
   async () => {
@@ -62,7 +62,7 @@ it.runIf(process.platform === 'linux')(
   },
 );
 
-it('trusts no list of authorities that is empty or broken off, as while its file is written', () => {
+it('rejects an empty or truncated CA file, as seen while it is being written', () => {
   const { ca } = credentialsOf('n1');
   expect(tlsOptions({ ca: `# two\n${ca}\n${ca}` }).ca).toContain(ca);
   for (const broken of ['', ca.slice(0, 200), `${ca}\n${ca.slice(0, 200)}`])

@@ -24,7 +24,7 @@ const certificates = testCertificates('n1', 'n2', 'n3');
 export const credentialsOf = certificates.of;
 export const testAuthority = certificates.authority;
 
-/** A transport on a free port of the loopback interface that remembers what it was told. */
+/** Opens a transport on a free loopback port and records its callbacks. */
 export async function openMember(self: string, options: Partial<TransportOptions> = {}): Promise<Member> {
   const received: Received[] = [];
   const suspicions: Member['suspicions'] = [];
@@ -44,7 +44,7 @@ export async function openMember(self: string, options: Partial<TransportOptions
   return { transport, received, suspicions };
 }
 
-/** Tells each where all are. */
+/** Gives every member the addresses of all. */
 export function introduce(...members: readonly Member[]): void {
   const peers = members.map(({ transport }) => ({ id: transport.self, address: transport.address }));
   for (const { transport } of members) transport.connect(peers);
@@ -52,6 +52,6 @@ export function introduce(...members: readonly Member[]): void {
 
 export const allConnected = ({ transport }: Member): boolean => transport.peers().every((peer) => peer.connected);
 
-/** Waits until an assertion holds; the time limit is for what never happens, on the slowest machine. */
+/** Waits until an assertion holds. The timeout is generous, so that it expires only on real failures. */
 export const eventually = (assertion: () => void): Promise<void> =>
   vi.waitFor(assertion, { timeout: 30_000, interval: 5 });

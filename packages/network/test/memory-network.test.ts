@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { MemoryNetwork, type Transport } from '../src/index.ts';
 import { eventually } from './members.ts';
 
-it('keeps the promise of a transport inside one process, until a link is cut', async () => {
+it('behaves as a transport inside one process, until a link is cut', async () => {
   const network = new MemoryNetwork();
   const received: string[] = [];
   const open = (self: string): Transport =>
@@ -13,7 +13,7 @@ it('keeps the promise of a transport inside one process, until a link is cut', a
     });
   const [n1, n2] = [open('n1'), open('n2')];
   const peers = ['n1', 'n2'].map((id) => ({ id, address: '' }));
-  expect(n1.send('n2', 1, Uint8Array.of(0), 'control')).toBe(false); // no member so far
+  expect(n1.send('n2', 1, Uint8Array.of(0), 'control')).toBe(false); // not a member yet
   for (const transport of [n1, n2]) transport.connect(peers);
   expect(n1.send('n2', 1, Uint8Array.of(1), 'control')).toBe(true);
   expect(n1.send('n2', 1, Uint8Array.of(2), 'bulk')).toBe(true);

@@ -14,7 +14,7 @@ function phiByIntegration(silence: number, mean: number, deviation: number): num
   return -Math.log10((sum * width) / 3 / Math.sqrt(2 * Math.PI));
 }
 
-/** Heard at 0, then after each of `intervals`. */
+/** Returns a detector with a heartbeat at 0 and after each of `intervals`. */
 function heard(intervals: readonly number[], expected = 100) {
   const detector = new PhiAccrual(expected, 0);
   let now = 0;
@@ -33,7 +33,7 @@ it('is -log10 of the probability that a live peer is silent for so long', () => 
 });
 
 it('takes the values of every table of the normal distribution', () => {
-  const { detector, last } = heard(Array.from({ length: 50 }, () => 100)); // deviation: the least, 25
+  const { detector, last } = heard(Array.from({ length: 50 }, () => 100)); // the minimum deviation, 25
   const deviations = (z: number) => detector.phi(last + 100 + 25 * z);
   expect(deviations(0)).toBeCloseTo(Math.log10(2), 12);
   expect(deviations(1.2815515655446004)).toBeCloseTo(1, 10);
@@ -41,7 +41,7 @@ it('takes the values of every table of the normal distribution', () => {
   expect(deviations(5.612001244174789)).toBeCloseTo(8, 10);
 });
 
-it('never falls while the silence lasts, nor ends at the smallest number there is', () => {
+it('never falls during a silence, and does not underflow', () => {
   const { detector, last } = heard([100, 100, 100]);
   let before = -1;
   for (let silence = 0; silence < 5000; silence += 7) {
@@ -53,7 +53,7 @@ it('never falls while the silence lasts, nor ends at the smallest number there i
   expect(Number.isFinite(before)).toBe(true);
 });
 
-it('learns the rhythm of the last thousand heartbeats, and nothing from an absence', () => {
+it('estimates from the last thousand heartbeats, and takes no sample from an outage', () => {
   const { detector, last } = heard([
     ...Array.from({ length: 500 }, () => 10),
     ...Array.from({ length: 1000 }, () => 100),
@@ -63,7 +63,7 @@ it('learns the rhythm of the last thousand heartbeats, and nothing from an absen
   expect(detector.phi(last + 1_000_100)).toBeCloseTo(Math.log10(2), 10);
 });
 
-it('does not hold against a peer what the listener missed', () => {
+it('discounts a pause of the local process', () => {
   const { detector, last } = heard([100, 100, 100]);
   detector.discountPause(last + 5000, 4900);
   expect(detector.phi(last + 5000)).toBeCloseTo(Math.log10(2), 10);

@@ -3,7 +3,7 @@ import { Quota } from '../src/rpc-server/quota.ts';
 
 const LIMITS = { requests: 10, requestBytes: 10, answerBytes: 10 };
 
-it('all clients together have a bound, too, at which the one goes that has read least', () => {
+it('disconnects the slowest reader when all clients together exceed their limit', () => {
   const whole = new Quota(LIMITS);
   const away: string[] = [];
   const readers = ['a', 'b', 'c'].map((name) => {
@@ -22,7 +22,7 @@ it('all clients together have a bound, too, at which the one goes that has read 
   c.grow(2);
   expect(away).toEqual(['b']);
   b.share.remove(b.reader);
-  // What was read meanwhile is not held against anybody.
+  // Replies that have been read since no longer count.
   a.reader.unread = 0;
   c.grow(10);
   expect(away).toEqual(['b']);
@@ -30,7 +30,7 @@ it('all clients together have a bound, too, at which the one goes that has read 
   expect(away).toEqual(['b', 'c']);
 });
 
-it('what finds no room with all clients is not held against its own', () => {
+it('a request rejected by the shared quota does not use up the quota of its client', () => {
   const whole = new Quota({ ...LIMITS, requests: 1 });
   const [one, other] = [new Quota(LIMITS, whole), new Quota({ ...LIMITS, requests: 1 }, whole)];
   expect([one.open(1), other.open(1)]).toEqual([true, false]);

@@ -86,7 +86,7 @@ describe('a client', () => {
     await eventually(() => expect(node.watching).toBe(0));
   });
 
-  it('hears of other events, too', async () => {
+  it('receives other events too', async () => {
     const news = [
       { type: 'bearing', next: { epoch: 3, index: 2 ** 40 }, missed: true },
       { type: 'event', event: { type: 'leader', node: 'n1' } },
@@ -100,7 +100,7 @@ describe('a client', () => {
     await expect(watch.next()).rejects.toEqual(withCode('HS-2213')); // the node ended it
   });
 
-  it('is told why not, whether to try again, and whom to ask', async () => {
+  it('receives the error, and whether it is retryable', async () => {
     const node = new FakeNode();
     const errors = [
       new HyperSyncError('HS-2018', 'No.'),
@@ -124,7 +124,7 @@ describe('a client', () => {
     ]);
   });
 
-  it('goes on with another node; what was open has an unknown outcome', async () => {
+  it('fails over, and requests in flight have an unknown outcome', async () => {
     const [first, second] = [new FakeNode(), new FakeNode()];
     first.gate = () => new Promise(() => {});
     const [one, other] = [await serve(first), await serve(second)];
@@ -143,7 +143,7 @@ describe('a client', () => {
     expect(second.log).toHaveLength(1);
   });
 
-  it('does not wait for ever when there is nobody', async () => {
+  it('fails when no node is reachable', async () => {
     const service = await serve(new FakeNode());
     await service.close();
     const connection = client(service);
@@ -172,7 +172,7 @@ describe('the service', () => {
     await closed;
   });
 
-  it('lets in tokens and certificates that it knows, and each does what its role allows', async () => {
+  it('admits known tokens and certificates, each with its role', async () => {
     const service = await serve(new FakeNode());
     const may = async (options: Parameters<typeof client>[1]) => {
       const connection = client(service, options);
@@ -200,7 +200,7 @@ describe('the service', () => {
     expect(await may({ credentials: clientCredentials('eye') })).toEqual(reader);
     expect(await may({ credentials: clientCredentials('robot') })).toEqual(writer);
     expect(await may({ credentials: nodeCredentials })).toEqual(admin);
-    // Whoever makes an authority can write anything into a certificate.
+    // Anyone who creates a CA can put any name into a certificate.
     const stranger = issueCertificates({
       nodes: [{ id: 'n1', hosts: [] }],
       clients: [{ name: 'boss', role: 'admin' }],
@@ -223,7 +223,7 @@ describe('the service', () => {
     await expect(client(service).status()).rejects.toEqual(withCode('HS-2213')); // trusts the old authority only
   });
 
-  it('sends away whose token is taken back, and nobody else', async () => {
+  it('disconnects only clients whose token is revoked', async () => {
     const service = await serve(new FakeNode());
     const [writer, robot] = [client(service), client(service, { credentials: clientCredentials('robot') })];
     await Promise.all([writer.status(), robot.status()]);
@@ -235,7 +235,7 @@ describe('the service', () => {
     expect(await watch[1]).toMatchObject({ done: false });
   });
 
-  it('sends away whose certificate is taken back, and does not let them in again', async () => {
+  it('disconnects clients whose certificate is revoked, and rejects them afterwards', async () => {
     const service = await serve(new FakeNode());
     const lost = clientCredentials('robot');
     const robot = client(service, { credentials: lost });
@@ -248,7 +248,7 @@ describe('the service', () => {
     await client(service, { credentials: clientCredentials('eye') }).status();
   });
 
-  it('speaks plain text on this machine only, and there to whoever comes, if it has no tokens', async () => {
+  it('allows plaintext on loopback only, and there admits any caller if it has no tokens', async () => {
     const handler = new FakeNode();
     const open = client(await serve(handler, { insecure: true, tokens: null }), { insecure: true });
     expect(await open.admin('x', {})).toBeNull();
@@ -262,7 +262,7 @@ describe('the service', () => {
     expect(() => connectClient({ addresses: ['127.0.0.1:1'] })).toThrow(expect.objectContaining({ code: 'HS-2203' }));
   });
 
-  it('lets nobody in once the last token is taken back, in plain text either', async () => {
+  it('admits no caller once the last token is revoked, even in plaintext', async () => {
     const service = await serve(new FakeNode(), { insecure: true });
     service.changeTokens([]);
     await expect(client(service, { insecure: true }).admin('x', {})).rejects.toEqual(withCode('HS-2210'));
@@ -335,7 +335,7 @@ describe('the service', () => {
     expect(await eye.status()).toMatchObject({ node: 'n1' });
   });
 
-  it('ends a client that sends anything else, and goes on', async () => {
+  it('disconnects a client that violates the protocol, and keeps serving', async () => {
     const service = await serve(new FakeNode());
     const { stream, close } = dial({
       address: service.address,
@@ -353,7 +353,7 @@ describe('the service', () => {
     expect(await client(service).status()).toEqual({ node: 'n1', decided: 0 });
   });
 
-  it('lets the node do other things within a flood of requests, and answers them all', async () => {
+  it('yields to the event loop during a flood of requests, and answers them all', async () => {
     const node = new FakeNode();
     let [inThisTurn, most] = [0, 0];
     node.gate = async () => {
@@ -385,7 +385,7 @@ describe('the service', () => {
     ]);
   });
 
-  it('refuses an answer that is too large for its client by itself: what else is open stays', async () => {
+  it('rejects an oversized reply without affecting other requests', async () => {
     const node = new FakeNode();
     const connection = client(await serve(node));
     const watch = connection.watch().next();
@@ -400,18 +400,18 @@ describe('the service', () => {
     const service = await serve(node, { limits: { answerBytes: 1_000_000 } });
     for (let i = 0; i < 30; i++) node.log.push({ key: 'k', value: new Uint8Array(100_000) });
     const session = unreadBy(service);
-    // A watch waits for its reader, however much there is to tell ...
+    // A watch applies backpressure, however many events there are ...
     session.ask({ case: 'watch', value: { fromIndex: 1n } });
     await eventually(() => expect(node.told).toBeGreaterThan(0));
     expect(await client(service).status()).toEqual({ node: 'n1', decided: 30 });
     expect(node.told).toBeLessThan(10);
-    // ... but who asks on without taking the answers is sent away.
+    // ... but a client that keeps sending requests without reading the replies is disconnected.
     session.ask({ case: 'read', value: { key: 'k' } }, { case: 'read', value: { key: 'k' } });
     await session.closed;
     expect(service.refusals().get('HS-2212')?.count).toBe(1);
   });
 
-  it('holds no more for one that does not read on several connections, and sends away who reads least', async () => {
+  it('bounds unread replies across connections, and disconnects the slowest reader', async () => {
     const node = new FakeNode();
     const read = vi.spyOn(node, 'read');
     const service = await serve(node, { limits: { answerBytes: 1_000_000 } });
@@ -427,7 +427,7 @@ describe('the service', () => {
   });
 });
 
-/** A client below gRPC, whose library reads on and on: nobody takes the data out of its streams. */
+/** Opens a raw HTTP/2 stream that is never read. The gRPC client would keep reading. */
 function unreadBy(service: ClientService): { readonly closed: Promise<unknown>; ask(...asks: readonly Ask[]): void } {
   const session = connectHttp2(`https://${service.address}`, { ca, checkServerIdentity: () => undefined });
   session.on('error', () => {});
@@ -451,7 +451,7 @@ function unreadBy(service: ClientService): { readonly closed: Promise<unknown>; 
   };
 }
 
-it('a watch that is read too slowly ends after what it holds', async () => {
+it('a watch that is consumed too slowly ends after its buffered events', async () => {
   let stopped = 0;
   const watch = new ClientWatch(() => stopped++);
   const empty = new Uint8Array(0);

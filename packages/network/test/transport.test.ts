@@ -29,7 +29,7 @@ const connected = (...members: Member[]) => eventually(() => expect(members.map(
 const arrived = (to: Member, count: number) => eventually(() => expect(to.received).toHaveLength(count));
 const problemOf = ({ transport }: Member, id: string) => transport.peers().find((peer) => peer.id === id)?.problem;
 
-it('brings messages whole, in order, from whom the certificate names, on either lane', async () => {
+it('delivers messages intact, in order and authenticated, on either lane', async () => {
   const [n1, n2, n3] = [await member('n1'), await member('n2'), await member('n3')];
   introduce(n1, n2, n3);
   await connected(n1, n2, n3);
@@ -49,7 +49,7 @@ it('brings messages whole, in order, from whom the certificate names, on either 
   expect(n2.received[0]).toMatchObject({ from: 'n3', channel: 4, lane: 'control' });
 });
 
-it('says its greeting before anything else, on each connection, and again when it is another', async () => {
+it('sends its handshake message first on each connection, and again when it changes', async () => {
   let greeting = { channel: 100, bytes: new Uint8Array(1) };
   const handlers = { message: () => {}, suspicion: () => {}, changed: () => {}, greeting: () => greeting };
   const [n1, n2] = [await member('n1', { handlers }), await member('n2')];
@@ -87,7 +87,7 @@ it('dials nobody once it was closed', async () => {
   expect(n1.transport.peers()).toEqual([]);
 });
 
-it('brings a heartbeat before the bulk that was sent first', async () => {
+it('delivers a heartbeat before bulk data that was sent earlier', async () => {
   const [n1, n2] = [await member('n1'), await member('n2')];
   introduce(n1, n2);
   await connected(n1, n2);
@@ -97,7 +97,7 @@ it('brings a heartbeat before the bulk that was sent first', async () => {
   expect(n2.received.findIndex(({ lane }) => lane === 'control')).toBeLessThan(15);
 });
 
-it('drops and counts what is for nobody, for a peer that is away, or too much', async () => {
+it('drops and counts messages for unknown or unreachable peers, or beyond the queue limit', async () => {
   const [n1, n2] = [await member('n1', { limits: { queueBytes: 100_000, messageBytes: 90_000 } }), await member('n2')];
   introduce(n1, n2);
   const send = (to: string, length: number) => n1.transport.send(to, 1, new Uint8Array(length), 'bulk');
@@ -110,7 +110,7 @@ it('drops and counts what is for nobody, for a peer that is away, or too much', 
   expect(n1.transport.peers()[0]?.dropped).toBe(3);
 });
 
-it('comes back to a peer that comes back, at its new address', async () => {
+it('reconnects to a restarted peer at its new address', async () => {
   const [n1, first] = [await member('n1'), await member('n2')];
   introduce(n1, first);
   await connected(n1, first);
@@ -144,7 +144,7 @@ it('takes new certificates, of a new authority too, without losing a connection'
   expect(() => n1.transport.reload(renewed('n2'))).toThrow(expect.objectContaining({ code: 'HS-2202' }));
 });
 
-it('tells how surprising the silence of a peer is', async () => {
+it('reports the suspicion level of a silent peer', async () => {
   const [n1, n2] = [await member('n1'), await member('n2')];
   introduce(n1, n2);
   await eventually(() => expect(n1.transport.peers()[0]?.roundTrip).toBeGreaterThan(0));
@@ -156,7 +156,7 @@ it('tells how surprising the silence of a peer is', async () => {
 
 it.each([3, 32])('suspects from a threshold of %d on, and still shows the true phi', async (suspectThreshold) => {
   const told: { readonly phi: number; readonly shown: PeerState }[] = [];
-  // What is told and what is shown are of one instant.
+  // The callback and the state refer to the same instant.
   const clock = { now: 0, stands: false };
   const monotonic = (): number => (clock.stands ? clock.now : (clock.now = systemTime.monotonic()));
   const suspicion = (_: string, phi: number): void => {
@@ -171,14 +171,14 @@ it.each([3, 32])('suspects from a threshold of %d on, and still shows the true p
   await eventually(() => expect(n1.transport.peers()[0]?.phi).toBeLessThan(Infinity));
   await n2.transport.close();
   await eventually(() => expect(told.at(-1)?.phi).toBeGreaterThanOrEqual(2 * SUSPECT_PHI));
-  // The end of a connection is told whatever phi is.
+  // A closed connection is reported regardless of phi.
   for (const { phi, shown } of told.filter((one) => one.phi !== SUSPECT_PHI && one.shown.phi < Infinity)) {
     expect(phi / SUSPECT_PHI).toBeCloseTo(shown.phi / suspectThreshold);
     expect(shown.suspected).toBe(shown.phi >= suspectThreshold);
   }
 });
 
-it('tells at once whose connection has ended', async () => {
+it('reports a closed connection immediately', async () => {
   const [n1, n2] = [await member('n1'), await member('n2')];
   introduce(n1, n2);
   await connected(n1, n2);
@@ -188,7 +188,7 @@ it('tells at once whose connection has ended', async () => {
   expect(performance.now() - before).toBeLessThan(1000); // by silence alone it takes more than two heartbeats
 });
 
-it('blames nobody for the time in which its own process stood still', async () => {
+it('suspects no peer for a pause of its own process', async () => {
   const [n1, n2] = [await member('n1'), await member('n2')];
   introduce(n1, n2);
   await eventually(() => expect(n1.transport.peers()[0]?.roundTrip).toBeGreaterThan(0));
@@ -199,7 +199,7 @@ it('blames nobody for the time in which its own process stood still', async () =
   expect(n1.transport.peers()[0]).toMatchObject({ connected: true, problem: null });
 });
 
-it('refuses a peer of another cluster, and both are told', async () => {
+it('rejects a peer of another cluster, and both sides report it', async () => {
   const [n1, n2] = [await member('n1', { cluster: 'other' }), await member('n2')];
   introduce(n1, n2);
   await eventually(() => expect(problemOf(n1, 'n2')).toContain('HS-2204'));
@@ -207,7 +207,7 @@ it('refuses a peer of another cluster, and both are told', async () => {
   expect(n2.transport.refusals().get('HS-2204')?.count).toBeGreaterThan(0);
 });
 
-it('refuses a good certificate of somebody who is no member', async () => {
+it('rejects a valid certificate of a non-member', async () => {
   const [n1, n2] = [await member('n1'), await member('n2')];
   n1.transport.connect([{ id: 'n2', address: n2.transport.address }]);
   await eventually(() => expect(problemOf(n1, 'n2')).toContain('HS-2205'));
@@ -216,7 +216,7 @@ it('refuses a good certificate of somebody who is no member', async () => {
   await connected(n1, n2);
 });
 
-it.each(['n1', 'n2'])('refuses %s while its certificate has expired, whoever dials', async (id) => {
+it.each(['n1', 'n2'])('rejects %s while its certificate is expired, whichever side dials', async (id) => {
   const clock = { now: () => Date.now() - 2 * 86_400_000 };
   const { nodes } = issueCertificates({ nodes: [{ id, hosts: [] }], authority: testAuthority, days: 1, clock });
   const expired = await member(id, { credentials: { ...credentialsOf(id), ...nodes.get(id)! } });
@@ -229,7 +229,7 @@ it.each(['n1', 'n2'])('refuses %s while its certificate has expired, whoever dia
   await connected(expired, other);
 });
 
-it('tells whom it does not know any more, whoever dials', async () => {
+it('notifies a removed member, whichever side dials', async () => {
   const [n1, n2] = [await member('n1'), await member('n2')];
   n2.transport.connect([{ id: 'n1', address: n1.transport.address }]);
   await eventually(() => expect(problemOf(n2, 'n1')).toBe('HS-2205: node "n1" does not list node "n2" as a member'));
@@ -283,7 +283,7 @@ it('refuses a certificate of another authority, and everything older than TLS 1.
   expect(error.message).toMatch(/protocol version/);
 });
 
-it('speaks plain text only when asked to, and never beyond this machine', async () => {
+it('uses plaintext only on request, and only on loopback', async () => {
   const [n1, n2] = [await member('n1', { insecure: true }), await member('n2', { insecure: true })];
   introduce(n1, n2);
   await connected(n1, n2);
@@ -308,7 +308,7 @@ it('says why it cannot listen', async () => {
   await expect(openMember('n2', { listen: '203.0.113.5:7000' })).rejects.toMatchObject(behindNat);
 });
 
-it('takes in as much unseen as a long way needs, whoever dialled', async () => {
+it('uses a large flow-control window on both sides', async () => {
   const n1 = await member('n1', { insecure: true });
   const session = connectHttp2(`http://${n1.transport.address}`);
   session.request({

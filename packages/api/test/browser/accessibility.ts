@@ -1,6 +1,6 @@
 /**
- * What would keep somebody from reading or using the page, as sentences: contrast and names as WCAG 2.2 AA wants them,
- * and nothing wider than the window. Runs in the browser, where it is sent as text, so it stands alone.
+ * Returns the page's accessibility problems: WCAG 2.2 AA contrast and names, and horizontal overflow. It is sent to the
+ * browser as text, so it must be self-contained.
  */
 export function complaintsOf(): string[] {
   type Box = { readonly tagName: string; readonly textContent: string | null };
