@@ -59,10 +59,12 @@ it('reports an interrupted command, like all read-only commands, without recover
   expect(run.code).toBe(0);
   expect(finding(run.json, 'pending')).toMatchObject({ status: 'warn' });
   for (const command of ['verify', 'generations', 'validate']) {
-    expect((await host.run(command)).stderr, command).toContain('upgrade of 2030-01-01T00:00:00.000Z was interrupted');
+    expect((await host.run(command)).stderr, command).toContain(
+      'upgrade started at 2030-01-01T00:00:00.000Z was interrupted',
+    );
   }
   expect(host.disk.stat(`${ROOT}/journal/pending.json`)).not.toBeNull();
-  expect((await host.run('gc')).stderr).toContain('healed: upgrade of 2030');
+  expect((await host.run('gc')).stderr).toContain('healed: upgrade started at 2030');
   expect(host.disk.stat(`${ROOT}/journal/pending.json`)).toBeNull();
 });
 

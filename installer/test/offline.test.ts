@@ -116,7 +116,11 @@ describe('a host without a network', () => {
       json: { pending: true },
     });
     expect((await isolated.json('doctor', ...common)).json.findings).toContainEqual(
-      expect.objectContaining({ id: 'registry', status: 'pass', message: expect.stringContaining(`${FILE} is fresh`) }),
+      expect.objectContaining({
+        id: 'registry',
+        status: 'pass',
+        message: expect.stringContaining(`${FILE} has not expired`),
+      }),
     );
     expect((await isolated.json('apply', '/tmp/plan.json', '--license', license, '--offline', FILE)).code).toBe(0);
   });

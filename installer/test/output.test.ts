@@ -99,7 +99,7 @@ describe('every command', () => {
   it('prints results on stdout and everything else on stderr', async () => {
     const run = await host.run('--tier', 'core');
     expect(run.stdout).toMatch(/^Installed CORE release 1: 2 plugins and the runtime, generation 1 in /);
-    expect(run.stderr).toContain('Fetching and verifying');
+    expect(run.stderr).toContain('Downloading and verifying');
     expect((await host.run('verify')).stderr).toBe('');
   });
 });

@@ -38,7 +38,7 @@ it.each([
     host.selfTest = () => outcome;
     const run = await host.json('upgrade');
     expect(run).toMatchObject({ code: 83, json: { error: { code } } });
-    expect(run.json.error.message).toContain('Generation 1 is in place again.');
+    expect(run.json.error.message).toContain('Generation 1 is active again.');
     expect(host.current).toBe('generations/1');
     host.selfTest = () => passed;
     expect((await host.run('validate')).code).toBe(0);
@@ -63,7 +63,7 @@ describe('a rollback to the active generation', () => {
   it('keeps it active if its self-test fails', async () => {
     host.selfTest = () => ({ ...passed, exitCode: null, timedOut: true });
     const run = await host.json('rollback', '--to', '1');
-    expect(run).toMatchObject({ code: 83, json: { error: { message: expect.stringContaining('1 stays in place') } } });
+    expect(run).toMatchObject({ code: 83, json: { error: { message: expect.stringContaining('1 remains active') } } });
     expect(host.current).toBe('generations/1');
   });
 
@@ -92,7 +92,7 @@ describe('an untested generation that later fails its self-test', () => {
     const run = await host.json('upgrade');
     expect(run).toMatchObject({
       code: 83,
-      json: { error: { message: expect.stringContaining('1 is in place again') } },
+      json: { error: { message: expect.stringContaining('1 is active again') } },
     });
     expect(host.current).toBe('generations/1');
     expect((await host.json('generations')).json.generations[1].health).toBe('unhealthy');
@@ -107,7 +107,7 @@ describe('an untested generation that later fails its self-test', () => {
     expect(host.current).toBe('generations/2');
     host.overrides = {};
     host.disk.remove(`${ROOT}/generations/1.health.json`);
-    expect((await host.json('upgrade')).json.error.message).toContain('Generation 2 stays in place.');
+    expect((await host.json('upgrade')).json.error.message).toContain('Generation 2 remains active.');
     expect(host.current).toBe('generations/2');
   });
 });

@@ -60,8 +60,8 @@ describe('what is refused', () => {
   it.each([
     ['teir: core', 'HS-1007', /no setting "teir"/],
     ['anchor: {}', 'HS-1007', /no setting "anchor"/],
-    ['root: [1]', 'HS-1007', /neither a text nor a number/],
-    ['- x', 'HS-1007', /not a list of/],
+    ['root: [1]', 'HS-1007', /must be a string or a number/],
+    ['- x', 'HS-1007', /must be a YAML mapping of/],
     ['registry_kind: x', 'HS-1007', /install.yaml: registry_kind is "x"; use one of/],
     ['wait: soon', 'HS-1007', /not a number of seconds/],
     ['a: &x 1\nb: *x', 'HS-1104', /./],

@@ -185,7 +185,7 @@ describe('an archive has only one interpretation', () => {
     const padded = Buffer.from(member(file('package/x')));
     padded[padded.length - 1] = 1;
     refused(archive(...good, padded), 'padding');
-    expect(() => unpackTarball(archive(...good, padded), 'x')).toThrow('there are bytes behind the end');
+    expect(() => unpackTarball(archive(...good, padded), 'x')).toThrow('there are bytes after the end');
   });
 
   it('X13: a folder has no size', () => {
@@ -195,7 +195,7 @@ describe('an archive has only one interpretation', () => {
       edit: (header) => void header.write('00000001000\0', 124, 'latin1'),
     });
     const bytes = archive(member(GOOD[0] as Member), folder, member(file('package/hidden')));
-    expect(() => unpackTarball(bytes, 'x')).toThrow('carries data');
+    expect(() => unpackTarball(bytes, 'x')).toThrow('contains data');
   });
 
   it('any single-byte header change is rejected or read as the tar package reads it', () => {

@@ -77,7 +77,7 @@ describe('rollback with an older generation', () => {
     expect((await host.run('generations')).stdout).toContain(`quarantined: ${quarantined[0]}`);
     const run = await host.json('rollback');
     expect(run).toMatchObject({ code: 0, json: { generation: 1, previous: 3 } });
-    expect(run.stderr).toMatch(/generation 2 is passed by: .*1\.1\.0 is quarantined: it loses messages/);
+    expect(run.stderr).toMatch(/skipping generation 2: .*1\.1\.0 is quarantined: it loses messages/);
   });
 
   it('skips a damaged one unless it was requested with --to', async () => {

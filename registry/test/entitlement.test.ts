@@ -128,7 +128,7 @@ test('a 403 names the required tier and reveals nothing else', async () => {
     status: 403,
     code: 'HS-1803',
     tier: 'pro',
-    detail: 'PRO has this; the license of Example Customer is for CORE.',
+    detail: 'This resource requires the PRO tier, but the license of Example Customer is for CORE.',
   });
   expect(answer.headers['cache-control']).toBe('no-store');
   expect(JSON.stringify(answer.json())).not.toContain(bench.tree);
@@ -140,11 +140,11 @@ test('a rejected license gets the reason', async () => {
     reasons[kind] = (await bench.get('/-/whoami', { token: tokens.get(kind) ?? null })).json()['detail'] ?? '';
   }
   expect(reasons).toEqual({
-    expired: 'The license expired on 2029-12-02, and its grace of 14 days is over.',
-    'not-yet': 'The license begins on 2030-01-02.',
+    expired: 'The license expired on 2029-12-02, and its grace period of 14 days has ended.',
+    'not-yet': 'The license is not valid until 2030-01-02.',
     revoked: 'License L-REVOKED of Example Customer was revoked by Example Vendor.',
-    'other-key': 'The license does not verify: its signature is not by the key that it names.',
-    'basic-auth': 'The Authorization header holds no license (Bearer <license>).',
+    'other-key': 'The license is invalid: its signature does not verify.',
+    'basic-auth': 'The Authorization header must have the form "Bearer <license>".',
   });
 });
 

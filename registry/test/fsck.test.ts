@@ -41,26 +41,22 @@ const DAMAGE: readonly (readonly [string, () => void, readonly string[]])[] = [
     'a changed tarball',
     () => write(`${FILES}.tgz`, 'x'),
     [
-      `changed: ${FILES}.tgz: its SHA-512 is not that of the packument`,
-      `contradiction: packages/${RAFT}/packument.json: shasum of 1.0.0 is not that of the tarball`,
+      `changed: ${FILES}.tgz: its SHA-512 does not match the packument`,
+      `contradiction: packages/${RAFT}/packument.json: the shasum of 1.0.0 does not match the tarball`,
     ],
   ],
-  [
-    'a missing tarball',
-    () => rmSync(join(tree, `${FILES}.tgz`)),
-    [`missing: ${FILES}.tgz: is missing, or cannot be read`],
-  ],
+  ['a missing tarball', () => rmSync(join(tree, `${FILES}.tgz`)), [`missing: ${FILES}.tgz: is missing or unreadable`]],
   [
     'a missing bundle',
     () => rmSync(join(tree, `${FILES}.sigstore.json`)),
-    [`missing: ${FILES}.sigstore.json: is missing, or cannot be read`],
+    [`missing: ${FILES}.sigstore.json: is missing or unreadable`],
   ],
   [
     'a changed bundle',
     () => edit(`${FILES}.sigstore.json`, /$/, ' '),
     [
-      `changed: ${FILES}.sigstore.json: is not the bundle that the manifest of basic names`,
-      `changed: ${FILES}.sigstore.json: is not the bundle that the manifest of pro names`,
+      `changed: ${FILES}.sigstore.json: does not match the digest in the manifest of basic`,
+      `changed: ${FILES}.sigstore.json: does not match the digest in the manifest of pro`,
     ],
   ],
   [
@@ -90,18 +86,18 @@ const DAMAGE: readonly (readonly [string, () => void, readonly string[]])[] = [
     () =>
       edit(`packages/${RAFT}/packument.json`, /"tarball":"http:\/\/127.0.0.1:4873/, '"tarball":"http://evil.example'),
     [
-      `contradiction: packages/${RAFT}/packument.json: tarball of 1.0.0 is not at http://127.0.0.1:4873/${RAFT}/-/mechanism-raft-1.0.0.tgz`,
+      `contradiction: packages/${RAFT}/packument.json: the tarball URL of 1.0.0 is not http://127.0.0.1:4873/${RAFT}/-/mechanism-raft-1.0.0.tgz`,
     ],
   ],
   [
     'a file that nothing leads to',
     () => write(`packages/${RAFT}/-/left-behind.tgz`, 'x'),
-    [`orphan: packages/${RAFT}/-/left-behind.tgz: nothing leads to this file`],
+    [`orphan: packages/${RAFT}/-/left-behind.tgz: nothing references this file`],
   ],
   [
     'a link out of the tree',
     () => symlinkSync('/etc/passwd', join(tree, 'packages/link')),
-    ['strange: packages/link: is neither a file nor a folder; the server does not follow it'],
+    ['strange: packages/link: is not a regular file or directory, so the server ignores it'],
   ],
   [
     'a publication that was interrupted',
@@ -109,7 +105,9 @@ const DAMAGE: readonly (readonly [string, () => void, readonly string[]])[] = [
       mkdirSync(join(tree, '.publish'));
       write('.publish/journal.json', '{}');
     },
-    ['unfinished: .publish/journal.json: a publication is under way or was interrupted; hyper-publish finishes it'],
+    [
+      'unfinished: .publish/journal.json: a publication is in progress or was interrupted; run hyper-publish publish to complete it',
+    ],
   ],
   [
     'a view of what is not published',
@@ -120,7 +118,7 @@ const DAMAGE: readonly (readonly [string, () => void, readonly string[]])[] = [
     'a release counter that went back',
     () => edit('registry.json', '"release":1', '"release":0'),
     ['core', 'basic', 'pro'].map(
-      (tier) => `contradiction: registry.json: release 0 is behind the manifest of ${tier}, 1`,
+      (tier) => `contradiction: registry.json: release 0 is older than release 1 in the manifest of ${tier}`,
     ),
   ],
 ];

@@ -144,7 +144,7 @@ test('fsck: 0 and a line, or 65 and what is wrong', async () => {
   });
   expect(broken.stderr).toContain('HS-1809');
   expect((await run(['fsck', '--tree', tree])).stdout).toContain(
-    'orphan: packages/left-behind: nothing leads to this file',
+    'orphan: packages/left-behind: nothing references this file',
   );
 });
 

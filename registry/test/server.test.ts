@@ -297,7 +297,7 @@ describe('withdrawn versions', () => {
         code: 'HS-1805',
         reason: 'It forgets votes.',
         replacement: '1.0.0',
-        detail: `${RAFT}@1.1.0 is in quarantine since 2030-01-01T00:00:00Z: It forgets votes. Use 1.0.0 instead.`,
+        detail: `${RAFT}@1.1.0 has been quarantined since 2030-01-01T00:00:00Z: It forgets votes. Use 1.0.0 instead.`,
       });
       expect((await bench.get(address, { token: await bench.vendor.license('core') })).status).toBe(403);
       expect((await bench.get(address)).status).toBe(401);
@@ -364,7 +364,7 @@ describe('a tree that changes', () => {
   test('a publication that begins while the tree is read is waited for', async () => {
     let journal = '';
     const info = (_: object, message: string): void => {
-      if (message === 'tree read' && journal !== '') writeFileSync(journal, '{}');
+      if (message === 'loaded the registry tree' && journal !== '') writeFileSync(journal, '{}');
     };
     await using bench = await openBench({
       server: { logger: { info, warn: () => undefined, error: () => undefined } },

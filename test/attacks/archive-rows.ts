@@ -29,7 +29,7 @@ const beside =
   (...members: Buffer[]): (() => Uint8Array) =>
   () =>
     archive(...GOOD, ...members);
-const named = (path: string, saying = /is not a path that a package may have/): AttackCase =>
+const named = (path: string, saying = /is not a safe path/): AttackCase =>
   hostile(
     JSON.stringify(path.length > 80 ? `${path.slice(0, 20)}…` : path),
     beside(member({ path, body: 'x' })),
@@ -64,7 +64,7 @@ const pair = (first: string, second: string): AttackCase =>
   hostile(
     `${JSON.stringify(first)} and ${JSON.stringify(second)}`,
     beside(member({ path: first, body: 'x' }), member({ path: second, body: 'y' })),
-    /collides with|stands twice/,
+    /collides with|appears twice/,
   );
 
 function cut(label: string, edit: (whole: Buffer) => Uint8Array): AttackCase {
@@ -326,7 +326,7 @@ export const ARCHIVE_ROWS: readonly AttackRow[] = [
       hostile('no end of archive', () => gzipSync(Buffer.concat(GOOD)), /bytes after its end|./),
       hostile('data after the end', () => gzipSync(Buffer.concat([plain, Buffer.from('hidden')])), /./),
       hostile('a second archive after the end', () => gzipSync(Buffer.concat([plain, ...GOOD])), /bytes after its end/),
-      hostile('gzip in gzip', () => gzipSync(gzipSync(plain)), /first entry is not below package/),
+      hostile('gzip in gzip', () => gzipSync(gzipSync(plain)), /first entry is not under package/),
       hostile('a wrong header checksum', beside(member({ path: 'package/x', badChecksum: true })), /checksum/),
       hostile('no gzip at all', () => plain, /./),
       hostile('an empty archive', () => gzipSync(END), /./),
@@ -346,7 +346,7 @@ export const ARCHIVE_ROWS: readonly AttackRow[] = [
               member({ path: `package/${path}`, body: path === 'plugin.mjs' ? 'export default 1;' : body }),
             ),
           ),
-        /has other bytes than the signed list says/,
+        /does not match its signed digest/,
       ),
     ],
   },

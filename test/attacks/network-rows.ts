@@ -166,7 +166,7 @@ export const NETWORK_ROWS: readonly AttackRow[] = [
             return true;
           }),
         expected: 'HS-1408',
-        saying: /3 of 5 artifacts:[^]*mechanism-crdt[^]*mechanism-paxos[^]*mechanism-raft/,
+        saying: /3 of 5 artifacts failed:[^]*mechanism-crdt[^]*mechanism-paxos[^]*mechanism-raft/,
         check: (_, { json }) => {
           const problems = json.error.details.problems as readonly { name: string; code: string }[];
           const told = problems.map(({ name, code }) => `${code} ${name.slice('@hypersync/mechanism-'.length)}`);

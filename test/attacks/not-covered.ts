@@ -1,11 +1,11 @@
 /** Attacks that have no test, each with the reason. The suite counts and prints them. */
 export const NOT_COVERED: readonly { readonly id: string; readonly reason: string }[] = [
-  { id: 'T30', reason: 'a second, per-customer repository (Director) does not exist yet' },
-  { id: 'T31', reason: 'manifests per customer come with the Director' },
-  { id: 'L07', reason: 'seats need an online license service; licenses are files today' },
+  { id: 'T30', reason: 'there is no second, per-customer (Director) repository' },
+  { id: 'T31', reason: 'per-customer manifests would need a Director repository' },
+  { id: 'L07', reason: 'counting seats needs an online license service, and licenses are files' },
   { id: 'L08', reason: 'a cloned host is visible only to a service that counts seats' },
   {
     id: 'C02',
-    reason: 'power cuts on a real disk need a block device that replays; test/crash replays them in memory',
+    reason: 'power loss on a real disk needs a replaying block device; test/crash simulates it in memory',
   },
 ];

@@ -36,7 +36,7 @@ try {
     console.log(`${scenario.name}, SIGKILL of a process: ${points} points, ${old} old, ${done} new`);
     all += points;
   }
-  console.log(`crash matrix for PRO: ${all} points, each ended in the old or the new generation and healed`);
+  console.log(`crash matrix for PRO: ${all} points, each ended in the old or the new generation and recovered`);
 } finally {
   rig.close();
 }

@@ -68,7 +68,7 @@ describe('errors', () => {
     const error = new HyperSyncError('HS-1005', 'The disk is full.', { details: { free: 0 } });
     expect(error).toMatchObject({ code: 'HS-1005', exitCode: 73, httpStatus: 507 });
     expect(error.toJSON()).toMatchObject({ code: 'HS-1005', message: 'The disk is full.', details: { free: 0 } });
-    expect(error.hint).toContain('Free space');
+    expect(error.hint).toContain('Free disk space');
   });
   it('wrap foreign errors and pass through a HyperSyncError', () => {
     const cause = new Error('boom');

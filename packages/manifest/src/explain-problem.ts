@@ -65,11 +65,16 @@ const BOUNDS = [
   ['maxProperties', 'maximum key count'],
 ] as const;
 
+/** Turns a description into a phrase for use inside a sentence. */
+function asPhrase(description: string): string {
+  return description.replace(/^(An?|The) /, (article) => article.toLowerCase()).replace(/\.$/, '');
+}
+
 /** Describes briefly what a schema accepts. A pattern is shown only if the schema has no description. */
 function describe(schema: unknown): string {
   if (typeof schema !== 'object' || schema === null) return 'a value';
   const facts = schema as Readonly<Record<string, unknown>>;
-  const description = typeof facts['description'] === 'string' ? facts['description'].replace(/\.$/, '') : null;
+  const description = typeof facts['description'] === 'string' ? asPhrase(facts['description']) : null;
   const remark = description === null ? '' : ` (${description})`;
   if ('const' in facts) return `${JSON.stringify(facts['const'])}${remark}`;
   if (Array.isArray(facts['enum'])) return `one of ${facts['enum'].map((value) => JSON.stringify(value)).join(', ')}`;

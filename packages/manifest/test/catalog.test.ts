@@ -135,7 +135,7 @@ describe('an edited copy', () => {
       'tier-mapping.json',
       '"id": "raft", "title": "Raft"',
       '"id": "quorum", "title": "Raft"',
-      'tier-mapping.json: $.mechanisms[6]: the mechanism "quorum" stands twice.',
+      'tier-mapping.json: $.mechanisms[6]: the mechanism "quorum" appears twice.',
       'Each mechanism starts in exactly one tier; remove one of the two.',
     ],
     [
@@ -143,7 +143,7 @@ describe('an edited copy', () => {
       'tier-mapping.json',
       '"number": 7',
       '"number": 8',
-      'tier-mapping.json: $.mechanisms[6].number is 8, but it stands at place 7.',
+      'tier-mapping.json: $.mechanisms[6].number is 8, but the mechanism is at position 7.',
       'Set $.mechanisms[6].number to 7.',
     ],
     [
@@ -175,7 +175,7 @@ describe('an edited copy', () => {
       'tiers/advanced.yaml',
       'provenance: true',
       'provenance: false',
-      'tiers/advanced.yaml: $.evidence.provenance is false, but PRO demands it (a higher tier may not prove less).',
+      'tiers/advanced.yaml: $.evidence.provenance is false, but PRO requires it (a higher tier must not require less evidence).',
       'Correct $.evidence.provenance in tiers/advanced.yaml, or the rule "tiers-grow" in validation-rules.yaml.',
     ],
     [
@@ -183,7 +183,7 @@ describe('an edited copy', () => {
       'profiles/pbft.yaml',
       'cpuCores: 2',
       'cpuCores: 0.1',
-      'profiles/pbft.yaml: $.cpuCores is 0.1, less than the 0.25 of gossip, which is lightweight (a heavier mechanism may not claim less).',
+      'profiles/pbft.yaml: $.cpuCores is 0.1, less than the 0.25 of gossip, which is lightweight (a heavier mechanism must not require fewer resources).',
       'Correct $.cpuCores in profiles/pbft.yaml, or the rule "profile-order" in validation-rules.yaml.',
     ],
     [
@@ -191,7 +191,7 @@ describe('an edited copy', () => {
       'profiles/raft.yaml',
       'maxNodes: 25',
       'maxNodes: 2',
-      'profiles/raft.yaml: $.minNodes is 3, more than $.maxNodes, 2 (minNodes may not exceed maxNodes, nor the node limit of the first tier that has the mechanism).',
+      'profiles/raft.yaml: $.minNodes is 3, more than $.maxNodes, 2 (minNodes must not exceed maxNodes or the node limit of the lowest tier that includes the mechanism).',
       'Correct $.minNodes in profiles/raft.yaml, or the rule "profile-range" in validation-rules.yaml.',
     ],
     [
@@ -199,7 +199,7 @@ describe('an edited copy', () => {
       'profiles/simple-bft.yaml',
       'minNodes: 4',
       'minNodes: 9',
-      'profiles/simple-bft.yaml: $.minNodes is 9, more than CORE allows, 8 (minNodes may not exceed maxNodes, nor the node limit of the first tier that has the mechanism).',
+      'profiles/simple-bft.yaml: $.minNodes is 9, more than the 8 that CORE allows (minNodes must not exceed maxNodes or the node limit of the lowest tier that includes the mechanism).',
       'Correct $.minNodes in profiles/simple-bft.yaml, or the rule "profile-range" in validation-rules.yaml.',
     ],
     [
@@ -207,7 +207,7 @@ describe('an edited copy', () => {
       'profiles/simple-bft.yaml',
       'minNodes: 4',
       'minNodes: 3',
-      'profiles/simple-bft.yaml: $.minNodes is 3, but simple-bft claims Byzantine faults and needs 4 (n >= 3f + 1 with f = 1).',
+      'profiles/simple-bft.yaml: $.minNodes is 3, but simple-bft needs 4 to tolerate Byzantine faults (n >= 3f + 1 with f = 1).',
       'Correct $.minNodes in profiles/simple-bft.yaml, or the rule "byzantine-nodes" in validation-rules.yaml.',
     ],
     [
@@ -239,7 +239,7 @@ describe('an edited copy', () => {
       'tier-overrides.yaml',
       'pro: {}',
       'pro: { raft: { electionTimeout: 1 } }',
-      'tier-overrides.yaml: $.tiers.pro.raft.electionTimeout is no key of its defaults.',
+      'tier-overrides.yaml: $.tiers.pro.raft.electionTimeout is not a key of the default configuration.',
       'Known keys: electionTimeoutMs, heartbeatIntervalMs, proposalTimeoutMs, leaseMs, maxAppendBytes, maxInflightAppends, maxInflightBytes, maxUncommittedBytes, maxPending, snapshotChunkBytes, maxSnapshotBytes, retainedBytes.',
     ],
     [
@@ -289,7 +289,7 @@ describe('an edited copy', () => {
       'tier: basic, mechanisms: 7, maxNodes: 0',
     );
     expect(refusal().message).toBe(
-      'tier-mapping.json: PRO allows 24 nodes, less than the 0 of Basic (who pays for more may not run fewer nodes).',
+      'tier-mapping.json: PRO allows 24 nodes, less than the 0 of Basic (a higher tier must not allow fewer nodes).',
     );
   });
 
@@ -298,7 +298,10 @@ describe('an edited copy', () => {
     expect(refusal()).toMatchObject({ code: 'HS-1107', message: 'profiles/raft.yaml is missing.' });
     cpSync(join(ROOM, 'profiles/raft.yaml'), join(copy, 'profiles/raft.yaml'));
     writeFileSync(join(copy, 'defaults/rafft.yaml'), '');
-    expect(refusal()).toMatchObject({ code: 'HS-1107', message: 'defaults/rafft.yaml: nothing has this name.' });
+    expect(refusal()).toMatchObject({
+      code: 'HS-1107',
+      message: 'defaults/rafft.yaml: the file name matches no known ID.',
+    });
   });
 
   test('a folder that cannot be read is an error that names it', () => {

@@ -156,13 +156,13 @@ describe('errors give the position and a fix', () => {
     [
       'a number without a unit',
       edit('timeout: 5s', 'timeout: 5'),
-      /^\/etc\/hypersync\/node\.yaml:14:5: \$\.consensus\.protocol\.timeout is 5; allowed is duration such as 500ms, 5s or 1m/,
+      /^\/etc\/hypersync\/node\.yaml:14:5: \$\.consensus\.protocol\.timeout is 5; expected a duration such as 500ms, 5s or 1m/,
       /^Set \$\.consensus\.protocol\.timeout to/,
     ],
     [
       'a value of a list',
       edit('node-3.cluster.local:7000', 'node-3'),
-      /^\/etc\/hypersync\/node\.yaml:9:7: \$\.consensus\.peers\[1\]\.address is "node-3"; allowed is host:port/,
+      /^\/etc\/hypersync\/node\.yaml:9:7: \$\.consensus\.peers\[1\]\.address is "node-3"; expected host:port/,
       /host:port/,
     ],
     [
@@ -174,61 +174,61 @@ describe('errors give the position and a fix', () => {
     [
       'a member without a name',
       edit('node-3.cluster.local', '10.0.0.3'),
-      '/etc/hypersync/node.yaml:9:7: $.consensus.peers[1] lacks the key "id", and 10.0.0.3:7000 has no host name to take it from.',
-      'Add "id": the node_id of that member.',
+      '/etc/hypersync/node.yaml:9:7: $.consensus.peers[1] lacks the key "id", and 10.0.0.3:7000 has no host name to derive it from.',
+      'Set "id" to the node_id of that member.',
     ],
     [
       'a member that nobody can find',
       edit('address: "node-3.cluster.local:7000"', 'id: node-3'),
-      '/etc/hypersync/node.yaml:9:7: $.consensus.peers[1] lacks the key "address", and there is no "discovery" that could find it.',
+      '/etc/hypersync/node.yaml:9:7: $.consensus.peers[1] lacks the key "address", and "discovery" is not configured.',
       /^Add "address"/,
     ],
     [
       'a member that is nobody',
       edit('- address: "node-3.cluster.local:7000"\n      weight: 1', '- weight: 1'),
       '/etc/hypersync/node.yaml:9:7: $.consensus.peers[1] lacks the key "id".',
-      /^Add "id"/,
+      /^Set "id"/,
     ],
     [
       'a source that there is not',
       edit('  protocol:', '  discovery: consul:peers\n  protocol:'),
-      /:12:3: \$\.consensus\.discovery is "consul:peers"; allowed is dns:name:port, srv:name or kubernetes:service/,
+      /:12:3: \$\.consensus\.discovery is "consul:peers"; expected dns:name:port, srv:name or kubernetes:service/,
       /dns:name:port/,
     ],
     [
       'a member twice',
       edit('node-3.cluster.local', 'node-2.elsewhere'),
-      '/etc/hypersync/node.yaml:9:7: $.consensus.peers[1] is node-2, and so is peers[0].',
-      /"id" of its own/,
+      '/etc/hypersync/node.yaml:9:7: $.consensus.peers[1] has the same ID as peers[0]: "node-2".',
+      /each member's "id" to its node_id/,
     ],
     [
       'no certificate',
       edit('    cert_file: "/certs/node.crt"\n', ''),
-      '/etc/hypersync/node.yaml:17:3: $.consensus.security lacks the key "cert_file", which mutual TLS needs.',
+      '/etc/hypersync/node.yaml:17:3: $.consensus.security lacks the key "cert_file", which mutual TLS requires.',
       /hypersync certs/,
     ],
     [
       'a mechanism that there is not',
       edit('"paxos"', 'paxxos'),
-      /:13:5: \$\.consensus\.protocol\.type is "paxxos"; did you mean "paxos"\? There is: gossip, /,
+      /:13:5: \$\.consensus\.protocol\.type is "paxxos"; did you mean "paxos"\? Available: gossip, /,
       /hypersync recommend/,
     ],
     [
       'a key that the mechanism has not',
       edit('retries: 3', 'config: { electionTimeout: 500 }'),
-      /:15:15: \$\.consensus\.protocol\.config\.electionTimeout is no key of paxos; did you mean "electionTimeoutMs"\?/,
+      /:15:15: \$\.consensus\.protocol\.config\.electionTimeout is not a configuration key of paxos; did you mean "electionTimeoutMs"\?/,
       /hypersync info paxos/,
     ],
     [
       'a key that only looks like one',
       edit('retries: 3', 'config: { constructor: x }'),
-      /constructor is no key of paxos/,
+      /constructor is not a configuration key of paxos/,
       /hypersync info paxos/,
     ],
     [
       'a value of another type',
       edit('retries: 3', 'config: { electionTimeoutMs: fast }'),
-      /electionTimeoutMs is "fast"; allowed is a number, by default \d+\./,
+      /electionTimeoutMs is "fast"; expected a number \(default: \d+\)\./,
       /hypersync info paxos/,
     ],
     [
@@ -238,7 +238,12 @@ describe('errors give the position and a fix', () => {
       /Correct electionTimeoutMs/,
     ],
     ['an empty file', '', /^\/etc\/hypersync\/node\.yaml:1:1: \$ lacks the key "consensus"/, /^Add "consensus"/],
-    ['a list', '- consensus', /^\/etc\/hypersync\/node\.yaml:1:1: \$ is a list of 1; allowed is an object/, /object/],
+    [
+      'a list',
+      '- consensus',
+      /^\/etc\/hypersync\/node\.yaml:1:1: \$ is a list of length 1; expected an object/,
+      /object/,
+    ],
   ])('%s', (_, text, message, hint) => {
     const refused = refusal(text);
     expect(refused.code).toBe('HS-1007');
@@ -250,7 +255,7 @@ describe('errors give the position and a fix', () => {
     const environment = { CONSENSUS_PROTOCOL_RETRIES: 'many' };
     expect(refusal(SEED, { environment })).toMatchObject({
       code: 'HS-1007',
-      message: expect.stringMatching(/^CONSENSUS_PROTOCOL_RETRIES: .*is "many"; allowed is a whole number/),
+      message: expect.stringMatching(/^CONSENSUS_PROTOCOL_RETRIES: .*is "many"; expected a whole number/),
     });
     expect(refusal(SEED, { environment, flags: { 'protocol-retries': 'few' } })).toMatchObject({
       code: 'HS-1002',
@@ -264,7 +269,7 @@ describe('errors give the position and a fix', () => {
 
   it('reports that no configuration was given', () => {
     const { code, message, hint } = refusal(null);
-    expect([code, message]).toEqual(['HS-1007', expect.stringContaining('No configuration was named')]);
+    expect([code, message]).toEqual(['HS-1007', expect.stringContaining('No node configuration was given')]);
     expect(hint).toContain('hypersync certs');
   });
 });

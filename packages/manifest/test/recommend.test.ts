@@ -46,11 +46,14 @@ describe('recommend', () => {
         one.reasons,
       ]),
     );
-    expect(reasons.get('raft')).toEqual(['believes a member that lies', 'is set for round trips up to 100 ms']);
+    expect(reasons.get('raft')).toEqual([
+      'does not tolerate Byzantine faults',
+      'is tuned for round-trip times up to 100 ms',
+    ]);
     expect(reasons.get('pbft')).toContain('needs 4 nodes');
     expect(reasons.get('pbft')).toContain('survives 0 of 3 nodes, not 1');
-    expect(reasons.get('pbft')).toContain('needs the tier Advanced');
-    expect(reasons.get('crdt')).toContain('promises only: all come to hold the same');
+    expect(reasons.get('pbft')).toContain('needs the Advanced tier');
+    expect(reasons.get('crdt')).toContain('provides only eventual consistency');
   });
 
   it('reports zero tolerated failures for a mechanism without fault tolerance', () => {
@@ -61,7 +64,7 @@ describe('recommend', () => {
 
   it('names the lowest tier that allows the node count', () => {
     const [first] = judge({ nodes: 13, tier: 'basic' }).filter(({ mechanism }) => mechanism === 'raft');
-    expect(first).toMatchObject({ fits: false, tier: 'pro', reasons: ['needs the tier PRO for 13 nodes'] });
+    expect(first).toMatchObject({ fits: false, tier: 'pro', reasons: ['needs the PRO tier for 13 nodes'] });
   });
 
   it('excludes mechanisms that need a larger machine', () => {
@@ -89,9 +92,9 @@ describe('compare', () => {
   it('marks what is better, and nothing where all are alike', () => {
     const aspects = compareMechanisms([source('raft'), source('pbft')], 4);
     const best = (title: string) => aspects.find((aspect) => aspect.title === title)?.values.map((value) => value.best);
-    expect(best('members may')).toEqual([false, true]);
+    expect(best('fault model')).toEqual([false, true]);
     expect(best('messages per decision')).toEqual([true, false]);
     expect(best('promises')).toEqual([false, false]);
-    expect(best('has a leader')).toEqual([false, false]);
+    expect(best('leader-based')).toEqual([false, false]);
   });
 });

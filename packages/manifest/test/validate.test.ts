@@ -9,60 +9,60 @@ const FIXTURES = new URL('fixtures/', import.meta.url);
 
 /** The expected message and hint for each malformed document. */
 const MALFORMED: Readonly<Record<string, readonly [code: string, message: string, hint?: string]>> = {
-  'alias-bomb.tier-overrides.yaml': ['HS-1104', 'an anchor is not accepted at line 3, column 7.'],
+  'alias-bomb.tier-overrides.yaml': ['HS-1104', 'an anchor is not allowed at line 3, column 7.'],
   'bad-key-name.mechanism-defaults.yaml': [
     'HS-1103',
-    '$.config has a key "election-timeout"; allowed is text matching ^[a-z][A-Za-z0-9]{0,63}$.',
+    '$.config has the invalid key "election-timeout"; expected text matching ^[a-z][A-Za-z0-9]{0,63}$.',
     'Correct the key "election-timeout", or remove it.',
   ],
   'bare-name.access-table.json': [
     'HS-1103',
-    '$.packages has a key "raft"; allowed is text matching ^@[a-z0-9][a-z0-9-]{0,63}/[a-z0-9][a-z0-9-]{0,100}$.',
+    '$.packages has the invalid key "raft"; expected text matching ^@[a-z0-9][a-z0-9-]{0,63}/[a-z0-9][a-z0-9-]{0,100}$.',
     'Correct the key "raft", or remove it.',
   ],
-  'duplicate-key.access-table.json': ['HS-1003', 'the key "packages" stands twice.'],
+  'duplicate-key.access-table.json': ['HS-1003', 'the key "packages" appears twice.'],
   'negative-nodes.resource-profile.yaml': [
     'HS-1103',
-    '$.minNodes is 0; allowed is a whole number, at least 1.',
+    '$.minNodes is 0; expected a whole number, at least 1.',
     'Set $.minNodes to a whole number, at least 1.',
   ],
   'nested-value.mechanism-defaults.yaml': [
     'HS-1103',
-    '$.config.electionTimeoutMs is an object; allowed is text or a number or true or false.',
+    '$.config.electionTimeoutMs is an object; expected text or a number or true or false.',
   ],
-  'next-version.license-keys.json': ['HS-1103', '$.schemaVersion is 2; allowed is 1.', 'Set $.schemaVersion to 1.'],
+  'next-version.license-keys.json': ['HS-1103', '$.schemaVersion is 2; expected 1.', 'Set $.schemaVersion to 1.'],
   'no-evidence.tier-source.yaml': ['HS-1103', '$ lacks the key "evidence".', 'Add "evidence": an object.'],
   'no-such-tier.tier-overrides.yaml': [
     'HS-1103',
     '$.tiers has an unknown key "platinum". Allowed: core, basic, pro, advanced, qm-venture, qm-campaign, qm-imperium.',
     'Remove "platinum".',
   ],
-  'not-a-list.signer-policy.json': ['HS-1103', '$.keys is an object; allowed is a list, items at most 64.'],
+  'not-a-list.signer-policy.json': ['HS-1103', '$.keys is an object; expected a list, maximum item count 64.'],
   'not-json.lock.json': ['HS-1003', 'Expected double-quoted property name in JSON at position 22 (line 2 column 1)'],
   'null-document.lock.json': [
     'HS-1103',
-    '$ is null; allowed is an object (What a generation holds, and what admitted it).',
+    '$ is null; expected an object (the artifacts of a generation and the evidence that verified them).',
   ],
-  'prototype.tier-overrides.yaml': ['HS-1104', 'the key "__proto__" is not accepted at line 3, column 1.'],
-  'short-key.license-keys.json': ['HS-1103', '$.keys[0].x is "AAAA"; allowed is Base64url of the 32 key bytes.'],
+  'prototype.tier-overrides.yaml': ['HS-1104', 'the key "__proto__" is not allowed at line 3, column 1.'],
+  'short-key.license-keys.json': ['HS-1103', '$.keys[0].x is "AAAA"; expected the 32 key bytes in base64url.'],
   'tabs.tier-overrides.yaml': ['HS-1104', 'Tabs are not allowed as indentation at line 3, column 1.'],
   'tag.tier-overrides.yaml': ['HS-1104', 'Unresolved tag: tag:yaml.org,2002:js/function at line 2, column 7.'],
   'text-for-number.resource-profile.yaml': [
     'HS-1103',
-    '$.cpuCores is "one"; allowed is a number, more than 0, at most 1024 (Cores).',
-    'Set $.cpuCores to a number, more than 0, at most 1024 (Cores).',
+    '$.cpuCores is "one"; expected a number, more than 0, at most 1024 (a number of CPU cores).',
+    'Set $.cpuCores to a number, more than 0, at most 1024 (a number of CPU cores).',
   ],
   'trailing-slash.registry-info.json': [
     'HS-1103',
-    '$.origin is "https://registry.example/"; allowed is Public address without a trailing slash.',
+    '$.origin is "https://registry.example/"; expected the public URL, without a trailing slash.',
   ],
   'traversal.revocations.json': [
     'HS-1103',
-    '$.yanked[0].package is "@hypersync/../../etc/passwd"; allowed is Scoped npm name in lower case.',
+    '$.yanked[0].package is "@hypersync/../../etc/passwd"; expected a scoped npm package name in lower case.',
   ],
   'twice-the-key.signer-policy.json': [
     'HS-1103',
-    '$.rules[0].keys holds an item twice, at 1 and 0.',
+    '$.rules[0].keys contains a duplicate item at positions 1 and 0.',
     'Remove one of the two.',
   ],
   'twice.mechanism-defaults.yaml': ['HS-1104', 'Map keys must be unique at line 6, column 3.'],
@@ -74,18 +74,18 @@ const MALFORMED: Readonly<Record<string, readonly [code: string, message: string
   ],
   'unknown-level.revocations.json': [
     'HS-1103',
-    '$.yanked[0].level is "delete"; allowed is one of "hidden", "warn", "block", "quarantine".',
+    '$.yanked[0].level is "delete"; expected one of "hidden", "warn", "block", "quarantine".',
     'Set $.yanked[0].level to one of "hidden", "warn", "block", "quarantine".',
   ],
   'unknown-tier.tier-source.yaml': [
     'HS-1103',
-    '$.id is "gold"; allowed is one of "core", "basic", "pro", "advanced", "qm-venture", "qm-campaign", "qm-imperium".',
+    '$.id is "gold"; expected one of "core", "basic", "pro", "advanced", "qm-venture", "qm-campaign", "qm-imperium".',
   ],
   'unsigned.tier-source.yaml': [
     'HS-1103',
-    '$.evidence.bundle is false; allowed is true (A signature bundle is always demanded).',
+    '$.evidence.bundle is false; expected true (a signature bundle is always required).',
   ],
-  'wrong-kind.revocations.json': ['HS-1103', '$.kind is "signer-policy"; allowed is "revocations".'],
+  'wrong-kind.revocations.json': ['HS-1103', '$.kind is "signer-policy"; expected "revocations".'],
 };
 
 function read(file: string): void {
@@ -120,7 +120,7 @@ describe('malformed documents', () => {
     const refused = refusal(() =>
       validateDocument('access-table', { schemaVersion: 1, kind: '\u001b[2J', packages: {} }, 'x'),
     );
-    expect(refused.message).toBe('x: $.kind is "\\u001b[2J"; allowed is "access".');
+    expect(refused.message).toBe('x: $.kind is "\\u001b[2J"; expected "access".');
   });
 });
 
@@ -156,7 +156,7 @@ describe('schemas', () => {
     const serving = { schemaVersion: 1, kind: 'serving', tree: 't', address: 'a', origin: 'o', release: 1 };
     expect(() => checkOutput(serving)).not.toThrow();
     expect(() => checkOutput({ ...serving, release: -1 })).toThrow(
-      'output-serving: $.release is -1; allowed is a whole number, at least 0.',
+      'output-serving: $.release is -1; expected a whole number, at least 0.',
     );
     expect(() => checkOutput({ kind: 'nothing' })).toThrow('There is no schema output-nothing.');
   });
@@ -165,7 +165,7 @@ describe('schemas', () => {
     let found = 0;
     for (const schema of schemas.values()) {
       for (const [, part] of allParts(schema, '$')) {
-        if (part['description'] !== 'Slug of a tier.') continue;
+        if (part['description'] !== 'A tier slug.') continue;
         expect(part['enum']).toEqual(TIERS);
         found++;
       }

@@ -123,7 +123,7 @@ describe('hyper-publish', () => {
     [['publish', '--renew', '--passphrase-stdin'], 65, 'HS-1711'],
     [['yank', 'gossip@1.0.0'], 64, '--level'],
     [['publish', '--passphrase-file', '/nowhere/pass'], 64, 'HS-1706'],
-    [['publish', '--passphrase-file', 'a', '--passphrase-stdin'], 64, 'exclude each other'],
+    [['publish', '--passphrase-file', 'a', '--passphrase-stdin'], 64, 'cannot be used together'],
     [['license', 'issue', '--customer', 'x', '--tier', 'GOLD', '--passphrase-stdin'], 64, 'HS-1101'],
     [['license', 'issue', '--customer', 'x', '--tier', 'PRO', '--days', '-3', '--passphrase-stdin'], 64, '--days'],
     [['license', 'show', 'L-1'], 65, 'HS-1715'],

@@ -100,7 +100,7 @@ describe('the one-file form', () => {
     writeFileSync(file, bytes);
     const result = start(file);
     expect(result.status).toBe(80);
-    expect(result.stderr).toContain('next: fetch it from your vendor again');
+    expect(result.stderr).toContain('next: download it from your vendor again');
     expect(readdirSync(join(box, 'cache', 'hypersync'))).toEqual([]);
   });
 

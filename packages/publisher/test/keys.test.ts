@@ -68,7 +68,7 @@ describe('key files', () => {
     renameSync(keyFile('root-2'), keyFile('root-1'));
     const ring = openKeyring(vendor.workspace, vendor.passphrase);
     expect(() => ring.signer('root-1')).toThrow(
-      expect.objectContaining({ code: 'HS-1705', message: expect.stringContaining('another key') }),
+      expect.objectContaining({ code: 'HS-1705', message: expect.stringContaining('does not contain the key') }),
     );
     expect(() => ring.signer('root-2')).toThrow(
       expect.objectContaining({ code: 'HS-1705', message: expect.stringContaining('missing') }),

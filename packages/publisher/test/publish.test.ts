@@ -63,7 +63,9 @@ describe('publish', () => {
     const onProgress = ({ step, detail }: { step: string; detail: string }) =>
       void (step === 'note' && notes.push(detail));
     await publish({ ...vendor.workspace, onProgress }, null, { dryRun: true });
-    expect(notes).toEqual(['@hypersync/mechanism-own is in no tier: manifests/tier-mapping.json does not name own']);
+    expect(notes).toEqual([
+      '@hypersync/mechanism-own is in no tier, because manifests/tier-mapping.json does not list own',
+    ]);
   });
 
   it('refuses when no tier would be complete, and writes nothing', async () => {

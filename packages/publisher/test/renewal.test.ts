@@ -61,7 +61,7 @@ describe('offline keys', () => {
     vendor.clock.set(NOW + 100 * DAY);
     await vendor.build('1.1.0', ['gossip']);
     expect(await publish(workspace(), vendor.passphrase)).toMatchObject({ written: true });
-    expect(notes).toEqual([expect.stringMatching(/^targets runs out on 2030-06-30.*targets-1 and targets-2/)]);
+    expect(notes).toEqual([expect.stringMatching(/^targets expires on 2030-06-30.*targets-1 and targets-2/)]);
     await expect((await vendor.client()).tierManifest('core')).resolves.toMatchObject({ manifest: { release: 2 } });
     const withdrawal = { package: 'gossip@1.1.0', level: 'block', reason: 'x', replacement: null } as const;
     await expect(yank(workspace(), vendor.passphrase, withdrawal)).rejects.toMatchObject({ code: 'HS-1705' });
@@ -77,7 +77,7 @@ describe('offline keys', () => {
     await publish(workspace(), null, { dryRun: true });
     expect(notes).toEqual([]);
     expect(await renew(workspace(), vendor.passphrase)).toMatchObject({ written: true });
-    expect(notes).toEqual([expect.stringMatching(/^root runs out on 2031-01-01.*root-3/)]);
+    expect(notes).toEqual([expect.stringMatching(/^root expires on 2031-01-01.*root-3/)]);
     expect((await vendor.client()).rootVersion).toBe(1);
     renameSync(join(vendor.box, 'root-3'), keyFile('root-3'));
     await renew(workspace(), vendor.passphrase);

@@ -194,7 +194,7 @@ test('a compressed answer that nobody asked for is refused', async () => {
     (_, response) => void response.writeHead(200, { 'content-encoding': 'gzip' }).end(BYTES),
   );
   const registry = await connect(server.address);
-  await expect(registry.tarball(WANTED)).rejects.toThrow(failsWith('HS-1407', 'encoded as gzip'));
+  await expect(registry.tarball(WANTED)).rejects.toThrow(failsWith('HS-1407', 'unrequested encoding gzip'));
 });
 
 test.each([

@@ -248,7 +248,7 @@ test('publishing sends what npm sends; again is "exists"; other bytes are refuse
 
   expect(await publishPackage(request)).toBe('exists');
   await expect(publishPackage({ ...request, tarball: METADATA })).rejects.toThrow(
-    failsWith('HS-1409', 'already published with other bytes'),
+    failsWith('HS-1409', 'already published with different content'),
   );
 });
 

@@ -82,7 +82,7 @@ test('quotes the message of the registry, sanitized and truncated', async () => 
     .metadata(TIMESTAMP, 100)
     .catch((thrown: unknown) => thrown as Error & { details: object });
   expect(error).toMatchObject({ code: 'HS-1412', details: { serverCode: 'HS-1803', tier: 'pro' } });
-  expect((error as Error).message).toMatch(/It says: PRO has it\. \[2Jx+$/);
+  expect((error as Error).message).toMatch(/The server reported: PRO has it\. \[2Jx+$/);
   expect((error as Error).message.length).toBeLessThan(500);
   expect(JSON.stringify(error)).not.toContain('secret');
 });
@@ -115,7 +115,7 @@ test('times out on an idle server (attack T25)', async () => {
   const patience = { idleMs: 60, minBytesPerSecond: 1, graceMs: 60_000 };
   await using server = await serve(() => undefined);
   const registry = await connect(server.address, { patience });
-  await expect(registry.metadata(TIMESTAMP, 100)).rejects.toThrow(failsWith('HS-1402', 'no byte for 60 ms'));
+  await expect(registry.metadata(TIMESTAMP, 100)).rejects.toThrow(failsWith('HS-1402', 'no data arrived for 60 ms'));
 });
 
 test('times out on a server that is too slow (attack T25)', async () => {
@@ -126,7 +126,7 @@ test('times out on a server that is too slow (attack T25)', async () => {
   });
   const registry = await connect(server.address, { patience });
   await expect(registry.metadata(TIMESTAMP, 10_000)).rejects.toThrow(
-    failsWith('HS-1402', 'fewer than 1000 bytes per second'),
+    failsWith('HS-1402', 'slower than 1000 bytes per second'),
   );
 });
 
@@ -150,7 +150,7 @@ test('nothing listens: unreachable', async () => {
 test('a response that is not HTTP', async () => {
   await using server = await serve((_, response) => void response.socket?.end('SSH-2.0-OpenSSH_9.9\r\n'));
   const registry = await connect(server.address);
-  await expect(registry.metadata(TIMESTAMP, 100)).rejects.toThrow(failsWith('HS-1407', 'not HTTP'));
+  await expect(registry.metadata(TIMESTAMP, 100)).rejects.toThrow(failsWith('HS-1407', 'not valid HTTP'));
 });
 
 test('a redirect to another host is followed without the license (attack N25)', async () => {
@@ -177,9 +177,9 @@ test('a redirect within the registry keeps the license', async () => {
 });
 
 test.each([
-  ['plain http at another machine', 'http://registry.example/x', 'to plain http at registry.example'],
-  ['a file', 'file:///etc/passwd', 'to what is no web address'],
-  ['an address with credentials', 'https://u:p@127.0.0.1/x', 'to an address with credentials'],
+  ['plain http at another machine', 'http://registry.example/x', 'to plain HTTP at registry.example'],
+  ['a file', 'file:///etc/passwd', 'to a location that is not an HTTP(S) URL'],
+  ['an address with credentials', 'https://u:p@127.0.0.1/x', 'to a URL that contains credentials'],
 ])('a redirect to %s is refused (attack N25)', async (_, location, message) => {
   await using server = await serve((_, response) => void response.writeHead(302, { location }).end());
   const registry = await connect(server.address);
@@ -192,7 +192,7 @@ test('a redirect loop is rejected', async () => {
     (request, response) => void response.writeHead(307, { location: `${request.url}x` }).end(),
   );
   const registry = await connect(server.address);
-  await expect(registry.metadata(TIMESTAMP, 100)).rejects.toThrow(failsWith('HS-1406', '4 redirects in a row'));
+  await expect(registry.metadata(TIMESTAMP, 100)).rejects.toThrow(failsWith('HS-1406', 'redirects 4 times in a row'));
   expect(server.seen.length).toBe(4);
 });
 
@@ -200,7 +200,7 @@ test('from https to http there is no redirect, not even on this machine', async 
   await using plain = await serve(ok);
   await using server = await serveTls((_, response) => void response.writeHead(302, { location: plain.address }).end());
   const registry = await connect(server.address, { ca: testAuthority() });
-  await expect(registry.metadata(TIMESTAMP, 100)).rejects.toThrow(failsWith('HS-1406', 'to plain http'));
+  await expect(registry.metadata(TIMESTAMP, 100)).rejects.toThrow(failsWith('HS-1406', 'to plain HTTP'));
   expect(plain.seen).toEqual([]);
 });
 
@@ -279,10 +279,10 @@ test('a proxy that opens TLS with its own authority is refused until that author
 test.each([
   ['ftp://registry.example', 'uses ftp:'],
   ['registry.example', 'is not a URL'],
-  ['http://registry.example', 'uses plain http to another machine'],
-  ['http://127.0.0.1.evil.example', 'uses plain http to another machine'],
-  ['https://user:pass@registry.example', 'carries credentials'],
-  ['https://registry.example/?tier=pro', 'carries a query or fragment'],
+  ['http://registry.example', 'uses plain HTTP to a remote host'],
+  ['http://127.0.0.1.evil.example', 'uses plain HTTP to a remote host'],
+  ['https://user:pass@registry.example', 'contains credentials'],
+  ['https://registry.example/?tier=pro', 'contains a query or fragment'],
 ])('the address %s is refused', (address, reason) => {
   expect(() => parseAddress(address)).toThrow(failsWith('HS-1405', reason));
 });

@@ -157,7 +157,7 @@ describe('a crash at any operation', () => {
     await commit(dry, after);
     const at = dry.log.lastIndexOf(`sync ${ROOT}`);
     const broken = faultyDisk(start, { kind: 'EROFS', at, lasting: 'for-good' });
-    await expect(commit(broken, after)).rejects.toThrow('Generation 2 is in place, but the disk did not confirm it');
+    await expect(commit(broken, after)).rejects.toThrow('Generation 2 is active, but the switch may not be durable');
     expect(await gossip(start)).toBe('1.1.0');
   });
 });

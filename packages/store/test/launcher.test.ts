@@ -42,7 +42,7 @@ it('falls back to the Node.js in PATH, and gives a hint if there is none', async
   for (const name of ['dirname', 'readlink'])
     symlinkSync(execFileSync('/bin/sh', ['-c', `command -v ${name}`], { encoding: 'utf8' }).trim(), join(bin, name));
   const start = () => spawnSync(launcher(), ['list'], { env: { PATH: bin }, encoding: 'utf8' });
-  expect(start()).toMatchObject({ status: 78, stderr: expect.stringContaining('there is no Node here') });
+  expect(start()).toMatchObject({ status: 78, stderr: expect.stringContaining('Node.js was not found') });
   symlinkSync(process.execPath, join(bin, 'node'));
   expect(start()).toMatchObject({ status: 0, stdout: 'list\n' });
 });
@@ -62,7 +62,7 @@ it('uses its copy of the Node.js of the installer after the original is removed'
 it('without a generation it says so', async () => {
   await keep(process.execPath);
   const { status, stderr } = spawnSync(launcher(), ['list'], { encoding: 'utf8' });
-  expect([status, stderr]).toEqual([78, expect.stringContaining('no generation is in place')]);
+  expect([status, stderr]).toEqual([78, expect.stringContaining('no generation is active')]);
 });
 
 it('is written once', async () => {

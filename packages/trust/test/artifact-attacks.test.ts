@@ -56,7 +56,7 @@ test.each(['ed25519', 'ml-dsa-87'] as const)(
     await expectRefusal(
       () => verifyArtifact({ entry, tarball, bundle }, { ...rules, policy: mislabelled }),
       'HS-1214',
-      'not of the algorithm',
+      'does not match its declared algorithm',
     );
   },
 );
@@ -120,7 +120,12 @@ const refused: [string, Partial<ArtifactRequest>, string, string][] = [
     'HS-1217',
     'builder',
   ],
-  ['N09: no provenance where it is demanded', { statement: (s) => void delete s['predicate'] }, 'HS-1217', 'absent'],
+  [
+    'N09: no provenance where it is demanded',
+    { statement: (s) => void delete s['predicate'] },
+    'HS-1217',
+    'missing or not a string',
+  ],
   [
     'N12: another statement type',
     { statement: (s) => void (s['_type'] = 'https://in-toto.io/Statement/v0.1') },
@@ -265,7 +270,7 @@ test('a revoked key verifies nothing, and a package without a rule has no signer
   const twice = { ...vendor.policy, rules: [...vendor.policy.rules, ...vendor.policy.rules] };
   await expectRefusal(() => verifyArtifact(claim, { ...rules, policy: twice }), 'HS-1214', '2 rules');
   const two = { ...vendor.policy, keys: [...vendor.policy.keys, ...vendor.policy.keys] };
-  await expectRefusal(() => verifyArtifact(claim, { ...rules, policy: two }), 'HS-1214', 'names 2 times');
+  await expectRefusal(() => verifyArtifact(claim, { ...rules, policy: two }), 'HS-1214', 'lists 2 times');
 });
 
 test('a quarantined version is rejected with reason and replacement; a blocked one is left to the installer', async () => {

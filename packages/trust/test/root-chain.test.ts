@@ -58,7 +58,7 @@ test('valid roots older than the anchor are kept for a runtime with an older anc
 test('T04: a root that skips a version is refused', async () => {
   const vendor = await createFakeVendor({ tiers: ['core'] });
   rotate(vendor, { signed: { root: (signed) => void (signed['version'] = 3) } });
-  await expectRefusal(open(vendor), 'HS-1203', '2.root.json holds version 3');
+  await expectRefusal(open(vendor), 'HS-1203', '2.root.json has version 3');
 });
 
 test('T05: a root signed by the new keys only is refused', async () => {
@@ -126,7 +126,7 @@ test('a root older than the one this host accepted is refused, and nothing forgo
   vendor.repository.files.clear();
   for (const [path, bytes] of old) vendor.repository.files.set(path, bytes);
   await store.remove('2.root.json');
-  await expectRefusal(open(vendor, { store }), 'HS-1204', 'has accepted root 2');
+  await expectRefusal(open(vendor, { store }), 'HS-1204', 'has already accepted version 2');
   expect(await store.read('timestamp.json')).not.toBeNull();
 });
 
@@ -153,12 +153,16 @@ test('an expired root in the middle of the chain is no obstacle', async () => {
 const shapes: [string, (root: SignedJson) => void, string][] = [
   ['T09: threshold 0', (root) => void (root['roles'].timestamp.threshold = 0), 'threshold'],
   ['T09: threshold -1', (root) => void (root['roles'].root.threshold = -1), 'threshold'],
-  ['T09: threshold 1.5', (root) => void (root['roles'].targets.threshold = 1.5), 'threshold 1.5 is not a whole number'],
+  [
+    'T09: threshold 1.5',
+    (root) => void (root['roles'].targets.threshold = 1.5),
+    'threshold 1.5, which is not a positive integer',
+  ],
   ['T09: threshold "2"', (root) => void (root['roles'].targets.threshold = '2'), 'threshold must be a number'],
   [
     'T10: threshold above the number of keys',
     (root) => void (root['roles'].targets.threshold = 3),
-    'threshold 3 with 2 keys',
+    'threshold 3 but only 2 keys',
   ],
   [
     'T07: one key id listed twice',
@@ -167,9 +171,13 @@ const shapes: [string, (root: SignedJson) => void, string][] = [
   ],
   ['T07: one key under two ids', duplicateKey, 'lists one key twice'],
   ['T07: one key in two notations', (root) => duplicateKey(root, asPem), 'lists one key twice'],
-  ['a key id without its key', (root) => void (root['roles'].targets.keyids[0] = 'ab'.repeat(32)), 'is not there'],
+  [
+    'a key id without its key',
+    (root) => void (root['roles'].targets.keyids[0] = 'ab'.repeat(32)),
+    'refers to the undefined key',
+  ],
   ['a missing role', (root) => void delete root['roles'].snapshot, 'role'],
-  ['an unknown role', (root) => void (root['roles'].mirrors = root['roles'].snapshot), 'beside root'],
+  ['an unknown role', (root) => void (root['roles'].mirrors = root['roles'].snapshot), 'a role other than root'],
   ['no consistent snapshots', (root) => void (root['consistent_snapshot'] = false), 'consistent_snapshot'],
   ['T26: version as text', (root) => void (root['version'] = '2'), 'version'],
   ['T26: a fractional version', (root) => void (root['version'] = 2.5), 'version'],

@@ -48,6 +48,8 @@ export async function expectRefusal(
 export async function snapshotOf(store: MetadataStore, names: readonly string[]): Promise<string> {
   const texts: string[] = [];
   for (const name of names)
-    texts.push(`${name}=${Buffer.from((await store.read(name)) ?? toUtf8('absent')).toString('base64')}`);
+    texts.push(
+      `${name}=${Buffer.from((await store.read(name)) ?? toUtf8('missing or not a string')).toString('base64')}`,
+    );
   return texts.join('\n');
 }

@@ -79,7 +79,7 @@ async function stockClient(vendor: FakeVendor, target: string): Promise<number> 
     writeFileSync(join(directory, 'root.json'), vendor.anchorAt(1).root);
     const read = (url: string): Buffer => {
       const bytes = vendor.repository.files.get(new URL(url).pathname.slice(1));
-      if (bytes === undefined) throw new DownloadHTTPError('absent', 404);
+      if (bytes === undefined) throw new DownloadHTTPError('missing or not a string', 404);
       return Buffer.from(bytes);
     };
     const updater = new Updater({

@@ -23,19 +23,14 @@ const refused: [string, PublishEdit, string, string][] = [
     'HS-1210',
     'expected',
   ],
-  ['T03: targets of another version', { signed: { targets: sets('version', 9) } }, 'HS-1208', 'holds version 9'],
-  ['T03: a snapshot of another version', { signed: { snapshot: sets('version', 9) } }, 'HS-1208', 'holds version 9'],
-  [
-    'T03: a tier role of another version',
-    { signed: { 'tier-core': sets('version', 9) } },
-    'HS-1208',
-    'holds version 9',
-  ],
+  ['T03: targets of another version', { signed: { targets: sets('version', 9) } }, 'HS-1208', 'has version 9'],
+  ['T03: a snapshot of another version', { signed: { snapshot: sets('version', 9) } }, 'HS-1208', 'has version 9'],
+  ['T03: a tier role of another version', { signed: { 'tier-core': sets('version', 9) } }, 'HS-1208', 'has version 9'],
   [
     'T10: a delegation with a threshold above its keys',
     { signed: { targets: (t) => void (t['delegations'].roles[0].threshold = 2) } },
     'HS-1210',
-    'threshold 2 with 1 keys',
+    'threshold 2 but only 1 keys',
   ],
   [
     'T20: a delegation that does not terminate',
@@ -47,7 +42,7 @@ const refused: [string, PublishEdit, string, string][] = [
     'T20: a delegation for more than its tier',
     { signed: { targets: (t) => void (t['delegations'].roles[0].paths = ['*/*']) } },
     'HS-1210',
-    'not for exactly',
+    'paths are not exactly',
   ],
   [
     'T20: targets that claim what a tier role owns',
@@ -59,15 +54,15 @@ const refused: [string, PublishEdit, string, string][] = [
     'T21: a tier role that delegates further',
     { signed: { 'tier-core': delegatesFurther } },
     'HS-1210',
-    'delegates further',
+    'must not delegate to other roles',
   ],
   [
     'T20: a tier role that lists more than its manifest',
     { signed: { 'tier-core': (t) => void (t['targets']['pro/manifest.json'] = t['targets']['core/manifest.json']) } },
     'HS-1210',
-    'only core/manifest.json is its own',
+    'may list only core/manifest.json',
   ],
-  ['T21: hash bins', { signed: { targets: hashBins } }, 'HS-1210', 'hash bins'],
+  ['T21: hash bins', { signed: { targets: hashBins } }, 'HS-1210', 'hash bin delegations'],
   [
     'T21: ten thousand roles',
     { signed: { targets: (t) => manyRoles(t, 10_000) } },
@@ -104,7 +99,7 @@ const refused: [string, PublishEdit, string, string][] = [
     'a target with a strange name',
     { top: (top) => void top.set('../x.json', toUtf8('{}')) },
     'HS-1210',
-    'lists the target',
+    'lists the invalid target name',
   ],
   [
     'a signed policy that is no policy',
@@ -162,7 +157,7 @@ test.each(['?', '#', '/x', '../x', 'root', 'con', 'a\0b', '__proto__', 'construc
     vendor.publish({
       signed: { snapshot: (s) => void (s['meta'] = JSON.parse(`{${JSON.stringify(`${name}.json`)}:${listed}}`)) },
     });
-    await expectRefusal(open(vendor), 'HS-1210', name === '__proto__' ? '' : 'no role of this format');
+    await expectRefusal(open(vendor), 'HS-1210', name === '__proto__' ? '' : 'lists the unsupported role');
     expect(
       vendor.requests.filter((path) => !/^(metadata\/([0-9]+\.)?(root|timestamp|snapshot|targets)\.json)$/.test(path)),
     ).toEqual([]);
@@ -395,7 +390,7 @@ test('T33: below the floor of the anchor or of the license, a valid old set is r
   const vendor = await small();
   const anchor = vendor.anchorAt(1, 2);
   const old = await open(vendor, { anchor });
-  await expectRefusal(old.tierManifest('core'), 'HS-1219', 'release 1; at least 2');
+  await expectRefusal(old.tierManifest('core'), 'HS-1219', 'release 1, but release 2 or newer');
   const licensed = await open(vendor);
   await expectRefusal(licensed.tierManifest('core', { floor: 3 }), 'HS-1219', 'at least 3');
   vendor.publish();
@@ -410,7 +405,7 @@ test('T30: a tier key that signs an old release counter in a newer role is refus
   vendor.publish({ manifest: (m) => ({ ...m, release: 1_000_000 }) });
   await (await open(vendor, { store })).tierManifest('core');
   vendor.publish();
-  await expectRefusal((await open(vendor, { store })).tierManifest('core'), 'HS-1219', 'at least 1000000');
+  await expectRefusal((await open(vendor, { store })).tierManifest('core'), 'HS-1219', 'release 1000000 or newer');
   vendor.repository.keys['tier-core'] = [fakeTufKey()];
   vendor.publish();
   await expect((await open(vendor, { store })).tierManifest('core')).resolves.toMatchObject({
