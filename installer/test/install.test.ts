@@ -293,7 +293,7 @@ describe('preflight and download failures', () => {
     host.overrides = { machine: { ...machine, cores: 0, memoryBytes: 1 } };
     expect(await host.run('--tier', 'core')).toMatchObject({
       code: 0,
-      stderr: expect.stringMatching(/memory: 1 B, but .*want/),
+      stderr: expect.stringMatching(/memory: 1 B, but .*need/),
     });
     vendor.publish({
       manifest: (manifest) => ({ ...manifest, runtime: { ...manifest.runtime, interfaceRange: '^2.0.0' } }),

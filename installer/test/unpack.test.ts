@@ -175,7 +175,7 @@ describe('archives that are refused as a whole', () => {
     refused(gzipSync(''), 'empty');
     refused(gzipSync(END), 'an empty archive');
     expect(() => unpackTarball(Buffer.alloc(LIMITS.tarballBytes + 1), 'x')).toThrow(
-      `more than ${LIMITS.tarballBytes} bytes`,
+      `larger than ${LIMITS.tarballBytes} bytes`,
     );
   });
 });

@@ -139,8 +139,8 @@ async function readBundles(
 ): Promise<Tree['bundles']> {
   const bundles = new Map<string, Uint8Array>();
   for (const { name, versions } of packages.values()) {
-    const withdrawn = yanked.filter((yank) => yank.package === name).map((yank) => yank.version);
-    for (const version of new Set([...versions.keys(), ...withdrawn])) {
+    const yankedVersions = yanked.filter((yank) => yank.package === name).map((yank) => yank.version);
+    for (const version of new Set([...versions.keys(), ...yankedVersions])) {
       const path = bundlePath(name, version);
       const bytes = await readFileOf(directory, path, LIMITS.bundleBytes);
       // A missing bundle does not stop the server; fsck reports it.

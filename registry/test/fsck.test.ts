@@ -112,7 +112,7 @@ const DAMAGE: readonly (readonly [string, () => void, readonly string[]])[] = [
   [
     'a view of what is not published',
     () => edit('views/pro.json', `"${RAFT}":["1.0.0"]`, `"${RAFT}":["1.0.0","9.9.9"]`),
-    [`contradiction: views/pro.json: shows ${RAFT}@9.9.9, which is not published`],
+    [`contradiction: views/pro.json: lists ${RAFT}@9.9.9, which is not published`],
   ],
   [
     'a release counter that went back',
@@ -136,7 +136,7 @@ test('a package that a signed manifest names and nobody published', async () => 
     write(`views/${tier}.json`, JSON.stringify(view));
   }
   expect(await faults()).toContain(
-    `missing: packages/${RAFT}/packument.json: the manifest of pro names 1.0.0, which is not published`,
+    `missing: packages/${RAFT}/packument.json: the manifest of pro lists 1.0.0, which is not published`,
   );
 });
 

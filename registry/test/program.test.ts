@@ -133,7 +133,7 @@ test('serve refuses a tree without access.json, and says so on stderr', async ()
 test('fsck: 0 and a line, or 65 and what is wrong', async () => {
   expect(await run(['fsck', '--tree', tree])).toMatchObject({
     exitCode: 0,
-    stdout: expect.stringMatching(/5 packages, 5 versions, 3 tiers, \d+ files: sound\n$/),
+    stdout: expect.stringMatching(/5 packages, 5 versions, 3 tiers, \d+ files: no problems found\n$/),
   });
   writeFileSync(join(tree, 'packages/left-behind'), '');
   const broken = await run(['fsck', '--tree', tree, '--output', 'json']);

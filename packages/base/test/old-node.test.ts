@@ -20,7 +20,7 @@ it.each(['18.19.0', '20.20.2', '24.14.9', '23.99.0'])(
     const { code, said } = refusal(version);
     const { title, hint, exit } = ERRORS['HS-1601'];
     expect(code).toBe(exit);
-    for (const words of [title, hint, `/usr/bin/node is version ${version}`, `Node ${OLDEST_NODE} or newer`])
+    for (const words of [title, hint, `/usr/bin/node is version ${version}`, `Node.js ${OLDEST_NODE} or newer`])
       expect(said).toContain(words);
   },
 );

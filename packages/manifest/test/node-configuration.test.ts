@@ -181,7 +181,7 @@ describe('errors give the position and a fix', () => {
       'a member that nobody can find',
       edit('address: "node-3.cluster.local:7000"', 'id: node-3'),
       '/etc/hypersync/node.yaml:9:7: $.consensus.peers[1] lacks the key "address", and "discovery" is not configured.',
-      /^Add "address"/,
+      /^Set "address"/,
     ],
     [
       'a member that is nobody',

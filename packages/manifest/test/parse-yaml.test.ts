@@ -21,7 +21,7 @@ test.each([
   ['lists far beyond the stack', '- '.repeat(200_000)],
 ])('nesting is bounded: %s', (_, text) => {
   expect(() => parse(text)).toThrow(
-    expect.objectContaining({ code: 'HS-1008', message: 'x.yaml: nested deeper than 32.' }),
+    expect.objectContaining({ code: 'HS-1008', message: 'x.yaml: the document is nested deeper than 32 levels.' }),
   );
 });
 

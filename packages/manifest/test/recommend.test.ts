@@ -50,8 +50,8 @@ describe('recommend', () => {
       'does not tolerate Byzantine faults',
       'is tuned for round-trip times up to 100 ms',
     ]);
-    expect(reasons.get('pbft')).toContain('needs 4 nodes');
-    expect(reasons.get('pbft')).toContain('survives 0 of 3 nodes, not 1');
+    expect(reasons.get('pbft')).toContain('needs at least 4 nodes');
+    expect(reasons.get('pbft')).toContain('tolerates the loss of 0 of 3 nodes, not 1');
     expect(reasons.get('pbft')).toContain('needs the Advanced tier');
     expect(reasons.get('crdt')).toContain('provides only eventual consistency');
   });
@@ -94,7 +94,7 @@ describe('compare', () => {
     const best = (title: string) => aspects.find((aspect) => aspect.title === title)?.values.map((value) => value.best);
     expect(best('fault model')).toEqual([false, true]);
     expect(best('messages per decision')).toEqual([true, false]);
-    expect(best('promises')).toEqual([false, false]);
+    expect(best('guarantee')).toEqual([false, false]);
     expect(best('leader-based')).toEqual([false, false]);
   });
 });

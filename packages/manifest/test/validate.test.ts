@@ -66,7 +66,7 @@ const MALFORMED: Readonly<Record<string, readonly [code: string, message: string
     'Remove one of the two.',
   ],
   'twice.mechanism-defaults.yaml': ['HS-1104', 'Map keys must be unique at line 6, column 3.'],
-  'two-documents.tier-overrides.yaml': ['HS-1104', 'more than one document.'],
+  'two-documents.tier-overrides.yaml': ['HS-1104', 'the file contains more than one document.'],
   'unknown-key.tier-source.yaml': [
     'HS-1103',
     '$ has an unknown key "suport"; did you mean "support"? Allowed: schemaVersion, kind, id, audience, support, evidence.',

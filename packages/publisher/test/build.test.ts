@@ -278,7 +278,7 @@ describe('libraries', () => {
     const foreign = withLibrary('with a foreign type', "export type { Kit } from 'kit';\n");
     await expect(plugin(foreign)).rejects.toMatchObject({
       code: 'HS-1708',
-      message: expect.stringContaining('type of kit'),
+      message: expect.stringContaining('type from kit'),
     });
   });
 });

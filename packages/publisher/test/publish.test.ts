@@ -125,7 +125,9 @@ describe('publish', () => {
       void (step === 'note' && notes.push(detail));
     const { plan } = await publish({ ...vendor.workspace, onProgress }, vendor.passphrase);
     expect(plan.added).toEqual(['@hypersync/mechanism-gossip@1.0.1']);
-    expect(notes).toEqual([expect.stringMatching(/^@hypersync\/mechanism-gossip@1\.0\.0 .*1\.0\.1/)]);
+    expect(notes).toEqual([
+      expect.stringMatching(/^skipping the rebuilt @hypersync\/mechanism-gossip@1\.0\.0, .*1\.0\.1/),
+    ]);
   });
 
   it('grows by a tier once its mechanisms exist', async () => {

@@ -90,7 +90,7 @@ test('a bundle missing from the metadata package, and size limits', async () => 
   await using server = await serve(stock());
   const registry = await open(server);
   await expect(registry.bundle({ name: RAFT, version: '2.0.0', size: 12 })).rejects.toThrow(
-    failsWith('HS-1413', 'has no bundles/mechanism-raft-2.0.0'),
+    failsWith('HS-1413', 'does not contain bundles/mechanism-raft-2.0.0'),
   );
   await expect(registry.bundle({ name: RAFT, version: '1.0.0', size: 13 })).rejects.toThrow(failsWith('HS-1408'));
   await expect(registry.metadata('metadata/timestamp.json', 5)).rejects.toThrow(failsWith('HS-1008'));

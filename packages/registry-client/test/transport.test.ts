@@ -178,7 +178,7 @@ test('a redirect within the registry keeps the license', async () => {
 
 test.each([
   ['plain http at another machine', 'http://registry.example/x', 'to plain HTTP at registry.example'],
-  ['a file', 'file:///etc/passwd', 'to a location that is not an HTTP(S) URL'],
+  ['a file', 'file:///etc/passwd', 'to a location that is not an HTTP\\(S\\) URL'],
   ['an address with credentials', 'https://u:p@127.0.0.1/x', 'to a URL that contains credentials'],
 ])('a redirect to %s is refused (attack N25)', async (_, location, message) => {
   await using server = await serve((_, response) => void response.writeHead(302, { location }).end());

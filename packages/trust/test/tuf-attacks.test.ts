@@ -392,7 +392,7 @@ test('T33: below the floor of the anchor or of the license, a valid old set is r
   const old = await open(vendor, { anchor });
   await expectRefusal(old.tierManifest('core'), 'HS-1219', 'release 1, but release 2 or newer');
   const licensed = await open(vendor);
-  await expectRefusal(licensed.tierManifest('core', { floor: 3 }), 'HS-1219', 'at least 3');
+  await expectRefusal(licensed.tierManifest('core', { floor: 3 }), 'HS-1219', 'release 3 or newer');
   vendor.publish();
   await expect((await open(vendor, { anchor })).tierManifest('core')).resolves.toMatchObject({
     manifest: { release: 2 },
