@@ -10,38 +10,15 @@ import {
   rejectedOutcome,
   watchedFrom,
 } from '../rpc/codec.ts';
-import {
-  MAX_REPLY_BYTES,
-  type ClientWatchEvent,
-  type CommittedAnswer,
-  type LogPosition,
-  type ProposeRequest,
-  type ReadRequest,
-  type ValuesAnswer,
-} from '../rpc/messages.ts';
+import { MAX_REPLY_BYTES } from '../rpc/messages.ts';
 import type { ClientIdentity, Role } from '../tls/identity.ts';
+import type { ClientHandler } from './handler.ts';
 import type { Reader, Quota, QuotaLimits } from './quota.ts';
 import type { Request, Watch } from '../generated/client_pb.ts';
 import { plainView } from '../grpc/frame-writer.ts';
 import type { Call } from '../grpc/listener.ts';
 import { encodeCommitted, encodeValues } from '../rpc/fast-codec.ts';
 import type { TokenBucket } from '../primitives/token-bucket.ts';
-
-/**
- * The node behind the client service. A thrown error reaches the client with its code and message. `details.retryable`,
- * or else the code, determines whether it is retryable.
- */
-export interface ClientHandler {
-  propose(request: ProposeRequest, client: ClientIdentity): Promise<CommittedAnswer>;
-  read(request: ReadRequest, client: ClientIdentity): Promise<ValuesAnswer>;
-  /**
-   * Streams events from decision `from`, as far as it is retained, or from now if null. The iterator's `return` must
-   * settle a pending `next`.
-   */
-  watch(from: LogPosition | null, client: ClientIdentity): AsyncIterable<ClientWatchEvent>;
-  status(client: ClientIdentity): Promise<JsonValue>;
-  admin(command: string, body: JsonValue, client: ClientIdentity): Promise<JsonValue>;
-}
 
 /** Limits for one client, across all its connections. */
 export interface ClientLimits extends QuotaLimits {

@@ -1,0 +1,27 @@
+/** @file Separate from the session, so that the published type declarations do not depend on @grpc/grpc-js. */
+import type { JsonValue } from '@hypersync/base';
+import type {
+  ClientWatchEvent,
+  CommittedAnswer,
+  LogPosition,
+  ProposeRequest,
+  ReadRequest,
+  ValuesAnswer,
+} from '../rpc/messages.ts';
+import type { ClientIdentity } from '../tls/identity.ts';
+
+/**
+ * The node behind the client service. A thrown error reaches the client with its code and message. `details.retryable`,
+ * or else the code, determines whether it is retryable.
+ */
+export interface ClientHandler {
+  propose(request: ProposeRequest, client: ClientIdentity): Promise<CommittedAnswer>;
+  read(request: ReadRequest, client: ClientIdentity): Promise<ValuesAnswer>;
+  /**
+   * Streams events from decision `from`, as far as it is retained, or from now if null. The iterator's `return` must
+   * settle a pending `next`.
+   */
+  watch(from: LogPosition | null, client: ClientIdentity): AsyncIterable<ClientWatchEvent>;
+  status(client: ClientIdentity): Promise<JsonValue>;
+  admin(command: string, body: JsonValue, client: ClientIdentity): Promise<JsonValue>;
+}
