@@ -1,18 +1,18 @@
 /**
- * The reader and writer under the border codec. Own code rather than TextEncoder and friends, because it also runs in the
- * confined realm, which has nothing but ECMAScript. Everything malformed throws RangeError or TypeError; the driver on
- * either side turns that into its own refusal.
+ * The reader and writer that the sandbox ABI is built on. They also run inside the sandbox, which has only ECMAScript
+ * built-ins, so they implement UTF-8 themselves. Malformed data throws a RangeError or TypeError, which the caller
+ * converts to its own error.
  */
 const TWO_31 = 2 ** 31;
-/** Seven bits each: eight bytes hold any safe integer. */
+/** LEB128 stores seven bits per byte, so eight bytes hold any safe integer. */
 const UINT_BYTES = 8;
 
-/** What a writer keeps for what comes next; a buffer that one large state has made is let go. */
+/** The largest buffer that a writer keeps across `reset`. A larger one, grown for a snapshot, is released. */
 const KEPT_BYTES = 4 * 1024 * 1024;
 const LEAST_BYTES = 256;
 const EMPTY = new Uint8Array(0);
 
-/** Appends to one growing buffer, up to `maxBytes`. `reset` keeps the buffer, so that steps do not allocate. */
+/** Appends values to a buffer that grows up to `maxBytes`. `reset` reuses the buffer, so steps do not allocate. */
 export class BorderWriter {
   #bytes: Uint8Array<ArrayBuffer>;
   #view: DataView<ArrayBuffer>;
@@ -31,7 +31,7 @@ export class BorderWriter {
     return this.#length;
   }
 
-  /** The buffer written to. Another one after growth. */
+  /** The current buffer. Growing replaces it. */
   get buffer(): ArrayBuffer {
     return this.#bytes.buffer;
   }
@@ -41,10 +41,13 @@ export class BorderWriter {
     if (this.#bytes.length > Math.max(KEPT_BYTES, this.#initialBytes)) this.#useNew(this.#initialBytes);
   }
 
-  /** What was written, for the caller alone, and `reset`. Much of it goes with its buffer: copies of large states cost more than all else. */
+  /**
+   * Returns the written bytes, which the caller then owns, and resets the writer. A large result takes over the buffer
+   * to avoid copying it.
+   */
   take(): Uint8Array<ArrayBuffer> {
     const written = this.written();
-    // Whoever keeps it for long must not hold much more than was written.
+    // The caller may keep the result for a long time, so hand over the buffer only if little of it is unused.
     const fits = this.#bytes.length < 1.25 * this.#length;
     const taken = this.#length > KEPT_BYTES && fits ? written : written.slice();
     if (taken === written) this.#useNew(0);
@@ -52,12 +55,12 @@ export class BorderWriter {
     return taken;
   }
 
-  /** Forgets what was written after `length`: how a batch takes back the input that no longer fits. */
+  /** Discards everything after `length`. A batch uses this to remove an input that does not fit. */
   truncate(length: number): void {
     this.#length = Math.min(length, this.#length);
   }
 
-  /** A view of what was written; the next write after `reset` changes it. */
+  /** Returns a view of the written bytes. Writing after `reset` overwrites it. */
   written(): Uint8Array<ArrayBuffer> {
     return this.#bytes.subarray(0, this.#length);
   }
@@ -72,13 +75,13 @@ export class BorderWriter {
     this.byte(value ? 1 : 0);
   }
 
-  /** LEB128 of a safe integer from 0 on. Division instead of shifts above 31 bits, where shifts wrap. */
+  /** Writes a non-negative safe integer as LEB128. Above 31 bits it divides, because shifts would wrap. */
   uint(value: number): void {
     if (!Number.isSafeInteger(value) || value < 0) throw new RangeError('not a non-negative safe integer');
     this.#reserve(UINT_BYTES);
     let rest = value;
     while (rest >= TWO_31) {
-      this.#bytes[this.#length++] = (rest & 127) | 128; // exact: the low bits of a safe integer
+      this.#bytes[this.#length++] = (rest & 127) | 128; // The low bits of a safe integer survive the 32-bit conversion.
       rest = Math.floor(rest / 128);
     }
     while (rest >= 128) {
@@ -105,14 +108,16 @@ export class BorderWriter {
     this.#length += length;
   }
 
-  /** The bytes alone, without their length. */
+  /** Writes bytes without a length prefix. */
   raw(value: Uint8Array): void {
     this.#reserve(value.length);
     this.#bytes.set(value, this.#length);
     this.#length += value.length;
   }
 
-  /** UTF-8 after its length in bytes. Lone surrogates are refused: two keys must never become one. */
+  /**
+   * Writes length-prefixed UTF-8. It rejects lone surrogates, because two different keys could otherwise encode alike.
+   */
   text(value: string): void {
     if (typeof value !== 'string') throw new TypeError('not a string');
     if (value.length < 128 && this.#ascii(value)) return;
@@ -127,7 +132,7 @@ export class BorderWriter {
     for (const item of items) write(item);
   }
 
-  /** Names and keys, in one pass. False where the text is not ASCII: then nothing was written. */
+  /** A single-pass fast path for short names and keys. Returns false and writes nothing if the text is not ASCII. */
   #ascii(text: string): boolean {
     const { length } = text;
     this.#reserve(1 + length);
@@ -147,7 +152,7 @@ export class BorderWriter {
     const wanted = this.#length + more;
     if (wanted <= this.#bytes.length) return;
     if (wanted > this.#maxBytes) throw new RangeError(`more than ${this.#maxBytes} bytes`);
-    // Whoever was given the buffer may have moved its memory: then there is nothing in it.
+    // An empty writer's buffer may have been transferred to another thread, so do not read it.
     const before = this.#length === 0 ? null : this.written();
     this.#useNew(Math.min(this.#maxBytes, Math.max(wanted, this.#bytes.length * 2, LEAST_BYTES)));
     if (before !== null) this.#bytes.set(before);
@@ -159,19 +164,25 @@ export class BorderWriter {
   }
 }
 
-/** Throws RangeError on a lone surrogate. */
+/**
+ * Encodes text as UTF-8.
+ * @throws RangeError if the text has a lone surrogate.
+ */
 export function encodeUtf8(text: string): Uint8Array<ArrayBuffer> {
   const bytes = new Uint8Array(utf8Length(text));
   writeUtf8(bytes, 0, text, bytes.length);
   return bytes;
 }
 
-/** Throws RangeError on anything but the shortest form of well-formed text. */
+/**
+ * Decodes UTF-8 strictly.
+ * @throws RangeError if the bytes are malformed or use an overlong encoding.
+ */
 export function decodeUtf8(bytes: Uint8Array): string {
   return readUtf8(bytes, 0, bytes.length);
 }
 
-/** Bytes in UTF-8; throws RangeError on a lone surrogate. */
+/** Returns the UTF-8 length in bytes. Throws a RangeError for a lone surrogate. */
 function utf8Length(text: string): number {
   let length = text.length;
   for (let i = 0; i < text.length; i++) {
@@ -189,7 +200,7 @@ function utf8Length(text: string): number {
   return length;
 }
 
-/** Writes text of that many bytes at a place that has room; returns the end. */
+/** Writes `text`, whose UTF-8 length is `length`, into space that is already reserved. Returns the end offset. */
 function writeUtf8(into: Uint8Array, at: number, text: string, length: number): number {
   let end = at;
   if (length === text.length) {
@@ -225,8 +236,8 @@ function putUtf8(into: Uint8Array, at: number, point: number): number {
 }
 
 /**
- * Reads what a writer wrote; throws RangeError at the first byte that no writer would have written. With `copy`, byte
- * strings are copies: who gets them can neither see nor change the buffer they came in.
+ * Reads the values that a writer wrote, and throws a RangeError at the first non-canonical byte. With `copy`, byte
+ * strings are returned as copies, so their recipient cannot read or change the underlying buffer.
  */
 export class BorderReader {
   readonly #bytes: Uint8Array;
@@ -240,7 +251,7 @@ export class BorderReader {
 
   byte(): number {
     const value = this.#bytes[this.#offset];
-    if (value === undefined) throw new RangeError('ends too early');
+    if (value === undefined) throw new RangeError('unexpected end of data');
     this.#offset++;
     return value;
   }
@@ -258,7 +269,7 @@ export class BorderReader {
       const byte = this.byte();
       value += (byte & 127) * unit;
       if (byte < 128) {
-        // One number, one form: no trailing zero group, nothing above 2^53 - 1.
+        // Each number has exactly one encoding, so reject a trailing zero group and values above 2^53 - 1.
         if ((byte === 0 && read > 0) || !Number.isSafeInteger(value)) throw new RangeError('not a canonical integer');
         return value;
       }
@@ -285,10 +296,13 @@ export class BorderReader {
     return readAscii(this.#bytes, start, length) ?? readUtf8(this.#bytes, start, start + length);
   }
 
-  /** The length of a list. Every element takes at least one byte, so a lie cannot make us allocate. */
+  /**
+   * Reads the length of a list. Each element takes at least one byte, so a forged length cannot force a large
+   * allocation.
+   */
   count(): number {
     const count = this.uint();
-    if (count > this.#bytes.length - this.#offset) throw new RangeError('list longer than its bytes');
+    if (count > this.#bytes.length - this.#offset) throw new RangeError('list length exceeds the remaining data');
     return count;
   }
 
@@ -302,28 +316,31 @@ export class BorderReader {
     return this.#offset === this.#bytes.length;
   }
 
-  /** Everything that is left. */
+  /** Reads all remaining bytes. */
   rest(): Uint8Array {
     const start = this.#take(this.#bytes.length - this.#offset);
     return this.#copy ? this.#bytes.slice(start) : this.#bytes.subarray(start);
   }
 
   end(): void {
-    if (this.#offset !== this.#bytes.length) throw new RangeError('bytes after the end');
+    if (this.#offset !== this.#bytes.length) throw new RangeError('unexpected trailing bytes');
   }
 
   #take(length: number): number {
     const start = this.#offset;
-    if (length > this.#bytes.length - start) throw new RangeError('ends too early');
+    if (length > this.#bytes.length - start) throw new RangeError('unexpected end of data');
     this.#offset = start + length;
     return start;
   }
 }
 
-/** By length, room for the units of a name or key. */
+/** Reusable scratch arrays for the code units of short strings, indexed by length. */
 const UNITS = Array.from({ length: 65 }, (_, length) => [...new Uint8Array(length)]);
 
-/** Null unless it is short, and ASCII. Made at once: letter by letter a text is a chain of objects, for as long as it is kept. */
+/**
+ * Decodes a short ASCII string, or returns null for any other. It builds the string in one call, because repeated
+ * concatenation would leave V8 holding a rope of small objects.
+ */
 function readAscii(bytes: Uint8Array, start: number, length: number): string | null {
   if (length === 0) return '';
   if (length >= UNITS.length) return null;
@@ -336,7 +353,7 @@ function readAscii(bytes: Uint8Array, start: number, length: number): string | n
   return String.fromCharCode(...units);
 }
 
-/** Strict: shortest form only, no surrogates, nothing above U+10FFFF. */
+/** Decodes UTF-8, rejecting overlong forms, surrogates and code points above U+10FFFF. */
 function readUtf8(bytes: Uint8Array, start: number, end: number): string {
   let text = '';
   for (let i = start; i < end;) {

@@ -1,7 +1,7 @@
 /**
- * What crosses the border between a driver and a confined mechanism: bytes. Each `encode` appends to a writer that the
- * caller owns and bounds; each `decode` takes exactly one value and nothing after it. Encoders throw TypeError or RangeError
- * on what the contract does not allow, decoders RangeError on every byte string that no encoder would have written.
+ * Encodes the calls from a driver to a sandboxed mechanism as bytes. Each encoder appends to a bounded writer that the
+ * caller owns, and throws a TypeError or RangeError for a value that the interface does not allow. Each decoder reads
+ * exactly one value, and throws a RangeError for bytes that no encoder would produce.
  */
 import { BorderReader, type BorderWriter } from './border-bytes.ts';
 import {
@@ -29,7 +29,7 @@ import type { VersionVector } from './guarantee.ts';
 import type { Input, Micros, NodeId } from './inputs.ts';
 import type { ConfigProblem, DurableImage, MechanismInit, Status } from './mechanism.ts';
 
-/** One call of `step`. */
+/** The arguments of one `step` call. */
 export interface StepRequest {
   readonly now: Micros;
   readonly inputs: readonly Input[];
@@ -59,7 +59,7 @@ const READ_LEVELS = [
   'eventual',
 ] as const satisfies readonly ReadLevel[];
 
-/** The start of a batch; any number of `encodeInput` follows. A batch ends where its bytes end. */
+/** Starts a batch of inputs. Any number of `encodeInput` calls may follow; the batch ends with its bytes. */
 export function encodeNow(writer: BorderWriter, now: Micros): void {
   writer.uint(now);
 }
@@ -118,7 +118,7 @@ export function encodeInput(writer: BorderWriter, input: Input): void {
   }
 }
 
-/** Byte strings are copies: a mechanism may keep and change what it is given. */
+/** Decodes a batch of inputs. Byte strings are copied, so a mechanism may keep and modify them. */
 export function decodeInputs(bytes: Uint8Array): StepRequest {
   const reader = new BorderReader(bytes, true);
   const now = reader.uint();
@@ -184,7 +184,7 @@ function readLost(reader: BorderReader): { readonly lost?: readonly NodeId[] } {
   return lost.length === 0 ? {} : { lost };
 }
 
-/** Everything `create` takes. */
+/** Encodes the arguments of `create`. */
 export function encodeInit(writer: BorderWriter, init: MechanismInit, image: DurableImage): void {
   writer.text(init.self);
   writer.list(init.members, (member) => writeMember(writer, member));
@@ -210,7 +210,7 @@ export function decodeInit(bytes: Uint8Array): { readonly init: MechanismInit; r
   return { init: { self, members, epoch, seed, now, applied, config }, image };
 }
 
-/** Everything `validateConfig` takes. */
+/** Encodes the arguments of `validateConfig`. */
 export function encodeConfig(writer: BorderWriter, config: Readonly<Record<string, unknown>>, nodes: number): void {
   writer.uint(nodes);
   writeValue(writer, config);
@@ -239,7 +239,7 @@ export function decodeProblems(bytes: Uint8Array): readonly ConfigProblem[] {
   return problems;
 }
 
-/** Descriptors and other plain data. */
+/** Encodes a JSON-like value, such as a descriptor. */
 export function encodeValue(writer: BorderWriter, value: unknown): void {
   writeValue(writer, value);
 }

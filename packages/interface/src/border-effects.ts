@@ -26,7 +26,7 @@ import type {
 import type { Micros } from './inputs.ts';
 import type { Status } from './mechanism.ts';
 
-/** What one call of `step` (or `create`) answers. `status` is null while nothing but position and detail changed. */
+/** The result of one `step` or `create` call. `status` is null if only its position and detail changed. */
 export interface StepReply {
   readonly deadline: Micros | null;
   readonly status: Status | null;
@@ -48,7 +48,7 @@ const REASONS = [
   'sealed',
 ] as const satisfies readonly RejectReason[];
 
-/** Keys of a durable image are at most this long (bytes of UTF-8, so at most this many UTF-16 units). */
+/** The maximum length of a storage key. The limit is 256 UTF-8 bytes, which implies at most 256 UTF-16 code units. */
 const MAX_KEY_UNITS = 256;
 
 export function encodeEffects(writer: BorderWriter, reply: StepReply): void {
@@ -83,7 +83,7 @@ export function encodeEffects(writer: BorderWriter, reply: StepReply): void {
   if (membership !== null) writeMembership(writer, membership);
 }
 
-/** Byte strings are views of `bytes`: the driver owns the reply and lets it go as a whole. */
+/** Decodes a step's result. Byte strings are views of `bytes`, because the driver owns the whole buffer. */
 export function decodeEffects(bytes: Uint8Array): StepReply {
   const reader = new BorderReader(bytes, false);
   const deadline = reader.flag() ? reader.uint() : null;
@@ -121,13 +121,13 @@ function writePersist(writer: BorderWriter, persist: Persist): void {
 }
 
 function writeKey(writer: BorderWriter, key: string): void {
-  if (key.length > MAX_KEY_UNITS) throw new RangeError(`a key longer than ${MAX_KEY_UNITS}`);
+  if (key.length > MAX_KEY_UNITS) throw new RangeError(`key is longer than ${MAX_KEY_UNITS} characters`);
   writer.text(key);
 }
 
 function readKey(reader: BorderReader): string {
   const key = reader.text();
-  if (key.length > MAX_KEY_UNITS) throw new RangeError(`a key longer than ${MAX_KEY_UNITS}`);
+  if (key.length > MAX_KEY_UNITS) throw new RangeError(`key is longer than ${MAX_KEY_UNITS} characters`);
   return key;
 }
 
@@ -144,7 +144,7 @@ function readPersist(reader: BorderReader): Persist {
   };
 }
 
-/** `all` is the empty name: no node has it. */
+/** A broadcast is encoded as the empty name, which is not a valid node ID. */
 function writeSend(writer: BorderWriter, send: Send): void {
   writer.text(send.to === 'all' ? '' : send.to);
   writer.byte(tagOf(LANES, send.lane));

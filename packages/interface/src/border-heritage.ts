@@ -2,7 +2,7 @@ import { BorderReader, BorderWriter } from './border-bytes.ts';
 import { decodeInit, encodeInit } from './border-codec.ts';
 import type { DurableImage, Inheritance, KeyedValues, MechanismInit } from './mechanism.ts';
 
-/** One call of `Heritage.image`. */
+/** The arguments of one `Heritage.image` call. */
 export interface InheritRequest {
   readonly inheritance: Inheritance;
   readonly init: MechanismInit;
@@ -34,12 +34,12 @@ export function encodeEntries(writer: BorderWriter, entries: readonly KeyedValue
   });
 }
 
-/** The values are copies. */
+/** Reads key-value entries. The reader's `copy` setting decides whether the values are copies. */
 export function readEntries(reader: BorderReader): readonly KeyedValues[] {
   return reader.list(() => ({ key: reader.text(), values: reader.list(() => reader.bytes()) }));
 }
 
-/** The answer of either function of `Heritage`: null where there is nothing to be had from the bytes. */
+/** Encodes the result of `Heritage.image`, which is null if the state could not be imported. */
 export function encodeImageReply(writer: BorderWriter, image: DurableImage | null): void {
   writer.flag(image !== null);
   if (image === null) return;

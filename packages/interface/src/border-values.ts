@@ -3,7 +3,7 @@ import type { Op, Position, VersionVector } from './guarantee.ts';
 import type { StopSign } from './inputs.ts';
 import type { Member, Membership, Status } from './mechanism.ts';
 
-/** What JSON can say: configurations, status details and descriptors cross the border in this form. */
+/** A JSON value. Configurations, status details and descriptors cross the sandbox boundary in this form. */
 export type BorderValue =
   | null
   | boolean
@@ -15,7 +15,10 @@ export type BorderValue =
 const MAX_DEPTH = 32;
 const TAGS = { null: 0, false: 1, true: 2, number: 3, text: 4, list: 5, object: 6 } as const;
 
-/** Throws TypeError on what is not a BorderValue (functions, bigints), RangeError when nested deeper than 32. */
+/**
+ * Throws a TypeError for a non-JSON value such as a function or bigint, and a RangeError for more than 32 levels of
+ * nesting.
+ */
 export function writeValue(writer: BorderWriter, value: unknown, depth = 0): void {
   if (depth > MAX_DEPTH) throw new RangeError(`nested deeper than ${MAX_DEPTH}`);
   if (value === null) return writer.byte(TAGS.null);
@@ -28,12 +31,12 @@ export function writeValue(writer: BorderWriter, value: unknown, depth = 0): voi
     writer.byte(TAGS.text);
     return writer.text(value);
   }
-  if (typeof value !== 'object') throw new TypeError(`cannot carry a ${typeof value}`);
+  if (typeof value !== 'object') throw new TypeError(`cannot encode a ${typeof value}`);
   if (Array.isArray(value)) {
     writer.byte(TAGS.list);
     return writer.list(value, (item) => writeValue(writer, item, depth + 1));
   }
-  // As JSON does: members without a value are left out.
+  // Omit undefined properties, as JSON does.
   const members = Object.entries(value).filter(([, member]) => member !== undefined);
   writer.byte(TAGS.object);
   writer.uint(members.length);
@@ -94,7 +97,7 @@ function readRecord<T>(reader: BorderReader, read: () => T): Record<string, T> {
   const record: Record<string, T> = {};
   for (let left = reader.count(); left > 0; left--) {
     const key = reader.text();
-    if (key === '__proto__' || Object.hasOwn(record, key)) throw new RangeError('a key twice, or "__proto__"');
+    if (key === '__proto__' || Object.hasOwn(record, key)) throw new RangeError('duplicate key or "__proto__"');
     record[key] = read();
   }
   return record;
@@ -113,7 +116,7 @@ export function readVector(reader: BorderReader): VersionVector {
   return readRecord(reader, () => reader.uint());
 }
 
-/** Two operations are called `put`: the causal one carries a context. */
+/** Two operations are named `put`. The causal one has its own tag because it carries a context. */
 const OPS = ['append', 'write', 'put-causal', 'publish', 'put', 'delete', 'mutate', 'input'] as const;
 
 export function writeOp(writer: BorderWriter, op: Op): void {
@@ -229,7 +232,7 @@ export function readStatus(reader: BorderReader): Status {
   const ready = reader.flag();
   const detail: Record<string, number | string | boolean> = {};
   for (const [key, value] of Object.entries(readObject(reader))) {
-    if (value === null || typeof value === 'object') throw new RangeError('status details are flat');
+    if (value === null || typeof value === 'object') throw new RangeError('status details must not be nested');
     detail[key] = value;
   }
   return { role, leader, term, position, ready, detail };

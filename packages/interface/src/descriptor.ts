@@ -1,16 +1,22 @@
 import type { Guarantee, OpKind } from './guarantee.ts';
 
-/** How fresh a read is. A mechanism lists the levels it honours; asking for another is rejected as `unsupported`. */
+/**
+ * The consistency level of a read. A mechanism lists the levels that it supports and rejects others as `unsupported`.
+ */
 export type ReadLevel = 'linearizable' | 'lease' | 'sequential' | 'causal' | 'eventual';
 
 export type Timing = 'asynchronous' | 'partially-synchronous' | 'synchronous-slots';
 
-/** Growth of messages per decision in the number of nodes n; the simulator's counters are held against it. */
+/**
+ * How the number of messages per decision grows with the number of nodes n. Benchmarks check it against the simulator's
+ * counts.
+ */
 export type Complexity = 'O(1)' | 'O(log n)' | 'O(n)' | 'O(n log n)' | 'O(n^2)' | 'O(n^3)';
 
 /**
- * What is tolerated, as exact fractions of the total weight: safe while the faulty weight w satisfies
- * `w * safetyDenominator < safetyNumerator * total` (and likewise live). `minNodes` is the smallest sensible cluster.
+ * The faults that a mechanism tolerates, as exact fractions of the total voting weight. It is safe while the faulty
+ * weight w satisfies `w * safety.denominator < safety.numerator * total`, and likewise for liveness. `minNodes` is the
+ * smallest useful cluster size.
  */
 export interface FaultBounds {
   readonly model: 'crash' | 'byzantine';
@@ -20,23 +26,29 @@ export interface FaultBounds {
 }
 
 /**
- * What exists. Absent means absent: a driver answers a wish for it with `unsupported` itself and never hands it on; nothing
- * throws.
+ * The optional features of a mechanism. A driver rejects a request for a missing feature as `unsupported` without
+ * passing it to the mechanism.
  */
 export interface Capabilities {
   readonly leader: boolean;
-  /** Honours `transfer`. Since 1.1. */
+  /** The mechanism accepts the `transfer` input. Since 1.1. */
   readonly transfer?: true;
   readonly leases: boolean;
-  /** Wants `clock` inputs, beside those that need them (`synchronous-slots`, `leases`). Since 1.1. */
+  /** The mechanism wants `clock` inputs even though it uses neither leases nor `synchronous-slots`. Since 1.1. */
   readonly clock?: true;
   readonly learners: boolean;
   readonly weights: boolean;
-  /** Emits provable misbehaviour. */
+  /** The mechanism emits proofs of misbehavior. */
   readonly evidence: boolean;
-  /** `joint`: honours `reconfigure` (since 1.1). `epoch`: the next epoch may have other members. */
+  /**
+   * `joint` means that the mechanism accepts `reconfigure` (since 1.1). `epoch` means that members change only between
+   * epochs.
+   */
   readonly membership: 'none' | 'joint' | 'epoch';
-  /** `log`: honours `compact` and installs snapshots. `state`: holds its own state. */
+  /**
+   * `log` means that the mechanism accepts `compact` and installs snapshots. `state` means that it holds the state
+   * itself.
+   */
   readonly snapshot: 'none' | 'log' | 'state';
   readonly stop: 'none' | 'stop-sign' | 'frontier';
 }
@@ -44,9 +56,9 @@ export interface Capabilities {
 /** Static facts about a mechanism, signed with the plugin and checked by the host when it loads it. */
 export interface Descriptor<G extends Guarantee = Guarantee> {
   readonly id: string;
-  /** Version of the plugin, semver. */
+  /** The plugin's semantic version. */
   readonly version: string;
-  /** Version of this contract that the plugin was built for, semver. */
+  /** The semantic version of the interface that the plugin was built for. */
   readonly interfaceVersion: string;
   readonly guarantee: G;
   readonly operations: readonly OpKind<G>[];
@@ -55,17 +67,21 @@ export interface Descriptor<G extends Guarantee = Guarantee> {
   readonly timing: Timing;
   readonly finality: 'immediate' | 'economic' | 'stable-cut' | 'epsilon' | 'none';
   /**
-   * Approximate agreement only: where outputs lie to what correct members put in, one of these by configuration and size. In their
-   * convex hull, between them in each coordinate (`box`), or in a ball around them. Since 1.1.
+   * For approximate agreement, the validity conditions that the mechanism can offer, depending on its configuration and
+   * cluster size. Outputs are within the convex hull of the correct members' inputs (`hull`), within their range in
+   * each coordinate (`box`), or within a ball around them (`ball`). Since 1.1.
    */
   readonly validity?: readonly ('hull' | 'box' | 'ball')[];
-  /** `signed`: uses crypto effects and needs every member's public key. `channel`: authenticated transport is enough. */
+  /**
+   * `signed` mechanisms use crypto effects and need every member's public key. `channel` mechanisms need only an
+   * authenticated transport.
+   */
   readonly authentication: 'channel' | 'signed';
   readonly cost: { readonly normal: Complexity; readonly worst: Complexity };
   readonly capabilities: Capabilities;
 }
 
-/** Whether a driver with a clock of known error gives `clock` before every batch. */
+/** Whether a driver whose clock has a known error bound should pass a `clock` input before every batch. */
 export function wantsClock({ timing, capabilities }: Pick<Descriptor, 'timing' | 'capabilities'>): boolean {
   return timing === 'synchronous-slots' || capabilities.leases || capabilities.clock === true;
 }

@@ -2,15 +2,19 @@ import type { Guarantee, Position } from './guarantee.ts';
 import type { NodeId, StopSign, Ticket, Token } from './inputs.ts';
 import type { Membership } from './mechanism.ts';
 
-/** A durable image is an ordered map from string keys (at most 256 bytes) to bytes. Ranges are [from, to) in UTF-16 order. */
+/**
+ * One write to a mechanism's durable storage, which is an ordered map from string keys of at most 256 bytes to byte
+ * values. Ranges are half-open, [from, to), in UTF-16 code unit order.
+ */
 export type StoreOp =
   | { readonly op: 'put'; readonly key: string; readonly value: Uint8Array }
   | { readonly op: 'delete'; readonly key: string }
   | { readonly op: 'delete-range'; readonly from: string; readonly to: string };
 
 /**
- * One atomic batch of writes. Batches become durable in the order they were emitted; a crash keeps some prefix. With
- * `sync`, the driver flushes and answers `durable`; without, the batch becomes durable with the next synced one.
+ * One atomic batch of writes. Batches become durable in the order in which they were emitted, so a crash preserves a
+ * prefix of them. With `sync`, the driver fsyncs and then passes a `durable` input. Without it, the batch becomes
+ * durable with the next synced batch.
  */
 export interface Persist {
   readonly token: Token;
@@ -18,13 +22,14 @@ export interface Persist {
   readonly sync: boolean;
 }
 
-/** `control` messages are never queued behind `bulk` ones. */
+/** The priority of a message. `control` messages are never queued behind `bulk` messages. */
 export type Lane = 'control' | 'bulk';
 
 /**
- * A message to one peer, or to all other members. With `after`, it must not leave before that token is durable: the
- * precondition is data, so that a driver can send everything else at once and a simulator can break exactly this rule.
- * Messages to oneself are not sent; a mechanism handles its own vote inside `step`.
+ * A message to one peer, or to all other members. If `after` is set, the driver holds the message until the batch with
+ * that token is durable. Stating the dependency as data lets the driver send all other messages immediately, and lets
+ * the simulator violate exactly this rule. A mechanism does not send messages to itself; it handles its own vote inside
+ * `step`.
  */
 export interface Send {
   // oxlint-disable-next-line typescript/no-redundant-type-constituents -- says which name is reserved
@@ -34,7 +39,10 @@ export interface Send {
   readonly after?: Token;
 }
 
-/** Signing and verifying are slow and need keys, so the driver does them. Answered by `signed` and `verified`. */
+/**
+ * A request to sign or verify. The driver performs it, because it is slow and needs keys, and returns the result as a
+ * `signed` or `verified` input.
+ */
 export type CryptoRequest =
   | { readonly token: Token; readonly op: 'sign'; readonly message: Uint8Array }
   | {
@@ -46,16 +54,20 @@ export type CryptoRequest =
     };
 
 /**
- * An operation the class's promise now covers. Total order: gap-free, once, in order, per incarnation from the restored
- * applied position on. `certificate` is the transferable proof where the mechanism has one, else empty.
+ * An operation that is now covered by the mechanism's guarantee. Under a total order, decisions are delivered in order,
+ * once and without gaps, starting after `MechanismInit.applied` each time the mechanism starts. `certificate` is a
+ * proof that third parties can verify, or empty if the mechanism has none.
  */
 export interface Decision<G extends Guarantee = Guarantee> {
   readonly position: Position<G>;
   readonly proposer: NodeId;
   readonly session: number;
   readonly sequence: number;
-  /** Total order, causal, gossip: the value proposed. Register, keyed: the value, with `key`. Approximate: the output, each
-   * coordinate as a big-endian double; every agreement once per incarnation, the last one again after a restart. */
+  /**
+   * The key that `value` was written to, for mechanisms that hold keyed state. Under total order, causal broadcast and
+   * gossip, `value` is the proposed value. Under approximate agreement, it is the output point with each coordinate as
+   * a big-endian double. Each agreement is delivered once, except that the last one is delivered again after a restart.
+   */
   readonly key: string;
   readonly value: Uint8Array;
   readonly certificate: Uint8Array;
@@ -72,12 +84,15 @@ export type RejectReason =
   | 'sealed';
 
 /**
- * The end of a ticket. `unknown` is honest: the operation may still take effect (or already did); a retry with the same
- * session and sequence is safe.
+ * The result of a request.
  *
- * - `committed`: the operation is covered by the class's promise at `position`.
- * - `values`: answer to a read. Total order answers with no values: read the state machine once it has applied `position`.
- *   Causal and convergent reads may hold several (siblings); register reads one or none.
+ * - `committed`: The operation is covered by the mechanism's guarantee at `position`.
+ * - `values`: The result of a read. A total-order mechanism returns no values; the driver reads the state machine once
+ *   it has applied `position`. Causal and convergent reads may return several siblings, and register reads return at
+ *   most one value.
+ * - `rejected`: The operation did not take effect.
+ * - `unknown`: The operation may have taken effect or may still do so. A retry with the same session and sequence
+ *   number is safe.
  */
 export type Outcome<G extends Guarantee = Guarantee> =
   | { readonly kind: 'committed'; readonly position: Position<G> }
@@ -95,7 +110,7 @@ export interface Resolution<G extends Guarantee = Guarantee> {
   readonly outcome: Outcome<G>;
 }
 
-/** Proof, or at least a report, that a peer broke the protocol. `proof` convinces a third party where `provable`. */
+/** A report that a peer violated the protocol. If `provable` is true, a third party can verify `proof`. */
 export interface Misbehaviour {
   readonly culprit: NodeId;
   readonly kind: string;
@@ -103,16 +118,18 @@ export interface Misbehaviour {
   readonly proof: Uint8Array;
 }
 
-/** Replace the application's state: this node was too far behind to be given the decisions one by one. */
+/** A snapshot that replaces the application's state, because this node is too far behind to catch up from the log. */
 export interface Install {
   readonly index: number;
   readonly state: Uint8Array;
 }
 
 /**
- * This node's epoch is over: nothing is decided in it after `position`. `state` is the mechanism's own state for the
- * classes that keep one (register, causal, convergent), empty where the application holds it. Total order: whom evidence in
- * the log convicts, where the mechanism decides upon it (`decodeConvictions` of governance); they have no vote in the next epoch.
+ * The end of this node's epoch. The epoch decides nothing after `position`.
+ *
+ * For register, causal and convergent mechanisms, `state` is the mechanism's final state. For a total-order mechanism,
+ * the application holds the state. `state` is then empty, or lists the members that committed evidence proved faulty
+ * (see `decodeConvictions` in the governance package). Those members have no vote in the next epoch.
  */
 export interface Sealed<G extends Guarantee = Guarantee> {
   readonly sign: StopSign;
@@ -121,9 +138,14 @@ export interface Sealed<G extends Guarantee = Guarantee> {
 }
 
 /**
- * What must happen, as data. The driver's duties, in order: start every persist; send every message without `after`;
- * start every crypto request; hand `deliver` to the application in order; resolve tickets; then send gated messages as
- * their tokens become durable. A message whose token is lost in a crash is lost with it.
+ * The actions that a `step` asks its driver to perform. The driver must proceed in this order:
+ *
+ * 1. Start every `persist` batch.
+ * 2. Send every message that has no `after` token.
+ * 3. Start every `crypto` request.
+ * 4. Apply `install`, then pass `deliver` to the application in order.
+ * 5. Complete the requests in `resolve`, so that a client's reply follows the decision that it depends on.
+ * 6. Send each remaining message once its token is durable. If a crash loses the batch, the message is never sent.
  */
 export interface Effects<G extends Guarantee = Guarantee> {
   readonly persist: readonly Persist[];
@@ -135,8 +157,8 @@ export interface Effects<G extends Guarantee = Guarantee> {
   readonly install: Install | null;
   readonly sealed: Sealed<G> | null;
   /**
-   * The members that this node now counts with, whenever they change (membership `joint`). During a change both sides are
-   * in it. The driver connects to them, and may let go of others after a while.
+   * The new membership, whenever a `joint` mechanism changes it. During a change it contains both the old and the new
+   * members. The driver connects to these nodes and may later disconnect from others.
    */
   readonly membership: Membership | null;
 }

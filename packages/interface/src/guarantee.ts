@@ -1,15 +1,15 @@
 import type { Epoch, NodeId } from './inputs.ts';
 
 /**
- * What a mechanism promises about the operations it accepts. Five classes, not fourteen fake logs: a class that cannot
- * order (convergent) has no index, one that cannot compare-and-swap (register) has no such operation.
+ * The consistency guarantee of a mechanism. Each guarantee has its own operation and position types. For example, a
+ * convergent mechanism has no log index, and a register has no compare-and-swap.
  */
 export type Guarantee = 'total-order' | 'register' | 'causal' | 'convergent' | 'approximate';
 
-/** How much of every author's history is included: author to number of their events (1-based counters). */
+/** Maps each node to the number of its events that are included. Event counters start at 1. */
 export type VersionVector = Readonly<Record<NodeId, number>>;
 
-/** One opaque value that every correct node will deliver at the same place of one sequence. */
+/** Appends an opaque value, which every correct node delivers at the same position in one sequence. */
 export interface TotalOrderOp {
   readonly kind: 'append';
   readonly value: Uint8Array;
@@ -22,7 +22,7 @@ export interface RegisterOp {
   readonly value: Uint8Array;
 }
 
-/** A write that knows what its author had seen: `context` as returned by a read, null for a blind write. */
+/** A write with its causal context. `context` comes from an earlier read, or is null for a blind write. */
 export interface CausalOp {
   readonly kind: 'put';
   readonly key: string;
@@ -31,9 +31,13 @@ export interface CausalOp {
 }
 
 /**
- * `publish`: spread a value to everybody once. `put` and `delete`: a keyed set with a winner per key.
- * `mutate`: an operation of a replicated data type, encoded as that mechanism documents. One is common to all, so that a
- * driver can use any of them: 0x02 0x01 <LEB128 length> <value> sets a last-writer-wins register.
+ * An operation of an eventually consistent mechanism.
+ *
+ * - `publish` disseminates a value to every member once.
+ * - `put` and `delete` change a map in which one write wins for each key.
+ * - `mutate` changes a replicated data type, in the encoding that the mechanism documents. Every mechanism with
+ *   `mutate` must accept `0x02 0x01 <LEB128 length> <value>`, which sets a last-writer-wins register, so that a driver
+ *   can write plain values.
  */
 export type ConvergentOp =
   | { readonly kind: 'publish'; readonly value: Uint8Array }
@@ -42,9 +46,9 @@ export type ConvergentOp =
   | { readonly kind: 'mutate'; readonly key: string; readonly value: Uint8Array };
 
 /**
- * A node's own reading, as coordinates. An epoch has a sequence of agreements; in each, every member takes part with one
- * reading: the oldest of its clients' that was not in one before, else its last one again, else the mechanism's origin. The
- * outputs of all correct members are close to each other, and where the correct members' readings allow.
+ * A node's input point for approximate agreement. An epoch runs a sequence of agreements, and every member contributes
+ * one point to each: its oldest unused input, or else its previous input, or else the mechanism's origin. The outputs
+ * of correct members are close to each other and satisfy the descriptor's `validity` condition.
  */
 export interface ApproximateOp {
   readonly kind: 'input';
@@ -62,7 +66,7 @@ interface Ops {
 export type Op<G extends Guarantee = Guarantee> = Ops[G];
 export type OpKind<G extends Guarantee = Guarantee> = Op<G>['kind'];
 
-/** Every operation's name, as data for validation and codecs. */
+/** The operation names of each guarantee, for validation and codecs. */
 export const OP_KINDS = {
   'total-order': ['append'],
   register: ['write'],
@@ -74,7 +78,7 @@ export const OP_KINDS = {
 interface Positions {
   /** `index` counts decisions from 1 without gaps. */
   'total-order': { readonly class: 'total-order'; readonly epoch: Epoch; readonly index: number };
-  /** Tags order writes: by `ts`, then by `writer` (Lynch, Shvartsman 1997). */
+  /** Writes are ordered by `ts` and then by `writer` (Lynch and Shvartsman 1997). */
   register: {
     readonly class: 'register';
     readonly epoch: Epoch;
@@ -82,22 +86,27 @@ interface Positions {
     readonly ts: number;
     readonly writer: NodeId;
   };
-  /** `dot` is the event itself, `context` its causal past (without it). */
+  /** `dot` identifies the event. `context` is its causal past, excluding the event itself. */
   causal: {
     readonly class: 'causal';
     readonly epoch: Epoch;
     readonly dot: { readonly node: NodeId; readonly counter: number };
     readonly context: VersionVector;
   };
-  /** `frontier` is what the state contains, `root` a digest of that state (hex; empty where none is kept). */
+  /**
+   * `frontier` says which updates the state includes. `root` is a hex digest of the state, or empty if the mechanism
+   * keeps none.
+   */
   convergent: {
     readonly class: 'convergent';
     readonly epoch: Epoch;
     readonly root: string;
     readonly frontier: VersionVector;
   };
-  /** `round` counts the epoch's agreements from 1 (0: none was reached here yet); `epsilon` is the largest distance between
-   * two correct members' outputs of one of them, 0 where they are equal. A member may miss an agreement, never go back. */
+  /**
+   * `round` counts the epoch's agreements from 1, and is 0 before the first. `epsilon` bounds the distance between the
+   * outputs of two correct members in that round. A member may skip a round but never returns to an earlier one.
+   */
   approximate: {
     readonly class: 'approximate';
     readonly epoch: Epoch;
@@ -106,5 +115,5 @@ interface Positions {
   };
 }
 
-/** Where a decision stands, as precisely as its class can say. */
+/** The position of a decision in the history. Its form depends on the guarantee. */
 export type Position<G extends Guarantee = Guarantee> = Positions[G];

@@ -1,4 +1,6 @@
-/** @file The contract between a consensus mechanism and whatever drives it (the host, the simulator). Types, the version, the border codec. */
+/**
+ * @file The interface between a consensus mechanism and its driver (the host or the simulator), and the sandbox ABI.
+ */
 export { INTERFACE_VERSION } from './version.ts';
 export type {
   ApproximateOp,

@@ -2,48 +2,61 @@ import type { Guarantee, Op, VersionVector } from './guarantee.ts';
 import type { ReadLevel } from './descriptor.ts';
 import type { Membership } from './mechanism.ts';
 
-/** A live peer is silent for as long as this phi means once in 10^8 times. Also what a connection that has ended is told as. */
+/**
+ * The phi value at which a peer is suspected: a live peer stays silent for that long with probability 10^-8. A driver
+ * also reports this value when a peer's connection closes.
+ */
 export const SUSPECT_PHI = 8;
 
-/** 1 to 64 characters of `a-z 0-9 . _ -`; unique in a cluster; authenticated by the transport, never by a message. */
+/**
+ * A node's name: 1 to 64 characters from `a-z 0-9 . _ -`, unique in its cluster. The transport authenticates it; a name
+ * inside a message is not trusted.
+ */
 export type NodeId = string;
 /** Microseconds on this node's monotonic clock, a safe integer. */
 export type Micros = number;
-/** The reign of one mechanism in a cluster, counted from 1. */
+/** The number of an epoch, starting at 1. An epoch is a period during which a cluster runs one mechanism. */
 export type Epoch = number;
-/** Chosen by the driver, unique per node incarnation; answered exactly once. */
+/** A request ID. The driver chooses it, it is unique until the mechanism restarts, and it is resolved exactly once. */
 export type Ticket = number;
-/** Chosen by the mechanism, strictly increasing per incarnation; names one persist or crypto effect. */
+/**
+ * The ID of one persist or crypto effect. The mechanism chooses it, and it increases strictly until the mechanism
+ * restarts.
+ */
 export type Token = number;
 
-/** What follows a sealed epoch. Opaque to the mechanism but for the epoch number. */
+/** Describes the epoch that follows the current one. The mechanism treats `metadata` as opaque. */
 export interface StopSign {
   readonly nextEpoch: Epoch;
   readonly metadata: Uint8Array;
 }
 
 /**
- * Everything that can happen to a mechanism. Order within a batch is the order of arrival.
+ * An event that the driver passes to a mechanism. Inputs in a batch are in arrival order.
  *
- * - `time`: a deadline may have passed; `now` of the step says which.
- * - `message`: bytes from a peer. `from` is authenticated by the transport; the bytes are not trusted at all.
- * - `propose`, `read`: a client's wish. `session` and `sequence` identify a retry (0 = no session). `after` is for the causal class
- *   (since 1.1): what the client's session has seen and written; it is not served before this node has all of that, so that sessions
- *   may move between nodes (Terry et al. 1994).
- * - `durable`: every write of that persist effect, and of all before it, is on stable storage.
- * - `verified`, `signed`: answers to crypto effects, in any order.
- * - `suspicion`: phi value of the failure detector for a peer (Hayashibara 2004), or `SUSPECT_PHI` when its connection ends; advice, never proof.
- * - `clock`: the true time is within [earliest, latest], microseconds since 1970. Before every batch for `synchronous-slots`,
- *   and for `capabilities.leases` and `capabilities.clock` where the host has a clock with a known error; without it there are
- *   no leases.
- * - `compact`: the application's state up to and with decision `index` is `state`; older log may be forgotten.
- * - `stop`: end this epoch. Answered by an outcome for the ticket and, in time, a `sealed` effect on every node. `lost` (since 1.3):
- *   members who are gone for good. An epoch that needs everybody's word to end does without theirs; what only they knew is gone.
- * - `transfer`: hand leadership to `to`, or to the most suitable peer where null. Committed once this node knows the new
- *   leader. Hosts ask for null when a node is about to stop; a mechanism without a leader whose members watch each other then
- *   tells them, so that nobody has to suspect this one, and commits at once. Anything else is `unsupported`.
- * - `reconfigure`: from now on these take part. Committed once the old members count no more; only for mechanisms whose
- *   `capabilities.membership` is `joint`, the others change at the end of an epoch.
+ * - `time`: A deadline may have passed. Compare it with the step's `now`.
+ * - `message`: Bytes from a peer. The transport authenticates `from`, but the bytes are untrusted.
+ * - `propose`, `read`: A client request. `session` and `sequence` identify retries; session 0 means none. For causal
+ *   mechanisms, `after` (since 1.1) is what the client's session has read and written. The request waits until this
+ *   node has all of it, so a session can move between nodes (Terry et al. 1994).
+ * - `durable`: The persist effect with this token, and all earlier ones, are on stable storage.
+ * - `signed`, `verified`: The results of crypto effects, in any order.
+ * - `suspicion`: The failure detector's phi value for a peer (Hayashibara 2004). It is a hint and never proof of
+ *   failure.
+ * - `clock`: The true time is within [earliest, latest], in microseconds since the Unix epoch. It precedes every batch
+ *   for `synchronous-slots` mechanisms. Mechanisms with `capabilities.leases` or `capabilities.clock` receive it if the
+ *   host's clock has a known error bound. Without it, they must not use leases.
+ * - `compact`: `state` is the application's state after decision `index`. The mechanism may discard its log up to
+ *   there.
+ * - `stop`: End this epoch. The mechanism resolves the request, and every node eventually emits `sealed`. `lost` (since
+ *   1.3) lists permanently lost members. A mechanism that normally needs every member to end an epoch proceeds without
+ *   them, and data that only they had is lost.
+ * - `transfer`: Transfer leadership to `to`, or to the most suitable peer if it is null. The request commits once this
+ *   node knows the new leader. A host passes null before it stops a node. A leaderless mechanism with its own failure
+ *   detector then announces the departure to its peers and commits immediately. Other transfers that it cannot perform
+ *   are `unsupported`.
+ * - `reconfigure`: Change the membership. The request commits once the old members no longer count toward quorums. Only
+ *   `joint` mechanisms receive it; the others change members between epochs.
  */
 export type Input<G extends Guarantee = Guarantee> =
   | { readonly t: 'time' }

@@ -3,45 +3,48 @@ import type { Effects } from './effects.ts';
 import type { Guarantee, Position } from './guarantee.ts';
 import type { Epoch, Input, Micros, NodeId } from './inputs.ts';
 
-/** `weight` is a positive integer; the sum over a cluster stays below 2^40, so that 3 * sum is exact. */
+/**
+ * A voting member. `weight` is a positive integer, and a cluster's total stays below 2^40 so that quorum arithmetic is
+ * exact.
+ */
 export interface Member {
   readonly id: NodeId;
   readonly weight: number;
 }
 
-/** Who takes part: `voters` count towards quorums; `learners` are given everything and vote nowhere. Both sorted by id. */
+/** The nodes of a cluster, sorted by ID. `voters` count toward quorums. `learners` receive the log but do not vote. */
 export interface Membership {
   readonly voters: readonly Member[];
   readonly learners: readonly NodeId[];
 }
 
-/** What survived the last crash: the durable image that the persist effects built. Keys in UTF-16 order. */
+/** A mechanism's durable storage at startup, as its persist effects left it. Keys are in UTF-16 code unit order. */
 export type DurableImage = ReadonlyMap<string, Uint8Array>;
 
 export interface MechanismInit {
   readonly self: NodeId;
   /**
-   * All members, sorted by id, `self` among them; without `self` for a node that will be let in later (membership `joint`):
-   * it is silent until it hears that it belongs.
+   * All members, sorted by ID. The list includes `self`, except for a node that a `joint` mechanism will add later.
+   * Such a node stays silent until it learns that it is a member.
    */
   readonly members: readonly Member[];
   readonly epoch: Epoch;
-  /** 32-bit unsigned; all randomness of this incarnation comes from it. */
+  /** An unsigned 32-bit seed. It is the mechanism's only source of randomness until it restarts. */
   readonly seed: number;
-  /** Time of creation; the first step is at or after it. */
+  /** The time of creation. The first step is not earlier. */
   readonly now: Micros;
-  /** Checked by `validateConfig` before; defaults are merged by the mechanism. */
+  /** Settings that have passed `validateConfig`. The mechanism supplies the defaults for missing keys. */
   readonly config: Readonly<Record<string, unknown>>;
-  /** Total order: the last index that the application has durably applied; delivery goes on after it. 0 at first. */
+  /** For total order, the last index that the application has durably applied, or 0. Delivery resumes after it. */
   readonly applied: number;
 }
 
-/** For observers and invariant checks; cheap and pure. */
+/** A mechanism's current status, for monitoring and invariant checks. Computing it is cheap and has no side effects. */
 export interface Status<G extends Guarantee = Guarantee> {
-  /** The protocol's word: leader, follower, replica, validator, ... */
+  /** The protocol's own name for this node's role, such as leader, follower, replica or validator. */
   readonly role: string;
   readonly leader: NodeId | null;
-  /** Term, ballot number, view, slot: whatever grows when leadership may change. */
+  /** The term, ballot, view or slot number. It increases whenever leadership may change. */
   readonly term: number;
   readonly position: Position<G> | null;
   /** False while this node knows that it cannot make progress (no leader, no quorum). */
@@ -51,63 +54,77 @@ export interface Status<G extends Guarantee = Guarantee> {
 }
 
 /**
- * A consensus mechanism: a synchronous, deterministic state machine. It has no clock, network, disk or randomness; all
- * come in as inputs and go out as effects.
+ * A consensus mechanism, implemented as a synchronous, deterministic state machine. It has no access to a clock,
+ * network, disk or randomness. It receives events as inputs and requests I/O as effects.
  */
 export interface ConsensusMechanism<G extends Guarantee = Guarantee> {
   readonly descriptor: Descriptor<G>;
-  /** The only mutator. `now` never goes back. Never throws on bytes from peers; they are dropped and counted in status. */
+  /**
+   * Processes a batch of inputs. This is the only method that changes state, and `now` never decreases. It must not
+   * throw on malformed peer messages; it drops them and counts them in its status.
+   */
   step(now: Micros, inputs: readonly Input<G>[]): Effects<G>;
-  /** When `{ t: 'time' }` is wanted next; null for never. The driver may be late, not early. */
+  /**
+   * Returns when the mechanism next needs a `time` input, or null for never. The driver may be late but never early.
+   */
   nextDeadline(): Micros | null;
   status(): Status<G>;
-  /** Canonical bytes of the whole state: equal states, equal bytes. For determinism checks and state-space search. */
+  /** Returns a canonical encoding of the whole state, for determinism checks and state-space search. */
   fingerprint(): Uint8Array;
-  /** An independent copy: steps of one never show in the other. */
+  /** Returns an independent copy. Stepping one does not affect the other. */
   clone(): ConsensusMechanism<G>;
 }
 
-/** What is held under one key; several values where the class has siblings. */
+/** A key and its values. There are several values if concurrent writes left siblings. */
 export interface KeyedValues {
   readonly key: string;
   readonly values: readonly Uint8Array[];
 }
 
-/** What an epoch begins with: the sealed state of the same mechanism, or what any other held, by key. */
+/**
+ * The state transferred into a new epoch: either the same mechanism's final state, or key-value entries from another
+ * mechanism.
+ */
 export type Inheritance =
   | { readonly kind: 'own'; readonly state: Uint8Array }
   | { readonly kind: 'keyed'; readonly entries: readonly KeyedValues[] };
 
 /**
- * How state crosses from one epoch to the next, for mechanisms that hold their own. Pure functions. Values without a key
- * (`publish`) stand under `value`.
+ * The hooks that export and import state between epochs, for mechanisms that hold their own state. Both are pure
+ * functions. Values that were published without a key use the key `value`.
  */
 export interface Heritage {
-  /** What `Sealed.state` holds, in order of the keys, for a mechanism that cannot read it. Null on bytes that are no such state. */
+  /**
+   * Exports `Sealed.state` as entries sorted by key, for a different mechanism to import. Returns null if the bytes are
+   * malformed.
+   */
   entries(state: Uint8Array): readonly KeyedValues[] | null;
   /**
-   * The durable image with which `init.self` begins the epoch; `create` continues from it. All members are given the same
-   * inheritance. Null where it is not to be had from it: foreign bytes, or more than the mechanism holds.
+   * Imports transferred state, and returns the durable storage with which `create` starts the epoch on `init.self`.
+   * Every member receives the same state. Returns null if the state is malformed or exceeds the mechanism's limits.
    */
   image(inheritance: Inheritance, init: MechanismInit): DurableImage | null;
 }
 
-/** What is wrong with one key of a configuration. */
+/** A validation error for one configuration key. */
 export interface ConfigProblem {
   readonly key: string;
   readonly allowed: string;
   readonly reason: string;
 }
 
-/** The default export of a plugin: its one entry. */
+/** The default export of a plugin, and its only entry point. */
 export interface MechanismPlugin<G extends Guarantee = Guarantee> {
   readonly descriptor: Descriptor<G>;
-  /** Empty when `create` will accept the configuration for a cluster of this size. */
+  /** Returns the problems with a configuration for a cluster of this size. If there are none, `create` accepts it. */
   validateConfig(config: Readonly<Record<string, unknown>>, nodes: number): readonly ConfigProblem[];
-  /** With an image, continues from it; a fresh node gets an empty one. */
+  /** Creates the mechanism from its durable storage, which is empty for a new node. */
   create(init: MechanismInit, image: DurableImage): ConsensusMechanism<G>;
-  /** One line for people and traces; never throws, also on garbage. */
+  /** Describes a peer message in one line, for traces. It never throws, even for malformed bytes. */
   describeMessage(bytes: Uint8Array): string;
-  /** Absent for total order (the application holds the state) and for mechanisms that keep none. Since 1.2. */
+  /**
+   * State export and import. It is absent for total-order mechanisms, whose state the application holds, and for
+   * stateless ones. Since 1.2.
+   */
   readonly heritage?: Heritage;
 }

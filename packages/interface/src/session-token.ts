@@ -2,19 +2,22 @@ import type { Position, VersionVector } from './guarantee.ts';
 import type { Epoch } from './inputs.ts';
 
 /**
- * What one client has seen and written, to be carried along from answer to request (Terry et al., *Session guarantees for weakly
- * consistent replicated data*, PDIS 1994). Given as `after` with each read and put, at whatever node, it makes the client read its
- * own writes, never read backwards, write in its own order, and write after what it has read.
+ * Records what one client has read and written (Terry et al., *Session guarantees for weakly consistent replicated
+ * data*, PDIS 1994). Passing it as `after` with each request gives the client read-your-writes, monotonic reads,
+ * monotonic writes and writes-follow-reads, on any node.
  */
 export interface SessionToken {
   readonly epoch: Epoch;
   readonly seen: VersionVector;
 }
 
-/** Has seen nothing. */
+/** The token of a client that has not read or written anything. */
 export const NEW_SESSION: SessionToken = { epoch: 0, seen: {} };
 
-/** After an answer, `committed` or `values`. What an earlier epoch had is in the state that the next began with. */
+/**
+ * Returns the token extended by the position of a reply. It drops entries of earlier epochs, because a new epoch's
+ * initial state includes them.
+ */
 export function extended(token: SessionToken, position: Position<'causal'>): SessionToken {
   if (position.epoch < token.epoch) return token;
   const seen = new Map(position.epoch === token.epoch ? Object.entries(token.seen) : []);
@@ -24,7 +27,10 @@ export function extended(token: SessionToken, position: Position<'causal'>): Ses
   return { epoch: position.epoch, seen: Object.fromEntries(seen) };
 }
 
-/** What to ask a node of this epoch with. Null: the token is of a later epoch than the node, which has to catch up first. */
+/**
+ * Returns the `after` vector for a node in `epoch`, or null if the token is from a later epoch and the node must catch
+ * up first.
+ */
 export function afterIn(token: SessionToken, epoch: Epoch): VersionVector | null {
   if (token.epoch > epoch) return null;
   return token.epoch === epoch ? token.seen : {};

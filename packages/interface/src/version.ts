@@ -1,5 +1,5 @@
 /**
- * Semver of this contract. A plugin states the version it was built for; a host accepts the same major and any minor up
- * to its own (a plugin built for 1.2 may use what 1.1 lacks). Patch says nothing about compatibility.
+ * The semantic version of this interface. A plugin states the version that it was built for. A host accepts the same
+ * major version and any minor version up to its own, and ignores the patch version.
  */
 export const INTERFACE_VERSION = '1.3.0';
