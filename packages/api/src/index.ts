@@ -1,5 +1,6 @@
 /** @file The REST API and the dashboard of a node. */
-export { openApi, type Api, type ApiLogger, type ApiOptions } from './open-api.ts';
+export { openApi, type Api, type ApiOptions } from './open-api.ts';
+export type { ApiLogger } from './server.ts';
 export { isBeyondLoopback, safeListenAddress } from './listen.ts';
 export type { Selection } from './call.ts';
 export { parseTokens } from './tokens.ts';

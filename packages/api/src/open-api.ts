@@ -8,7 +8,7 @@ import type { FastifyInstance } from 'fastify';
 import type { Selection, ApiContext } from './call.ts';
 import { Authenticator } from './auth.ts';
 import { safeListenAddress } from './listen.ts';
-import { createServer, secureContext } from './server.ts';
+import { createServer, secureContext, type ApiLogger, type TlsPem } from './server.ts';
 import { Streams } from './streams.ts';
 
 export interface ApiOptions {
@@ -31,21 +31,6 @@ export interface ApiOptions {
   readonly certificates?: MetricsOptions['certificates'];
   readonly logger?: ApiLogger;
   readonly clock?: Clock;
-}
-
-/** TLS certificates and key, as PEM. */
-export interface TlsPem {
-  /** CA whose client certificates are accepted in place of a token. */
-  readonly ca?: string;
-  readonly certificate: string;
-  readonly key: string;
-}
-
-/** Logger for the API, compatible with pino. */
-export interface ApiLogger {
-  info(facts: object, message: string): void;
-  warn(facts: object, message: string): void;
-  error(facts: object, message: string): void;
 }
 
 export interface Api {

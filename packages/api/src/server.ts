@@ -10,11 +10,25 @@ import { OPERATIONS, type OperationId } from './contract/operations/index.ts';
 import type { Authenticator } from './auth.ts';
 import { guard } from './guards.ts';
 import { IdempotencyCache } from './idempotency.ts';
-import type { ApiLogger, TlsPem } from './open-api.ts';
 import { addPages } from './pages.ts';
 import { limitPipelining } from './pipelining.ts';
 import { errorOf, problemOf } from './problem.ts';
 import { HANDLERS } from './routes/index.ts';
+
+/** TLS certificates and key, as PEM. */
+export interface TlsPem {
+  /** CA whose client certificates are accepted in place of a token. */
+  readonly ca?: string;
+  readonly certificate: string;
+  readonly key: string;
+}
+
+/** Logger for the API, compatible with pino. */
+export interface ApiLogger {
+  info(facts: object, message: string): void;
+  warn(facts: object, message: string): void;
+  error(facts: object, message: string): void;
+}
 
 export interface ServerDeps {
   readonly context: ApiContext;

@@ -25,7 +25,7 @@ it('behaves as a transport inside one process, until a link is cut', async () =>
   expect(n1.peers().find(({ id }) => id === 'n2')).toMatchObject({
     connected: false,
     dropped: 2,
-    problem: 'the peer is unreachable',
+    problem: 'the link is cut or the peer has stopped',
   });
   network.heal();
   expect(n1.send('n2', 1, Uint8Array.of(4), 'control')).toBe(true);

@@ -111,7 +111,7 @@ export const EXAMPLES: Readonly<Record<string, unknown>> = {
         at: '2026-12-18T02:27:06.058Z',
         id: 'leader.changed',
         level: 'info',
-        text: 'n1 leads term 1',
+        text: 'Node "n1" is the leader in term 1',
         facts: { leader: 'n1', term: 1 },
       },
     ],

@@ -183,8 +183,8 @@ function signedBy({ certificate }: Progress): string {
 async function cancelMigration({ report }: Context, remote: Remote): Promise<number> {
   const { cancelled } = await remote.request<{ readonly cancelled: boolean }>('POST', '/v1/cluster/migration/cancel');
   const summary = cancelled
-    ? 'The migration was canceled. Nothing has changed.'
-    : 'Nothing was canceled: this node has no migration in progress, or its epoch is already ending. To revert, start another migration.';
+    ? 'The migration was cancelled. Nothing has changed.'
+    : 'Nothing was cancelled: this node has no migration in progress, or its epoch is already ending. To revert, start another migration.';
   report.result({ schemaVersion: 1, kind: 'migration-cancelled', cancelled }, summary);
   return 0;
 }
@@ -208,9 +208,7 @@ function planText({ from, to, kind, losses, askers, problems, possible, reason }
   const notReady = Object.entries(problems).map(([member, why]) => `  node "${member}" ${why}`);
   return [
     `${from.mechanism} (epoch ${from.epoch}) -> ${to.mechanism} (epoch ${to.epoch}): ${possible ? 'possible' : `not possible: ${reason}`}`,
-    ...(kind === 'consent'
-      ? [`This migration requires --allow-weaker because of these losses: ${losses.join('; ')}.`]
-      : []),
+    ...(kind === 'consent' ? [`This migration requires --allow-weaker because it loses: ${losses.join('; ')}.`] : []),
     ...(notReady.length === 0 ? ['Every member is ready.'] : ['These members are not ready:', ...notReady]),
     ...(possible
       ? [

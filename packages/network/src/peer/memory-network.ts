@@ -77,7 +77,7 @@ class MemoryTransport implements Transport {
       const connected = other !== null && other.#knows(this.self);
       const refusal =
         other === null
-          ? 'the peer is unreachable'
+          ? 'the link is cut or the peer has stopped'
           : `HS-2205: node "${peer.id}" does not list node "${this.self}" as a member`;
       const problem = connected ? null : refusal;
       const silent = this.#heard.has(peer.id) ? SUSPECT_PHI : Number.POSITIVE_INFINITY;

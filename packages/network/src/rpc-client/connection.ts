@@ -165,10 +165,10 @@ class Connection implements NodeConnection {
     });
     const value = from === undefined ? {} : { fromEpoch: BigInt(from.epoch), fromIndex: BigInt(from.index) };
     const id = this.#send(encoderOf({ case: 'watch', value }), (answer) => {
-      const news = take(answer, codec.watchEvent);
-      if (!(news instanceof HyperSyncError)) return watch.push(news);
+      const event = take(answer, codec.watchEvent);
+      if (!(event instanceof HyperSyncError)) return watch.push(event);
       this.#pending.take(id);
-      watch.fail(news);
+      watch.fail(event);
     });
     return watch;
   }

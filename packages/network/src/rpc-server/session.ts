@@ -179,7 +179,7 @@ export class ClientSession implements Reader {
     );
   }
 
-  /** Completes a request with its final reply. A watch canceled by the client has none. */
+  /** Completes a request with its final reply. A watch cancelled by the client has none. */
   #close(id: number, bytes: number, answer: Uint8Array | null): void {
     if (answer !== null) this.#answer(id, answer);
     this.#open.delete(id);

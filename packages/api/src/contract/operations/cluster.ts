@@ -134,7 +134,7 @@ export const CLUSTER = {
     description:
       'Possible only during the preparing phase. Once the epoch is ending, reverting takes another migration.',
     role: 'admin',
-    answers: { 200: { description: 'Whether a migration was canceled.', schema: 'Cancelled' } },
+    answers: { 200: { description: 'Whether a migration was cancelled.', schema: 'Cancelled' } },
     errors: [codes.nodeNotReady, codes.nodeNotRunning, codes.storageFailed],
   },
   startMigration: {
