@@ -21,7 +21,7 @@ export function refuseOldNode(program: string, { versions, execPath, stderr }: P
   const [major = 0, minor = 0] = versions.node.split('.').map(Number);
   const [oldestMajor = 0, oldestMinor = 0] = OLDEST_NODE.split('.').map(Number);
   if (major > oldestMajor || (major === oldestMajor && minor >= oldestMinor)) return null;
-  stderr.write(`error HS-1601 Unsupported Node.js version
+  stderr.write(`error HS-1601 Unsupported Node version
   ${program} requires Node.js ${OLDEST_NODE} or newer, but ${execPath} is version ${versions.node}.
   What to do: Install the Node.js version given in the message, or ask your vendor for the installer that includes Node.js.
 `);

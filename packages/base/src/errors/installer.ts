@@ -3,7 +3,7 @@ import type { ErrorTable } from './entry.ts';
 /** HS-16xx: the installer. */
 export const INSTALLER_ERRORS = {
   'HS-1601': {
-    title: 'Unsupported Node.js version',
+    title: 'Unsupported Node version',
     cause: 'The runtime in this release requires a different Node.js version than the one running the installer.',
     hint: 'Install the Node.js version given in the message, or ask your vendor for the installer that includes Node.js.',
     exit: 78,

@@ -113,7 +113,7 @@ export const PUBLISHER_ERRORS = {
     http: 404,
   },
   'HS-1716': {
-    title: 'Node.js binary not found for this platform',
+    title: 'Node binary not found for this platform',
     cause:
       'The single-file installer includes the Node.js binary of the target platform, and the package with that binary is not installed.',
     hint: 'Run npm ci and hyper-publish installer on a machine of that platform, or omit --platform to build an installer that uses the Node.js of the host.',
