@@ -5,7 +5,7 @@ export const BASE_ERRORS = {
   'HS-1001': {
     title: 'Unexpected error',
     cause: 'The program hit a failure that it has no specific handling for.',
-    hint: 'Run the command again with --verbose and report the output. No partial changes were made.',
+    hint: 'Report the output to your vendor. With hyper-install or hypersync, add --verbose to include a stack trace. No partial changes were made.',
     exit: 70,
     http: 500,
   },
@@ -31,8 +31,9 @@ export const BASE_ERRORS = {
     http: 500,
   },
   'HS-1005': {
-    title: 'No space left, or file system is read-only',
-    cause: 'The disk is full, a quota is exhausted, or the file system is read-only.',
+    title: 'No space left, or cannot create file',
+    cause:
+      'The disk is full, a quota is exhausted, the file system is read-only, or a backup cannot be created at its path.',
     hint: 'Free disk space (hyper-install gc removes unused files) or choose another --root, then run the command again.',
     exit: 73,
     http: 507,
