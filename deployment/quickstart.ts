@@ -1,6 +1,7 @@
 // `npm run quickstart`: the project's main job once, with the real programs as real processes and nothing but this checkout.
 // `-- --keep` leaves registry and installation for play.
 import { join } from 'node:path';
+import raft from '../packages/mechanisms/raft/package.json' with { type: 'json' };
 import { freePort } from '../packages/network/src/primitives/free-port.ts';
 import { flipOneBit, json, makeChain, mustEnd, StepFailed, type Chain } from './quickstart/chain.ts';
 import { freshPlace, keepRegistry, PLACE, stopKeptRegistry } from './quickstart/place.ts';
@@ -11,6 +12,7 @@ import { makeStage, type Stage } from './quickstart/stage.ts';
 const ROOT = join(PLACE, 'host');
 const CORE_ROOT = join(PLACE, 'core-host');
 const IMPERIUM_ROOT = join(PLACE, 'imperium-host');
+const NEXT_RAFT = raft.version.replace(/\d+$/, (patch) => String(Number(patch) + 1));
 
 interface Shown {
   readonly id: string;
@@ -111,8 +113,8 @@ async function imperium(stage: Stage, chain: Chain): Promise<void> {
 }
 
 async function upgradeAndBack(stage: Stage, chain: Chain): Promise<void> {
-  await stage.step('the vendor releases raft 1.0.1; the host upgrades', async (note) => {
-    await chain.publish('build', 'raft', '--version', '1.0.1');
+  await stage.step(`the vendor releases raft ${NEXT_RAFT}; the host upgrades`, async (note) => {
+    await chain.publish('build', 'raft', '--version', NEXT_RAFT);
     await chain.publish('publish');
     const done = json(mustEnd('hyper-install upgrade', await chain.install(ROOT, 'upgrade'), 0));
     const changed = done.changes.filter((change: { action: string }) => change.action !== 'keep');

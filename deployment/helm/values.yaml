@@ -1,6 +1,6 @@
 # Made from deployment/container, with your vendor's installer in it. pullSecret: of the type kubernetes.io/dockerconfigjson, where your
 # registry asks who pulls.
-image: { repository: hypersync, tag: "0.1.0", pullPolicy: IfNotPresent, pullSecret: "" }
+image: { repository: hypersync, tag: "0.2.0", pullPolicy: IfNotPresent, pullSecret: "" }
 
 # As many as the Secret has nodes. It counts when the cluster is founded; to grow later: hypersync members add.
 replicas: 3

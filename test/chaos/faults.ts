@@ -9,7 +9,9 @@ import { Attacker, type Target } from './hostile.ts';
 import type { Lan } from './lan.ts';
 import { damageLog, tearLog } from './log-end.ts';
 import { missingPrograms } from './programs.ts';
+import { versionsOf } from '../e2e/versions.ts';
 
+const RAFT = versionsOf('raft');
 /** One host, and what may happen to it. */
 export interface Blow {
   readonly cluster: HostCluster;
@@ -286,7 +288,7 @@ const migrated: Fault = {
 const upgraded: Fault = {
   name: 'plugin upgraded, then rolled back',
   async prepare(_, vendor) {
-    await vendor.publish('build', 'raft', '--version', '1.0.1');
+    await vendor.publish('build', 'raft', '--version', RAFT.next);
     await vendor.publish('publish');
   },
   async strike({ cluster, host }) {

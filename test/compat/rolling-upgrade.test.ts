@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@hypersync/client';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { CURRENT, readJson } from './checkout.ts';
+import { versionsOf } from '../e2e/versions.ts';
 import { Cluster, EVENTUALLY } from './cluster.ts';
 import { releasedDeployment, upgradedDeployment } from './deployment.ts';
 import { RELEASES } from './releases.ts';
@@ -80,7 +80,7 @@ describe.for(RELEASES)('a rolling upgrade from $version under writes from its cl
     const surface = async () => (await Promise.all(ids.map((id) => nodeSurface(cluster, id)))).flat();
     const before = await surface();
 
-    const { version } = readJson(CURRENT.root, `packages/mechanisms/${mechanism}/package.json`) as { version: string };
+    const version = versionsOf(mechanism).current;
     for (const id of ids) {
       // Released and upgraded nodes must form a quorum together while this one is down.
       await cluster.stop([id]);

@@ -18,7 +18,9 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { copyInstallation } from './installation.ts';
 import { run, Vendor } from './vendor.ts';
+import { versionsOf } from './versions.ts';
 
+const RAFT = versionsOf('raft');
 const CHECKOUT = fileURLToPath(new URL('../..', import.meta.url));
 const CORE = ['crdt', 'gossip', 'merkle-tree', 'simple-bft', 'vector-clock'];
 const ALL = readdirSync(new URL('../../packages/mechanisms', import.meta.url)).sort();
@@ -211,7 +213,7 @@ describe('one changed byte', () => {
     ['the lock file', 'current/lock.json'],
     ['the tier manifest', 'current/manifest.json'],
     ['the metadata', 'current/metadata/timestamp.json'],
-    ['a bundle', 'current/metadata/mechanism-raft-1.0.0.sigstore.json'],
+    ['a bundle', `current/metadata/mechanism-raft-${RAFT.current}.sigstore.json`],
   ])('in %s: verify and the host refuse with exit 80', async (_name, file) => {
     const undo = flip(vendor.path('basic', file));
     try {
@@ -236,12 +238,12 @@ describe('one changed byte', () => {
 describe('upgrade and rollback', () => {
   it('validate is green after each step', async () => {
     const before = readlinkSync(vendor.path('basic', 'current'));
-    await vendor.publish('build', 'raft', '--version', '1.0.1');
+    await vendor.publish('build', 'raft', '--version', RAFT.next);
     await vendor.publish('publish');
     const upgraded = await vendor.install('basic', 'upgrade');
     expect(upgraded.code).toBe(0);
     expect(upgraded.json.changes.filter((change: { action: string }) => change.action !== 'keep')).toMatchObject([
-      { id: 'raft', from: '1.0.0', to: '1.0.1' },
+      { id: 'raft', from: RAFT.current, to: RAFT.next },
     ]);
     expect((await vendor.install('basic', 'validate')).code).toBe(0);
     expect((await vendor.install('basic', 'rollback')).code).toBe(0);
@@ -255,8 +257,17 @@ describe('upgrade and rollback', () => {
   });
 
   it('a quarantined version is neither served nor loaded any more', async () => {
-    await vendor.publish('yank', 'raft@1.0.1', '--level', 'quarantine', '--reason', 'loses writes', '--use', '1.0.0');
-    const url = `${vendor.address}/@hypersync/mechanism-raft/-/mechanism-raft-1.0.1.tgz`;
+    await vendor.publish(
+      'yank',
+      `raft@${RAFT.next}`,
+      '--level',
+      'quarantine',
+      '--reason',
+      'loses writes',
+      '--use',
+      RAFT.current,
+    );
+    const url = `${vendor.address}/@hypersync/mechanism-raft/-/mechanism-raft-${RAFT.next}.tgz`;
     const headers = { authorization: `Bearer ${readFileSync(pro, 'utf8').trim()}` };
     // The server takes up a publication within seconds, by itself.
     await expect.poll(async () => (await fetch(url, { headers })).status).toBe(410);
@@ -265,7 +276,7 @@ describe('upgrade and rollback', () => {
     expect(
       (await vendor.install('basic', 'verify')).json.plugins.find((plugin: { id: string }) => plugin.id === 'raft')
         .version,
-    ).toBe('1.0.0');
+    ).toBe(RAFT.current);
   });
 });
 

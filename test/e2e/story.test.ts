@@ -6,7 +6,9 @@ import { judge } from '../chaos/judge.ts';
 import { Load, SPARING } from '../chaos/load.ts';
 import { openLan } from '../chaos/open-lan.ts';
 import { Vendor } from './vendor.ts';
+import { versionsOf } from './versions.ts';
 
+const PBFT = versionsOf('pbft');
 const THREE = ['a', 'b', 'c'];
 const FOUR = [...THREE, 'd'];
 const MECHANISMS = ['pbft', 'raft'];
@@ -22,7 +24,7 @@ beforeAll(async () => {
   vendor = await Vendor.create();
   await vendor.publishAdvancedWith(MECHANISMS);
   // Built now, published later: then no client has to go on writing meanwhile.
-  [license] = await Promise.all([vendor.license('Advanced'), vendor.publish('build', 'pbft', '--version', '1.0.1')]);
+  [license] = await Promise.all([vendor.license('Advanced'), vendor.publish('build', 'pbft', '--version', PBFT.next)]);
   cluster = new HostCluster(vendor, openLan());
   await cluster.add(...THREE);
   told.push(`three hosts ${cluster.lan.kind}`);
@@ -119,7 +121,7 @@ describe('three hosts', () => {
 
   it('migrate from raft to pbft under load', async () => {
     await survive('raft to pbft', () => cluster.command('a', 'migrate', 'start', '--to', 'pbft'));
-    await allRun(FOUR, { epoch: 3, mechanism: { id: 'pbft', version: '1.0.0' } });
+    await allRun(FOUR, { epoch: 3, mechanism: { id: 'pbft', version: PBFT.current } });
   });
 
   /** The installer changes the disk; the node runs that from its next start on. */
@@ -135,12 +137,12 @@ describe('three hosts', () => {
   it('upgrade the plugin that runs, host by host', async () => {
     await vendor.publishAdvancedWith(MECHANISMS);
     // A backup and the primary; the other two go on with the old version beside them.
-    await change(['d', 'a'], 'upgrade', '1.0.1');
-    await allRun(['b', 'c'], { mechanism: { version: '1.0.0' } });
+    await change(['d', 'a'], 'upgrade', PBFT.next);
+    await allRun(['b', 'c'], { mechanism: { version: PBFT.current } });
   });
 
   it('roll back: the plugin on a host, and the cluster to raft', async () => {
-    await change(['d'], 'rollback', '1.0.0');
+    await change(['d'], 'rollback', PBFT.current);
     const back = { mechanism: 'raft', allowWeaker: true };
     // Members of pbft may lie, so the word of one is not enough.
     await survive('pbft to raft', () => Promise.all(['b', 'c'].map((host) => cluster.migrate(host, back))));
