@@ -84,7 +84,7 @@ describe('three processes of hypersync serve, with the files that hypersync cert
         return `${stdout}${stderr}`
           .replaceAll(folder, '/etc/hypersync')
           .replaceAll(api, '127.0.0.1:8001')
-          .replace(/n\d leads/, 'n2 leads');
+          .replace(/led by node "n\d"/, 'led by node "n2"');
       };
       // In its first moments the status of a cluster says that a member is yet to be heard.
       await expect.poll(printed).toMatch(answer);
