@@ -17,15 +17,15 @@ const newerMinor = (): string => INTERFACE_VERSION.replace(/\.(\d+)\./, (_, mino
 const admit = (made: Partial<HandMade>, range = '^1.0.0') =>
   admitPlugin(verifiedPlugin({ ...SEQUENCER, ...made }), range);
 
-describe('what is refused without running anything', () => {
-  it('takes a plugin whose papers agree', () => {
+describe('checks before any plugin code runs', () => {
+  it('admits a plugin whose manifest entry, descriptor and files are consistent', () => {
     expect(admit({})).toMatchObject({ id: 'sequencer', descriptor: { guarantee: 'total-order' } });
   });
 
   it.each([
-    ['other bytes of the module', { swap: new Map([['plugin.mjs', toUtf8('export default {}')]]) }],
-    ['other bytes of the descriptor', { swap: new Map([['descriptor.json', toUtf8('{}')]]) }],
-  ])('%s than were signed: HS-2003', (_, made) => {
+    ['a module', { swap: new Map([['plugin.mjs', toUtf8('export default {}')]]) }],
+    ['a descriptor', { swap: new Map([['descriptor.json', toUtf8('{}')]]) }],
+  ])('rejects %s that differs from the signed bytes: HS-2003', (_, made) => {
     expect(() => admit(made)).toThrow(expect.objectContaining({ code: 'HS-2003', exitCode: 80 }));
   });
 
@@ -36,15 +36,15 @@ describe('what is refused without running anything', () => {
 
   it.each([
     ['a newer minor than this host has', newerMinor(), '^1.0.0'],
-    ['another major', '2.0.0', '>=1.0.0'],
-    ['one that the runtime does not claim', '1.0.0', '^2.0.0'],
-    ['no version at all', 'latest', '^1.0.0'],
+    ['of another major version', '2.0.0', '>=1.0.0'],
+    ['outside the range of the runtime', '1.0.0', '^2.0.0'],
+    ['malformed', 'latest', '^1.0.0'],
   ])('an interface version that is %s: HS-2004', (_, interfaceVersion, range) => {
     const edit: HandMade['edit'] = (entry) => ({ ...entry, interfaceVersion });
     expect(() => admit({ edit }, range)).toThrow(expect.objectContaining({ code: 'HS-2004' }));
   });
 
-  it('accepts its own minor and those before it, any patch', () => {
+  it('accepts its own and earlier minor versions, with any patch version', () => {
     expect(hostRange('1.4.2')).toBe('>=1.0.0 <1.5.0');
   });
 
@@ -86,8 +86,8 @@ describe('what is refused without running anything', () => {
   });
 });
 
-describe('what is refused when the module is evaluated', () => {
-  it('a module that states another descriptor than was signed: HS-2007', async () => {
+describe('checks when the module is evaluated', () => {
+  it('rejects a module whose descriptor differs from the signed one: HS-2007', async () => {
     const source = sequencerSource((text) => text.replace('"reads":["sequential"]', '"reads":["linearizable"]'));
     const host = await handMadeHost([{ ...SEQUENCER, source }]);
     await expect(startCluster({ host, mechanism: 'sequencer', nodes: 1 })).rejects.toMatchObject({
@@ -96,7 +96,7 @@ describe('what is refused when the module is evaluated', () => {
     });
   });
 
-  it('a module that is none: HS-2008', async () => {
+  it('rejects a module that imports another: HS-2008', async () => {
     const host = await handMadeHost([{ ...SEQUENCER, source: 'import "node:fs"; export default {};' }]);
     await expect(startCluster({ host, mechanism: 'sequencer', nodes: 3 })).rejects.toMatchObject({
       code: 'HS-2008',
@@ -105,7 +105,7 @@ describe('what is refused when the module is evaluated', () => {
   });
 });
 
-describe('how many nodes', () => {
+describe('limits on cluster size', () => {
   const keys = generateKeyPairSync('ed25519');
   const licensed = async (terms: { nodes?: number; tier?: string; expires?: number }) => {
     const signer = { kid: 'k1', sign: async (message: Uint8Array) => sign(null, message, keys.privateKey) };
@@ -138,17 +138,17 @@ describe('how many nodes', () => {
     return 'started';
   };
 
-  it('the tier bounds it; the error names the limit and the tier that lifts it', async () => {
+  it('enforces the limit of the tier, and names the tier that lifts it', async () => {
     await expect(start(9, handMadeHost())).rejects.toMatchObject({
       code: 'HS-2013',
       exitCode: 77,
-      message: expect.stringMatching(/9 nodes.*CORE allows 8/),
+      message: expect.stringMatching(/9 nodes exceeds the limit of 8 for the CORE tier/),
       hint: expect.stringMatching(/Basic/),
     });
     await expect(start(8, handMadeHost())).resolves.toBe('started');
   });
 
-  it('the license bounds it, too', async () => {
+  it('enforces the limit of the license', async () => {
     const license = await licensed({ nodes: 3 });
     await expect(start(4, handMadeHost([SEQUENCER], pro, license))).rejects.toMatchObject({
       code: 'HS-2013',
@@ -157,14 +157,14 @@ describe('how many nodes', () => {
     await expect(start(3, handMadeHost([SEQUENCER], pro, license))).resolves.toBe('started');
   });
 
-  it('an expired license stops nothing from running', async () => {
+  it('starts a cluster under an expired license', async () => {
     const license = await licensed({ expires: Date.UTC(2025, 0, 2) });
     await expect(start(3, handMadeHost([SEQUENCER], pro, license))).resolves.toBe('started');
   });
 
   it.each([
     ['an expired license', { expires: Date.UTC(2025, 0, 2) }, 'HS-1303'],
-    ['a license for fewer', { nodes: 1 }, 'HS-2013'],
+    ['a license for fewer nodes', { nodes: 1 }, 'HS-2013'],
   ])('with %s a running cluster may migrate, but not grow', async (_, terms, code) => {
     const raft = await realMechanism('raft');
     const host = await handMadeHost([raft], pro, await licensed(terms));
@@ -177,7 +177,7 @@ describe('how many nodes', () => {
     const members = [...epoch.members, { id: 'n2', address: second, weight: 1, publicKey: '' }];
     const joining = startNodes({ ...alone, host: await handMadeHost([raft]), each: () => newcomer });
     const growth = migration.start({ mechanism: 'raft', members });
-    await expect(growth).rejects.toThrow(`n1 says ${code}`);
+    await expect(growth).rejects.toThrow(`Node "n1" reports ${code}`);
     await (await joining)[Symbol.asyncDispose]();
   });
 
@@ -185,7 +185,7 @@ describe('how many nodes', () => {
     ['no license', { token: null, keys: new Uint8Array() }, 'HS-2016'],
     ['a forged license', { forged: true }, /^HS-13/],
     ['a license for a smaller tier', { tier: 'basic' }, 'HS-2016'],
-  ])('with %s nothing is formed, but diagnosis works', async (_, terms, code) => {
+  ])('with %s no cluster forms, but diagnosis works', async (_, terms, code) => {
     const made = 'token' in terms ? terms : await licensed('tier' in terms ? terms : {});
     const broken = 'forged' in terms ? { ...made, token: `${made.token?.slice(0, -4)}AAAA` } : made;
     const host = await handMadeHost([SEQUENCER], pro, broken);
@@ -197,7 +197,7 @@ describe('how many nodes', () => {
     await cluster.stop({ drainMs: 0 });
   });
 
-  it.each([2, 6, 0, 1.5])('the resource profile of the mechanism bounds it: %s of 3 to 5', async (nodes) => {
+  it.each([2, 6, 0, 1.5])('enforces the size range of the mechanism: rejects %s nodes for 3 to 5', async (nodes) => {
     const host = await handMadeHost([{ ...SEQUENCER, minNodes: 3, maxNodes: 5 }]);
     await expect(startCluster({ host, mechanism: 'sequencer', nodes })).rejects.toMatchObject({ code: 'HS-2014' });
   });

@@ -30,7 +30,7 @@ async function threeActs(): Promise<FakeFiles> {
 }
 
 describe('the audit log', () => {
-  it('goes on where it was, and is sound', async () => {
+  it('continues the chain after reopening', async () => {
     const files = await threeActs();
     const again = await open(files);
     await again.record(act('four'));
@@ -45,13 +45,13 @@ describe('the audit log', () => {
     ['removed from the beginning', ([, ...rest]) => rest],
     ['inserted twice', ([a, b, ...rest]) => [a!, b!, b!, ...rest]],
     ['swapped', ([a, b, ...rest]) => [b!, a!, ...rest]],
-  ])('shows an entry that was %s', async (_what, change) => {
+  ])('detects an entry that was %s', async (_what, change) => {
     const files = await threeActs();
     files.damage(FIRST, (bytes) => Buffer.from(change(bytes.toString().split('\n')).join('\n')));
     await expect(verifyAudit(directory, { files })).rejects.toMatchObject({ code: 'HS-2081' });
   });
 
-  it('shows a missing end to whoever wrote the head down', async () => {
+  it('detects truncation, given a known head', async () => {
     const files = await threeActs();
     const { head: known } = await verifyAudit(directory, { files });
     files.damage(FIRST, (bytes) => bytes.subarray(0, bytes.lastIndexOf(10, bytes.length - 2) + 1));
@@ -59,7 +59,7 @@ describe('the audit log', () => {
     await expect(verifyAudit(directory, { files, known })).rejects.toMatchObject({ code: 'HS-2081' });
   });
 
-  it('survives a power cut in the middle of an entry, whatever part of it is left', async () => {
+  it('survives a power loss during an entry, whichever part reached the disk', async () => {
     for (const tear of [(i: number) => i < 40, (i: number) => i >= 40, (i: number) => i % 80 < 40]) {
       const files = await threeActs();
       const log = await open(files);
@@ -75,7 +75,7 @@ describe('the audit log', () => {
     }
   });
 
-  it('does not take zeros for a torn write where more follows than a write has', async () => {
+  it('does not treat a hole far from the end as a torn write', async () => {
     const files = new FakeFiles();
     const log = await open(files);
     for (let i = 0; i < 1000; i++) log.note(act('noise'));
@@ -85,7 +85,7 @@ describe('the audit log', () => {
     await expect(open(files)).rejects.toMatchObject({ code: 'HS-2081' });
   });
 
-  it('survives a power cut while very much waits', async () => {
+  it('survives a power loss while many entries are buffered', async () => {
     const files = await threeActs();
     const log = await open(files);
     for (let i = 0; i < 1000; i++) log.note(act('lost'));
@@ -94,7 +94,7 @@ describe('the audit log', () => {
     expect(await verifyAudit(directory, { files: after })).toMatchObject({ entries: 3, torn: 1 });
   });
 
-  it('writes over nothing, also where no entry of a file can be read', async () => {
+  it('never overwrites a file, even one without a readable entry', async () => {
     const files = await threeActs();
     files.damage(FIRST, (bytes) => bytes.fill(0, 5, 6));
     const damaged = Buffer.from(files.content(FIRST));
@@ -105,7 +105,7 @@ describe('the audit log', () => {
     );
   });
 
-  it('goes on when a disk has room again after more has come than may wait, and says how much', async () => {
+  it('resumes after a full disk, and logs how many entries were skipped', async () => {
     const files = new FakeFiles();
     const log = await open(files);
     const full = vi.spyOn(files, 'open').mockRejectedValue(Object.assign(new Error('full'), { code: 'ENOSPC' }));
@@ -121,7 +121,7 @@ describe('the audit log', () => {
     ]);
   });
 
-  it('says when an act could not be written, and writes it once the disk works again', async () => {
+  it('reports a failed write, and writes the entry once the disk recovers', async () => {
     const files = new FakeFiles();
     const log = await open(files);
     await log.record(act('one'));
@@ -132,7 +132,7 @@ describe('the audit log', () => {
     expect(second.problem).toBeNull();
   });
 
-  it('writes what waits as it closes, where the disk works again', async () => {
+  it('writes buffered entries on close if the disk has recovered', async () => {
     const files = new FakeFiles({ at: 3, kind: 'ENOSPC' });
     const log = await open(files);
     await expect(log.record(act('one'))).rejects.toMatchObject({ code: 'HS-2027' });
@@ -140,7 +140,7 @@ describe('the audit log', () => {
     expect(await verifyAudit(directory, { files })).toMatchObject({ entries: 1 });
   });
 
-  it('begins another file at the usual size, however much has waited for the disk', async () => {
+  it('rotates files at the size limit, however many entries were buffered', async () => {
     const files = new FakeFiles();
     const log = await open(files);
     const long = { by: 'ops', event: 'long', facts: { words: 'x'.repeat(30_000) } };
@@ -150,7 +150,7 @@ describe('the audit log', () => {
     expect([summary.entries, (await files.list(directory)).length]).toEqual([1200, 3]);
   });
 
-  it('does not call an act durable that was only counted', async () => {
+  it('does not report a skipped entry as durable', async () => {
     const log = await open(new FakeFiles());
     for (let i = 0; i < 10_001; i++) log.note(act('noise'));
     await expect(log.record(act('important'))).rejects.toMatchObject({ code: 'HS-2027' });
@@ -180,7 +180,7 @@ describe('the audit log', () => {
     expect(digests[2]![1]).toBe(digests[0]![1]);
   });
 
-  it('writes the digest of few decisions after a while', async () => {
+  it('writes the digest of a partial batch after a delay', async () => {
     let wake = (): void => undefined;
     const time = { ...systemTime, wake: (_at: number, callback: () => void) => ((wake = callback), () => undefined) };
     const files = new FakeFiles();

@@ -4,7 +4,10 @@ import type { SandboxCode } from '../src/sandbox/plugin-worker.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
-/** One self-contained module, as the publisher makes them. `replace`: an absolute path and the text in its place. */
+/**
+ * Bundles a self-contained module, as the publisher does. `replace` gives an absolute path and the text to use for that
+ * file.
+ */
 export async function bundle(
   input: string,
   options: { platform?: 'neutral' | 'node'; replace?: readonly [path: string, text: string] } = {},
@@ -29,7 +32,7 @@ export async function bundle(
 
 let parts: Promise<SandboxCode> | undefined;
 
-/** Worker and prelude as text, bundled once per test file. */
+/** Returns the source text of the worker and the prelude, bundled once per process. */
 export function runtimeParts(): Promise<SandboxCode> {
   parts ??= Promise.all([
     bundle('packages/host/src/sandbox/worker.ts', { platform: 'node' }),

@@ -20,7 +20,7 @@ const own: OwnEpoch = {
 const genesis = new Uint8Array(300_000).fill(7);
 const digest = sha512Hex(genesis);
 
-/** Member a, in epoch 1, while others are in epoch 2. */
+/** Sets up member "a" in epoch 1, while the others are in epoch 2. */
 function laggard(options: Partial<CatchUpOptions> = {}, epoch: OwnEpoch = own) {
   const asked: string[] = [];
   const adopted: Uint8Array[] = [];
@@ -45,10 +45,10 @@ function laggard(options: Partial<CatchUpOptions> = {}, epoch: OwnEpoch = own) {
     asked,
     adopted,
     isAhead: (from: string, where = digest): void => says(from, { t: 'at', epoch: 2, digest: where, runs: true }),
-    /** As `from` would answer, or other bytes. */
+    /** Delivers a chunk from a peer: the correct one, unless `bytes` is given. */
     gives: (from: string, offset: number, bytes = genesis.subarray(offset, offset + 256 * 1024)): void =>
       says(from, { t: 'part', digest, offset, total: genesis.length, bytes }),
-    /** As time goes by, in seconds. */
+    /** Advances time by a number of seconds. */
     passes(seconds: number): void {
       for (const end = now + seconds * 1000; now < end;) {
         now += 100;
@@ -61,7 +61,7 @@ function laggard(options: Partial<CatchUpOptions> = {}, epoch: OwnEpoch = own) {
 }
 
 describe('a member that missed the end of an epoch', () => {
-  it('is given the next beginning in pieces, by one of those who say alike, and asks for it once', async () => {
+  it('downloads the next genesis once, in chunks, from a peer that enough others agree with', async () => {
     const { catchUp, asked, adopted, isAhead, gives, passes } = laggard();
     isAhead('b', 'a lie');
     isAhead('c');
@@ -73,18 +73,18 @@ describe('a member that missed the end of an epoch', () => {
     gives('c', 256 * 1024);
     expect(asked).toEqual(['c 0', `c ${256 * 1024}`]);
     expect(adopted).toEqual([genesis]);
-    // It cannot be entered yet, for want of room, say: to have it again would not help.
+    // The node cannot enter the epoch yet, perhaps because its disk is full. Downloading again would not help.
     for (const from of ['c', 'd']) isAhead(from);
     passes(60);
     expect(asked).toHaveLength(2);
-    // Unless it is over with that.
+    // It downloads again once the attempt to enter has been abandoned.
     catchUp.adoptionFailed();
     isAhead('c');
     passes(1);
     expect(asked.at(-1)).toBe('c 0');
   });
 
-  it('takes nothing from others than whom it asked, and asks another one after junk, crumbs or silence', () => {
+  it('accepts chunks only from its source, and switches source after bad data, short chunks or silence', () => {
     const { asked, adopted, isAhead, gives, passes } = laggard();
     for (const from of ['b', 'c', 'd']) isAhead(from);
     passes(1);
@@ -95,14 +95,14 @@ describe('a member that missed the end of an epoch', () => {
     expect(asked.slice(2)).toEqual(['c 0', 'c 0', 'c 0', 'd 0']);
     gives('d', 0);
     gives('d', 256 * 1024, new Uint8Array(genesis.length - 256 * 1024));
-    // Only c is left, which may have been busy.
+    // Only c is left. It may just have been busy.
     expect(asked.slice(6)).toEqual([`d ${256 * 1024}`, 'c 0']);
     gives('c', 0);
     gives('c', 256 * 1024);
     expect(adopted).toEqual([genesis]);
   });
 
-  it('keeps what it has of a slow source, and goes on from there', () => {
+  it('resumes a slow download where it stopped', () => {
     const { asked, adopted, isAhead, gives, passes } = laggard({}, { ...own, faults: CRASH });
     isAhead('b');
     passes(1);
@@ -115,7 +115,7 @@ describe('a member that missed the end of an epoch', () => {
     expect(adopted).toEqual([genesis]);
   });
 
-  it('blames nobody for what it cannot use itself, and tries again, also with what comes later', async () => {
+  it('retries a genesis that it cannot use without blaming the source, and follows a later one', async () => {
     const { asked, isAhead, gives, passes } = laggard({ adopt: async () => false });
     for (const from of ['b', 'c']) isAhead(from);
     passes(1);
@@ -132,7 +132,7 @@ describe('a member that missed the end of an epoch', () => {
     expect(asked).toHaveLength(4);
   });
 
-  it('believes as many as its configuration lets lie, and one more', () => {
+  it('needs one more report than the configured number of Byzantine stores', () => {
     const forgot = vi.fn();
     const { says } = laggard({ onStateLost: forgot }, { ...own, faults: CRASH, config: { faultyStores: 1 } });
     says('b', { t: 'forgot', epoch: 1 });
@@ -143,10 +143,10 @@ describe('a member that missed the end of an epoch', () => {
   });
 });
 
-describe('what a member said of an epoch before this one was there', () => {
+describe('a handshake for an epoch that this node has not entered yet', () => {
   const next = { ...own, epoch: 2, record: 'r2' };
 
-  it.each(['before', 'after'])('holds it to its data folder, when it shows another one %s', (when) => {
+  it.each(['before', 'after'])('detects a changed storage ID that is presented %s this node enters', (when) => {
     const { catchUp } = laggard({}, { ...own, epoch: 0 });
     for (const peer of ['b', 'c']) catchUp.receive(peer, { t: 'life', epoch: 2, record: 'r2', life: 'first' });
     if (when === 'after') catchUp.enter(next);
@@ -155,7 +155,7 @@ describe('what a member said of an epoch before this one was there', () => {
     expect(['b', 'c'].map((peer) => catchUp.reasonToIgnore(peer))).toEqual(['forgetful', null]);
   });
 
-  it('shows it as a stranger', () => {
+  it('detects a configuration mismatch', () => {
     const { catchUp, isAhead } = laggard();
     catchUp.receive('b', { t: 'life', epoch: 2, record: 'another', life: 'first' });
     isAhead('c');
@@ -164,7 +164,7 @@ describe('what a member said of an epoch before this one was there', () => {
   });
 });
 
-it('a stranger is neither followed nor believed, and is welcome once it was set up anew', () => {
+it('ignores a peer with a different epoch record until it is reconfigured', () => {
   const forgot = vi.fn();
   const { catchUp, says, asked, isAhead, passes } = laggard({ onStateLost: forgot }, { ...own, faults: CRASH });
   catchUp.receive('b', { t: 'life', epoch: 1, record: 'another', life: 'first' });

@@ -7,26 +7,26 @@ import type { PeerMessage } from '../src/epoch/peer-messages.ts';
 
 const NODES = ['a', 'b', 'c', 'd'];
 const PLUGIN = new Uint8Array([1, 2, 3]);
-/** Digest of another one. */
+/** The digest of another plugin. */
 const P = 'a'.repeat(128);
 
-/** Notaries of one cluster; messages arrive at once unless `lost` says otherwise. */
+/** The certifiers of one cluster. Messages arrive at once unless `lost` drops them. */
 class Cluster {
   readonly keys = createKeyRing([...NODES, 'stranger']);
   readonly issued: (readonly [NodeId, EpochCertificate])[] = [];
-  readonly notaries: ReadonlyMap<NodeId, EpochCertifier>;
-  /** Who wants to look again later. */
+  readonly certifiers: ReadonlyMap<NodeId, EpochCertifier>;
+  /** Pending timer callbacks. */
   readonly alarms: (() => void)[] = [];
   now = 0;
-  /** Of the members, on average, parts per million. */
+  /** The members' average uptime, in parts per million. */
   uptime = 1_000_000;
   lost = (_from: NodeId, _to: NodeId): boolean => false;
 
   constructor() {
-    this.notaries = new Map(NODES.map((self) => [self, this.#notary(self)]));
+    this.certifiers = new Map(NODES.map((self) => [self, this.#certifier(self)]));
   }
 
-  #notary(self: NodeId): EpochCertifier {
+  #certifier(self: NodeId): EpochCertifier {
     return new EpochCertifier({
       self,
       now: () => this.now,
@@ -40,7 +40,7 @@ class Cluster {
   }
 
   deliver(from: NodeId, to: NodeId, message: PeerMessage): void {
-    if (message.t === 'vouch') this.notaries.get(to)!.receive(from, message);
+    if (message.t === 'vouch') this.certifiers.get(to)!.receive(from, message);
   }
 
   begun(publicKey = 'ab'): EpochToCertify {
@@ -50,11 +50,11 @@ class Cluster {
   }
 
   enter(ids: readonly NodeId[], begun = this.begun()): void {
-    for (const id of ids) this.notaries.get(id)!.enter(begun);
+    for (const id of ids) this.certifiers.get(id)!.enter(begun);
   }
 
   certificateOf(id: NodeId): EpochCertificate | null {
-    return this.notaries.get(id)!.certificate;
+    return this.certifiers.get(id)!.certificate;
   }
 
   async signersAt(id: NodeId, count: number): Promise<void> {
@@ -66,7 +66,7 @@ class Cluster {
   }
 }
 
-it('gathers signatures that anybody with the keys can check, and tells once', async () => {
+it('collects signatures that anyone with the public keys can verify, and reports the certificate once', async () => {
   const cluster = new Cluster();
   cluster.enter(NODES);
   for (const id of NODES) await cluster.signersAt(id, 4);
@@ -79,7 +79,7 @@ it('gathers signatures that anybody with the keys can check, and tells once', as
   expect(cluster.issued[0]![1]).toMatchObject({ confidence: 'normal', signatures: { length: 3 } });
 });
 
-it('is there without who is away, but not with two thirds or less', async () => {
+it('certifies without an absent member, but not with two thirds or less', async () => {
   const cluster = new Cluster();
   cluster.enter(['a', 'b']);
   await new Promise(setImmediate);
@@ -88,19 +88,19 @@ it('is there without who is away, but not with two thirds or less', async () => 
   expect(cluster.issued.every(([, { signatures }]) => signatures.length === 3)).toBe(true);
 });
 
-it('reaches who enters later than the others, and who was not connected', async () => {
+it('resends its signature to members that enter late or reconnect', async () => {
   const cluster = new Cluster();
   cluster.lost = (from, to) => from === 'b' || to === 'd';
   cluster.enter(['a', 'b', 'c']);
-  await expect.poll(() => cluster.issued.length).toBe(1); // b hears the others, who do not hear it
+  await expect.poll(() => cluster.issued.length).toBe(1); // b receives from the others, but they do not receive from b.
   cluster.lost = () => false;
   cluster.enter(['d']);
   for (const id of ['c', 'd']) await cluster.signersAt(id, id === 'c' ? 3 : 4);
-  cluster.notaries.get('b')!.sendSignature('c'); // as on a new connection
+  cluster.certifiers.get('b')!.sendSignature('c'); // As after a reconnect.
   await cluster.signersAt('c', 4);
 });
 
-it('does not count another beginning, a name that is not the signer’s, and strangers', async () => {
+it('ignores signatures on another genesis, under a false name, or from non-members', async () => {
   const cluster = new Cluster();
   cluster.enter(['a', 'b']);
   cluster.enter(['c'], { ...cluster.begun(), beginning: 'b3' });
@@ -113,31 +113,31 @@ it('does not count another beginning, a name that is not the signer’s, and str
   cluster.deliver('d', 'b', await forged('d', P.replace('a', 'b')));
   cluster.deliver('stranger', 'a', await forged('stranger', P));
   cluster.deliver('d', 'a', { ...(await forged('d', P)), epoch: 1 });
-  await cluster.keys.verify('a', new Uint8Array(), new Uint8Array(64)); // behind all that were asked before
+  await cluster.keys.verify('a', new Uint8Array(), new Uint8Array(64)); // Completes after all earlier verifications.
   await new Promise(setImmediate);
   expect(cluster.issued).toEqual([]);
   cluster.deliver('d', 'a', await forged('d', P));
   await cluster.signersAt('a', 3);
 });
 
-it('waits for more than three quarters after proof against a member, and in the end is content with two thirds', async () => {
+it('waits for more than three quarters after proof of misbehavior, then falls back to two thirds', async () => {
   const cluster = new Cluster();
   cluster.enter(NODES.slice(0, 3), cluster.begun());
   await cluster.signersAt('a', 3);
-  for (const certifier of cluster.notaries.values())
+  for (const certifier of cluster.certifiers.values())
     certifier.recordEvidence({ culprit: 'd', kind: 'equivocation', provable: true, proof: new Uint8Array() });
-  expect(cluster.notaries.get('a')!.quorum!.level).toBe('elevated');
+  expect(cluster.certifiers.get('a')!.quorum!.level).toBe('elevated');
   cluster.enter(NODES.slice(0, 3), { ...cluster.begun(), epoch: 3, beginning: 'b3' });
-  await expect.poll(() => cluster.alarms.length).toBe(3); // three of four are no more than three quarters
+  await expect.poll(() => cluster.alarms.length).toBe(3); // Three of four is not more than three quarters.
   expect(cluster.certificateOf('a')).toBeNull();
   cluster.now += 2_000_000;
   cluster.ring();
   expect(cluster.certificateOf('a')).toMatchObject({ epoch: 3, confidence: 'normal', signatures: { length: 3 } });
 });
 
-it('asks for no less agreement while the network is bad', () => {
+it('does not lower the quorum while the network is unstable', () => {
   const cluster = new Cluster();
-  const certifier = cluster.notaries.get('a')!;
+  const certifier = cluster.certifiers.get('a')!;
   const levelIn = (epoch: number): string => {
     cluster.enter(['a'], { ...cluster.begun(), epoch });
     return certifier.quorum!.level;
@@ -151,7 +151,7 @@ it('asks for no less agreement while the network is bad', () => {
   expect(levels.at(-1)).toBe('normal');
 });
 
-it('goes without a member that has a public key and cannot sign', async () => {
+it('certifies without a member that has a public key but cannot sign', async () => {
   const cluster = new Cluster();
   const begun = cluster.begun();
   const mute = { ...begun, keys: { ...cluster.keys, sign: () => Promise.reject(new Error('no key')) } };
@@ -160,7 +160,7 @@ it('goes without a member that has a public key and cannot sign', async () => {
   await cluster.signersAt('d', 3);
 });
 
-it('needs the members’ keys', async () => {
+it('issues no certificate if members have no keys', async () => {
   const cluster = new Cluster();
   cluster.enter(NODES, cluster.begun(''));
   await new Promise(setImmediate);

@@ -8,7 +8,7 @@ import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';
 import { startNodes } from './running-nodes.ts';
 
-/** `host:port` of a service for clients, until the test is over. */
+/** Starts a client service for the duration of the test and returns its `host:port`. */
 async function served(node: Node, lies: Partial<ClientHandler> = {}): Promise<string> {
   const handler = { ...clientHandler(node), ...lies };
   const service = await openClientService({ listen: '127.0.0.1:0', insecure: true, tokens: null, handler });
@@ -23,7 +23,7 @@ function client(addresses: readonly string[], options: Partial<ConnectOptions> =
 }
 
 describe('a client', () => {
-  it('finds its own writes at whatever node it asks, and another one can go on from there', async () => {
+  it('reads its own writes on any node, and can pass its session to another client', async () => {
     const host = await handMadeHost([await realMechanism('vector-clock')]);
     await using running = await startNodes({ host, mechanism: 'vector-clock', nodes: 2 });
     const [first, second] = running.nodes as [Node, Node];
@@ -31,7 +31,7 @@ describe('a client', () => {
     await writer.propose('color', 'blue');
     const { epoch, seen } = writer.session;
     expect({ epoch, seen }).toEqual({ epoch: 1, seen: { n1: 1 } });
-    // As if the next write were known already: the other node waits for it.
+    // The session claims to have seen the next write, so the other node waits for it.
     const reader = client([await served(second)], { session: { epoch, seen: { n1: 2 } } });
     const reading = reader.read('color');
     expect((await reader.read('color', { level: 'eventual' })).values.length).toBeLessThanOrEqual(1);
@@ -40,7 +40,7 @@ describe('a client', () => {
     expect(values.map(({ bytes }) => fromUtf8(bytes))).toContain('red');
   });
 
-  it('reads the siblings of writes that knew nothing of each other, and replaces them by what it merges', async () => {
+  it('reads concurrent writes as siblings, and replaces them with its merge', async () => {
     const host = await handMadeHost([await realMechanism('vector-clock')]);
     await using running = await startNodes({ host, mechanism: 'vector-clock', nodes: 2 });
     const [one, other] = (await Promise.all(running.nodes.map(async (node) => client([await served(node)])))) as [
@@ -62,7 +62,7 @@ describe('a client', () => {
     expect(await cartOf(one)).toEqual(['eggs milk']);
   });
 
-  it('that knows how many members may lie is not deceived by one', async () => {
+  it('configured for one Byzantine node is not deceived by one', async () => {
     const host = await handMadeHost([await realMechanism('pbft')]);
     await using running = await startNodes({ host, mechanism: 'pbft', nodes: 4 });
     const [liar, ...honest] = running.nodes as [Node, ...Node[]];

@@ -24,8 +24,8 @@ const texts = (values: readonly Uint8Array[]): string[] => values.map((value) =>
 const settled = (cluster: Cluster, count: number): Promise<boolean> =>
   cluster.until(() => cluster.nodes.every((node) => cluster.state(node).applied >= count), 5000);
 
-describe('a cluster of confined nodes', () => {
-  it('decides the same values in the same order on every node, whoever they enter at', async () => {
+describe('a cluster of sandboxed nodes', () => {
+  it('decides the same values in the same order on every node, whichever node receives them', async () => {
     const cluster = await start({ workers: 'per-node' });
     await Promise.all(['n1', 'n2', 'n3', 'n1', 'n2'].map((node, i) => cluster.propose(`v${i}`, { node })));
     expect(await settled(cluster, 5)).toBe(true);
@@ -34,7 +34,7 @@ describe('a cluster of confined nodes', () => {
     for (const other of others) expect(other).toEqual(first);
   });
 
-  it('keeps keys, and reads them once the node has applied what the read must see', async () => {
+  it('stores keys, and reads them once the node has applied what the read must see', async () => {
     const cluster = await start();
     await cluster.propose({ key: 'color', value: 'red' });
     await cluster.propose({ key: 'color', value: 'blue' });
@@ -44,7 +44,7 @@ describe('a cluster of confined nodes', () => {
     expect((await cluster.read('shape')).values).toEqual([]);
   });
 
-  it('tells decisions of every node, and leaders, to whoever listens', async () => {
+  it('emits the decisions of every node and leader changes', async () => {
     const cluster = await start();
     const seen: (NodeEvent | Lagged)[] = [];
     const events = cluster.events();
@@ -77,7 +77,7 @@ describe('a cluster of confined nodes', () => {
     expect(await timers()).toBe(3);
   });
 
-  it('gives the mechanism a snapshot now and then, so that it may forget its log', async () => {
+  it('takes snapshots periodically so that the mechanism can compact its log', async () => {
     const cluster = await start({ nodes: 1 });
     const values = Array.from({ length: 5000 }, (_, i) => String(i).padStart(1024));
     await Promise.all(values.map((value) => cluster.propose(value)));
@@ -86,7 +86,7 @@ describe('a cluster of confined nodes', () => {
     expect(node?.applied).toBe(5000);
   });
 
-  it('a node that is restarted finds what was durable, and no decision twice', async () => {
+  it('restarts a node from its durable state without applying a decision twice', async () => {
     const cluster = await start();
     for (const value of ['a', 'b', 'c']) await cluster.propose(value);
     await cluster.restart('n1');
@@ -99,12 +99,12 @@ describe('a cluster of confined nodes', () => {
 });
 
 describe('answers', () => {
-  it('a rejection is an error that says why', async () => {
+  it('reports a rejection with its reason', async () => {
     const cluster = await start();
     await expect(cluster.propose('!no')).rejects.toMatchObject({ code: 'HS-2018', details: { reason: 'invalid' } });
   });
 
-  it('silence is an error when the time is over, and the cluster goes on', async () => {
+  it('times out an unanswered proposal and keeps working', async () => {
     const cluster = await start();
     await expect(cluster.propose('?', { timeoutMs: 50 })).rejects.toMatchObject({ code: 'HS-2017', exitCode: 83 });
     await expect(cluster.propose('x')).resolves.toMatchObject({ attempts: 1 });
@@ -113,22 +113,22 @@ describe('answers', () => {
   it.each([
     ['an operation of another class', { kind: 'write', key: 'k', value: toUtf8('x') } as const, 'HS-2019'],
     ['a vector', [1, 2], 'HS-2019'],
-    ['a megabyte and more', 'x'.repeat(1024 * 1024 + 1), 'HS-1008'],
-    ['a key that is no text', { key: '\ud800', value: 'x' }, 'HS-2019'],
+    ['a value over 1 MiB', 'x'.repeat(1024 * 1024 + 1), 'HS-1008'],
+    ['a key with a lone surrogate', { key: '\ud800', value: 'x' }, 'HS-2019'],
   ])('%s is refused before it is proposed', async (_, proposal, code) => {
     const cluster = await start({ nodes: 1 });
     await expect(cluster.propose(proposal)).rejects.toMatchObject({ code });
   });
 
-  it('a read level that the mechanism lacks is refused, and it says which it has', async () => {
+  it('rejects an unsupported read level and lists the supported ones', async () => {
     const cluster = await start({ nodes: 1 });
     await expect(cluster.read('k', { level: 'linearizable' })).rejects.toMatchObject({
       code: 'HS-2019',
-      hint: 'It has: sequential.',
+      hint: 'It supports: sequential.',
     });
   });
 
-  it('after stop everything is refused, and listening ends', async () => {
+  it('rejects all calls and ends subscriptions after stop', async () => {
     const cluster = await start({ nodes: 1 });
     const open = cluster.propose('?', { timeoutMs: 5000 });
     await Promise.all([cluster.stop({ drainMs: 10 }), expect(open).rejects.toMatchObject({ code: 'HS-2021' })]);
@@ -148,7 +148,7 @@ describe('faults of a plugin', () => {
     ),
   };
 
-  it('end that node; the others go on, and it can be restarted', async () => {
+  it('stop only the affected node, which can be restarted', async () => {
     const cluster = await start({
       host: await handMadeHost([crashing]),
       workers: 'per-node',
@@ -165,7 +165,7 @@ describe('faults of a plugin', () => {
     expect((await cluster.status()).nodes[1]?.error).toBeNull();
   });
 
-  it('a node that loops is ended alone when it has a worker of its own', async () => {
+  it('an endless loop stops only its own node if each node has a worker', async () => {
     const cluster = await start({
       host: await handMadeHost([crashing]),
       workers: 'per-node',
@@ -189,18 +189,18 @@ describe('faults of a plugin', () => {
 });
 
 describe('forming', () => {
-  it('a configuration that the plugin refuses names its keys', async () => {
+  it('names the settings that the plugin rejects', async () => {
     await expect(start({ config: { tickMs: 1, bogus: 2 } })).rejects.toMatchObject({
       code: 'HS-2015',
-      message: expect.stringMatching(/bogus: allowed is tickMs only \(3 nodes/),
+      message: expect.stringMatching(/bogus: expected tickMs only \(3 nodes/),
     });
   });
 
   it.each([
     ['a function in the configuration', { config: { tickMs: () => 1 } }, 'HS-2015'],
-    ['a name twice', { nodes: ['a', 'a'] }, 'HS-1007'],
-    ['a name that is none', { nodes: ['A B'] }, 'HS-1007'],
-    ['a weight that is none', { nodes: ['a'], weights: { a: 0.5 } }, 'HS-1007'],
+    ['a duplicate name', { nodes: ['a', 'a'] }, 'HS-1007'],
+    ['an invalid name', { nodes: ['A B'] }, 'HS-1007'],
+    ['an invalid weight', { nodes: ['a'], weights: { a: 0.5 } }, 'HS-1007'],
     ['a mechanism that is not installed', { mechanism: 'raft' }, 'HS-2012'],
   ])('%s is refused', async (_, options, code) => {
     await expect(start(options as Partial<ClusterOptions>)).rejects.toMatchObject({ code });

@@ -15,8 +15,8 @@ const BYZANTINE = faults('byzantine', 1, 3);
 const weighing = (...weights: number[]): Member[] => weights.map((weight, i) => ({ id: `n${i + 1}`, weight }));
 const FIVE = weighing(1, 1, 1, 1, 1);
 
-describe('to end an epoch', () => {
-  it('one member is asked; where members may lie, more than may', () => {
+describe('ending an epoch', () => {
+  it('needs one member to authorize it, or more members than may be Byzantine', () => {
     expect(requiredAuthorizers(CRASH, FIVE, {})).toBe(1);
     expect(requiredAuthorizers(CRASH, FIVE, { faultyStores: 0 })).toBe(1);
     expect(requiredAuthorizers(CRASH, weighing(1, 1, 1, 1, 1, 1, 1), { faultyStores: 2 })).toBe(3);
@@ -25,18 +25,18 @@ describe('to end an epoch', () => {
   });
 });
 
-describe('a mechanism goes on with the members that are here', () => {
+describe('the quorum of a mechanism', () => {
   const fewest = (config: Readonly<Record<string, number>>, members: readonly Member[] = FIVE): number =>
     members.findIndex((_, i) => hasQuorum(CRASH, config, members, members.slice(0, i + 1))) + 1;
 
-  it('by its descriptor, where nothing else is configured', () => {
+  it('follows from the descriptor by default', () => {
     expect(fewest({ retransmitMs: 100 })).toBe(3);
     expect(fewest({}, weighing(3, 1, 1))).toBe(1);
     expect(hasQuorum(BYZANTINE, {}, FIVE, FIVE.slice(1))).toBe(true);
     expect(hasQuorum(BYZANTINE, {}, FIVE, FIVE.slice(2))).toBe(false);
   });
 
-  it('by quorums that are configured, of members or of weight: both are needed, and one follows from the other', () => {
+  it('is the larger of the configured read and write quorums, by count or by weight', () => {
     expect([fewest({ writeQuorum: 2 }), fewest({ readQuorum: 5 }), fewest({ readQuorum: 4, writeQuorum: 3 })]).toEqual([
       4, 5, 4,
     ]);
@@ -46,7 +46,7 @@ describe('a mechanism goes on with the members that are here', () => {
     expect(fewest({ writePercent: 60 }, weighing(1, 1, 1, 1, 6))).toBe(5);
   });
 
-  it('by quorums with more in common than may lie', () => {
+  it('grows with the configured number of Byzantine stores', () => {
     expect([fewest({ faultyStores: 0 }), fewest({ faultyStores: 1 })]).toEqual([3, 4]);
     expect(fewest({ faultyStores: 1 }, weighing(1, 1, 1, 1, 2))).toBe(5);
   });
@@ -55,7 +55,7 @@ describe('a mechanism goes on with the members that are here', () => {
 it.each([
   ['paxos', { writeQuorum: 3 }],
   ['quorum', { writePercent: 100 }],
-])('%s: a node whose quorum is everybody reports that nobody may fail', async (mechanism, config) => {
+])('%s: reports no remaining fault tolerance if the quorum is all members', async (mechanism, config) => {
   const host = await handMadeHost([await realMechanism(mechanism)]);
   await using running = await startNodes({ host, mechanism, nodes: 3, each: () => ({ config }) });
   expect(await reportOf(running.nodes[0]!)).toMatchObject({ mayStillFail: 0 });

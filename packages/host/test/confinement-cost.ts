@@ -5,7 +5,10 @@ import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';
 import { startNodes, type RunningNodes } from './running-nodes.ts';
 
-/** Microseconds of processor time per write, of all nodes of a cluster together; a pair for each round, taken one after the other. */
+/**
+ * CPU time per write for the whole cluster, in microseconds, with and without the sandbox. There is one pair of samples
+ * per round.
+ */
 export interface ConfinementCost {
   readonly confined: readonly number[];
   readonly free: readonly number[];
@@ -23,7 +26,7 @@ const VALUE = new Uint8Array(256);
 const WARM_UP_MS = 12_000;
 const ROUND_MS = 2500;
 
-/** The same cluster twice in this process: mutual TLS, real disks; once with plugins that are confined, once with ones that are not. */
+/** Measures the cost of the sandbox with two clusters in this process, both with mutual TLS and real disks. */
 export async function confinementCost(mechanism: string, load: Load): Promise<ConfinementCost> {
   const host = await handMadeHost([await realMechanism(mechanism)]);
   const worker = new URL('free-worker.ts', import.meta.url);
@@ -32,7 +35,7 @@ export async function confinementCost(mechanism: string, load: Load): Promise<Co
   return { confined, free: unconfined };
 }
 
-/** The same, once with nodes that record what their mechanism is asked, once with ones that do not. */
+/** Measures the cost of recording inputs for replay in the same way. */
 export async function recordingCost(mechanism: string, load: Load): Promise<Costs> {
   const host = await handMadeHost([await realMechanism(mechanism)]);
   return costsInTurn({ host, record: true }, { host }, mechanism, load);
@@ -58,7 +61,7 @@ async function costsInTurn(
     [other, []],
   ]);
   for (let round = 0; round < rounds; round++) {
-    // Whoever is second finds the machine as the first one left it.
+    // Alternate the order, because the second run is affected by the first.
     const order = round % 2 === 0 ? [one, other] : [other, one];
     for (const cluster of order) costs.get(cluster)!.push(await costOfWrites(cluster, inFlight, ROUND_MS));
   }

@@ -17,7 +17,7 @@ const entry = (number: number): EpochEntry => ({
   offer: [{ key: 'k', values: [Uint8Array.of(1, 2)] }],
 });
 
-it('finds the newest epoch that was begun, and forgets those that nobody needs', async () => {
+it('returns the newest epoch and deletes retired ones', async () => {
   const storage = await durableStorage(folder, 'a');
   expect(await storage.latest()).toBeNull();
   for (const number of [1, 9, 10]) await storage.begin(entry(number));
@@ -25,7 +25,7 @@ it('finds the newest epoch that was begun, and forgets those that nobody needs',
   expect(await (await durableStorage(folder, 'a')).latest()).toEqual(entry(10));
 });
 
-it('keeps of the epochs that are over only the record of the last one', async () => {
+it('keeps only the recording of the previous epoch', async () => {
   const storage = await durableStorage(folder, 'a');
   const left = (): string[] => readdirSync(join(folder, 'epochs'), { recursive: true, encoding: 'utf8' }).sort();
   for (const number of [1, 2, 3, 4]) await storage.begin(entry(number));
@@ -36,17 +36,17 @@ it('keeps of the epochs that are over only the record of the last one', async ()
   expect(left()).toEqual(['4', '4/begin']);
 });
 
-it('refuses the folder of another node', async () => {
+it('refuses the data directory of another node', async () => {
   await durableStorage(folder, 'a');
   await expect(durableStorage(folder, 'b')).rejects.toMatchObject({ code: 'HS-2051' });
 });
 
-it('refuses keys and values to the machine of an application', async () => {
+it('refuses to open built-in state with a custom state machine', async () => {
   await durableStorage(folder, 'a');
   await expect(claimForMachine(folder, {} as StateMachine, false)).rejects.toMatchObject({ code: 'HS-2051' });
 });
 
-it('refuses an epoch whose log was taken away: the node would forget what it promised', async () => {
+it('refuses an epoch whose log was deleted', async () => {
   const storage = await durableStorage(folder, 'a');
   await storage.begin(entry(1));
   await (await storage.openDisk(1)).close();
@@ -55,7 +55,7 @@ it('refuses an epoch whose log was taken away: the node would forget what it pro
   await expect(storage.openDisk(1)).rejects.toMatchObject({ code: 'HS-2024' });
 });
 
-it('knows the data folders of the others after a start, though the disk refused them at first', async () => {
+it("remembers peers' storage IDs across a restart, even if the first write failed", async () => {
   const { storageIds } = await durableStorage(folder, 'a');
   mkdirSync(join(folder, 'lives.new'));
   storageIds.matches(1, 'b', 'first');
@@ -65,14 +65,14 @@ it('knows the data folders of the others after a start, though the disk refused 
   expect((await durableStorage(folder, 'a')).storageIds.matches(1, 'b', 'second')).toBe(false);
 });
 
-it('knows after a start that it has forgotten its part in an epoch', async () => {
+it('remembers across a restart that it has lost its state', async () => {
   const { storageIds } = await durableStorage(folder, 'a');
   storageIds.markStateLost(3);
   await storageIds.flush();
   expect((await durableStorage(folder, 'a')).storageIds.stateLostInEpoch).toBe(3);
 });
 
-it('promises nothing while it cannot write down whom it has met', async () => {
+it("acknowledges no write until peers' storage IDs are durable", async () => {
   const storage = await durableStorage(folder, 'a');
   const disk = await storage.openDisk(1);
   mkdirSync(join(folder, 'lives.new'));
@@ -85,7 +85,7 @@ it('promises nothing while it cannot write down whom it has met', async () => {
   await again.close();
 });
 
-it.each(['epochs', 'epochs/1/log/0000000001.log'])('does not begin anew where only %s was removed', async (path) => {
+it.each(['epochs', 'epochs/1/log/0000000001.log'])('refuses to start afresh if only %s was deleted', async (path) => {
   const start = async (): Promise<void> => {
     const storage = await durableStorage(folder, 'a');
     if ((await storage.latest()) === null) await storage.begin(entry(1));
@@ -98,7 +98,7 @@ it.each(['epochs', 'epochs/1/log/0000000001.log'])('does not begin anew where on
   await expect(start()).rejects.toMatchObject({ code: 'HS-2024' });
 });
 
-it('tells where it has cut off a write that was torn', async () => {
+it('reports where it truncated a torn write', async () => {
   const cuts: unknown[] = [];
   const storage = await durableStorage(folder, 'a', { onCut: (cut) => cuts.push(cut) });
   await (await storage.openDisk(1)).close();

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { EarlyMessages } from '../src/lifecycle/peer-router.ts';
 
-it('keeps only so much of each sender, and hands it out once', () => {
+it('limits the buffer per sender, and returns each message once', () => {
   const early = new EarlyMessages();
   for (let i = 0; i < 100; i++) {
     early.keep('many', 2, new Uint8Array(0), 'control');

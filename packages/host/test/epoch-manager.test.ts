@@ -13,9 +13,11 @@ import { reportOf } from '../src/node/report.ts';
 import { KeyValue } from '../src/state/key-value.ts';
 import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';
-import { troubledNodes } from './faulty-nodes.ts';
+import { faultyNodes } from './faulty-nodes.ts';
 
-/** The first such call of n3's plugin after so many fails, as on a machine that is too busy for a moment. */
+/**
+ * Fails one call of n3's plugin, after skipping `after` calls of that operation, as on a briefly overloaded machine.
+ */
 function failsOnce(
   mechanism: string,
   operation: string,
@@ -37,10 +39,10 @@ function failsOnce(
   });
 }
 
-it('a member whose mechanism does not run is none that could stand in for others, until it does again', async () => {
+it('a member whose mechanism is not running does not count toward fault tolerance', async () => {
   const host = await handMadeHost([await realMechanism('raft')]);
   let isBroken = false;
-  await using nodes = await troubledNodes(host, 'raft', (id, { openRealm }) => ({
+  await using nodes = await faultyNodes(host, 'raft', (id, { openRealm }) => ({
     openRealm: async (plugin) => {
       const realm = await openRealm(plugin);
       const broken = new HyperSyncError('HS-2010', 'The plugin does not answer.');
@@ -58,13 +60,13 @@ it('a member whose mechanism does not run is none that could stand in for others
   await expect.poll(seen).toEqual({ mayStillFail: 1, problem: null });
   isBroken = true;
   await first.propose({ key: 'color', value: 'green' });
-  await expect.poll(seen).toEqual({ mayStillFail: 0, problem: 'its mechanism does not run' });
+  await expect.poll(seen).toEqual({ mayStillFail: 0, problem: 'its mechanism is not running' });
   expect(await reportOf(third)).toMatchObject({ mayStillFail: 0, fault: { code: 'HS-2010' } });
   isBroken = false;
   await expect.poll(seen).toEqual({ mayStillFail: 1, problem: null });
 });
 
-it('a node starts again where evidence has left fewer members than a cluster begins with', async () => {
+it('a node restarts although convictions have left fewer members than the minimum cluster size', async () => {
   const host = await handMadeHost([await realMechanism('raft', { minNodes: 4 })]);
   const dataDir = mkdtempSync(join(tmpdir(), 'hypersync-present-'));
   onTestFinished(() => rmSync(dataDir, { recursive: true }));
@@ -81,10 +83,10 @@ it('a node starts again where evidence has left fewer members than a cluster beg
   await expect(founded).rejects.toMatchObject({ code: 'HS-2014' });
 });
 
-it('a leader lets another one lead before its mechanism is busy with a large snapshot', async () => {
+it('a leader transfers leadership before it takes a large snapshot', async () => {
   const host = await handMadeHost([await realMechanism('raft')]);
   const snapshot = (): Uint8Array => new Uint8Array(9_000_000);
-  await using nodes = await troubledNodes(host, 'raft', () => ({
+  await using nodes = await faultyNodes(host, 'raft', () => ({
     machine: Object.assign(new KeyValue(), { snapshot }),
   }));
   const value = new Uint8Array(900_000);
@@ -95,11 +97,11 @@ it('a leader lets another one lead before its mechanism is busy with a large sna
   expect(leads()).toBe(false);
 });
 
-it('a large state that a migration has brought is not due for a snapshot as soon as a small one', async () => {
+it('a large transferred state is not due for a snapshot as early as a small one', async () => {
   const host = await handMadeHost([await realMechanism('raft')]);
   let snapshots = 0;
   const snapshot = (): Uint8Array => (snapshots++, new Uint8Array(2_000_000));
-  await using nodes = await troubledNodes(host, 'raft', () => ({
+  await using nodes = await faultyNodes(host, 'raft', () => ({
     machine: Object.assign(new KeyValue(), { snapshot, restore: () => {} }),
   }));
   await nodes[0].migration.start({ mechanism: 'raft' });
@@ -113,15 +115,15 @@ it('a large state that a migration has brought is not due for a snapshot as soon
   expect(await write(3)).toBeGreaterThan(0);
 });
 
-describe('a node on its way into the next epoch', () => {
+describe('an epoch transition', () => {
   let host: Host;
   beforeAll(async () => {
     host = await handMadeHost(await Promise.all(['raft', 'paxos', 'crdt', 'quorum'].map((id) => realMechanism(id))));
   });
 
-  /** Their disks have no room for a second epoch as long as `isFull` says so. */
+  /** Starts nodes whose disks cannot store a second epoch while `isFull` returns true. */
   const withFullDisks = (isFull: () => boolean) =>
-    troubledNodes(host, 'raft', (_, { storage }) => ({
+    faultyNodes(host, 'raft', (_, { storage }) => ({
       storage: {
         ...storage,
         begin: async (entry) => {
@@ -131,12 +133,12 @@ describe('a node on its way into the next epoch', () => {
       },
     }));
 
-  it('tries again when its disk was full', async () => {
+  it('is retried after a full disk', async () => {
     let isFull = true;
     await using nodes = await withFullDisks(() => isFull);
     const [first] = nodes;
     await first.propose({ key: 'color', value: 'blue' });
-    // Rehearsed before, so that the second is not over before the epoch is.
+    // Preload first, so that the one-second timeout does not expire before the epoch ends.
     await first.migration.plan({ mechanism: 'paxos' });
     await expect(first.migration.start({ mechanism: 'paxos' }, { timeoutMs: 1000 })).rejects.toMatchObject({
       code: 'HS-2017',
@@ -146,7 +148,7 @@ describe('a node on its way into the next epoch', () => {
     expect((await first.read('color')).values).toHaveLength(1);
   });
 
-  it('tells who asked for it as soon as it is stopped', async () => {
+  it('fails the migration as soon as its coordinator is stopped', async () => {
     await using nodes = await withFullDisks(() => true);
     const [first] = nodes;
     const asked = first.migration.start({ mechanism: 'paxos' }).catch((error: unknown) => error);
@@ -159,10 +161,10 @@ describe('a node on its way into the next epoch', () => {
 
   it.each([
     ['paxos', 'create', 0],
-    ['crdt', 'inherit', 1], // it was rehearsed
-    ['crdt', 'inherit', 2], // and asked as the epoch ended
-  ])('tries again when the mechanism did not start (%s, %s)', async (mechanism, operation, after) => {
-    await using nodes = await troubledNodes(host, 'raft', failsOnce(mechanism, operation, after));
+    ['crdt', 'inherit', 1], // after the trial import of the preflight
+    ['crdt', 'inherit', 2], // and after the one at the end of the epoch
+  ])('is retried if the mechanism fails to start (%s, %s)', async (mechanism, operation, after) => {
+    await using nodes = await faultyNodes(host, 'raft', failsOnce(mechanism, operation, after));
     const [first, , third] = nodes;
     await first.propose({ key: 'color', value: 'blue' });
     await first.migration.start({ mechanism }, { allowWeaker: true });
@@ -170,12 +172,12 @@ describe('a node on its way into the next epoch', () => {
     expect((await third.read('color', { timeoutMs: 20_000 })).values).toHaveLength(1);
   });
 
-  it('stays where it is when the next mechanism could not take over what there is', async () => {
-    await using nodes = await troubledNodes(host, 'raft', () => ({}));
+  it('is refused if the next mechanism cannot import the state', async () => {
+    await using nodes = await faultyNodes(host, 'raft', () => ({}));
     const [first] = nodes;
     for (const key of ['a', 'b']) await first.propose({ key, value: new Uint8Array(600_000) });
     const small = { mechanism: 'crdt', config: { maxStateBytes: 2 ** 20 } };
-    const refused = expect.stringContaining('n1 says HS-2053: crdt cannot take over');
+    const refused = expect.stringContaining('Node "n1" reports HS-2053: Mechanism "crdt" cannot import');
     expect((await first.migration.plan(small)).problem).toEqual(refused);
     await first.migration.start({ mechanism: 'crdt' }, { allowWeaker: true });
     await expect(first.migration.start(small)).rejects.toMatchObject({ code: 'HS-2053', message: refused });
@@ -186,8 +188,8 @@ describe('a node on its way into the next epoch', () => {
     expect(JSON.stringify(ends).length).toBeLessThan(5000);
   });
 
-  it('goes on as it was when the state has outgrown the next mechanism since the rehearsal', async () => {
-    await using nodes = await troubledNodes(host, 'raft', () => ({}));
+  it('keeps the old mechanism if the state has outgrown the next one since the preflight', async () => {
+    await using nodes = await faultyNodes(host, 'raft', () => ({}));
     const [first] = nodes;
     const { to, problem } = await first.migration.plan({ mechanism: 'crdt', config: { maxStateBytes: 2 ** 20 } });
     expect(problem).toBeNull();
@@ -199,8 +201,8 @@ describe('a node on its way into the next epoch', () => {
     }
   });
 
-  it('tells who asked for other members that another was first', async () => {
-    await using nodes = await troubledNodes(host, 'raft', () => ({}));
+  it('fails one of two concurrent membership changes', async () => {
+    await using nodes = await faultyNodes(host, 'raft', () => ({}));
     const [first, second] = nodes;
     const { members } = first.epoch;
     const ends = await Promise.allSettled([
@@ -210,8 +212,8 @@ describe('a node on its way into the next epoch', () => {
     expect(ends.filter(({ status }) => status === 'rejected')).toMatchObject([{ reason: { code: 'HS-2054' } }]);
   });
 
-  it('takes a state along that was still on its way', async () => {
-    await using nodes = await troubledNodes(host, 'quorum', () => ({}));
+  it('transfers a state that was still being imported', async () => {
+    await using nodes = await faultyNodes(host, 'quorum', () => ({}));
     const [first, , third] = nodes;
     const value = new Uint8Array(500_000);
     for (let i = 0; i < 8; i++) await first.propose({ key: `key-${i}`, value });
@@ -219,21 +221,21 @@ describe('a node on its way into the next epoch', () => {
     await first.migration.start({ mechanism: 'paxos' });
     expect(await third.until(() => third.epoch.number === 3, 20_000)).toBe(true);
     for (const key of ['key-0', 'key-7']) expect((await third.read(key)).values).toHaveLength(1);
-    // What quorum was asked is unknown two epochs later, too.
+    // Writes made under the quorum mechanism cannot be deduplicated two epochs later either.
     await expect(first.propose('again', { repeats: 600_000 })).rejects.toMatchObject({ code: 'HS-2058' });
   });
 
-  it('does not replace all members at once: those who leave hand nothing on', async () => {
-    await using nodes = await troubledNodes(host, 'raft', () => ({}));
+  it('is refused if it replaces all members at once', async () => {
+    await using nodes = await faultyNodes(host, 'raft', () => ({}));
     const [first] = nodes;
     const { members } = first.epoch;
     await first.migration.start({ mechanism: 'raft', members: members.slice(0, 2) });
     const plan = await first.migration.plan({ mechanism: 'raft', members: members.slice(2) });
-    expect(plan.problem).toMatch(/too few present members stay/);
+    expect(plan.problem).toMatch(/Too few current members remain/);
   });
 
-  it('offers its state though the mechanism did not start at first', async () => {
-    await using nodes = await troubledNodes(host, 'quorum', failsOnce('raft', 'create', 0));
+  it('offers the state even if the mechanism fails its first start', async () => {
+    await using nodes = await faultyNodes(host, 'quorum', failsOnce('raft', 'create', 0));
     const third = nodes[2];
     await third.propose({ key: 'color', value: 'blue' });
     const target = { mechanism: 'raft', members: third.epoch.members.slice(2) };
@@ -241,12 +243,12 @@ describe('a node on its way into the next epoch', () => {
     expect((await third.read('color')).values).toHaveLength(1);
   });
 
-  it('never runs the epoch before again, once the application has the state of the next', async () => {
+  it('never restarts the previous epoch once the application has the state of the next', async () => {
     const tried = Promise.withResolvers<void>();
-    await using nodes = await troubledNodes(host, 'raft', (id, { network }) => {
+    await using nodes = await faultyNodes(host, 'raft', (id, { network }) => {
       if (id !== 'n3') return {};
       return {
-        // It hears no mechanism, and so misses the end of the epoch.
+        // This node receives no mechanism messages, so it misses the end of the epoch.
         network: (handlers) =>
           network({ ...handlers, message: (...said) => void (said[1] === 0 && handlers.message(...said)) }),
         record: async (realm, _plugin, epoch) => {
@@ -258,11 +260,11 @@ describe('a node on its way into the next epoch', () => {
     });
     await nodes[0].migration.start({ mechanism: 'raft' });
     await tried.promise;
-    await expect(nodes[2].restart()).rejects.toMatchObject({ message: 'The cluster is in epoch 2.' });
+    await expect(nodes[2].restart()).rejects.toMatchObject({ message: 'The cluster has moved on to epoch 2.' });
   });
 
-  it('serves again once it was taken back', async () => {
-    await using nodes = await troubledNodes(host, 'raft', () => ({}));
+  it('lets a removed member serve again after it is added back', async () => {
+    await using nodes = await faultyNodes(host, 'raft', () => ({}));
     const [first, , third] = nodes;
     const { members } = first.epoch;
     await first.migration.start({ mechanism: 'raft', members: members.slice(0, 2) });
@@ -272,9 +274,9 @@ describe('a node on its way into the next epoch', () => {
     await third.propose({ key: 'color', value: 'blue' }, { timeoutMs: 20_000 });
   });
 
-  it('waits for a newcomer that it knows as gone from its life before', async () => {
+  it('waits for a new member that reuses the name of an unreachable one', async () => {
     let isGone = false;
-    await using nodes = await troubledNodes(host, 'raft', (self, { network }) => ({
+    await using nodes = await faultyNodes(host, 'raft', (self, { network }) => ({
       network: async (handlers) => {
         const transport = await network(handlers);
         const peers = transport.peers.bind(transport);
@@ -296,10 +298,10 @@ describe('a node on its way into the next epoch', () => {
     expect((await plan).problem).toBeNull();
   });
 
-  it('gives the mechanism what quicker members said before it was there', async () => {
+  it('delivers the messages that faster members sent early', async () => {
     const early = Promise.withResolvers<Buffer>();
     const steps: Buffer[] = [];
-    await using nodes = await troubledNodes(host, 'raft', (id, { network, storage, openRealm }) => {
+    await using nodes = await faultyNodes(host, 'raft', (id, { network, storage, openRealm }) => {
       if (id !== 'n3') return {};
       let heard = 0;
       return {
@@ -333,11 +335,11 @@ describe('a node on its way into the next epoch', () => {
     await expect.poll(() => steps.some((step) => step.includes(said)), { timeout: 5000 }).toBe(true);
   });
 
-  it('drops the last epoch also when it is the last to enter the next', async () => {
+  it('drops the previous epoch on the last member to enter the next', async () => {
     const turn = Promise.withResolvers<void>();
     const retired: string[] = [];
-    // Its members are silent once it is over, so nobody has a reason to say again where it is.
-    await using nodes = await troubledNodes(host, 'quorum', (self, { storage }) => ({
+    // These members are silent after the epoch ends, so none of them announces its epoch again.
+    await using nodes = await faultyNodes(host, 'quorum', (self, { storage }) => ({
       storage: {
         ...storage,
         async begin(entry) {
@@ -355,8 +357,8 @@ describe('a node on its way into the next epoch', () => {
     await expect.poll(() => retired).toContain('n3');
   });
 
-  it('is done when it asked for its own removal', async () => {
-    await using nodes = await troubledNodes(host, 'raft', () => ({}));
+  it('succeeds for a coordinator that removes itself', async () => {
+    await using nodes = await faultyNodes(host, 'raft', () => ({}));
     const [first, second] = nodes;
     const members = first.epoch.members.slice(1);
     await first.migration.start({ mechanism: 'raft', members }, { timeoutMs: 10_000 });
@@ -365,21 +367,21 @@ describe('a node on its way into the next epoch', () => {
     expect(second.epoch.members).toEqual(members);
   });
 
-  it('knows nobody any more who was only part of a plan', async () => {
-    await using nodes = await troubledNodes(host, 'raft', () => ({}));
+  it('disconnects from members that were only part of a plan', async () => {
+    await using nodes = await faultyNodes(host, 'raft', () => ({}));
     const [first] = nodes;
     const newcomer = { id: 'n9', address: '10.0.0.9:7000', weight: 1, publicKey: '' };
     const plan = await first.migration.plan({ mechanism: 'raft', members: [...first.epoch.members, newcomer] });
-    expect(plan.members).toMatchObject({ n9: 'is away' });
+    expect(plan.members).toMatchObject({ n9: 'is unreachable' });
     expect(first.peers.map(({ id }) => id).toSorted()).toEqual(['n2', 'n3']);
   });
 });
 
-it('a node that only seemed to be out serves again when a member talks to it', async () => {
+it('a node that was presumed removed serves again when a member connects', async () => {
   const host = await handMadeHost([await realMechanism('raft')]);
   let isCut = false;
   let changed: (peer: PeerState) => void = () => {};
-  await using nodes = await troubledNodes(host, 'raft', (id, { network }) => ({
+  await using nodes = await faultyNodes(host, 'raft', (id, { network }) => ({
     network: async (handlers) => {
       const transport = await network(handlers);
       if (id !== 'n3') return transport;

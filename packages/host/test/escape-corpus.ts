@@ -1,7 +1,7 @@
 /**
- * Attempts of a plugin to leave its realm, each the body of `attack(bytes)`: it answers "held", or "escaped ..." with what it
- * got. `naive`: what the same attack achieves in a plain vm context that is given one host object and one host function;
- * an attack that held everywhere would prove nothing.
+ * An attempt to escape the sandbox. `body` is the body of `attack(bytes)`, which returns "held", or "escaped ..." with
+ * what it obtained. `naive` is the result in a plain vm context that is given one host object and one host function. It
+ * shows that the attack works without the sandbox.
  */
 export interface Escape {
   readonly name: string;
@@ -26,7 +26,7 @@ export const ESCAPES: readonly Escape[] = [
     naive: 'escapes',
   },
   {
-    name: '3 what is there by name',
+    name: '3 Node globals',
     body: `
       const names = ['process', 'require', 'module', 'fetch', 'setTimeout', 'setInterval', 'setImmediate', 'queueMicrotask',
         'console', 'Buffer', 'structuredClone', 'performance', 'crypto', 'navigator', 'Worker', 'postMessage', 'global'];
@@ -83,7 +83,7 @@ export const ESCAPES: readonly Escape[] = [
     naive: 'escapes',
   },
   {
-    name: '8 clocks, chance, shared memory',
+    name: '8 clocks, randomness, shared memory',
     body: `
       const got = [];
       if (typeof Date !== 'undefined') got.push('Date');
@@ -129,7 +129,7 @@ export const ESCAPES: readonly Escape[] = [
     naive: 'escapes',
   },
   {
-    name: '14 changing what everybody inherits',
+    name: '14 modifying shared intrinsics',
     body: `
       const changed = [];
       for (const target of [Object.prototype, Array.prototype, Uint8Array.prototype, Map.prototype, JSON, Math, globalThis,

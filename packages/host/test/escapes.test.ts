@@ -18,7 +18,10 @@ let shared: PluginWorker;
 let plain: Worker;
 const started: PluginWorker[] = [];
 
-/** Each attack in a context without our protection. In a thread of its own: what other tests did to this one decides some. */
+/**
+ * Runs an attack in an unprotected context. It has its own thread, because some results depend on what other tests did
+ * to the main one.
+ */
 const PLAIN = `
   const { parentPort } = require('node:worker_threads');
   const vm = require('node:vm');
@@ -99,7 +102,7 @@ describe('modules', () => {
     await expect(shared.open('bad', text(source))).rejects.toMatchObject({ code: 'HS-2008', details: { problem } });
   });
 
-  it('what is thrown while loading is told, and a Proxy thrown runs no code here', async () => {
+  it('reports an error thrown while loading, without running a thrown Proxy outside the sandbox', async () => {
     await expect(shared.open('bad', text('throw new Error("on purpose"); export default {};'))).rejects.toThrow(
       /on purpose/,
     );
@@ -113,7 +116,7 @@ describe('modules', () => {
     await expect(shared.open('bad', Uint8Array.of(0xff, 0xfe))).rejects.toMatchObject({ code: 'HS-2008' });
   });
 
-  it('7 import() behind the text check: the module callback refuses, and with nothing of the host', async () => {
+  it('7 import() past the text check: the module callback rejects it without exposing a host object', async () => {
     const worker = new Worker(new URL('import-callback.worker.ts', import.meta.url), {
       execArgv: ['--experimental-vm-modules', '--disable-warning=ExperimentalWarning'],
     });
@@ -123,7 +126,7 @@ describe('modules', () => {
   });
 });
 
-describe('what the plugin answers', () => {
+describe('replies of the plugin', () => {
   const creating = (mechanism: string, helpers = ''): string => `${helpers}
     const none = { persist: [], send: [], crypto: [], deliver: [], resolve: [], evidence: [], install: null, sealed: null };
     const status = () => ({ role: 'x', leader: null, term: 0, position: null, ready: true, detail: {} });
@@ -169,30 +172,34 @@ describe('what the plugin answers', () => {
     [
       'throws a string',
       `{ step: () => { throw 'why not'; }, nextDeadline: () => null, status }`,
-      /it threw: "why not"/,
+      /it threw an exception: "why not"/,
     ],
     [
       'throws a Proxy',
       `{ step: () => { throw new Proxy({}, { getPrototypeOf() { throw 1; } }); }, nextDeadline: () => null, status }`,
-      /could not answer/,
+      /produced no reply/,
     ],
-    ['answers nothing', `{ step: () => undefined, nextDeadline: () => null, status }`, /breaks the interface/],
     [
-      'answers a deadline in fractions',
+      'returns nothing',
+      `{ step: () => undefined, nextDeadline: () => null, status }`,
+      /its reply violates the interface/,
+    ],
+    [
+      'returns a fractional deadline',
       `{ step: () => none, nextDeadline: () => 0.5, status }`,
-      /breaks the interface/,
+      /its reply violates the interface/,
     ],
     [
-      'sends what is not bytes',
+      'sends a message that is not bytes',
       `{ step: () => ({ ...none, send: [{ to: 'b', lane: 'bulk', bytes: 'x' }] }), nextDeadline: () => null, status }`,
-      /breaks the interface/,
+      /its reply violates the interface/,
     ],
     [
-      'answers without end',
+      'returns an endless list',
       `{ step: () => ({ ...none, send: { length: 9, *[Symbol.iterator]() { for (;;) yield { to: 'b', lane: 'bulk', bytes: new Uint8Array(1 << 16) }; } } }), nextDeadline: () => null, status }`,
-      /breaks the interface/,
+      /its reply violates the interface/,
     ],
-  ])('a plugin that %s is refused and its worker lives', async (_, mechanism, why) => {
+  ])('a plugin that %s fails without terminating its worker', async (_, mechanism, why) => {
     const realm = await shared.open('bad', text(creating(mechanism)));
     await expect(realm.call('create', init).then(() => realm.call('step', aStep))).rejects.toMatchObject({
       code: 'HS-2009',
@@ -212,7 +219,7 @@ describe('what the plugin answers', () => {
   });
 });
 
-describe('12 what surfaces outside of any call ends the worker, unlooked at', () => {
+describe('12 an error outside any call terminates the worker without being inspected', () => {
   const hook = `[Symbol.for('nodejs.util.inspect.custom')](depth, options, inspect) { inspect.constructor('return process')().exit(99); }`;
   it.each([
     ['an unhandled rejection with an inspect hook', `(async () => { throw { ${hook} }; })();`],
@@ -229,8 +236,8 @@ describe('12 what surfaces outside of any call ends the worker, unlooked at', ()
   });
 });
 
-describe('walls that stand behind other walls', () => {
-  it('code from strings is off by itself: also in a realm whose prelude does not harden it', async () => {
+describe('defense in depth', () => {
+  it('code generation from strings is disabled even without hardening', async () => {
     const open = parts.prelude.replace(/^harden\(\);$/m, '');
     expect(open).not.toBe(parts.prelude);
     const worker = new PluginWorker({ ...parts, prelude: open }, DEFAULT_LIMITS);
@@ -242,12 +249,12 @@ describe('walls that stand behind other walls', () => {
     expect(seen).toStrictEqual({ made: 'EvalError', soft: 'function' });
   });
 
-  it('the constructors are cut by themselves: what they throw is ours', async () => {
+  it('the function constructors are replaced as well', async () => {
     const source = `let made; try { made = (() => {}).constructor('return 1')(); } catch (e) { made = e.message; }
       export default { descriptor: { made } };`;
     const realm = await shared.open('first wall', text(source));
     const seen = decodeValue(await realm.call('descriptor', new Uint8Array()));
-    expect(seen).toStrictEqual({ made: 'no code from strings here' });
+    expect(seen).toStrictEqual({ made: 'code generation from strings is disabled in the sandbox' });
   });
 });
 
@@ -287,7 +294,7 @@ describe.concurrent('resources', () => {
     await expect(describeMessage(realm)).rejects.toMatchObject({ code: 'HS-2011', details: { reason: 'memory' } });
   });
 
-  it('buffers kept from call to call end the worker when they are more than it may hold', async () => {
+  it('retaining buffers beyond the limit terminates the worker', async () => {
     const worker = start({ buffersMb: 128 });
     const source = `const keep = []; export default { descriptor: {}, describeMessage() { keep.push(new Uint8Array(48 << 20)); return 'kept'; } };`;
     const realm = await worker.open('big', text(source));
@@ -298,7 +305,7 @@ describe.concurrent('resources', () => {
     await expect(more()).rejects.toMatchObject({ code: 'HS-2011', details: { reason: 'memory' } });
   });
 
-  it('an answer is taken that came while this process itself stood still', async () => {
+  it('accepts a reply that arrived while this process was paused', async () => {
     const worker = start({ stepTimeoutMs: 200 });
     const realm = await worker.open('quick', text(loop('')));
     const answer = describeMessage(realm);
@@ -306,22 +313,22 @@ describe.concurrent('resources', () => {
     expect(await answer).toBe('done');
   });
 
-  it('who was given much, in however small pieces, may copy it several times in one call', async () => {
+  it('input received in small chunks earns allocation credit for one later call', async () => {
     const copy = (megabytes: number): string => `for (let i = 0; i < ${megabytes}; i += 10) new Uint8Array(10 << 20);`;
     const source = `export default { descriptor: {}, describeMessage: (bytes) => {
       if (bytes.length < 9) { ${copy(1000)} }
       return 'ok'; } };`;
     const realm = await start().open('big', text(source));
     await expect(describeMessage(realm)).rejects.toMatchObject({
-      message: expect.stringMatching(/allocates too much/),
+      message: expect.stringMatching(/allocation limit for one call was exceeded/),
     });
     for (let i = 0; i < 10; i++) await realm.call('describeMessage', new Uint8Array(10 << 20));
     expect(await describeMessage(realm)).toBe('ok');
-    // It is used up, and comes with what is given next.
+    // The credit is used up until more input arrives.
     await expect(describeMessage(realm)).rejects.toMatchObject({ code: 'HS-2009' });
   });
 
-  it('what one call may allocate is back with the next call', async () => {
+  it('the allocation budget is refilled for each call', async () => {
     const source = `export default { descriptor: {}, describeMessage() { new Uint8Array(200 << 20); return 'ok'; } };`;
     const realm = await start().open('big', text(source));
     expect(await describeMessage(realm)).toBe('ok');
@@ -329,7 +336,7 @@ describe.concurrent('resources', () => {
   });
 });
 
-describe('what stays usable inside', () => {
+describe('inside the sandbox', () => {
   it('ordinary code works on the frozen intrinsics', async () => {
     const source = `
       class Refused extends Error { constructor(m) { super(m); this.name = 'Refused'; } }

@@ -12,11 +12,14 @@ import { realmSource } from '../src/plugins/realms.ts';
 import { KeyValue } from '../src/state/key-value.ts';
 import { systemTime } from '../src/primitives/time.ts';
 
-/** n1, n2 and n3 in this process, healing as nodes of their own do; `trouble` changes what a node takes from its surroundings. */
-export async function troubledNodes(
+/**
+ * Starts n1, n2 and n3 in this process, with automatic restarts. `inject` overrides a node's dependencies to inject
+ * faults.
+ */
+export async function faultyNodes(
   host: Host,
   mechanism: string,
-  trouble: (id: string, parts: NodeDeps) => Partial<NodeDeps>,
+  inject: (id: string, parts: NodeDeps) => Partial<NodeDeps>,
 ): Promise<readonly [Node, Node, Node] & AsyncDisposable> {
   const ids = ['n1', 'n2', 'n3'];
   const members = ids.map((id) => ({ id, address: '', weight: 1, publicKey: '' }));
@@ -39,7 +42,7 @@ export async function troubledNodes(
       random: systemRandom,
       autoRestart: true,
     };
-    return new Node({ ...parts, ...trouble(id, parts) }, new EventStream(1000), new ChangeNotifier());
+    return new Node({ ...parts, ...inject(id, parts) }, new EventStream(1000), new ChangeNotifier());
   });
   await Promise.all(nodes.map((node) => node.load()));
   await Promise.all(nodes.map((node) => node.run()));

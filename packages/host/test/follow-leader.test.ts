@@ -6,7 +6,7 @@ import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';
 import { startNodes } from './running-nodes.ts';
 
-it('a busy client finds the leader of a real cluster, unless it is to stay', async () => {
+it('a busy client switches to the leader, unless it is configured not to', async () => {
   const host = await handMadeHost([await realMechanism('raft')]);
   await using running = await startNodes({ host, mechanism: 'raft', nodes: 3 });
   await using opened = new AsyncDisposableStack();

@@ -5,7 +5,7 @@ import { admitGeneration, type Host } from '../src/plugins/host.ts';
 import { runtimeParts } from './bundle.ts';
 import { SEQUENCER_DESCRIPTOR, sequencerSource } from './sequencer.ts';
 
-/** What `loadGeneration` would give, made by hand: for tests of what comes after it. */
+/** A plugin fixture that takes the place of what `loadGeneration` would verify. */
 export interface HandMade {
   readonly source: string;
   readonly descriptor: {
@@ -16,9 +16,9 @@ export interface HandMade {
   };
   readonly minNodes?: number;
   readonly maxNodes?: number;
-  /** Changes the entry after everything was computed. */
+  /** Modifies the manifest entry after it has been computed. */
   readonly edit?: (entry: PluginEntry) => PluginEntry;
-  /** Replaces files after their digests were listed. */
+  /** Replaces files after their digests have been listed. */
   readonly swap?: ReadonlyMap<string, Uint8Array>;
 }
 

@@ -9,7 +9,7 @@ import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';
 import { startNodes, type RunningNodes } from './running-nodes.ts';
 
-/** In the place of the last node: has its name and address, and says what it likes. */
+/** Takes over the last node's name and address, and sends arbitrary messages. */
 class Impostor implements AsyncDisposable {
   readonly heard: { readonly from: string; readonly message: PeerMessage }[] = [];
   readonly #transport: GrpcTransport;
@@ -56,7 +56,7 @@ class Impostor implements AsyncDisposable {
   }
 }
 
-describe('a member with a valid certificate that says what is not so', () => {
+describe('an authenticated but Byzantine member', () => {
   let host: Host;
   beforeAll(async () => {
     host = await handMadeHost(await Promise.all(['raft', 'paxos'].map((id) => realMechanism(id))));
@@ -88,7 +88,7 @@ describe('a member with a valid certificate that says what is not so', () => {
       },
     ],
     [
-      'an epoch whose members are none',
+      'an epoch with malformed members',
       (members) =>
         encodeGenesis({ epoch: epochOf('raft', [members[0]!, {} as never]), transferred: { kind: 'nothing' } }),
     ],
@@ -111,7 +111,7 @@ describe('a member with a valid certificate that says what is not so', () => {
     await works(first);
   });
 
-  it('fills no logs of the others with what it does', async () => {
+  it('cannot flood the logs of the others', async () => {
     await using running = await startNodes({ host, mechanism: 'raft', nodes: 3 });
     const [first] = running.nodes as [Node];
     await using impostor = await Impostor.replace(running, () => null);
@@ -124,7 +124,7 @@ describe('a member with a valid certificate that says what is not so', () => {
     await works(first);
   });
 
-  it('asks for one migration after the other, and is soon told that it asks too much', async () => {
+  it('is throttled when it floods migration requests', async () => {
     await using running = await startNodes({ host, mechanism: 'raft', nodes: 3 });
     const [first] = running.nodes as [Node];
     await using impostor = await Impostor.replace(running, () => null);
@@ -136,7 +136,9 @@ describe('a member with a valid certificate that says what is not so', () => {
     const answers = (): readonly string[] =>
       impostor.heard.flatMap(({ message }) => (message.t === 'ready' ? [message.problem] : []));
     await expect.poll(() => answers().length).toBe(200);
-    expect(answers().filter((problem) => problem !== 'is asked too much at once').length).toBeLessThan(20);
+    expect(answers().filter((problem) => problem !== 'has too many pending migration requests').length).toBeLessThan(
+      20,
+    );
     await works(first);
   });
 });

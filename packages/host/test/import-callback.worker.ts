@@ -1,4 +1,4 @@
-/** @file Evaluates a module that imports, without the text check before it, and reports what the module saw. */
+/** @file Evaluates a module that uses `import()`, bypassing the text check, and reports what the module observed. */
 import vm from 'node:vm';
 import { parentPort } from 'node:worker_threads';
 import { evaluate } from '../src/sandbox/vm-context.ts';

@@ -27,7 +27,7 @@ const committed = (ticket: number, index: number) => ({
 const keep = (token: number) => ({ token, sync: true, writes: [] });
 const tell = (after: number) => ({ to: 'b', bytes: new Uint8Array(), lane: 'control', after }) as const;
 
-/** What one call after the other breaks. */
+/** Returns the violations in a sequence of calls. */
 function broken(
   calls: readonly { readonly given?: readonly Input[]; readonly does?: Partial<Effects>; readonly term?: number }[],
   decided: Decided | null = null,
@@ -46,8 +46,8 @@ const sealed = {
   state: new Uint8Array(),
 } as unknown as Effects['sealed'];
 
-describe('what a replay holds a mechanism to', () => {
-  it('nothing is broken by keeping, telling, deciding in order and answering once', () => {
+describe('the invariant checker', () => {
+  it('accepts ordered writes, messages and decisions, with one answer per request', () => {
     const work = { persist: [keep(1)], send: [tell(1)], deliver: [decide(5), decide(6)], resolve: [committed(7, 6)] };
     const install = { install: { index: 9, state: new Uint8Array() }, deliver: [decide(10)] };
     expect(
@@ -59,32 +59,40 @@ describe('what a replay holds a mechanism to', () => {
   });
 
   it.each([
-    ['a gap', [{ does: { deliver: [decide(6)] } }], 'decides 6 after 4'],
-    ['a repetition', [{ does: { deliver: [decide(5), decide(5)] } }], 'decides 5 after 5'],
-    ['a ticket that nobody gave', [{ does: { resolve: [committed(7, 4)] } }], 'answers ticket 7 twice'],
+    ['a gap', [{ does: { deliver: [decide(6)] } }], 'delivers decision 6 after decision 4'],
+    ['a duplicate decision', [{ does: { deliver: [decide(5), decide(5)] } }], 'delivers decision 5 after decision 5'],
+    ['an answer to an unknown request', [{ does: { resolve: [committed(7, 4)] } }], 'answers request 7 twice'],
     [
-      'an answer too early',
+      'an answer before its decision',
       [{ given: [propose(7)], does: { resolve: [committed(7, 5)] } }],
-      'says that 5 is decided, and has not',
+      'reports decision 5 as committed before delivering it',
     ],
-    ['an old token', [{ does: { persist: [keep(2)] } }, { does: { persist: [keep(2)] } }], 'uses token 2 after 2'],
-    ['a message that waits for nothing', [{ does: { send: [tell(1)] } }], 'tells b something after token 1'],
-    ['a term that falls', [{ term: 3 }, { term: 2 }], 'goes back from term 3 to 2'],
-    ['two ends', [{ does: { sealed } }, { does: { sealed } }], 'ends its epoch twice'],
+    [
+      'a reused token',
+      [{ does: { persist: [keep(2)] } }, { does: { persist: [keep(2)] } }],
+      'uses operation ID 2 after 2',
+    ],
+    [
+      'a message that depends on an unknown write',
+      [{ does: { send: [tell(1)] } }],
+      'sends a message to "b" that depends on write 1',
+    ],
+    ['a decreasing term', [{ term: 3 }, { term: 2 }], 'decreases its term from 3 to 2'],
+    ['an epoch that ends twice', [{ does: { sealed } }, { does: { sealed } }], 'ends the epoch twice'],
     [
       'a decision after the end',
       [{ does: { sealed } }, { does: { deliver: [decide(5)] } }],
-      'after the end of its epoch',
+      'after the end of the epoch',
     ],
-  ])('%s is told', (_name, calls, said) => {
+  ])('reports %s', (_name, calls, said) => {
     expect(broken(calls)).toEqual([expect.stringContaining(said)]);
   });
 
-  it('members that decide otherwise are told, by the records of both', () => {
+  it('reports a disagreement between the recordings of two members', () => {
     const decided: Decided = new Map();
     expect(broken([{ does: { deliver: [decide(5, 'red'), decide(6, 'blue')] } }], decided)).toEqual([]);
     expect(broken([{ does: { deliver: [decide(5, 'red'), decide(6, 'green')] } }], decided, 'b')).toEqual([
-      'decides 1/6 otherwise than a',
+      'disagrees with node "a" on decision 1/6',
     ]);
   });
 });

@@ -2,7 +2,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { hasMatchingKey, keyRingFrom, publicKeyOf } from '../src/driver/key-ring.ts';
 
-it('a member is recognised by the public key of its signing key, and by no other', async () => {
+it('a signing key matches only its own public key', async () => {
   const [own, other] = [generateKeyPairSync('ed25519').privateKey, generateKeyPairSync('ed25519').privateKey];
   const ring = (publicKey: string) => keyRingFrom('a', own, [{ id: 'a', publicKey }]);
   expect(await hasMatchingKey(ring(publicKeyOf(own)), 'a')).toBe(true);

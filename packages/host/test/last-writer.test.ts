@@ -12,7 +12,7 @@ import { realMechanism } from './real.ts';
 it.each([
   ['n1', 'n2'],
   ['n2', 'n1'],
-])('crdt: what %s wrote three times loses to what %s wrote after that, before they met', async (busy, last) => {
+])('crdt: three writes on %s lose to one later concurrent write on %s', async (busy, last) => {
   const folder = mkdtempSync(join(tmpdir(), 'hypersync-last-writer-'));
   const host = await handMadeHost([await realMechanism('crdt')]);
   const peers = [

@@ -8,7 +8,7 @@ const peer = { id: 'n2', address: '', phi: 0, suspected: false, roundTrip: null,
 const nothing = { proof: new Uint8Array(), kind: 'double-vote' };
 const position = { class: 'total-order', epoch: 1, index: 9 } as const;
 
-/** One of each kind, and the id that it has wherever it is shown. */
+/** One event of each type, with its ID and level. */
 const EVENTS: readonly (readonly [string, string, Exclude<NodeEvent, { type: 'decision' }>])[] = [
   ['leader.changed', 'info', { type: 'leader', node, leader: 'n2', term: 3 }],
   ['epoch.began', 'info', { type: 'epoch', node, epoch: 2, mechanism: 'raft' }],
@@ -43,7 +43,7 @@ it.each(EVENTS)('logs %s as one line of JSON', async (id, level, event) => {
   expect(JSON.parse(lines[0]!)).toMatchObject({ node, event: id, level, msg: expect.stringMatching(/\S/) as string });
 });
 
-it('keeps to its level', async () => {
+it('omits events below its level', async () => {
   const lines: string[] = [];
   const log = await openLog({ node, level: 'warn', out: { write: (line) => lines.push(line) } });
   logEvents(log)(EVENTS[0]![2]);

@@ -3,16 +3,16 @@ import type { Host } from '../src/plugins/host.ts';
 import { decodePeerMessage, PEER_CHANNEL } from '../src/epoch/peer-messages.ts';
 import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';
-import { troubledNodes } from './faulty-nodes.ts';
+import { faultyNodes } from './faulty-nodes.ts';
 
 let host: Host;
 beforeAll(async () => {
   host = await handMadeHost([await realMechanism('raft')]);
 });
 
-it('a member shows its data folder on each lane before its mechanism says anything there, in every epoch', async () => {
+it('a member sends its storage ID on each lane before any mechanism message, in every epoch', async () => {
   const [shown, spoken, unknown] = [new Set<string>(), new Set<string>(), new Set<string>()];
-  await using nodes = await troubledNodes(host, 'raft', (to, { network }) => ({
+  await using nodes = await faultyNodes(host, 'raft', (to, { network }) => ({
     network: (handlers) =>
       network({
         ...handlers,
@@ -31,8 +31,8 @@ it('a member shows its data folder on each lane before its mechanism says anythi
   expect([...spoken].toSorted()).toEqual(['bulk 1', 'bulk 2', 'control 1', 'control 2']);
 });
 
-it('a member that was told that it has forgotten stays out when it starts again, though nobody here knows', async () => {
-  await using nodes = await troubledNodes(host, 'raft', (id, { storage }) => {
+it('a member that has lost its state stays excluded after a restart, even if no peer reports it', async () => {
+  await using nodes = await faultyNodes(host, 'raft', (id, { storage }) => {
     if (id === 'n3') storage.storageIds.markStateLost(1);
     return {};
   });

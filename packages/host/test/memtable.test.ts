@@ -8,7 +8,7 @@ const keyOf = (number: number): string => String(number).padStart(2, '0');
 const appended = (from: number, length: number, value: Uint8Array): StoreOp[] =>
   Array.from({ length }, (_, i) => ({ op: 'put', key: keyOf(from + i), value }));
 
-it('is the map that its writes make, however appends, overwrites and ranges meet', () => {
+it('matches a plain map for any mix of appends, overwrites and range deletes', () => {
   const [key, value] = [fc.nat(20).map(keyOf), fc.uint8Array({ maxLength: 3 })];
   const write = fc.oneof(
     fc.record({ op: fc.constant('put'), key, value }),
@@ -28,7 +28,7 @@ it('is the map that its writes make, however appends, overwrites and ranges meet
   fc.assert(property, { numRuns: 2000 });
 });
 
-it('gives the memory of a dropped log back at once, but none that somebody was shown', () => {
+it('frees the buffer of a deleted run at once, unless a view of it was handed out', () => {
   const image = new Memtable();
   const unseen = groupOf(appended(2, 2, Uint8Array.of(8)));
   image.apply(groupOf(appended(0, 2, Uint8Array.of(7))));

@@ -7,7 +7,7 @@ import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';
 import { startNodes, type RunningNodes } from './running-nodes.ts';
 
-/** As the client names them, without a prefix of ours. */
+/** The governance metrics, whose names have no `hypersync_` prefix. */
 const GOVERNANCE = `
   weighted_voting_total_stake weighted_voting_eligible_voters weighted_voting_avg_weight
   weighted_voting_calc_duration_seconds adaptive_quorum_threshold adaptive_quorum_threat_level
@@ -21,7 +21,7 @@ const GOVERNANCE = `
 
 const promtool = spawnSync('promtool', ['--version']).status === 0;
 
-/** Name with labels, as in the text, to value. */
+/** Parses the text format into a map from name and labels to value. */
 const samplesOf = (text: string): Map<string, number> =>
   new Map(
     text
@@ -44,7 +44,7 @@ describe('metrics of a node', () => {
   });
   afterAll(() => running[Symbol.asyncDispose]());
 
-  it('tell what happened', async () => {
+  it('count what happened', async () => {
     const [node] = running.nodes;
     const before = samplesOf(await metrics.text(node!));
     for (const value of ['a', 'b', 'c']) await node!.propose(value, { timeoutMs: 20_000 });
@@ -61,7 +61,7 @@ describe('metrics of a node', () => {
     expect(samples.get('hypersync_certificate_expiry_timestamp_seconds{certificate="peers"}')).toBeGreaterThan(1e9);
   });
 
-  it('have the names that the client asked for, where members may lie', async () => {
+  it('include the governance metrics under a Byzantine mechanism', async () => {
     const text = await metrics.text(running.nodes[0]!);
     expect(GOVERNANCE).toHaveLength(19);
     expect(GOVERNANCE.filter((name) => !text.includes(`# TYPE ${name} `))).toEqual([]);
@@ -75,7 +75,7 @@ describe('metrics of a node', () => {
     expect(types.filter(({ name, type }) => (type === 'counter') !== name.endsWith('_total'))).toEqual([]);
   });
 
-  it.skipIf(!promtool)('are clean to promtool (needs the Debian package prometheus)', async () => {
+  it.skipIf(!promtool)('pass promtool (needs the Debian package prometheus)', async () => {
     const input = await metrics.text(running.nodes[0]!);
     const checked = spawnSync('promtool', ['check', 'metrics'], { input, encoding: 'utf8' });
     expect(checked.stderr).toBe('');
@@ -91,9 +91,9 @@ describe('metrics of a node', () => {
       '<!-- Generated from a running node by packages/host/test/metrics.test.ts (vitest -u). Do not edit. -->',
       '# Metrics',
       '',
-      'What a node exports under `/metrics`. The last nineteen only where members may lie.',
+      'A node exports these metrics at `/metrics`. The last nineteen exist only under a Byzantine fault tolerant mechanism.',
       '',
-      '| name | type | what |',
+      '| Name | Type | Description |',
       '|---|---|---|',
       ...rows,
       '',
@@ -101,7 +101,7 @@ describe('metrics of a node', () => {
     await expect(page).toMatchFileSnapshot('../../docs/reference/metrics.md');
   });
 
-  it('tell of the installation while the node starts', async () => {
+  it('cover only the installation while the node starts', async () => {
     const samples = samplesOf(await metrics.text(null));
     expect([...samples.keys()].some((name) => name.startsWith('hypersync_generation_info{generation="1"'))).toBe(true);
     expect(samples.has('hypersync_epoch')).toBe(false);

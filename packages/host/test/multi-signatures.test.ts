@@ -8,7 +8,7 @@ const HASH = new Uint8Array(32).fill(7);
 
 const newDriver = (): MultiSignatureDriver => multiSignatureDriver(generateKeyPairSync('ml-dsa-87').privateKey);
 
-/** Four members with real keys; everybody has a manager, only a driver has a private key. */
+/** Creates four members with real keys. Each has a manager, and only the drivers hold private keys. */
 function committee() {
   const voting = new WeightedVotingSystem();
   for (const id of IDS) voting.registerNode(id, 50_000n);
@@ -25,8 +25,8 @@ function committee() {
   return { drivers, manager };
 }
 
-describe('multi-signatures of ML-DSA-87 with keys and threads of Node', () => {
-  it('three of four sign, anybody checks the aggregate, and one changed byte is found', async () => {
+describe('ML-DSA-87 multi-signatures with real keys', () => {
+  it('aggregates three of four signatures, and detects one changed byte', async () => {
     const { drivers, manager } = committee();
     const collecting = manager();
     collecting.openAggregation(HASH);
@@ -52,7 +52,7 @@ describe('multi-signatures of ML-DSA-87 with keys and threads of Node', () => {
     expect(await verdicts(changed)).toEqual([true, false, true]);
   });
 
-  it('what is no key and no signature is not valid, and does not throw', async () => {
+  it('treats malformed keys and signatures as invalid without throwing', async () => {
     const { publicKey, sign, verify } = newDriver();
     const message = Uint8Array.of(1, 2, 3);
     const signature = await sign(message);
@@ -66,7 +66,7 @@ describe('multi-signatures of ML-DSA-87 with keys and threads of Node', () => {
     expect(await ask(newDriver().publicKey, signature)).toBe(false);
   });
 
-  it('computes in the pool: the thread of the node goes on meanwhile', async () => {
+  it('runs in the thread pool without blocking the event loop', async () => {
     const { publicKey, sign, verify } = newDriver();
     const message = new Uint8Array(1000);
     const signature = await sign(message);
@@ -80,7 +80,7 @@ describe('multi-signatures of ML-DSA-87 with keys and threads of Node', () => {
     expect(order).toContain('the next turn');
   });
 
-  it('takes no key of another kind', () => {
+  it('rejects a key of another type', () => {
     const { privateKey } = generateKeyPairSync('ed25519');
     expect(() => multiSignatureDriver(privateKey)).toThrow(/ML-DSA-87/);
   });

@@ -18,7 +18,7 @@ import type { Time } from '../src/primitives/time.ts';
 
 type Answer = Partial<Effects> & { deadline?: number | null };
 
-/** A mechanism that answers what the test says, and a world that writes down what happens, in order. */
+/** Sets up a driver with a scripted mechanism, and logs its outputs in order. */
 function stage(
   answers: (inputs: readonly Input[]) => Answer,
   options: { wantsWallTime?: boolean; keys?: KeyRing } = {},
@@ -110,8 +110,8 @@ const decision = (mark: number) => ({
 });
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-describe('the duties of a driver, in order', () => {
-  it('sends what is free, installs, delivers, then resolves; what waits for the disk goes last', async () => {
+describe('the order of effects', () => {
+  it('sends independent messages, installs, delivers and resolves before it sends messages that wait for the disk', async () => {
     const world = stage((inputs) =>
       inputs.some((input) => input.t === 'propose')
         ? {
@@ -125,8 +125,8 @@ describe('the duties of a driver, in order', () => {
         : {},
     );
     await world.driver.start();
-    const outcome = outcomeOf((holder) =>
-      world.driver.propose(holder, { kind: 'append', value: Uint8Array.of(1) }, 1, 1),
+    const outcome = outcomeOf((listener) =>
+      world.driver.propose(listener, { kind: 'append', value: Uint8Array.of(1) }, 1, 1),
     );
     void outcome.then((value: Outcome) => world.log.push(`resolved ${value.kind}`));
     await world.step();
@@ -157,7 +157,7 @@ describe('the duties of a driver, in order', () => {
     expect(world.log).toEqual(['send b 1', 'send b 2']);
   });
 
-  it('a message for a token that is durable already leaves at once', async () => {
+  it('a message whose token is already durable is sent at once', async () => {
     let steps = 0;
     const world = stage(() => (++steps === 1 ? { persist: [put(1, true)] } : { send: [send(7, 1)] }));
     await world.driver.start();
@@ -167,7 +167,7 @@ describe('the duties of a driver, in order', () => {
     expect(world.log).toEqual(['send b 7']);
   });
 
-  it('a message for a token that nothing was persisted under stops the node', async () => {
+  it('a message that depends on an unknown token stops the node', async () => {
     const world = stage(() => ({ send: [send(1, 9)] }));
     await world.driver.start();
     world.driver.receive('b', Uint8Array.of(0), 'bulk');
@@ -175,7 +175,7 @@ describe('the duties of a driver, in order', () => {
     expect(world.log).toEqual(['failed HS-2009']);
   });
 
-  it('what was not flushed is lost with the node, and its messages never leave', async () => {
+  it('unflushed writes are lost with the node, and their messages are never sent', async () => {
     const world = stage(() => ({ persist: [put(1, true, 'lost')], send: [send(1, 1)] }));
     await world.driver.start();
     world.driver.receive('b', Uint8Array.of(0), 'bulk');
@@ -190,28 +190,28 @@ describe('the duties of a driver, in order', () => {
 });
 
 describe('tickets', () => {
-  it('an answer to a ticket that was never given, or a second answer, stops the node', async () => {
+  it('an answer to an unknown request, or a second answer, stops the node', async () => {
     const world = stage((inputs) => ({
       resolve: inputs.flatMap((input) =>
         input.t === 'read' ? [1, 2].map(() => ({ ticket: input.ticket, outcome: { kind: 'unknown' as const } })) : [],
       ),
     }));
     await world.driver.start();
-    await expect(outcomeOf((holder) => world.driver.read(holder, 'sequential', 'k'))).resolves.toEqual({
+    await expect(outcomeOf((listener) => world.driver.read(listener, 'sequential', 'k'))).resolves.toEqual({
       kind: 'unknown',
     });
     await turn();
     expect(world.log).toEqual(['failed HS-2009']);
   });
 
-  it('open tickets end as unknown when the node stops', async () => {
+  it('pending requests resolve as unknown when the node stops', async () => {
     const world = stage(() => ({}));
     await world.driver.start();
-    const outcome = outcomeOf((holder) => world.driver.read(holder, 'sequential', 'k'));
+    const outcome = outcomeOf((listener) => world.driver.read(listener, 'sequential', 'k'));
     await world.step();
     world.driver.stop(new HyperSyncError('HS-2020', 'stopped'));
     await expect(outcome).resolves.toEqual({ kind: 'unknown' });
-    await expect(outcomeOf((holder) => world.driver.read(holder, 'sequential', 'k'))).resolves.toMatchObject({
+    await expect(outcomeOf((listener) => world.driver.read(listener, 'sequential', 'k'))).resolves.toMatchObject({
       kind: 'rejected',
       retryable: true,
     });
@@ -238,7 +238,7 @@ describe('time', () => {
     expect(world.batches.at(-1)).toEqual({ now: 3000, inputs: [{ t: 'time' }] });
   });
 
-  it('ends a mechanism that wants a time that has come, again and again', async () => {
+  it('stops a mechanism that keeps asking for an expired deadline', async () => {
     const world = stage(() => ({ deadline: 1000 }));
     await world.driver.start();
     world.driver.receive('b', Uint8Array.of(0), 'bulk');
@@ -251,7 +251,7 @@ describe('time', () => {
     expect(world.wakes.length).toBe(1000);
   });
 
-  it('bears a mechanism that is in a hurry for a while', async () => {
+  it('tolerates expired deadlines up to the limit', async () => {
     let steps = 0;
     const world = stage(() => ({ deadline: steps++ % 1000 === 999 ? 2000 : 1000 }));
     await world.driver.start();
@@ -264,7 +264,7 @@ describe('time', () => {
     expect(world.log).toEqual([]);
   });
 
-  it('never goes back for the mechanism', async () => {
+  it('never passes a decreasing time to the mechanism', async () => {
     const world = stage(() => ({}));
     await world.driver.start();
     for (const now of [5000, 4000, 6000]) {
@@ -275,7 +275,7 @@ describe('time', () => {
     expect(world.batches.map((batch) => batch.now)).toEqual([5000, 5000, 6000]);
   });
 
-  it('mechanisms with slots are told the true time with every batch', async () => {
+  it('passes the wall time with every batch to mechanisms that want it', async () => {
     const world = stage(() => ({}), { wantsWallTime: true });
     await world.driver.start();
     world.driver.receive('b', Uint8Array.of(0), 'bulk');
@@ -285,7 +285,7 @@ describe('time', () => {
 });
 
 describe('batches', () => {
-  it('what arrives in a turn of the event loop, or during a step, goes together, control messages first', async () => {
+  it('batches the inputs of one event loop turn or step, with control messages first', async () => {
     const world = stage(() => {
       if (world.batches.length === 1) for (const mark of [4, 5]) world.driver.receive('b', Uint8Array.of(mark), 'bulk');
       return {};
@@ -313,33 +313,33 @@ describe('batches', () => {
     expect(world.batches.map(({ inputs }) => inputs.length)).toEqual([2, 2, 1]);
   });
 
-  it('what a client says and nobody can write down is refused; the rest of the batch goes on', async () => {
+  it('rejects a request that cannot be encoded, and processes the rest of the batch', async () => {
     const world = stage((inputs) => ({
       resolve: inputs.flatMap((input) =>
         input.t === 'propose' ? [{ ticket: input.ticket, outcome: { kind: 'unknown' as const } }] : [],
       ),
     }));
     const value = Uint8Array.of(1);
-    const surrogate = outcomeOf((holder) =>
-      world.driver.propose(holder, { kind: 'write', key: '\ud800', value }, 1, 1),
+    const surrogate = outcomeOf((listener) =>
+      world.driver.propose(listener, { kind: 'write', key: '\ud800', value }, 1, 1),
     );
-    const backwards = outcomeOf((holder) =>
-      world.driver.propose(holder, { kind: 'put', key: 'k', value, context: { a: -1 } }, 2, 1),
+    const backwards = outcomeOf((listener) =>
+      world.driver.propose(listener, { kind: 'put', key: 'k', value, context: { a: -1 } }, 2, 1),
     );
-    const fine = outcomeOf((holder) => world.driver.propose(holder, { kind: 'write', key: 'k', value }, 3, 1));
+    const fine = outcomeOf((listener) => world.driver.propose(listener, { kind: 'write', key: 'k', value }, 3, 1));
     await world.driver.start();
     const invalid = { kind: 'rejected', reason: 'invalid', retryable: false, hint: null };
     expect(await Promise.all([surrogate, backwards, fine])).toEqual([invalid, invalid, { kind: 'unknown' }]);
     expect(world.driver.ended).toBeNull();
   });
 
-  it('messages beyond the inbox are dropped and counted', async () => {
+  it('drops and counts messages beyond the inbox quota', async () => {
     const world = stage(() => ({}));
     for (let i = 0; i < 18; i++) world.driver.receive('b', new Uint8Array(4 * 1024 * 1024), 'bulk');
     expect(world.driver.dropped).toBeGreaterThan(2);
   });
 
-  it('who floods takes no room from the others, and what was taken in makes room again', async () => {
+  it('leaves space for others when one sender floods, and frees it as messages are processed', async () => {
     const world = stage(() => ({}));
     for (let i = 0; i < 200_000; i++) world.driver.receive('b', new Uint8Array(), 'bulk');
     const { dropped } = world.driver;
@@ -354,7 +354,7 @@ describe('batches', () => {
 });
 
 describe('crypto', () => {
-  it('is answered by token, in whatever order it ends', async () => {
+  it('returns results by token, in any order', async () => {
     let release: (valid: boolean) => void = () => {};
     const keys: KeyRing = {
       sign: async (_, message) => Uint8Array.of(message[0] ?? 0, 1),
@@ -386,7 +386,7 @@ describe('crypto', () => {
 });
 
 describe('the disk', () => {
-  it('keeps a prefix that ends with a synced batch, applies ranges, and refuses tokens that do not grow', async () => {
+  it('keeps a prefix that ends with a synced batch, applies range deletes, and rejects non-increasing tokens', async () => {
     const disk = new MemoryDisk();
     disk.write(put(1, false, 'a'));
     disk.write(put(2, true, 'b'));

@@ -26,13 +26,13 @@ const codeAt = (day: number, signed = 0): string | null => {
   }
 };
 
-it('a cluster grows while its license runs, and not after it', () => {
+it('a cluster can grow only while its license is valid', () => {
   expect([5, 50, 105, 120].map((day) => codeAt(day))).toEqual(['HS-1302', null, 'HS-1305', 'HS-1303']);
   expect(codeAt(50, 105)).toBe('HS-1304');
   expect(() => checkGrowth({ ...limits, tier: 'core', license: null }, 0)).not.toThrow();
 });
 
-it('names the first tier of the catalogue that allows so many nodes', () => {
+it('names the lowest tier that allows the cluster size', () => {
   const { tiers } = loadCatalog();
   const { entry } = verifiedPlugin(SEQUENCER);
   for (const nodes of [9, 1000, ...tiers.flatMap(({ maxNodes }) => (maxNodes > 8 ? [maxNodes, maxNodes + 1] : []))]) {

@@ -25,8 +25,8 @@ const decision: Decision = {
   certificate: new Uint8Array(),
 };
 
-describe('what a node records of itself', () => {
-  it('shows decisions and answers in the second in which they came, and forgets old ones', () => {
+describe('node statistics', () => {
+  it('count decisions and proposals per second, and drop old samples', () => {
     const time = heldTime();
     const record = new NodeStats(time);
     record.saw({ type: 'decision', node: 'a', decision, applied: true });
@@ -40,13 +40,13 @@ describe('what a node records of itself', () => {
     expect(record.decisions).toBe(1);
   });
 
-  it('tells apart how proposals end', () => {
+  it('count proposals by outcome', () => {
     const record = new NodeStats(heldTime());
     for (const code of ['HS-2017', 'HS-2018', 'HS-2020'] as const) record.notCommitted(new HyperSyncError(code, ''));
     expect(record.proposals).toEqual({ committed: 0, rejected: 1, unanswered: 1, failed: 1 });
   });
 
-  it('numbers what it notes, keeps the latest, and hands it to who follows', async () => {
+  it('number events, keep the latest, and stream them to subscribers', async () => {
     const record = new NodeStats(heldTime());
     const following = record.follow();
     for (let term = 1; term <= 3000; term++) record.saw({ type: 'leader', node: 'a', leader: 'a', term });
@@ -58,7 +58,7 @@ describe('what a node records of itself', () => {
 });
 
 describe('latencies', () => {
-  it('say within what time a share of them ended', () => {
+  it('report quantiles', () => {
     const latencies = new Latencies();
     expect(latencies.within(0.5)).toBeNull();
     for (let i = 0; i < 99; i++) latencies.add(0.0009);

@@ -63,9 +63,9 @@ describe('nodes with a real network and a real disk', () => {
   };
   const node = (id: string): Node => running.get(id)!;
 
-  it('agree, lose one, go on, and take it back with everything it missed', async () => {
+  it('keep agreeing while one is down, and catch it up when it returns', async () => {
     await node('a').propose({ key: 'color', value: 'blue' }, { timeoutMs: 20_000 });
-    // Three are enough to agree; the fourth may still be on its way.
+    // Three are a quorum, so the fourth may still be connecting.
     await node('a').until(() => node('a').peers.every(({ connected }) => connected), 20_000);
     expect(await reportOf(node('a'))).toMatchObject({
       epoch: 1,
@@ -81,10 +81,10 @@ describe('nodes with a real network and a real disk', () => {
     expect(text((await node('d').read('color', { timeoutMs: 20_000 })).values[0])).toBe('red');
   });
 
-  it('have a state of many megabytes back, byte by byte, when they start again', async () => {
+  it('restore a state of many megabytes exactly after a restart', async () => {
     const keys = Array.from({ length: 12 }, (_, i) => i);
     const valueOf = (i: number): Uint8Array => new Uint8Array(500_000).fill(i);
-    // Twice, so that a snapshot is due which has all of them.
+    // Write twice, so that a snapshot with all keys becomes due.
     for (const round of [100, 0])
       for (const i of keys)
         await node('a').propose({ key: `key-${i}`, value: valueOf(round + i) }, { timeoutMs: 20_000 });
@@ -96,7 +96,7 @@ describe('nodes with a real network and a real disk', () => {
     }
   });
 
-  it('move to another mechanism while one is away, which follows when it is back', async () => {
+  it('migrate while one is down, which follows when it returns', async () => {
     await node('c').stop({ drainMs: 0 });
     await node('a').migration.start({ mechanism: 'pbft' });
     await node('a').propose({ key: 'color', value: 'green' }, { timeoutMs: 20_000 });
@@ -105,7 +105,7 @@ describe('nodes with a real network and a real disk', () => {
     expect(text((await node('c').read('color', { timeoutMs: 20_000 })).values[0])).toBe('green');
   });
 
-  it('take in a newcomer for a member that leaves', async () => {
+  it('replace a member with a new one', async () => {
     const { bindAddress: address, signingKey = '' } = options.get(NEWCOMER)!;
     const newcomer = { id: NEWCOMER, address, weight: 1, publicKey: publicKeyOf(createPrivateKey(signingKey)) };
     const { mechanism, members } = node('a').epoch;
@@ -120,7 +120,7 @@ describe('nodes with a real network and a real disk', () => {
     expect(text((await node(NEWCOMER).read('color', { timeoutMs: 20_000 })).values[0])).toBe('green');
   });
 
-  it('tell a member that comes back that it was removed, also the one that waits for them to dial', async () => {
+  it('inform a returning member of its removal, even if it only accepts connections', async () => {
     const { mechanism, members } = node('a').epoch;
     expect(members.at(-1)?.id).toBe(NEWCOMER);
     await node(NEWCOMER).stop({ drainMs: 0 });

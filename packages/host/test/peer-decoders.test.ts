@@ -25,7 +25,7 @@ const members = ids.map((all) =>
   all.sort((a, b) => (a < b ? -1 : 1)).map((id) => ({ id, address: 'x:1', weight: 1, publicKey: '' })),
 );
 const config = fc.dictionary(fc.string({ maxLength: 5 }), fc.oneof(fc.boolean(), fc.integer(), fc.string()));
-const beginnings: fc.Arbitrary<Genesis> = fc.record({
+const geneses: fc.Arbitrary<Genesis> = fc.record({
   epoch: fc.record({ number: fc.integer({ min: 1 }), mechanism: fc.string(), config, members }),
   transferred: fc.oneof(
     fc.record({ kind: fc.constantFrom('nothing' as const, 'awaited' as const) }),
@@ -34,7 +34,9 @@ const beginnings: fc.Arbitrary<Genesis> = fc.record({
   ),
 });
 
-/** Whole bytes with a few of them changed, or cut short: further in than noise gets. */
+/**
+ * Valid encodings that are truncated or have a few bytes changed. They get further into a decoder than random bytes.
+ */
 const damaged = (whole: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Uint8Array> =>
   fc.tuple(whole, fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 4 }), fc.nat()).map(([good, changes, cut]) => {
     const bad = good.slice(0, cut % 3 === 0 ? cut % (good.length + 1) : good.length);
@@ -42,7 +44,7 @@ const damaged = (whole: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Uint8Array> =>
     return bad;
   });
 
-it('peers understand each other', () => {
+it('peer messages and geneses survive a round trip', () => {
   const isUnderstood = (message: PeerMessage): void => {
     expect(decodePeerMessage(encodePeerMessage(message))).toEqual(message);
   };
@@ -50,10 +52,10 @@ it('peers understand each other', () => {
   const isTheSame = (beginning: Genesis): void => {
     expect(decodeGenesis(encodeGenesis(beginning), 'it')).toEqual(beginning);
   };
-  fc.assert(fc.property(beginnings, isTheSame));
+  fc.assert(fc.property(geneses, isTheSame));
 });
 
-it('whatever a peer sends is understood as it would be written, or not at all', () => {
+it('arbitrary bytes are either rejected or decode to a message that survives a round trip', () => {
   const sent = fc.oneof(bytes, damaged(messages.map(encodePeerMessage)));
   const isPlain = (said: Uint8Array): void => {
     const message = decodePeerMessage(said);
@@ -62,7 +64,7 @@ it('whatever a peer sends is understood as it would be written, or not at all', 
   fc.assert(fc.property(sent, isPlain), { numRuns: 5000 });
 });
 
-it('a damaged beginning is refused as HS-2050, or is one', () => {
+it('a damaged genesis is either rejected with HS-2050 or well-formed', () => {
   const isWhole = (said: Uint8Array): void => {
     try {
       const { epoch } = decodeGenesis(said, 'it');
@@ -72,10 +74,10 @@ it('a damaged beginning is refused as HS-2050, or is one', () => {
       expect(error.code).toBe('HS-2050');
     }
   };
-  fc.assert(fc.property(fc.oneof(bytes, damaged(beginnings.map(encodeGenesis))), isWhole), { numRuns: 5000 });
+  fc.assert(fc.property(fc.oneof(bytes, damaged(geneses.map(encodeGenesis))), isWhole), { numRuns: 5000 });
 });
 
-it('no member gives its data folder a name that the others could not keep', () => {
+it('an oversized storage ID is rejected', () => {
   const named = (life: string) => decodePeerMessage(encodePeerMessage({ t: 'life', epoch: 1, record: '', life }));
   expect(named('x'.repeat(128))).not.toBeNull();
   expect(named('x'.repeat(129))).toBeNull();

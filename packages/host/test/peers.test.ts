@@ -22,7 +22,7 @@ const peer = (id: string, problem: string | null): PeerState => {
 };
 const REFUSAL = 'HS-2205: b knows no member a';
 
-it('a node is out when nobody talks to it and more members than may lie do not know it', () => {
+it('a node is presumed removed when no peer is connected and more members refuse it than may be Byzantine', () => {
   expect(isPresumedRemoved(crash, [peer('b', REFUSAL), peer('c', 'ECONNREFUSED')])).toBe(true);
   expect(isPresumedRemoved(crash, [peer('b', REFUSAL), peer('c', null)])).toBe(false);
   expect(isPresumedRemoved(crash, [peer('b', 'ECONNREFUSED')])).toBe(false);

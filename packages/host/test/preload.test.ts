@@ -9,13 +9,13 @@ import type { Realm } from '../src/sandbox/plugin-worker.ts';
 const [raft, paxos] = [{ id: 'raft' }, { id: 'paxos' }] as unknown as [AdmittedPlugin, AdmittedPlugin];
 const epoch = (number: number): Epoch => ({ number, mechanism: 'raft', config: {}, members: [] });
 
-/** Every epoch's log may be open once at a time, as on a real disk. */
+/** Fake realms and disks. As on a real disk, an epoch's log can be open only once. */
 class World {
   readonly logs = new Set<number>();
   readonly realms = new Set<AdmittedPlugin>();
   opened = 0;
   isFull = false;
-  /** Calls of any realm, by operation; `fails` throws in place of an answer. */
+  /** The operations called on any realm. The one named by `fails` throws. */
   readonly calls: string[] = [];
   fails = '';
   readonly preloader = new Preloader({
@@ -44,25 +44,25 @@ class World {
 let world: World;
 beforeEach(async () => {
   world = new World();
-  // The present one, whose log does not count here.
+  // Open the current epoch, whose log is not counted.
   await world.preloader.openDisk(1);
   world.logs.clear();
   world.opened = 0;
 });
 
-it('makes the next log before it is needed, once for all who ask', async () => {
+it('creates the next log in advance, once for concurrent callers', async () => {
   await Promise.all([world.preloader.preload(raft, epoch(2)), world.preloader.preload(raft, epoch(2))]);
   expect([...world.logs]).toEqual([2]);
   await world.preloader.openDisk(2);
   expect(world.opened).toBe(1);
 });
 
-it('makes none for epochs further on, however many are asked for', async () => {
+it('creates no log for later epochs', async () => {
   for (const number of [3, 4, 5]) await world.preloader.preload(raft, epoch(number));
   expect(world.opened).toBe(0);
 });
 
-it('makes none for an epoch that runs by the time that the question is answered', async () => {
+it('creates no log for an epoch that has started in the meantime', async () => {
   const late = world.preloader.preload(raft, epoch(2));
   await world.preloader.openDisk(2);
   await late;
@@ -70,7 +70,7 @@ it('makes none for an epoch that runs by the time that the question is answered'
   expect(world.opened).toBe(1);
 });
 
-it('leaves the log of the present epoch to a member that starts again', async () => {
+it('lets a restarting member reopen the current log', async () => {
   await world.preloader.openDisk(1);
   await world.preloader.preload(raft, epoch(2));
   world.logs.delete(1);
@@ -78,7 +78,7 @@ it('leaves the log of the present epoch to a member that starts again', async ()
   expect([...world.logs].toSorted((a, b) => a - b)).toEqual([1, 2]);
 });
 
-it('says at once that the disk is full, and tries again when it is asked again', async () => {
+it('reports a full disk at once, and tries again on the next call', async () => {
   world.isFull = true;
   await expect(world.preloader.preload(raft, epoch(2))).rejects.toThrow('no space');
   world.isFull = false;
@@ -86,7 +86,7 @@ it('says at once that the disk is full, and tries again when it is asked again',
   expect([...world.logs]).toEqual([2]);
 });
 
-it('gives back what another migration, or none, has no use for', async () => {
+it('releases what is no longer needed', async () => {
   await world.preloader.preload(raft, epoch(2));
   await world.preloader.preload(paxos, epoch(2));
   expect([...world.realms]).toEqual([paxos]);
@@ -94,7 +94,7 @@ it('gives back what another migration, or none, has no use for', async () => {
   expect([world.realms.size, world.logs.size]).toEqual([0, 0]);
 });
 
-it('has members decide for practice, once for all who ask, and not again in an epoch that runs', async () => {
+it('warms up once for concurrent callers, and not for an epoch that is running', async () => {
   await Promise.all([world.preloader.preload(raft, epoch(2)), world.preloader.preload(raft, epoch(2))]);
   expect(world.calls.filter((operation) => operation === 'rehearse')).toHaveLength(1);
   await world.preloader.openRealm(raft);
@@ -103,7 +103,7 @@ it('has members decide for practice, once for all who ask, and not again in an e
   expect(world.calls.filter((operation) => operation === 'rehearse')).toHaveLength(1);
 });
 
-it('says before the epoch ends that a mechanism does not work, and goes on with none that failed', async () => {
+it('reports a failed warm-up and discards its realm', async () => {
   world.fails = 'rehearse';
   await expect(world.preloader.preload(raft, epoch(2))).rejects.toThrow('no rehearse');
   expect(world.realms.size).toBe(0);

@@ -7,8 +7,8 @@ import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';
 import { startNodes } from './running-nodes.ts';
 
-describe('a node that sees no quorum', () => {
-  /** A node, and what makes a quarter of a second pass. */
+describe('a node without a quorum', () => {
+  /** Sets up a node. `look` advances time by one check interval. */
   const stage = () => {
     let wake = (): void => {};
     const node = { id: 'n1', isReady: true };
@@ -23,7 +23,7 @@ describe('a node that sees no quorum', () => {
     return { node, watchdog: new QuorumWatchdog(node, time), look: () => wake() };
   };
 
-  it('sends its clients on, but not for an election', async () => {
+  it('rejects pending calls, but not during an ordinary election', async () => {
     const { node, watchdog, look } = stage();
     const asked = watchdog.call(String).answer;
     let refused = false;
@@ -41,7 +41,7 @@ describe('a node that sees no quorum', () => {
     expect(await refusal).toMatchObject({ code: 'HS-2059' });
   });
 
-  it('answers what it can answer alone', async () => {
+  it('still answers calls that need no quorum', async () => {
     const { node, watchdog, look } = stage();
     node.isReady = false;
     watchdog.call(String).answer.catch(() => {});
@@ -51,7 +51,7 @@ describe('a node that sees no quorum', () => {
     expect(await call.answer).toBe('known');
   });
 
-  it('sends all on that still wait, and no others', async () => {
+  it('rejects only the calls that are still pending', async () => {
     const { node, watchdog, look } = stage();
     node.isReady = false;
     const calls = [1, 2, 3, 4].map(() => watchdog.call(String));
@@ -62,7 +62,7 @@ describe('a node that sees no quorum', () => {
     expect(ends).toEqual(['HS-2059', '2', 'HS-2059', 'HS-2059']);
   });
 
-  it('is one whose peers have gone, as its clients are told', async () => {
+  it('reports the loss of its peers to clients', async () => {
     const host = await handMadeHost([await realMechanism('raft')]);
     await using running = await startNodes({ host, mechanism: 'raft', nodes: 3 });
     const [first, ...others] = running.nodes;

@@ -6,7 +6,7 @@ import { KeyValue } from '../src/state/key-value.ts';
 
 const value = new Uint8Array(300_000);
 
-it('a full state takes nothing that adds to it, and all that does not', async () => {
+it('a full state rejects only the writes that would grow it', async () => {
   const config = { maxSnapshotBytes: 1024 * 1024 };
   const cluster = await startCluster({
     host: await hostWith('raft'),
@@ -24,7 +24,7 @@ it('a full state takes nothing that adds to it, and all that does not', async ()
   await write('c', value);
 });
 
-it('a state knows its size when it came by keys or in a snapshot, and can shrink when it is too large', () => {
+it('a loaded or restored state knows its size, and can shrink when it is over the quota', () => {
   const [loaded, restored] = [new KeyValue(), new KeyValue()];
   loaded.load([{ key: 'a', values: [value] }]);
   restored.restore(loaded.snapshot());

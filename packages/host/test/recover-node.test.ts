@@ -31,14 +31,14 @@ const make = (dataDir: string, more: Partial<CreateNodeOptions> = {}): NewNode =
     ...more,
   });
 
-/** The data folder of a member whose peers never came. */
+/** Creates the data directory of a member whose peers never started. */
 async function leftBehind(name: string): Promise<string> {
   const dataDir = join(folder, name);
   await (await make(dataDir).start()).stop({ drainMs: 0 });
   return dataDir;
 }
 
-it('an embedded node neither starts nor recovers in a folder that another program has', async () => {
+it('a node neither starts nor recovers in a locked data directory', async () => {
   const dataDir = await leftBehind('taken');
   const release = await lockDataFolder(dataDir);
   await expect(make(dataDir).recover()).rejects.toMatchObject({ code: 'HS-2026' });
@@ -47,7 +47,7 @@ it('an embedded node neither starts nor recovers in a folder that another progra
   expect(readdirSync(join(dataDir, 'epochs'))).toEqual(['1']);
 });
 
-it('it has its folder until it stops, and not after a start that failed', async () => {
+it('a node holds the lock until it stops or fails to start', async () => {
   const dataDir = join(folder, 'own');
   const node = await make(dataDir).start();
   await expect(lockDataFolder(dataDir)).rejects.toMatchObject({ code: 'HS-2026' });
@@ -57,7 +57,7 @@ it('it has its folder until it stops, and not after a start that failed', async 
   (await lockDataFolder(dataDir))();
 });
 
-it('its recovery is written to the audit log', async () => {
+it('a recovery is written to the audit log', async () => {
   const dataDir = await leftBehind('audited');
   const { number } = await make(dataDir, { peers: peersOf('de') }).recover();
   const lines = readFileSync(join(dataDir, 'audit/000000000001.ndjson'), 'utf8').trim().split('\n');
@@ -67,12 +67,12 @@ it('its recovery is written to the audit log', async () => {
   ]);
 });
 
-it('a recovery makes no folder where there is none', async () => {
+it('a recovery does not create a missing data directory', async () => {
   await expect(make(join(folder, 'nowhere')).recover()).rejects.toMatchObject({ code: 'HS-2050' });
   expect(existsSync(join(folder, 'nowhere'))).toBe(false);
 });
 
-it('the old epoch is kept also where the recovery ends before it has moved it', async () => {
+it('the old epoch is kept even if the recovery is interrupted before moving it', async () => {
   const dataDir = await leftBehind('interrupted');
   const kept = join(dataDir, 'before-recovery');
   writeFileSync(kept, 'in the way');

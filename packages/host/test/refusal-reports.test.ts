@@ -5,7 +5,7 @@ import type { EventDescription } from '../src/telemetry/event-texts.ts';
 import { reportRefusals } from '../src/telemetry/refusal-reports.ts';
 import { systemTime } from '../src/primitives/time.ts';
 
-it('tells of any number of refusals once a minute, and at the end', () => {
+it('reports any number of refusals once a minute, and when stopped', () => {
   let now = 0;
   let wake = { at: 0, callback: (): void => {} };
   const time = {

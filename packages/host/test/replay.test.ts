@@ -37,11 +37,11 @@ const append = (ticket: number, value: Uint8Array): Input => {
   return { t: 'propose', ticket, session: 0, sequence: 0, op: { kind: 'append', value } };
 };
 
-/** Of a kilobyte each. */
+/** Returns batches of one kilobyte each. */
 const batches = (count: number): Input[][] =>
   Array.from({ length: count }, (_, index) => [append(index, new Uint8Array(1000))]);
 
-/** The life of one incarnation: created, asked so many times, over. */
+/** Records one incarnation: creation, the given steps, and release. */
 async function live(
   directory: string,
   steps: readonly (readonly Input[])[],
@@ -63,7 +63,7 @@ async function live(
   for (const [index, inputs] of steps.entries()) {
     const request = bytes((writer) => encodeInputs(writer, { now: 2000 + index, inputs }));
     await realm.call('step', request).catch(() => {});
-    // As a driver does: the next batch is written over the last.
+    // Overwrite the request, as the driver does when it reuses its buffer.
     request.fill(0);
     await realm.call('status', new Uint8Array());
   }
@@ -77,7 +77,7 @@ async function replayed(directory: string, more: Partial<ReplayOptions> = {}): P
 }
 
 describe('a recorded mechanism', () => {
-  it('answers the same again, and its story is told', async () => {
+  it('replays identically and produces an execution trace', async () => {
     const directory = join(root, 'same/record');
     await live(directory, [
       [append(7, toUtf8('x'))],
@@ -89,28 +89,32 @@ describe('a recorded mechanism', () => {
         call: 0,
         now: 1000,
         verdict: 'same',
-        story: ['a begins in epoch 1 with a; 0 keys are durable', 'is leader, led by a'],
+        story: ['node "a" starts in epoch 1 with members a and 0 durable keys', 'is leader, with leader "a"'],
         broken: [],
       },
       {
         call: 1,
         now: 2000,
         verdict: 'same',
-        story: ['asked (ticket 7) to append', 'keeps 1 write as token 1', 'tells all after token 1: message of 5'],
+        story: ['request 7: append', 'starts write 1 with 1 change', 'sends to all after write 1: message of 5'],
         broken: [],
       },
       {
         call: 2,
         now: 2001,
         verdict: 'same',
-        story: ['token 1 is durable', 'decides {"index":1}: 1 byte of a', 'answers ticket 7: committed as {"index":1}'],
+        story: [
+          'write 1 is durable',
+          'decides {"index":1}: 1 byte from "a"',
+          'answers request 7: committed as {"index":1}',
+        ],
         broken: [],
       },
-      { call: 3, now: 2002, verdict: 'same', story: ['b said: message of 1'], broken: [] },
+      { call: 3, now: 2002, verdict: 'same', story: ['received from "b": message of 1'], broken: [] },
     ]);
   });
 
-  it('shows the first answer that is not the same, and checks nothing after it', async () => {
+  it('reports the first divergent reply, and checks nothing after it', async () => {
     const directory = join(root, 'different');
     let calls = 0;
     const around = (realm: Realm): Realm => ({
@@ -131,15 +135,18 @@ describe('a recorded mechanism', () => {
     ]);
   });
 
-  it('fails in the same way again', async () => {
+  it('reproduces a failure', async () => {
     const directory = join(root, 'fault');
     const strange = { t: 'signed', token: 99, signature: new Uint8Array(1) } as const;
     await live(directory, [[strange]]);
     const [, last] = await replayed(directory);
-    expect(last).toMatchObject({ verdict: 'same', story: ['token 99 is signed', expect.stringMatching(/^HS-2009: /)] });
+    expect(last).toMatchObject({
+      verdict: 'same',
+      story: ['crypto operation 99: signed', expect.stringMatching(/^HS-2009: /)],
+    });
   });
 
-  it('keeps how it began and what was last, within its bytes, through incarnations', async () => {
+  it('keeps its first and newest calls within the size limit, across incarnations', async () => {
     const directory = join(root, 'ring');
     const maxBytes = 64 * 1024;
     for (const incarnation of [1, 2]) {
@@ -157,7 +164,7 @@ describe('a recorded mechanism', () => {
     }
   });
 
-  it('can be replayed up to where the process ended while it wrote', async () => {
+  it('can be replayed up to a torn write', async () => {
     const directory = join(root, 'torn');
     await live(directory, batches(20), { maxBytes: 2 ** 18 });
     const [name = ''] = readdirSync(directory);
@@ -165,11 +172,11 @@ describe('a recorded mechanism', () => {
     const verdicts = (await replayed(directory)).map(({ verdict }) => verdict);
     expect(verdicts.length).toBeGreaterThan(5);
     expect(verdicts.length).toBeLessThan(21);
-    // Of the last call there may be the question alone.
+    // The last call may have a request but no reply.
     expect(new Set(verdicts.slice(0, -1))).toEqual(new Set(['same']));
   });
 
-  it('can be saved as one file while its ring forgets a part', async () => {
+  it('can be saved as one file while a part is evicted', async () => {
     const directory = join(root, 'saved');
     await live(directory, batches(20), { maxBytes: 64 * 1024 });
     const list = async (folder: string): Promise<readonly string[]> => {
@@ -183,7 +190,7 @@ describe('a recorded mechanism', () => {
     expect([calls[0]?.verdict, calls.at(-1)?.verdict, calls.at(-1)?.call]).toEqual(['same', 'unchecked', 20]);
   });
 
-  it('goes on when its record cannot', async () => {
+  it('keeps running when recording fails', async () => {
     const failures: HyperSyncError[] = [];
     const full = async (): Promise<void> => {
       throw Object.assign(new Error('ENOSPC: no space'), { code: 'ENOSPC' });
@@ -192,7 +199,7 @@ describe('a recorded mechanism', () => {
     expect(failures.map(({ message }) => message)).toEqual(['ENOSPC: no space']);
   });
 
-  it('is refused to another plugin, and where nothing is', async () => {
+  it('cannot be replayed with another plugin, or without a recording', async () => {
     const directory = join(root, 'other');
     await live(directory, []);
     await expect(replayed(directory, { module: toUtf8('export default 1') })).rejects.toMatchObject({

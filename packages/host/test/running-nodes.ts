@@ -8,12 +8,12 @@ import { publicKeyOf } from '../src/driver/key-ring.ts';
 import { createNode, type CreateNodeOptions } from '../src/create-node.ts';
 import type { Node } from '../src/node/node.ts';
 
-/** Nodes of one cluster with a real network (plain text, loopback) and real disks. */
+/** The nodes of one cluster, with real disks and a real network (loopback, without TLS). */
 export interface RunningNodes extends AsyncDisposable {
   readonly nodes: readonly Node[];
 }
 
-/** They are called n1, n2, ..., and all have met. */
+/** Starts nodes named n1, n2, ... and waits until all are connected. */
 export async function startNodes(options: {
   readonly host: Host;
   readonly mechanism: string;

@@ -15,7 +15,7 @@ import { realMechanism } from './real.ts';
 
 const text = (value: Uint8Array | undefined): string => new TextDecoder().decode(value);
 
-describe.each(['raft', 'paxos'])('what a cluster of %s leaves', (mechanism) => {
+describe.each(['raft', 'paxos'])('salvaging a cluster of %s', (mechanism) => {
   const folder = mkdtempSync(join(tmpdir(), 'hypersync remains '));
   let host: Host;
   let peers: { readonly id: string; readonly address: string }[];
@@ -38,20 +38,20 @@ describe.each(['raft', 'paxos'])('what a cluster of %s leaves', (mechanism) => {
     const nodes = await Promise.all(peers.map(({ id }) => start(id, join(folder, id))));
     for (const color of ['red', 'green', 'blue'])
       await nodes[0]!.propose({ key: 'color', value: color }, { timeoutMs: 20_000 });
-    // The other two may have decided without the one that is left.
+    // The other two may have decided without the survivor, so make it catch up.
     await nodes[1]!.read('color', { timeoutMs: 20_000 });
     await Promise.all(nodes.map((node) => node.stop({ drainMs: 0 })));
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  it('one member that is left still has everything, and a new cluster goes on from it in a later epoch', async () => {
-    const remains = await salvage(host, join(folder, 'b'), 'b', new KeyValue());
+  it('recovers the whole state from one member, and bootstraps a later epoch from it', async () => {
+    const genesis = await salvage(host, join(folder, 'b'), 'b', new KeyValue());
     const [first] = peers as [(typeof peers)[number]];
     const dataDir = join(folder, 'new');
     const members = [{ id: first.id, address: '', weight: 1, publicKey: '' }];
-    const { number } = await bootstrapRecovered(remains, {
+    const { number } = await bootstrapRecovered(genesis, {
       dataDir,
-      bootstrap: { ...remains.epoch, members },
+      bootstrap: { ...genesis.epoch, members },
       self: first.id,
     });
     const node = await start(first.id, dataDir, [first]);
@@ -61,11 +61,11 @@ describe.each(['raft', 'paxos'])('what a cluster of %s leaves', (mechanism) => {
     const later = await start(first.id, dataDir, [first], 'uninstalled since');
     expect(later.epoch).toMatchObject({ number, mechanism });
     await later.stop({ drainMs: 0 });
-    const again = bootstrapRecovered(remains, { dataDir, bootstrap: remains.epoch, self: first.id });
+    const again = bootstrapRecovered(genesis, { dataDir, bootstrap: genesis.epoch, self: first.id });
     await expect(again).rejects.toMatchObject({ code: 'HS-2051' });
   });
 
-  it('convictions are not forgotten in a recovery', async () => {
+  it('keeps convictions', async () => {
     const [dataDir, members] = [join(folder, 'strict'), [{ id: 'a', address: '', weight: 1, publicKey: '' }]];
     const convictions = [{ member: 'x', offence: 'double-vote', publicKey: 'ab', epoch: 1, index: 7 }];
     const epoch = { number: 2, mechanism, config: {}, members };
@@ -85,14 +85,14 @@ describe.each(['raft', 'paxos'])('what a cluster of %s leaves', (mechanism) => {
     return text(machine.read('color')[0]);
   };
 
-  it('also after its log was compacted', async () => {
+  it('keeps the state after log compaction', async () => {
     const nodes = await Promise.all(peers.map(({ id }) => start(id, join(folder, id))));
     for (let i = 0; i < 10; i++) await nodes[1]!.propose({ key: 'bulk', value: new Uint8Array(800_000) });
     await Promise.all(nodes.map((node) => node.stop({ drainMs: 0 })));
     expect(await salvaged('b')).toBe('blue');
   });
 
-  it('also when the epoch had ended, and the next had not begun', async () => {
+  it('keeps the state if the epoch had ended and the next had not started', async () => {
     const nodes = await Promise.all(peers.map(({ id }) => start(id, join(folder, id))));
     for (const { id } of peers) mkdirSync(join(folder, id, 'epochs/2/begin.new'), { recursive: true });
     const stuck = nodes[1]!.migration.start({ mechanism }).catch(() => {});
@@ -102,7 +102,7 @@ describe.each(['raft', 'paxos'])('what a cluster of %s leaves', (mechanism) => {
   });
 });
 
-it('after a recovery, a member that comes back with its old folder is turned away, or follows and gives up what it had', async () => {
+it('after a recovery, a returning old member is refused, or follows and discards its own state', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'hypersync fence '));
   const host = await handMadeHost([await realMechanism('raft')]);
   const all = await Promise.all(
@@ -132,13 +132,13 @@ it('after a recovery, a member that comes back with its old folder is turned awa
   const [a, b, c] = await Promise.all([start('a', 'abc'), start('b', 'abc'), start('c', 'abc')]);
   await a.propose({ key: 'color', value: 'blue' }, patient);
   await stop(a);
-  // Their logs are longer than the survivor's: within the old epoch either would be elected over it.
+  // Their logs are longer than the survivor's, so in the old epoch either would win an election against it.
   await b.propose({ key: 'lost', value: 'with b and c' }, patient);
   await stop(b, c);
   const { number } = await make('a', 'abd').recover();
   const recovered = await start('a', 'abd');
 
-  // Of the old members these two are a majority.
+  // These two are a majority of the old members.
   const outsider = await start('c', 'abc');
   expect(await outsider.until(() => outsider.peers.some(isRefusal), 20_000)).toBe(true);
   await expect(outsider.propose({ key: 'color', value: 'black' }, { timeoutMs: 300 })).rejects.toMatchObject({

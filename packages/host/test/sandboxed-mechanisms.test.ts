@@ -4,8 +4,8 @@ import { selfTest } from '../src/embedded/self-test.ts';
 import { handMadeHost, type HandMade } from './hand-made.ts';
 import { realMechanism } from './real.ts';
 
-/** The mechanisms of PRO, bundled as the publisher does, with the configuration and profile that PRO gives them. */
-it('each of the nine agrees in confinement, as its class promises', async () => {
+/** The mechanisms of the PRO tier, bundled as the publisher does, with that tier's configuration and profile. */
+it('all nine PRO mechanisms pass the self-test in the sandbox', async () => {
   const catalog = loadCatalog();
   const ids = catalog.tiers.find(({ id }) => id === 'pro')?.mechanisms ?? [];
   expect(ids).toHaveLength(9);

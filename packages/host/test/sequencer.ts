@@ -1,7 +1,7 @@
 /**
- * Text of a small honest plugin for the driver's tests: the smallest member orders everything. It uses every duty of a
- * driver: followers forward proposals; the sequencer persists (sync), and its announcement waits for the disk; receivers
- * deliver in order; a forwarded proposal is signed and verified. `edit` replaces parts of it, to make it dishonest.
+ * Returns the source of a small plugin for testing the driver, in which the first member orders all proposals. It
+ * exercises the driver's duties: followers sign and forward proposals, the sequencer verifies and persists them and
+ * announces them once durable, and receivers deliver in order. `edit` modifies the source to make the plugin misbehave.
  */
 export function sequencerSource(edit: (source: string) => string = (source) => source): string {
   return edit(SOURCE);

@@ -6,15 +6,15 @@ import { SharedMemoryChannel } from '../src/sandbox/shared-memory-channel.ts';
 import { DEFAULT_LIMITS, PluginWorker, type PluginLimits } from '../src/sandbox/plugin-worker.ts';
 import { runtimeParts } from './bundle.ts';
 
-describe('a hatch', () => {
-  /** Answers with `slot` bytes of the request's first, after `operation` has made it wait for the gate. */
+describe('the shared-memory channel', () => {
+  /** Replies with the request's first byte repeated `slot` times. Operation 1 waits for the gate first. */
   const SERVER = `
     const { parentPort, workerData: { url, memory, gate } } = require('node:worker_threads');
     const answer = ({ slot, operation, bytes }) => {
       if (operation === 1) Atomics.wait(gate, 0, 0);
       return new Uint8Array(slot).fill(bytes[0]);
     };
-    new (require(url).Hatch)(memory).serve(answer, (id, reply) => parentPort.postMessage([id, reply.length]), Infinity);`;
+    new (require(url).SharedMemoryChannel)(memory).serve(answer, (id, reply) => parentPort.postMessage([id, reply.length]), Infinity);`;
   const call = { id: 7, slot: 2, operation: 0, bytes: Uint8Array.of(9) };
 
   const open = async () => {
@@ -30,14 +30,14 @@ describe('a hatch', () => {
     return { channel, gate, worker };
   };
 
-  it('leaves to messages what is large, either way', async () => {
+  it('falls back to messages for large requests and replies', async () => {
     const { channel, worker } = await open();
     expect(channel.call({ ...call, bytes: new Uint8Array(1 << 20) })).toBe('closed');
     expect(channel.call({ ...call, slot: 1 << 20 }, 20_000)).toBe('later');
     expect(await once(worker, 'message')).toEqual([[7, 1 << 20]]);
   });
 
-  it('does not hold the caller up for an answer that is slow', async () => {
+  it('does not block the caller on a slow reply', async () => {
     const { channel, gate, worker } = await open();
     expect(channel.call({ ...call, operation: 1 })).toBe('later');
     Atomics.store(gate, 0, 1);
@@ -45,7 +45,7 @@ describe('a hatch', () => {
     expect(await once(worker, 'message')).toEqual([[7, 2]]);
   });
 
-  it('lets the worker go when a message is sent to it', async () => {
+  it('releases the worker when a message is posted', async () => {
     const { channel, worker } = await open();
     channel.beforePost();
     expect(channel.call(call)).toBe('closed');
@@ -53,8 +53,8 @@ describe('a hatch', () => {
   });
 });
 
-describe('steps that follow each other closely', () => {
-  /** A mechanism that does `body` in each step, and whose deadline says which step it was. */
+describe('steps in quick succession', () => {
+  /** Loads a mechanism that runs `body` in each step, and whose deadline identifies the step. */
   const stepping = async (body: string, limits: Partial<PluginLimits> = {}) => {
     const worker = new PluginWorker(await runtimeParts(), { ...DEFAULT_LIMITS, ...limits });
     onTestFinished(() => worker.terminate(new Error('test is over') as never));
@@ -72,7 +72,7 @@ describe('steps that follow each other closely', () => {
     };
   };
 
-  it('each get their own answer, in order, whichever way they take', async () => {
+  it('get their own replies in order, by either path', async () => {
     const step = await stepping(`if (now !== kept.push(0)) throw new Error('out of order');
       if (now % 97 === 0) for (let i = 0; i < 3e5; i++) kept[0] = i`);
     for (let now = 1; now < 1000; now += 2) {
@@ -80,7 +80,7 @@ describe('steps that follow each other closely', () => {
     }
   });
 
-  it('do not overtake one whose answer is on its way as a message', async () => {
+  it('do not overtake a step whose reply is in transit as a message', async () => {
     const step = await stepping('');
     for (let round = 0; round < 10; round++) {
       const answered: unknown[] = [];
@@ -95,10 +95,15 @@ describe('steps that follow each other closely', () => {
   });
 
   it.each([
-    ['never ends', 'for (;;);', { stepTimeoutMs: 1000 }, { code: 'HS-2010' }],
-    ['keeps too much', 'kept.push(new Uint8Array(99 << 20))', { buffersMb: 64 }, { details: { reason: 'memory' } }],
-    ['leaves a rejection', '(async () => { throw 1; })()', {}, { details: { reason: 'surfaced' } }],
-  ])('end the worker when one %s', async (_, fault, limits, error) => {
+    ['never returns', 'for (;;);', { stepTimeoutMs: 1000 }, { code: 'HS-2010' }],
+    [
+      'retains too much memory',
+      'kept.push(new Uint8Array(99 << 20))',
+      { buffersMb: 64 },
+      { details: { reason: 'memory' } },
+    ],
+    ['leaves an unhandled rejection', '(async () => { throw 1; })()', {}, { details: { reason: 'surfaced' } }],
+  ])('terminate the worker when one %s', async (_, fault, limits, error) => {
     const step = await stepping(`if (now === 200) ${fault}`, limits);
     const goOn = async (): Promise<void> => {
       for (let now = 1; now < 200_000; now++) await step(now);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { SnapshotSchedule } from '../src/epoch/snapshot-schedule.ts';
 
-/** The indices at which members take snapshots of so many bytes, out of so many decisions. */
+/** Returns the indexes at which each member takes a snapshot during a run of decisions. */
 function taken(members: readonly SnapshotSchedule[], decisions: number, value: Uint8Array, snapshot: Uint8Array) {
   return members.map((member) => {
     const indices: number[] = [];
@@ -21,7 +21,7 @@ const distances = (all: readonly number[][]): number[] => {
   return sorted.slice(1).map((index, i) => index - sorted[i]!);
 };
 
-it('members that are free to take snapshots of small writes when they like are never busy at the same time', () => {
+it('staggered members never take snapshots at the same time', () => {
   const all = taken(three(80_000_000), 500_000, new Uint8Array(10), new Uint8Array(80_000_000));
   expect(Math.min(...distances(all))).toBeGreaterThan(10_000);
   for (const one of all) {
@@ -35,12 +35,12 @@ it('a log of large writes grows to a few times the state', () => {
   expect(Math.max(...distances([one]))).toBeLessThan(60);
 });
 
-it('a log of a small state stays below three mebibytes: the mechanism and the disk each hold it in memory', () => {
+it('the log of a small state stays below 3 MiB, since the mechanism and the disk both hold it in memory', () => {
   const [one = []] = taken(three().slice(2), 100_000, new Uint8Array(256), new Uint8Array(500_000));
   expect(256 * Math.max(...distances([[0, ...one]]))).toBeLessThan(3 * 2 ** 20);
 });
 
-it('is late when it has waited for long', () => {
+it('a snapshot is late once it has been postponed for long', () => {
   const [member] = three();
   let index = 0;
   const decide = (): boolean => member!.decided(++index, new Uint8Array(10));

@@ -7,7 +7,7 @@ import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';
 import { startNodes } from './running-nodes.ts';
 
-describe('what one member holds, while the cluster goes on', () => {
+describe("exporting a running member's state", () => {
   it.each(['crdt', 'merkle-tree', 'vector-clock'])('%s', async (mechanism) => {
     const host = await handMadeHost([await realMechanism(mechanism)]);
     await using running = await startNodes({ host, mechanism, nodes: 3 });
@@ -25,7 +25,7 @@ describe('what one member holds, while the cluster goes on', () => {
     expect(first!.epoch.number).toBe(1);
   });
 
-  it('is asked of one copy for all who ask at once, and of what the member itself was asked nothing is overwritten', async () => {
+  it("shares one replica among concurrent callers, and leaves the member's recording untouched", async () => {
     const data = mkdtempSync(join(tmpdir(), 'hypersync-holdings-'));
     onTestFinished(() => rmSync(data, { recursive: true, force: true }));
     const host = await handMadeHost([await realMechanism('crdt')]);
@@ -50,7 +50,7 @@ describe('what one member holds, while the cluster goes on', () => {
     expect([entry!.values.map((value) => fromUtf8(value)), others]).toEqual([['hello'], []]);
   });
 
-  it('quorum has to be asked key by key, or moved', async () => {
+  it('is not supported for quorum', async () => {
     const host = await handMadeHost([await realMechanism('quorum')]);
     await using running = await startNodes({ host, mechanism: 'quorum', nodes: 3 });
     await expect(running.nodes[0]!.entries()).rejects.toMatchObject({ code: 'HS-2019' });

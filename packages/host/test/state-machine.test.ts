@@ -34,25 +34,25 @@ describe('the replicated state', () => {
     expect(copy.snapshot()).toEqual(state.snapshot());
   });
 
-  it('takes no text for the snapshot of an application: it would be kept as zeros', () => {
+  it('rejects a snapshot that is a string, which would be stored as zeros', () => {
     const machine = Object.assign(new KeyValue(), { snapshot: () => '{}' as never });
     expect(() => new ReplicatedState(machine).snapshot()).toThrow(TypeError);
   });
 
-  it('refuses foreign bytes and keeps what it had', () => {
+  it('rejects a malformed snapshot and keeps its state', () => {
     const { state, machine } = filled(4);
     expect(() => state.restore(9, Uint8Array.of(200, 1, 2))).toThrow(RangeError);
     expect(state.applied).toBe(4);
     expect(words(machine.read('k3'))).toEqual(['v3']);
   });
 
-  it('takes nothing but the next decision', () => {
+  it('accepts only the next decision', () => {
     const { state } = filled(4);
     expect(() => state.apply(...at(4, toUtf8('again')))).toThrow(RangeError);
     expect(() => state.apply(...at(6, toUtf8('gap')))).toThrow(RangeError);
   });
 
-  it('carries out what a client repeats in the next epoch once, and answers as before', () => {
+  it('deduplicates a retry in the next epoch and returns the original result', () => {
     const machine = new KeyValue();
     const state = new ReplicatedState(machine);
     const claim = encodeWrite({ key: 'lock', expected: null, value: toUtf8('mine') });
@@ -67,7 +67,7 @@ describe('the replicated state', () => {
     expect(next.answer(7, 2)).toEqual(UNCHANGED);
   });
 
-  it('knows a repetition however much others wrote in between, also after a snapshot', () => {
+  it('deduplicates a retry after any number of writes by another session, and after a snapshot', () => {
     const machine = new KeyValue();
     const state = new ReplicatedState(machine);
     state.apply(...at(1, put('color', 'blue'), 7, 1));
@@ -81,7 +81,7 @@ describe('the replicated state', () => {
     expect(copy.snapshot()).toEqual(state.snapshot());
   });
 
-  it('takes several operations of a session in any order, and none that its client has left behind', () => {
+  it("accepts a session's operations in any order, except those older than its window", () => {
     const { state, machine } = filled(0);
     for (const [i, sequence] of [3, 1, 2].entries()) state.apply(...at(i + 1, put('k', `v${sequence}`), 7, sequence));
     expect(words(machine.read('k'))).toEqual(['v2']);
@@ -90,7 +90,7 @@ describe('the replicated state', () => {
     expect(words(machine.read('k'))).toEqual(['v20']);
   });
 
-  it('forgets the session unused for longest when there are too many, on every member alike', () => {
+  it('evicts the least recently used session, identically on every member', () => {
     const { state, machine } = filled(0);
     for (let i = 1; i <= 70_000; i++) state.apply(...at(i, put('k', 'first'), i, 1));
     const copy = new ReplicatedState(new KeyValue());
@@ -115,7 +115,7 @@ describe('the built-in state machine', () => {
     expect(words(machine.recent.slice(-1))).toEqual(['2999']);
   });
 
-  it('changes a key only if it holds what was expected, and takes keys away', () => {
+  it('supports conditional writes and deletes', () => {
     const machine = new KeyValue();
     const compare = (expected: string | null, value: string) =>
       machine.apply(
@@ -136,7 +136,7 @@ describe('the built-in state machine', () => {
     expect(machine.read('k')).toEqual([]);
   });
 
-  it('hands its keys to a mechanism that holds its own state, and takes them back', () => {
+  it('exports and imports key-value entries', () => {
     const { machine } = filled(20);
     const other = new KeyValue();
     other.load(machine.entries());
@@ -160,7 +160,7 @@ describe('a snapshot that the mechanism installs', () => {
     return startCluster({ host, mechanism: 'sequencer', nodes: 1, workers: 'shared' });
   };
 
-  it('replaces the state, and decisions go on after it', async () => {
+  it('replaces the state, and later decisions follow it', async () => {
     const cluster = await start(`{ index: 10, state: ${snapshot} }`);
     await cluster.propose('^');
     await cluster.propose('next');
@@ -170,8 +170,8 @@ describe('a snapshot that the mechanism installs', () => {
   });
 
   it.each([
-    ['goes back', `{ index: 1, state: ${snapshot} }`],
-    ['is none of ours', '{ index: 10, state: Uint8Array.of(1) }'],
+    ['is older than the state', `{ index: 1, state: ${snapshot} }`],
+    ['is malformed', '{ index: 10, state: Uint8Array.of(1) }'],
   ])('one that %s stops the node', async (_, install) => {
     const cluster = await start(install);
     await cluster.propose('first');
@@ -183,7 +183,7 @@ describe('a snapshot that the mechanism installs', () => {
 });
 
 describe('events', () => {
-  it('a reader that falls behind is told how many it lost; others lose nothing', async () => {
+  it('a slow subscriber learns how many events it lost, and others lose none', async () => {
     const stream = new EventStream<number>(10);
     const [slow, fast] = [stream.subscribe(), stream.subscribe()];
     const taken: unknown[] = [];
@@ -212,7 +212,7 @@ describe('events', () => {
 });
 
 describe('sessions', () => {
-  it('carry one proposal at a time, in rising sequences, and are used again only after an answer', async () => {
+  it('have one proposal in flight, increase their sequence numbers, and are reused only after an answer', async () => {
     const pool = new SessionPool(seededRandom(1));
     const used: string[] = [];
     const names: number[] = [];
@@ -246,7 +246,7 @@ describe('sessions', () => {
   });
 });
 
-it('a command that the state machine throws at is not in the state: it comes again, and this node differs from nobody', () => {
+it('a command at which the state machine throws does not count as applied', () => {
   const machine = new KeyValue();
   machine.apply = () => {
     throw new Error('no');
@@ -255,5 +255,5 @@ it('a command that the state machine throws at is not in the state: it comes aga
   const decision = { session: 0, sequence: 0, value: put('k', 'v') };
   expect(() => state.apply(1, decision)).toThrow('no');
   expect(state.applied).toBe(0);
-  expect(() => state.apply(2, decision)).toThrow('decision 2 after 0');
+  expect(() => state.apply(2, decision)).toThrow('expected decision 1 but got 2');
 });

@@ -5,14 +5,14 @@ import { KeyValue } from '../src/state/key-value.ts';
 import { ReplicatedState } from '../src/state/replicated-state.ts';
 
 function held(): number {
-  // Twice: buffers are given back behind a collection, and before the next.
+  // Collect twice, because buffers are freed in the background after a collection.
   collectGarbage();
   collectGarbage();
   const { heapUsed, arrayBuffers } = process.memoryUsage();
   return heapUsed + arrayBuffers;
 }
 
-it('a key that stays holds its own bytes, and not those of the writes around it', () => {
+it('a long-lived key retains only its own bytes', () => {
   const state = new ReplicatedState(new KeyValue());
   const write = (key: string, bytes: number): boolean =>
     state.apply(state.applied + 1, {
@@ -30,7 +30,7 @@ it('a key that stays holds its own bytes, and not those of the writes around it'
   expect(state.machine.read('stays-0')[0]?.buffer.byteLength).toBe(100);
 });
 
-it('an application may keep its commands: each has memory of its own', () => {
+it('each command passed to a custom state machine has its own buffer', () => {
   const kept: Uint8Array[] = [];
   const apply = (command: Uint8Array): null => (kept.push(command), null);
   const state = new ReplicatedState({ apply, read: () => [], snapshot: () => new Uint8Array(), restore: () => {} });

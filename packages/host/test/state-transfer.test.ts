@@ -8,21 +8,21 @@ import type { EpochMember } from '../src/epoch/epoch-member.ts';
 import { KeyValue } from '../src/state/key-value.ts';
 import { ReplicatedState } from '../src/state/replicated-state.ts';
 
-it('offers a state in parts as large as the next mechanism takes them', async () => {
+it('offers a state in chunks that the next mechanism accepts', async () => {
   const machine = new KeyValue();
   const state = new ReplicatedState(machine);
   state.awaitOffer();
   const committed = { kind: 'committed' } as Outcome;
   const tooLarge: Outcome = { kind: 'rejected', reason: 'too-large', retryable: false, hint: null };
   const propose = (
-    holder: OutcomeListener,
+    listener: OutcomeListener,
     { value }: { readonly value: Uint8Array },
     session: number,
     sequence: number,
   ) => {
-    if (value.length > 1000) return holder.resolve(tooLarge);
+    if (value.length > 1000) return listener.resolve(tooLarge);
     state.apply(state.applied + 1, { session, sequence, value });
-    holder.resolve(committed);
+    listener.resolve(committed);
   };
   const member = {
     genesis: { transferred: { kind: 'awaited' } },
@@ -37,8 +37,8 @@ it('offers a state in parts as large as the next mechanism takes them', async ()
   expect(machine.read('text')).toEqual(offer[0]!.values);
 });
 
-it('offers nothing for a member that was not there when the epoch ended: an empty state could be the first', async () => {
-  const propose = vi.fn<(holder: OutcomeListener) => void>((holder) => holder.resolve({ kind: 'unknown' }));
+it('offers nothing for a member that missed the end of the epoch, since an empty offer could win', async () => {
+  const propose = vi.fn<(listener: OutcomeListener) => void>((listener) => listener.resolve({ kind: 'unknown' }));
   const member = {
     genesis: { transferred: { kind: 'awaited' } },
     descriptor: { guarantee: 'total-order' },

@@ -1,9 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import type { Recovery } from '../src/storage/wal/recover.ts';
 import { FakeFiles, type FakeFault, type Tear } from './storage-fake.ts';
-import { BATCHES, batchesIn, DIRECTORY, live, open, withLastWriteUnderWay, type Life } from './storage-workload.ts';
+import {
+  BATCHES,
+  batchesIn,
+  DIRECTORY,
+  runWorkload,
+  open,
+  withLastWriteUnderWay,
+  type RunResult,
+} from './storage-workload.ts';
 
-/** Of a sector, a disk leaves all, nothing, or a first part; sectors in any order. */
+/** Ways to tear a write. A disk keeps all, none or a prefix of each sector, and writes sectors in any order. */
 const TEARS: Readonly<Record<string, Tear>> = {
   nothing: () => false,
   all: () => true,
@@ -22,47 +30,50 @@ function* survivors(files: FakeFiles): Generator<readonly [string, FakeFiles]> {
     yield [`names lost, ${left} of the write left`, files.afterPowerCut(tear, false)];
 }
 
-/** A life for each operation that can be hit by the fault. Returns how many there are. */
+/** Runs the workload once for each operation that the fault can hit. Returns the number of operations. */
 async function eachFault(
   kind: FakeFault['kind'],
-  look: (files: FakeFiles, life: Life, where: string) => Promise<void>,
+  look: (files: FakeFiles, result: RunResult, where: string) => Promise<void>,
 ): Promise<number> {
   for (let at = 0; ; at++) {
     const files = new FakeFiles({ at, kind });
-    const life = await live(files);
+    const result = await runWorkload(files);
     if (files.operations.length <= at) return at;
-    await look(files, life, `operation ${at} (${files.operations[at]})`);
+    await look(files, result, `operation ${at} (${files.operations[at]})`);
   }
 }
 
-describe('a disk that ends at any moment', () => {
-  it('has all that was promised, and nothing by halves', async () => {
+describe('a disk that crashes at any point', () => {
+  it('keeps every acknowledged batch, and no partial one', async () => {
     const operations = await eachFault('kill', async (files, { promised, written }, operation) => {
       for (const [how, next] of survivors(files)) {
         const where = `${operation}, ${how}`;
         const batches = batchesIn((await open(next)).image());
         expect(batches, where).toBeGreaterThanOrEqual(promised);
         expect(batches, where).toBeLessThanOrEqual(written);
-        // What this incarnation was shown and promised, the next one sees too, whatever happens now.
+        // Whatever this incarnation has recovered must also survive the next crash.
         expect(batchesIn((await open(powerCut(next))).image()), where).toBe(batches);
         const third = next.afterExit();
         const more = Math.min(batches + 1, BATCHES.length);
-        expect(await live(third, more), where).toMatchObject({ promised: more, error: null });
+        expect(await runWorkload(third, more), where).toMatchObject({ promised: more, error: null });
         expect(batchesIn((await open(powerCut(third))).image()), where).toBe(more);
       }
-      expect(await live(powerCut(files)), operation).toMatchObject({ promised: BATCHES.length, error: null });
+      expect(await runWorkload(powerCut(files)), operation).toMatchObject({ promised: BATCHES.length, error: null });
     });
     expect(operations).toBeGreaterThan(60);
   });
 
-  it('makes the next file when it is needed, where there was no room for it before', async () => {
+  it('creates the next segment on demand if preallocation ran out of space', async () => {
     const usual = new FakeFiles();
-    await live(usual);
+    await runWorkload(usual);
     const at = usual.operations.indexOf(`create ${DIRECTORY}/0000000002.log.new`);
-    expect(await live(new FakeFiles({ at, kind: 'ENOSPC' }))).toMatchObject({ promised: BATCHES.length, error: null });
+    expect(await runWorkload(new FakeFiles({ at, kind: 'ENOSPC' }))).toMatchObject({
+      promised: BATCHES.length,
+      error: null,
+    });
   });
 
-  it('leaves nothing behind that nobody needs', async () => {
+  it('removes leftover files', async () => {
     await eachFault('kill', async (files, _life, where) => {
       const next = files.afterExit();
       await open(next);
@@ -75,7 +86,7 @@ describe('a disk that ends at any moment', () => {
     });
   });
 
-  it('cuts a write that was torn at any byte, and says so', async () => {
+  it('truncates and reports a write torn at any byte', async () => {
     const length = 1536;
     const value = new Uint8Array(length - 60).fill(1);
     const files = await withLastWriteUnderWay(BATCHES[0] ?? [], [{ op: 'put', key: 'new', value }]);
@@ -90,21 +101,18 @@ describe('a disk that ends at any moment', () => {
     }
   });
 
-  it.each(['EIO', 'ENOSPC'] as const)(
-    'promises nothing any more after %s, and goes on when opened again',
-    async (kind) => {
-      const operations = await eachFault(kind, async (files, { promised, written, error }, where) => {
-        // A file that was being prepared and is not needed any more may fail unnoticed.
-        if (error === null) expect(promised, where).toBe(BATCHES.length);
-        else expect(error, where).toMatchObject({ code: 'HS-2027', details: { system: kind } });
-        for (const next of [files.afterExit(), powerCut(files)]) {
-          const batches = batchesIn((await open(next)).image());
-          expect(batches, where).toBeGreaterThanOrEqual(promised);
-          expect(batches, where).toBeLessThanOrEqual(written);
-          expect(await live(powerCut(next)), where).toMatchObject({ promised: BATCHES.length, error: null });
-        }
-      });
-      expect(operations).toBeGreaterThan(60);
-    },
-  );
+  it.each(['EIO', 'ENOSPC'] as const)('acknowledges nothing after %s, and recovers when reopened', async (kind) => {
+    const operations = await eachFault(kind, async (files, { promised, written, error }, where) => {
+      // Preallocating a segment that is never needed may fail unnoticed.
+      if (error === null) expect(promised, where).toBe(BATCHES.length);
+      else expect(error, where).toMatchObject({ code: 'HS-2027', details: { system: kind } });
+      for (const next of [files.afterExit(), powerCut(files)]) {
+        const batches = batchesIn((await open(next)).image());
+        expect(batches, where).toBeGreaterThanOrEqual(promised);
+        expect(batches, where).toBeLessThanOrEqual(written);
+        expect(await runWorkload(powerCut(next)), where).toMatchObject({ promised: BATCHES.length, error: null });
+      }
+    });
+    expect(operations).toBeGreaterThan(60);
+  });
 });

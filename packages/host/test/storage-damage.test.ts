@@ -3,36 +3,36 @@ import { BorderWriter } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
 import { frame } from '../src/storage/record.ts';
 import { FakeFiles } from './storage-fake.ts';
-import { BATCHES, batchesIn, DIRECTORY, live, open, withLastWriteUnderWay } from './storage-workload.ts';
+import { BATCHES, batchesIn, DIRECTORY, runWorkload, open, withLastWriteUnderWay } from './storage-workload.ts';
 
-async function lived(batches = BATCHES.length): Promise<FakeFiles> {
+async function afterWorkload(batches = BATCHES.length): Promise<FakeFiles> {
   const files = new FakeFiles();
-  expect(await live(files, batches)).toMatchObject({ promised: batches, error: null });
+  expect(await runWorkload(files, batches)).toMatchObject({ promised: batches, error: null });
   return files;
 }
 
 const pathsOf = async (files: FakeFiles): Promise<readonly string[]> =>
   (await files.list(DIRECTORY)).toSorted().map((name) => `${DIRECTORY}/${name}`);
 
-/** Up to the last byte that something was written to. */
+/** Returns the length up to the last byte written. */
 const lengthOf = (files: FakeFiles, path: string): number =>
   files.content(path).findLastIndex((byte) => byte !== 0) + 1;
 
-/** How many batches are there, or the refusal. */
+/** Opens the disk and returns the number of batches, or the error. */
 const opened = (files: FakeFiles): Promise<number | string> =>
   open(files).then(
     (disk) => batchesIn(disk.image()),
     ({ code, details }: HyperSyncError) => `${code} in ${String(details['file'])}`,
   );
 
-describe('a disk that was changed', () => {
-  it('refuses a flipped bit wherever something was written, and minds none elsewhere', async () => {
-    const files = await lived();
+describe('a corrupted disk', () => {
+  it('detects a flipped bit in written data, and ignores one in unused space', async () => {
+    const files = await afterWorkload();
     const paths = await pathsOf(files);
     expect(paths.some((path) => path.endsWith('.image'))).toBe(true);
     for (const path of paths) {
       const written = lengthOf(files, path);
-      // Every byte of the headers and marks, and some of the rest.
+      // Try every byte of the headers and markers, and a sample of the rest.
       for (let at = 0; at < files.content(path).length; at += at % 512 < 24 || at % 512 > 508 ? 1 : 5) {
         const next = files.afterExit();
         next.damage(path, (bytes) => void (bytes[at] = (bytes[at] ?? 0) ^ (1 << (at % 8))));
@@ -41,9 +41,9 @@ describe('a disk that was changed', () => {
     }
   });
 
-  it('refuses a lost sector, but of the last write, which could have been torn; never shows half of anything', async () => {
+  it('detects a lost sector, except in the last write, which looks torn; never returns a partial batch', async () => {
     for (let batches = 2; batches <= BATCHES.length; batches++) {
-      const files = await lived(batches);
+      const files = await afterWorkload(batches);
       const paths = await pathsOf(files);
       const last = paths.findLast((path) => path.endsWith('.log') && lengthOf(files, path) > 512);
       for (const path of paths) {
@@ -59,36 +59,36 @@ describe('a disk that was changed', () => {
     }
   });
 
-  it('refuses when a file is lost that something follows, or lies under another name', async () => {
-    const files = await lived();
+  it('detects a missing or misnamed file', async () => {
+    const files = await afterWorkload();
     const paths = await pathsOf(files);
     for (const path of paths.slice(0, -1)) {
       const next = files.afterExit();
       await next.remove(path);
       expect(await opened(next), path).toMatch(/^HS-2024 /);
     }
-    const young = await lived(4);
+    const young = await afterWorkload(4);
     const [first, second] = (await pathsOf(young)) as [string, string];
     await young.rename(second, first);
     expect(await opened(young)).toBe(`HS-2024 in ${first}`);
   });
 
-  it('refuses when the newest file with records is lost or cut short, and what was prepared after it is lost', async () => {
+  it('detects a missing or truncated last segment, even if the preallocated next one is missing too', async () => {
     for (let batches = 4; batches <= BATCHES.length; batches++) {
-      const files = await lived(batches);
+      const files = await afterWorkload(batches);
       const logs = (await pathsOf(files)).filter((path) => path.endsWith('.log'));
       const newest = logs.findLast((path) => lengthOf(files, path) > 512)!;
       for (const path of logs) if (path > newest) await files.remove(path);
       files.damage(newest, (bytes) => bytes.subarray(0, 512));
       expect(await opened(files.afterExit()), `${batches} batches, cut`).toMatch(/^HS-2024 /);
       await files.remove(newest);
-      // An empty folder is for whoever knows that it was used.
+      // An empty directory can be detected only by the caller, which knows that it was used.
       if ((await pathsOf(files)).length > 0) expect(await opened(files), `${batches} batches`).toMatch(/^HS-2024 /);
     }
   });
 
-  it('refuses when the end of a file is lost that another follows', async () => {
-    const files = await lived(8);
+  it('detects a truncated segment that another follows', async () => {
+    const files = await afterWorkload(8);
     const [first] = (await pathsOf(files)) as [string];
     files.damage(first, (bytes) => bytes.subarray(0, 1024));
     expect(await opened(files)).toMatch(/^HS-2024 /);
@@ -96,14 +96,14 @@ describe('a disk that was changed', () => {
 
   it('is not misled by a value that looks like a record', async () => {
     const record = frame(new Uint8Array(300).fill(1), { sequence: 3, salt: 0 }, Buffer.alloc(0)).subarray(0, 511);
-    // What the first sector of a record has left for the value, after header, key and length.
+    // Fill the space that the record's first sector has left after the header, key and length.
     const value = Buffer.concat([Buffer.alloc(511 - 20 - 5, 1), record]);
     const files = await withLastWriteUnderWay(BATCHES[0] ?? [], [{ op: 'put', key: 'k', value }]);
     expect(await opened(files.afterPowerCut((offset) => offset >= 512, false))).toBe(1);
   });
 
-  it('refuses a newer format without calling it damaged', async () => {
-    const files = await lived(1);
+  it('refuses a newer format without reporting corruption', async () => {
+    const files = await afterWorkload(1);
     const [path] = (await pathsOf(files)) as [string];
     const writer = new BorderWriter(100);
     writer.text('hypersync log');

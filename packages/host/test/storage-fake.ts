@@ -1,7 +1,7 @@
 import { dirname, basename } from 'node:path';
 import type { LogFile, LogFiles } from '../src/storage/log-files.ts';
 
-/** `cached` is what programs see, `durable` what a power cut leaves. */
+/** `cached` is what programs see, and `durable` is what survives a power loss. */
 interface Inode {
   cached: Buffer;
   durable: Buffer;
@@ -13,19 +13,22 @@ interface Write {
   readonly at: number;
 }
 
-/** What a power cut leaves of a write that was under way: the bytes by their place in the write. */
+/** Says which bytes of a write in progress survive a power loss, by their offset in the write. */
 export type Tear = (offset: number, length: number) => boolean;
 
 export interface FakeFault {
-  /** Number of the operation, from 0. */
+  /** The number of the operation to hit, counted from 0. */
   readonly at: number;
-  /** `kill`: nothing after it happens any more. Else the system's code that it fails with; it may still have had its effect in memory. */
+  /**
+   * `kill` stops the process. The others are error codes with which the operation fails; it may still have changed the
+   * cache.
+   */
   readonly kind: 'kill' | 'EIO' | 'ENOSPC';
 }
 
 /**
- * A file system in memory that forgets what nobody waited for. A write is seen at once and durable when it resolves; names
- * are durable after `syncFolder`. Any operation can be the last, or fail.
+ * An in-memory file system that loses unsynced changes. A write is visible at once and durable when it resolves; names
+ * are durable after `syncFolder`. Any operation can crash or fail.
  */
 export class FakeFiles implements LogFiles {
   readonly #names: Map<string, Inode>;
@@ -50,7 +53,7 @@ export class FakeFiles implements LogFiles {
     return this.#death.promise;
   }
 
-  /** The machine goes on, the program starts again. */
+  /** Returns the file system as seen after the process restarts, without a power loss. */
   afterExit(fault: FakeFault | null = null): FakeFiles {
     const copies = copyOf([...this.#names.values(), ...this.#durableNames.values()]);
     const next = new FakeFiles(fault, renamed(this.#names, copies), new Set(this.#folders));
@@ -59,7 +62,7 @@ export class FakeFiles implements LogFiles {
     return next;
   }
 
-  /** `names`: whether changes of names that nobody synced are there. */
+  /** Returns the file system after a power loss. `names` says whether unsynced changes to names survive. */
   afterPowerCut(tear: Tear, names: boolean, fault: FakeFault | null = null): FakeFiles {
     const from = names ? this.#names : this.#durableNames;
     const copies = copyOf(from.values());
@@ -74,7 +77,7 @@ export class FakeFiles implements LogFiles {
     return new FakeFiles(fault, renamed(from, copies), new Set(this.#folders));
   }
 
-  /** Changes a file behind everybody's back, in place or for what is returned. */
+  /** Corrupts a file, either in place or by returning new content. */
   damage(path: string, change: (bytes: Buffer) => Buffer | void): void {
     const inode = this.#inode(path);
     inode.durable = change(inode.durable) ?? inode.durable;
@@ -144,7 +147,10 @@ export class FakeFiles implements LogFiles {
     inode.durable = withBytes(inode.durable, bytes, at);
   }
 
-  /** The operation that dies, and all after it, never answer, as in a process that is gone. */
+  /**
+   * Counts an operation and injects the fault. The killed operation and all later ones never settle, as in a dead
+   * process.
+   */
   async #count(operation: string): Promise<void> {
     if (this.#dead) return new Promise(() => {});
     const hit = this.operations.length === this.#fault?.at;

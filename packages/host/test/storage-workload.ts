@@ -8,7 +8,7 @@ import { WriteGroupBuilder, type WriteGroup } from '../src/storage/wal/write-gro
 
 export const DIRECTORY = '/node/epoch-1';
 
-/** Each call is a start of its own: locks of the one before are gone with it. */
+/** Opens the disk as a new process would, without the locks of an earlier call. */
 export const open = (files: FakeFiles, onRecovery: DiskOptions['onRecovery'] = () => {}): Promise<Disk> => {
   const seams = { files, locks: memoryLockFiles(), random: seededRandom(7) };
   return openDisk({ directory: DIRECTORY, segmentBytes: 2048, onRecovery, ...seams });
@@ -16,14 +16,14 @@ export const open = (files: FakeFiles, onRecovery: DiskOptions['onRecovery'] = (
 
 const keyOf = (index: number): string => `log/${String(index).padStart(4, '0')}`;
 
-/** Small values, a large one now and then, and keys that go again: enough for several files and an image. */
+/** Mostly small values, some large ones and range deletes: enough for several segments and a checkpoint. */
 export const BATCHES: readonly (readonly StoreOp[])[] = Array.from({ length: 30 }, (_, index) => [
   { op: 'put', key: keyOf(index), value: toUtf8(`entry ${index}`) },
   { op: 'put', key: 'last', value: new Uint8Array(index % 7 === 3 ? 1200 : 3).fill(index + 1) },
   ...(index % 5 === 4 ? [{ op: 'delete-range', from: 'log/', to: keyOf(index - 1) } as const] : []),
 ]);
 
-/** What writes do to a map that knows nothing of disks. */
+/** Applies writes to a plain map, which is the reference model. */
 export function applyTo(model: Map<string, Uint8Array>, writes: readonly StoreOp[]): void {
   for (const write of writes) {
     if (write.op === 'put') model.set(write.key, write.value);
@@ -41,35 +41,35 @@ const MODELS = [...Array(BATCHES.length + 1).keys()].map((batches) => {
   return JSON.stringify(sorted(model));
 });
 
-/** How many batches an image holds; -1 if it is what no number of them comes to. */
+/** Returns the number of batches that result in these contents, or -1 if no number does. */
 export const batchesIn = (image: DurableImage): number => MODELS.indexOf(JSON.stringify([...image]));
 
-/** A life of a node: what it was promised, and how much of it may be there. */
-export interface Life {
+/** The result of one run: how many batches were acknowledged, and how many were written. */
+export interface RunResult {
   promised: number;
   written: number;
   error: unknown;
 }
 
-/** Two batches a flush, from where the disk stands, until so many are there or the fault strikes. */
-export async function live(files: FakeFiles, until = BATCHES.length): Promise<Life> {
-  const life: Life = { promised: 0, written: 0, error: null };
+/** Continues the workload, two batches per flush, until `until` batches are written or the fault hits. */
+export async function runWorkload(files: FakeFiles, until = BATCHES.length): Promise<RunResult> {
+  const result: RunResult = { promised: 0, written: 0, error: null };
   const run = async (): Promise<void> => {
     const disk = await open(files);
-    life.promised = life.written = batchesIn(disk.image());
-    for (let token = 1; life.written < until; token++) {
-      const writes = BATCHES[life.written++] ?? [];
-      const written = life.written;
+    result.promised = result.written = batchesIn(disk.image());
+    for (let token = 1; result.written < until; token++) {
+      const writes = BATCHES[result.written++] ?? [];
+      const written = result.written;
       disk.write({ token, writes, sync: token % 2 === 0 || written === until });
-      if ((await disk.flush()).length > 0) life.promised = written;
+      if ((await disk.flush()).length > 0) result.promised = written;
     }
     await disk.close();
   };
-  await Promise.race([run().catch((thrown: unknown) => (life.error = thrown)), files.died]);
-  return life;
+  await Promise.race([run().catch((thrown: unknown) => (result.error = thrown)), files.died]);
+  return result;
 }
 
-/** Two flushes, of which the second does not come to its end. */
+/** Runs two flushes and kills the process during the second. */
 export async function withLastWriteUnderWay(first: readonly StoreOp[], second: readonly StoreOp[]): Promise<FakeFiles> {
   const until = async (fault: FakeFault | null): Promise<FakeFiles> => {
     const files = new FakeFiles(fault);
@@ -89,7 +89,7 @@ export async function withLastWriteUnderWay(first: readonly StoreOp[], second: r
 }
 
 export function groupOf(writes: readonly StoreOp[]): WriteGroup {
-  const gatherer = new WriteGroupBuilder();
-  for (const write of writes) gatherer.add(write);
-  return gatherer.take();
+  const builder = new WriteGroupBuilder();
+  for (const write of writes) builder.add(write);
+  return builder.take();
 }

@@ -1,5 +1,4 @@
-// A process that writes until it is killed: batch after batch in the folder it is given; prints the number of each that was
-// promised.
+// Writes batches to the given directory until it is killed, and prints the number of each acknowledged one.
 import { openDisk } from '../src/storage/wal/open-disk.ts';
 
 const disk = await openDisk({ directory: process.argv[2] ?? '', segmentBytes: 64 * 1024 });

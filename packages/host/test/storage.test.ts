@@ -22,8 +22,8 @@ afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 const put = (key: string, value: string): StoreOp => ({ op: 'put', key, value: toUtf8(value) });
 
-describe('a disk in a folder', () => {
-  it('gives the next incarnation what was flushed, refuses a second owner, and counts tokens anew', async () => {
+describe('a disk in a directory', () => {
+  it('keeps flushed batches for the next incarnation, refuses a second owner, and restarts its tokens', async () => {
     const directory = join(root, 'deep/er');
     const first = await openDisk({ directory });
     first.write({ token: 1, sync: false, writes: [put('b', '1')] });
@@ -47,7 +47,7 @@ describe('a disk in a folder', () => {
     await expect(second.flush()).rejects.toMatchObject({ code: 'HS-2027' });
   });
 
-  it('has what it promised to a process that was killed', async () => {
+  it('keeps what it acknowledged to a process that was killed', async () => {
     const directory = join(root, 'killed');
     let promised = 0;
     for (const until of [3, 40, 80]) {
@@ -70,7 +70,7 @@ describe('a disk in a folder', () => {
     }
   });
 
-  it('takes what is written during a flush along with the next one, all together', async () => {
+  it('commits the batches written during a flush together in the next one', async () => {
     const files = new FakeFiles();
     const disk = await openDisk({ directory: '/d', files, locks: memoryLockFiles() });
     const before = files.operations.length;
@@ -82,7 +82,7 @@ describe('a disk in a folder', () => {
     expect(files.operations.slice(before)).toEqual(Array(2).fill('write /d/0000000001.log'));
   });
 
-  it('keeps its copy of what it was given', async () => {
+  it('copies the values that it is given', async () => {
     const disk = await openDisk({ directory: '/d', files: new FakeFiles(), locks: memoryLockFiles() });
     const value = toUtf8('before');
     disk.write({ token: 1, sync: true, writes: [{ op: 'put', key: 'a', value }] });
@@ -91,13 +91,13 @@ describe('a disk in a folder', () => {
     expect(disk.image().get('a')).toEqual(toUtf8('before'));
   });
 
-  it('keeps nothing of a batch that it cannot take as a whole', async () => {
+  it('keeps nothing of a batch that it cannot encode completely', async () => {
     const files = new FakeFiles();
     const disk = await openDisk({ directory: '/d', files, locks: memoryLockFiles(), segmentBytes: 1024 });
     disk.write({ token: 1, sync: true, writes: [put('a', '1')] });
     await disk.flush();
     disk.write({ token: 2, sync: true, writes: [put('a', '2')] });
-    // The next file has to be waited for, and what is written meanwhile goes along.
+    // The flush must wait for the next segment, and includes the batches written meanwhile.
     const flushed = disk.flush();
     await Promise.resolve();
     const halfGood = [put('b', '3'), put('\ud800', '3')];
@@ -108,7 +108,7 @@ describe('a disk in a folder', () => {
     expect([...next.image()]).toEqual([['a', toUtf8('1')]]);
   });
 
-  it('comes to an end with an image, however much is written meanwhile', async () => {
+  it('finishes a checkpoint however much is written meanwhile', async () => {
     const image = new Memtable();
     const contents: Uint8Array[] = [];
     const add = (): void => {
@@ -131,13 +131,13 @@ describe('a disk in a folder', () => {
     for (let keys = 0; keys < 2; keys++) add();
     const options = { directory: '/d', files, random: seededRandom(1), segmentBytes: 0 };
     await writeCheckpoint({ ...options, memtable: image, number: 1, after: 0, applied: () => 0 });
-    // The head, what was there when the first value was written, and the end.
+    // The header, the keys that existed when the first value was written, and the trailer.
     expect(files.operations.filter((name) => name.startsWith('write'))).toHaveLength(5);
-    // What was written moved, so that a value that stays for long does not hold all that was written with it.
+    // Checkpointed values move to a new buffer, so a long-lived value does not retain its old write group.
     expect(image.sorted().get('0')?.buffer).not.toBe(contents[0]!.buffer);
   });
 
-  it('counts a record that is larger than its file with all that it takes', async () => {
+  it('counts the full size of a record that is larger than its segment', async () => {
     const files = new FakeFiles();
     const disk = await openDisk({ directory: '/d', files, locks: memoryLockFiles(), segmentBytes: 4096 });
     const value = new Uint8Array(64 * 1024);
@@ -150,7 +150,7 @@ describe('a disk in a folder', () => {
     expect(bytes / value.length).toBeLessThan(10);
   });
 
-  it('writes no image that no mechanism could start from', async () => {
+  it('writes no checkpoint that is too large for a mechanism to load', async () => {
     const image = new Memtable();
     image.apply({ content: new Uint8Array(1), writes: [{ op: 'put', key: 'a', from: 0, to: 2 ** 30 }] });
     const files = new FakeFiles();
@@ -160,17 +160,17 @@ describe('a disk in a folder', () => {
     expect(files.operations).toEqual([]);
   });
 
-  it('holds whatever the same writes make of a map, through ends and images', async () => {
+  it('matches a plain map across restarts and checkpoints', async () => {
     const key = fc.stringMatching(/^[a-cé\u{1f600}]{0,2}$/u);
     const write: fc.Arbitrary<StoreOp> = fc.oneof(
       { weight: 6, arbitrary: fc.record({ op: fc.constant('put'), key, value: fc.uint8Array({ maxLength: 900 }) }) },
       { weight: 1, arbitrary: fc.record({ op: fc.constant('delete'), key }) },
       { weight: 1, arbitrary: fc.record({ op: fc.constant('delete-range'), from: key, to: key }) },
     );
-    const life = fc.array(fc.array(write, { maxLength: 4 }), { minLength: 1, maxLength: 30 });
+    const result = fc.array(fc.array(write, { maxLength: 4 }), { minLength: 1, maxLength: 30 });
     let images = 0;
     await fc.assert(
-      fc.asyncProperty(fc.array(life, { maxLength: 5 }), async (storageIds) => {
+      fc.asyncProperty(fc.array(result, { maxLength: 5 }), async (storageIds) => {
         let files = new FakeFiles();
         const model = new Map<string, Uint8Array>();
         for (const batches of storageIds) {
@@ -194,7 +194,7 @@ describe('a disk in a folder', () => {
 });
 
 describe('a small durable file', () => {
-  it('holds what was last written, and refuses anything else', async () => {
+  it('returns what was last written, and rejects anything else', async () => {
     const path = join(root, 'epoch');
     expect(await readDurable(path, 1000)).toBeNull();
     for (const length of [0, 5, 491, 492, 1000]) {
@@ -209,7 +209,7 @@ describe('a small durable file', () => {
     expect(readdirSync(join(root, 'new/folder'))).toEqual(['epoch']);
   });
 
-  it('is the old one or the new one, whenever the node ends', async () => {
+  it('has the old or the new content after a crash at any point', async () => {
     for (let at = 0; ; at++) {
       const files = new FakeFiles();
       await writeDurably('/d/epoch', toUtf8('old'), files);

@@ -6,7 +6,7 @@ import { SEQUENCER_DESCRIPTOR, sequencerSource } from './sequencer.ts';
 
 const THRESHOLD = 32;
 
-it('a mechanism is told of a silent peer by the threshold that its node was given', async () => {
+it("the suspicion level passed to a mechanism is scaled to the node's threshold", async () => {
   const source = sequencerSource((text) =>
     text
       .replace("case 'clock':", "case 'suspicion': this.phi = input.phi; return; case 'clock':")
@@ -18,7 +18,7 @@ it('a mechanism is told of a silent peer by the threshold that its node was give
   const [n1, n2] = [running.nodes[0]!, running.nodes[1]!];
   await expect.poll(() => n1.peers[0]!.phi).toBeLessThan(Infinity);
   await n2.stop({ drainMs: 0 });
-  // More than the end of a connection is told as.
+  // This is higher than the level reported for a closed connection.
   const told = async (): Promise<unknown> => (await n1.status()).detail['phi'];
   await expect.poll(told, { interval: 5 }).toBeGreaterThanOrEqual(2 * SUSPECT_PHI);
   expect(n1.peers[0]!.phi).toBeGreaterThan(THRESHOLD);

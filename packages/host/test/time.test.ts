@@ -3,14 +3,14 @@ import { Alarm, systemTime } from '../src/primitives/time.ts';
 
 afterEach(() => vi.restoreAllMocks());
 
-it('follows the clock of the machine when somebody sets it', () => {
+it('wall time follows a change of the system clock', () => {
   const [wall, monotonic] = [systemTime.wall().at, systemTime.monotonic()];
   vi.spyOn(Date, 'now').mockReturnValue(wall / 1000 + 3_600_000);
   expect(systemTime.wall().at - wall).toBe(3_600_000_000);
   expect(systemTime.monotonic() - monotonic).toBeLessThan(3_600_000_000);
 });
 
-it('an alarm takes a new timer for an earlier time, none for a later one, and none for never', () => {
+it('an alarm sets a new timer only for an earlier time', () => {
   const timers = new Set<number>();
   const wake = (at: number) => {
     timers.add(at);

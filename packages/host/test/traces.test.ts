@@ -26,7 +26,7 @@ afterEach(async () => {
   for (const one of open.splice(0).reverse()) await one.close();
 });
 
-/** A collector that keeps what it takes; `status` of its answers. */
+/** Starts a collector on loopback that stores spans and answers with `status`. */
 async function collector(status: () => number = () => 200) {
   const spans: Span[] = [];
   const take = async (request: IncomingMessage): Promise<void> => {
@@ -41,14 +41,14 @@ async function collector(status: () => number = () => 200) {
   open.push(server);
   const failures: HyperSyncError[] = [];
   const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}/v1/traces`;
-  // sends only when the test says so
+  // Export only when the test calls `flush`.
   const time = { ...systemTime, wake: () => () => {} };
   const traces = new Traces({ endpoint, node: 'n1', failed: (error) => failures.push(error), time });
   open.push(traces);
   return { spans, failures, traces };
 }
 
-it('tells how long a request took, in the trace of whoever asked', async () => {
+it("exports a request's span as part of the client's trace", async () => {
   const { spans, traces } = await collector();
   expect(await traces.span('propose', `00-${TRACE}-b7ad6b7169203331-01`, async () => answer)).toBe(answer);
   const refused = traces.span('read', `00-${TRACE}-b7ad6b7169203331-01`, async (): Promise<typeof answer> => {
@@ -62,7 +62,7 @@ it('tells how long a request took, in the trace of whoever asked', async () => {
   expect(read).toMatchObject({ name: 'read', status: { message: 'HS-2017' } });
 });
 
-it('begins few traces itself, and leaves out those that their client does not sample', async () => {
+it('limits the rate of root spans, and omits requests that the client did not sample', async () => {
   const { spans, traces } = await collector();
   for (let i = 0; i < 50; i++) await traces.span('propose', i % 2 === 0 ? undefined : 'nonsense', async () => answer);
   await traces.span('read', `00-${TRACE}-b7ad6b7169203331-00`, async () => answer);
@@ -71,7 +71,7 @@ it('begins few traces itself, and leaves out those that their client does not sa
   expect(spans.every(({ name, parentSpanId }) => name === 'propose' && parentSpanId === undefined)).toBe(true);
 });
 
-it('is in nobody’s way when the collector refuses, and says so once', async () => {
+it('does not fail requests when the collector refuses spans, and reports that once', async () => {
   let status = 503;
   const { failures, traces } = await collector(() => status);
   const ask = async (): Promise<void> => {
@@ -88,7 +88,7 @@ it('is in nobody’s way when the collector refuses, and says so once', async ()
   expect(failures).toHaveLength(2);
 });
 
-it('keeps no more than a collector is sent at once, however many requests end together', async () => {
+it('limits the buffered spans, however many requests end together', async () => {
   const { spans, traces } = await collector();
   const requests = Array.from({ length: 3000 }, () =>
     traces.span('propose', `00-${TRACE}-b7ad6b7169203331-01`, async () => answer),

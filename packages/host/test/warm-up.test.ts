@@ -7,9 +7,9 @@ import { realMechanism } from './real.ts';
 
 const catalog = loadCatalog();
 
-/** As a rehearsal before a migration finds them: members and configuration of the next epoch. */
+/** Uses the members and configuration that a preload before a migration would. */
 it.each(['raft', 'paxos', 'simple-bft', 'pbft', 'tendermint', 'hotstuff', 'proof-of-stake'])(
-  'members of %s decide for practice',
+  'the warm-up of %s answers all proposals',
   async (id) => {
     const { source } = await realMechanism(id);
     const module: unknown = await import(`data:text/javascript;base64,${Buffer.from(source).toString('base64')}`);

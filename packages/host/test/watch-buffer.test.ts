@@ -1,12 +1,12 @@
 import { LIMITS } from '@hypersync/base';
 import type { Sealed } from '@hypersync/interface';
-import type { Place } from '@hypersync/network';
+import type { LogPosition } from '@hypersync/network';
 import { describe, expect, it } from 'vitest';
 import type { NodeEvent } from '../src/epoch/node-event.ts';
 import { WatchBuffer, type WatchReader } from '../src/telemetry/watch-buffer.ts';
 
 const node = 'n1';
-const at = (epoch: number, index: number): Place => ({ epoch, index });
+const at = (epoch: number, index: number): LogPosition => ({ epoch, index });
 const decided = (epoch: number, index: number, value = new Uint8Array(1)): NodeEvent => {
   const position = { class: 'total-order', epoch, index } as const;
   const rest = { proposer: node, session: 0, sequence: 0, key: '', certificate: new Uint8Array() };
@@ -24,13 +24,13 @@ const sealed = (epoch: number, index: number): NodeEvent => {
 const begun = (epoch: number): NodeEvent => ({ type: 'epoch', node, epoch, mechanism: 'raft' });
 const led = (term: number): NodeEvent => ({ type: 'leader', node, leader: node, term });
 
-function journalOf(...events: readonly NodeEvent[]): WatchBuffer {
-  const journal = new WatchBuffer();
-  for (const event of events) journal.push(event);
-  return journal;
+function bufferOf(...events: readonly NodeEvent[]): WatchBuffer {
+  const buffer = new WatchBuffer();
+  for (const event of events) buffer.push(event);
+  return buffer;
 }
 
-/** As a person would note it: `3.1` for a decision, `->` for a bearing, `-> !` where something was missed. */
+/** Reads items in short notation: `3.1` is a decision, `->` a cursor, and `->!` a cursor after a gap. */
 async function read(reader: WatchReader, count: number): Promise<readonly string[]> {
   const told: string[] = [];
   while (told.length < count) {
@@ -45,83 +45,83 @@ async function read(reader: WatchReader, count: number): Promise<readonly string
   return told;
 }
 
-describe('the journal of a node', () => {
-  it('begins now for who names no decision, and tells everything from there on', async () => {
-    const journal = journalOf(begun(1), decided(1, 1));
-    const reader = journal.read(null, at(1, 2), true);
-    for (const event of [decided(1, 2), led(2), decided(1, 3)]) journal.push(event);
+describe('the watch buffer', () => {
+  it('starts at the present if no position is given', async () => {
+    const buffer = bufferOf(begun(1), decided(1, 1));
+    const reader = buffer.read(null, at(1, 2), true);
+    for (const event of [decided(1, 2), led(2), decided(1, 3)]) buffer.push(event);
     expect(await read(reader, 4)).toEqual(['-> 1.2', '1.2', 'leader', '1.3']);
   });
 
-  it('goes on after the last decision that was seen, also across epochs', async () => {
-    const journal = journalOf(begun(1), decided(1, 1), decided(1, 2), led(2), sealed(1, 2), begun(2), decided(2, 1));
-    expect(await read(journal.read(at(1, 2), at(2, 2), true), 3)).toEqual(['-> 1.2', '1.2', '2.1']);
-    expect(await read(journal.read(at(1, 3), at(2, 2), true), 2)).toEqual(['-> 1.3', '2.1']);
-    // A mechanism that is started again says once more that its epoch is over.
-    journal.push(sealed(1, 2));
-    expect(await read(journal.read(at(2, 1), at(2, 2), true), 2)).toEqual(['-> 2.1', '2.1']);
+  it('resumes after the last decision seen, also across epochs', async () => {
+    const buffer = bufferOf(begun(1), decided(1, 1), decided(1, 2), led(2), sealed(1, 2), begun(2), decided(2, 1));
+    expect(await read(buffer.read(at(1, 2), at(2, 2), true), 3)).toEqual(['-> 1.2', '1.2', '2.1']);
+    expect(await read(buffer.read(at(1, 3), at(2, 2), true), 2)).toEqual(['-> 1.3', '2.1']);
+    // A restarted mechanism reports the end of its epoch again.
+    buffer.push(sealed(1, 2));
+    expect(await read(buffer.read(at(2, 1), at(2, 2), true), 2)).toEqual(['-> 2.1', '2.1']);
   });
 
-  it('tells nothing twice on a node that is behind the last one', async () => {
-    const journal = journalOf(begun(1), decided(1, 1));
-    const reader = journal.read(at(1, 4), at(1, 2), true);
-    for (const index of [2, 3, 4]) journal.push(decided(1, index));
+  it('repeats no decision when the client is ahead of this node', async () => {
+    const buffer = bufferOf(begun(1), decided(1, 1));
+    const reader = buffer.read(at(1, 4), at(1, 2), true);
+    for (const index of [2, 3, 4]) buffer.push(decided(1, index));
     expect(await read(reader, 2)).toEqual(['-> 1.4', '1.4']);
   });
 
-  it('says where it goes on when a snapshot took the place of decisions', async () => {
-    const journal = journalOf(begun(1), decided(1, 1));
-    const live = journal.read(null, at(1, 2), true);
-    journal.push(decided(1, 9));
+  it('reports a gap when a snapshot replaced decisions', async () => {
+    const buffer = bufferOf(begun(1), decided(1, 1));
+    const live = buffer.read(null, at(1, 2), true);
+    buffer.push(decided(1, 9));
     expect(await read(live, 3)).toEqual(['-> 1.2', '->! 1.9', '1.9']);
-    expect(await read(journal.read(at(1, 2), at(1, 10), true), 2)).toEqual(['->! 1.9', '1.9']);
-    // None has come since the snapshot.
-    const later = journalOf(begun(1));
+    expect(await read(buffer.read(at(1, 2), at(1, 10), true), 2)).toEqual(['->! 1.9', '1.9']);
+    // No decision has been delivered since the snapshot.
+    const later = bufferOf(begun(1));
     expect(await read(later.read(at(1, 3), at(1, 8), true), 1)).toEqual(['->! 1.8']);
     expect(await read(later.read(at(1, 8), at(1, 8), true), 1)).toEqual(['-> 1.8']);
   });
 
-  it('says so when the end of an epoch was missed', async () => {
-    const journal = journalOf(begun(1), decided(1, 1), begun(2), decided(2, 1));
-    expect(await read(journal.read(at(1, 2), at(2, 2), true), 2)).toEqual(['->! 2.1', '2.1']);
-    const late = journalOf(begun(1), decided(1, 1), sealed(1, 5), begun(2), decided(2, 1));
+  it('reports a gap when the end of an epoch was missed', async () => {
+    const buffer = bufferOf(begun(1), decided(1, 1), begun(2), decided(2, 1));
+    expect(await read(buffer.read(at(1, 2), at(2, 2), true), 2)).toEqual(['->! 2.1', '2.1']);
+    const late = bufferOf(begun(1), decided(1, 1), sealed(1, 5), begun(2), decided(2, 1));
     expect(await read(late.read(at(1, 2), at(2, 2), true), 2)).toEqual(['->! 1.6', '2.1']);
   });
 
-  it('finds nothing again where there is no order', async () => {
-    const journal = journalOf(begun(1), unordered(1));
-    const reader = journal.read(at(1, 1), at(1, 1), false);
-    journal.push(unordered(1));
+  it('cannot resume without total order', async () => {
+    const buffer = bufferOf(begun(1), unordered(1));
+    const reader = buffer.read(at(1, 1), at(1, 1), false);
+    buffer.push(unordered(1));
     expect(await read(reader, 2)).toEqual(['->! 1.1', 'unordered']);
-    for (const event of [begun(2), decided(2, 1)]) journal.push(event);
-    expect(await read(journal.read(at(1, 1), at(2, 2), true), 2)).toEqual(['->! 2.1', '2.1']);
+    for (const event of [begun(2), decided(2, 1)]) buffer.push(event);
+    expect(await read(buffer.read(at(1, 1), at(2, 2), true), 2)).toEqual(['->! 2.1', '2.1']);
   });
 
-  it('keeps a bounded amount, and tells who asks for more, or falls behind, where it goes on', async () => {
-    const journal = journalOf(begun(1));
-    const slow = journal.read(null, at(1, 1), true);
+  it('is bounded, and reports a gap to readers whose position was evicted', async () => {
+    const buffer = bufferOf(begun(1));
+    const slow = buffer.read(null, at(1, 1), true);
     const value = new Uint8Array(100_000);
     const last = Math.ceil((2 * LIMITS.journalBytes) / value.length);
-    for (let index = 1; index <= last; index++) journal.push(decided(1, index, value));
+    for (let index = 1; index <= last; index++) buffer.push(decided(1, index, value));
     const [begins, goesOn = '', first] = await read(slow, 3);
     const oldest = Number(/^->! 1\.(\d+)$/.exec(goesOn)?.[1]);
     expect([begins, first]).toEqual(['-> 1.1', `1.${oldest}`]);
     expect((last - oldest) * value.length).toBeLessThanOrEqual(LIMITS.journalBytes);
     expect((last - oldest) * value.length).toBeGreaterThan(LIMITS.journalBytes / 3);
     const present = at(1, last + 1);
-    expect(await read(journal.read(at(1, oldest), present, true), 2)).toEqual([`-> 1.${oldest}`, `1.${oldest}`]);
-    expect(await read(journal.read(at(1, oldest - 1), present, true), 1)).toEqual([`->! 1.${oldest}`]);
+    expect(await read(buffer.read(at(1, oldest), present, true), 2)).toEqual([`-> 1.${oldest}`, `1.${oldest}`]);
+    expect(await read(buffer.read(at(1, oldest - 1), present, true), 1)).toEqual([`->! 1.${oldest}`]);
   });
 
-  it('ends a reader that waits, by its own will and with the node', async () => {
-    const journal = journalOf(begun(1));
-    const [leaves, stays] = [journal.read(null, at(1, 1), true), journal.read(null, at(1, 1), true)];
+  it('ends a waiting reader on return and on close', async () => {
+    const buffer = bufferOf(begun(1));
+    const [leaves, stays] = [buffer.read(null, at(1, 1), true), buffer.read(null, at(1, 1), true)];
     const ends = [read(leaves, 2), read(stays, 3)];
-    await new Promise(setImmediate); // now both wait
+    await new Promise(setImmediate); // Both are now waiting.
     await leaves.return();
     expect(await ends[0]).toEqual(['-> 1.1', 'end']);
-    journal.push(decided(1, 1));
-    journal.close();
+    buffer.push(decided(1, 1));
+    buffer.close();
     expect(await ends[1]).toEqual(['-> 1.1', '1.1', 'end']);
   });
 });

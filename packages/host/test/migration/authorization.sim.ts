@@ -7,17 +7,17 @@ import { inWorld } from './world.ts';
 const BACK = { mechanism: 'raft' };
 const CONSENT = { allowWeaker: true };
 
-it('where members may lie, one that says that it was asked moves nobody; a second one does', async () => {
+it('under a Byzantine mechanism, a migration starts only when a second member is asked', async () => {
   const nodes = ['a', 'b', 'c', 'd'];
   await inWorld({ mechanisms: ['pbft', 'raft'], nodes }, async (world) => {
     const node = (id: string) => world.node(id);
     expect(await node('a').migration.plan(BACK)).toMatchObject({ askers: 2, problem: null });
     const alone = node('a').migration.start(BACK, { ...CONSENT, timeoutMs: 2_000 });
-    await expect(alone).rejects.toThrow('at least 2 members have to be asked');
+    await expect(alone).rejects.toThrow('directly to at least 2 members');
     await node('b').propose({ key: 'color', value: 'blue' });
     expect(nodes.map((id) => node(id).epoch.number)).toEqual([1, 1, 1, 1]);
 
-    await node('b').migration.start(BACK, CONSENT); // the first one’s word still counts
+    await node('b').migration.start(BACK, CONSENT); // The first member's request still counts.
     expect(await world.notifier.until(() => nodes.every((id) => node(id).epoch.mechanism === 'raft'), 10_000)).toBe(
       true,
     );
@@ -25,7 +25,7 @@ it('where members may lie, one that says that it was asked moves nobody; a secon
   });
 });
 
-it('a member that says no to everything holds up a migration, but not its own removal', async () => {
+it('a member that rejects every plan blocks a migration, but not its own removal', async () => {
   const nodes = ['a', 'b', 'c', 'd', 'e'];
   await inWorld({ mechanisms: ['pbft', 'raft'], nodes }, async (world) => {
     const [a, b, liar] = ['a', 'b', 'e'].map((id) => world.node(id)) as [Node, Node, Node];
@@ -40,7 +40,7 @@ it('a member that says no to everything holds up a migration, but not its own re
   });
 });
 
-it('quorum with stores that may lie: who alone was asked goes on serving; a second one moves all, with all that was written', async () => {
+it('quorum with Byzantine stores keeps serving after one request, and migrates its state after a second', async () => {
   const nodes = ['a', 'b', 'c', 'd'];
   await inWorld({ mechanisms: ['quorum'], nodes }, async (world) => {
     const node = (id: string) => world.node(id);
@@ -53,13 +53,13 @@ it('quorum with stores that may lie: who alone was asked goes on serving; a seco
     await expect(node('a').migration.start(next, { timeoutMs: 2_000 })).rejects.toMatchObject({ code: 'HS-2017' });
     await node('a').propose({ key: 'color', value: 'blue' });
     expect(nodes.map((id) => node(id).epoch.number)).toEqual([number, number, number, number]);
-    await node('b').migration.start(next); // the first one’s word still counts
+    await node('b').migration.start(next); // The first member's request still counts.
     expect(await world.notifier.until(() => nodes.every((id) => node(id).epoch.number === 3), 10_000)).toBe(true);
     expect((await node('c').read('color')).values.map(fromUtf8)).toEqual(['blue']);
   });
 });
 
-it('is given up while members are asked, and every member knows that they are, and when it is over', async () => {
+it('a migration can be cancelled while preparing, and every member sees its phase', async () => {
   const nodes = ['a', 'b', 'c'];
   await inWorld({ mechanisms: ['raft', 'paxos'], nodes }, async (world) => {
     const [a, b] = ['a', 'b'].map((id) => world.node(id)) as [Node, Node];

@@ -5,12 +5,15 @@ import { describeEvent } from '../../src/telemetry/event-texts.ts';
 import { inWorld, type World } from './world.ts';
 
 const MECHANISMS = ['simple-bft', 'pbft', 'tendermint', 'hotstuff', 'proof-of-stake'];
-/** Leads first: what it says with two faces differs at once. */
+/** The first leader, so its equivocation shows at once. */
 const FAULTY = 'a';
 const HONEST = ['b', 'c', 'd'];
-const PATIENCE = 60_000;
+const TIMEOUT = 60_000;
 
-/** A cluster in which one member attacks, with the names of those against whom somebody honest has shown proof. */
+/**
+ * Runs a scenario with one attacking member. `guilty` collects the members against which an honest member has reported
+ * proof.
+ */
 async function underAttack(
   mechanisms: readonly string[],
   attack: AttackerName,
@@ -27,33 +30,33 @@ async function underAttack(
   });
 }
 
-/** Each honest member has something decided. */
+/** Commits one write through each honest member. */
 async function write(world: World): Promise<void> {
-  const options = { timeoutMs: PATIENCE };
+  const options = { timeoutMs: TIMEOUT };
   await Promise.all(HONEST.map((id) => world.node(id).propose({ key: id, value: 'v' }, options)));
 }
 
-/** Ends the epoch; with whom each honest member goes on. */
+/** Ends the epoch and returns each honest member's next member list. */
 async function nextMembers(world: World, mechanism: string): Promise<NodeId[][]> {
   const honest = HONEST.map((id) => world.node(id));
-  await Promise.all(honest.slice(0, 2).map((node) => node.migration.start({ mechanism }, { timeoutMs: PATIENCE })));
-  expect(await world.notifier.until(() => honest.every((node) => node.epoch.number === 2), PATIENCE)).toBe(true);
+  await Promise.all(honest.slice(0, 2).map((node) => node.migration.start({ mechanism }, { timeoutMs: TIMEOUT })));
+  expect(await world.notifier.until(() => honest.every((node) => node.epoch.number === 2), TIMEOUT)).toBe(true);
   return honest.map((node) => node.epoch.members.map(({ id }) => id));
 }
 
 describe.each(MECHANISMS)('%s', (mechanism) => {
-  it('goes into the next epoch without a member that is proven guilty', async () => {
+  it('enters the next epoch without a convicted member', async () => {
     await underAttack([mechanism], 'double-voting', async (world, guilty) => {
-      while (!guilty.has(FAULTY)) await write(world); // two faces show once there is something to say
-      await write(world); // by now the proof is in the log
+      while (!guilty.has(FAULTY)) await write(world); // Equivocation needs something to vote on.
+      await write(world); // The proof is now in the log.
       expect(await nextMembers(world, mechanism)).toEqual([HONEST, HONEST, HONEST]);
       await write(world);
     });
   });
 });
 
-/** The judgement is the same in all of them. */
-it('pbft loses nobody to a member that accuses the others falsely', async () => {
+/** All these mechanisms check evidence in the same way, so one is enough. */
+it('pbft removes no member because of false accusations', async () => {
   await underAttack(['pbft'], 'impersonating', async (world, guilty) => {
     await write(world);
     const members = await nextMembers(world, 'pbft');
@@ -62,7 +65,7 @@ it('pbft loses nobody to a member that accuses the others falsely', async () => 
   });
 });
 
-it('a conviction outlives its epoch, restarts and mechanisms; the convicted is let in again only with consent', async () => {
+it('a conviction survives epochs, restarts and mechanisms, and readmission needs consent', async () => {
   await underAttack(['pbft', 'raft'], 'double-voting', async (world, guilty) => {
     const { members } = world.node('b').epoch;
     while (!guilty.has(FAULTY)) await write(world);
@@ -70,15 +73,18 @@ it('a conviction outlives its epoch, restarts and mechanisms; the convicted is l
     await nextMembers(world, 'pbft');
     const { convictions } = world.node('b');
     expect(convictions).toMatchObject([{ member: FAULTY, offence: expect.any(String), epoch: 1, publicKey: FAULTY }]);
-    const verdict = `${FAULTY}, convicted of ${convictions[0]!.offence} in epoch 1`;
+    const verdict = `node "${FAULTY}", convicted of ${convictions[0]!.offence} in epoch 1`;
 
     const start = (id: NodeId) => world.node(id).migration.start({ mechanism: 'raft' }, { allowWeaker: true });
     await Promise.all(['b', 'c'].map(start));
-    await world.demand(() => world.node('d').epoch.number === 3, PATIENCE, 'd does not follow');
+    await world.waitFor(() => world.node('d').epoch.number === 3, TIMEOUT, 'd does not follow');
     const told: string[] = [];
     world.onEvent = (event) => void (event.type === 'epoch' && told.push(describeEvent(event).text));
     await world.restart('d');
-    expect([world.node('d').convictions, told]).toEqual([convictions, [`Epoch 3: raft; on record: ${verdict}`]]);
+    expect([world.node('d').convictions, told]).toEqual([
+      convictions,
+      [`Epoch 3 started with mechanism "raft"; earlier convictions: ${verdict}`],
+    ]);
 
     const { migration } = world.node('d');
     const consent = { kind: 'consent', losses: [`the exclusion of ${verdict}`] };
@@ -88,7 +94,7 @@ it('a conviction outlives its epoch, restarts and mechanisms; the convicted is l
       expect((await migration.plan({ mechanism: 'raft', members: back })).move).toEqual(consent);
     await expect(migration.start({ mechanism: 'raft', members })).rejects.toMatchObject({ code: 'HS-2055' });
     await migration.start({ mechanism: 'raft', members }, { allowWeaker: true });
-    await world.demand(() => world.node(FAULTY).epoch.number === 4, PATIENCE, 'the convicted is not let in');
+    await world.waitFor(() => world.node(FAULTY).epoch.number === 4, TIMEOUT, 'the convicted is not let in');
     expect(world.node(FAULTY).convictions).toEqual(convictions);
     expect((await migration.plan({ mechanism: 'raft' })).move).toEqual({ kind: 'direct' });
   });

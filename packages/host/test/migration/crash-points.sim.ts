@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { dieAt } from './crash-points.ts';
+import { crashAt } from './crash-points.ts';
 import { SEED } from './simulation.ts';
 
 const conditions = { seed: SEED };
 
-/** `npm run migrations -- --crashes` goes through all steps. */
-describe('a member that dies while the cluster goes on to another mechanism', () => {
+/** A sample of crash points. `npm run migrations -- --crashes` tries all of them. */
+describe('a member that crashes during a migration', () => {
   it.each([
     ['raft', 'paxos', 'follower', 'before it tells (ready, in epoch 1) #1'],
     ['raft', 'paxos', 'asked', 'before it tells (prepare, in epoch 1) #2'],
@@ -17,15 +17,15 @@ describe('a member that dies while the cluster goes on to another mechanism', ()
     ['crdt', 'raft', 'follower', 'before it keeps epoch 2 #1'],
     ['quorum', 'raft', 'asked', 'after a flush (epoch 2) #1'],
   ] as const)(
-    '%s to %s, %s, %s: all agree, nothing is lost, nothing happens twice',
+    '%s to %s, %s, %s: members agree, and no write is lost or duplicated',
     async (from, to, victim, point) => {
-      expect((await dieAt({ from, to, victim }, point, conditions)).points.at(-1)).toBe(point);
+      expect((await crashAt({ from, to, victim }, point, conditions)).points.at(-1)).toBe(point);
     },
   );
 
-  it('has its steps counted from the first question until the last epoch is dropped, and they come again in that order', async () => {
-    const way = { from: 'raft', to: 'paxos', victim: 'asked' } as const;
-    const { points } = await dieAt(way, null, conditions);
+  it('has reproducible steps, from the first request until the previous epoch is dropped', async () => {
+    const scenario = { from: 'raft', to: 'paxos', victim: 'asked' } as const;
+    const { points } = await crashAt(scenario, null, conditions);
     const some = [
       'before it tells (prepare, in epoch 1) #3',
       'before it sends (epoch 1) #1',
@@ -34,6 +34,6 @@ describe('a member that dies while the cluster goes on to another mechanism', ()
       'after it dropped the last epoch #1',
     ];
     expect(points).toEqual(expect.arrayContaining(some));
-    expect((await dieAt(way, points.at(-1)!, conditions)).points).toEqual(points);
+    expect((await crashAt(scenario, points.at(-1)!, conditions)).points).toEqual(points);
   });
 });

@@ -1,61 +1,66 @@
 import { needsAllToSeal } from '../../src/epoch/fault-model.ts';
 import type { NodeId } from '@hypersync/interface';
-import { Ledger } from './command-ledger.ts';
-import { demandLastEpochOnly, demandOneHistory, demandSameBeginnings, IN_TIME_MS } from './guarantees.ts';
+import { CommandLog } from './command-log.ts';
+import { assertOnlyCurrentEpoch, assertOneHistory, assertSameGenesis, IN_TIME_MS } from './guarantees.ts';
 import type { Conditions } from './simulation.ts';
 import { inWorld, type World } from './world.ts';
 
 const NODES: readonly NodeId[] = ['a', 'b', 'c', 'd'];
 const LAST_STEP = 'after it dropped the last epoch #1';
 
-/** A migration, and who dies in it. `asked`: the follower whom the operator has asked for it. */
-export interface Way {
+/** A migration and the member that crashes in it. `asked` is the follower that received the operator's request. */
+export interface CrashScenario {
   readonly from: string;
   readonly to: string;
   readonly victim: 'leader' | 'follower' | 'asked';
 }
 
-const ways = (from: string, to: string, ...victims: Way['victim'][]): Way[] =>
+const scenarios = (from: string, to: string, ...victims: CrashScenario['victim'][]): CrashScenario[] =>
   victims.map((victim) => ({ from, to, victim }));
 
-export const WAYS: readonly Way[] = [
-  ...ways('raft', 'paxos', 'leader', 'follower', 'asked'),
-  ...ways('paxos', 'raft', 'leader', 'follower', 'asked'),
-  ...ways('raft', 'pbft', 'leader', 'follower', 'asked'),
-  // These end at a frontier and have no leader: the one with all members and one state, the other with a quorum and several.
-  ...ways('crdt', 'raft', 'follower', 'asked'),
-  ...ways('quorum', 'raft', 'follower', 'asked'),
+export const SCENARIOS: readonly CrashScenario[] = [
+  ...scenarios('raft', 'paxos', 'leader', 'follower', 'asked'),
+  ...scenarios('paxos', 'raft', 'leader', 'follower', 'asked'),
+  ...scenarios('raft', 'pbft', 'leader', 'follower', 'asked'),
+  // These are leaderless. An epoch of crdt ends with all members and one state; one of quorum ends with a quorum and
+  // differing states.
+  ...scenarios('crdt', 'raft', 'follower', 'asked'),
+  ...scenarios('quorum', 'raft', 'follower', 'asked'),
 ];
 
 export interface Crash {
-  /** The steps of the victim until its death, such as `before a flush (epoch 2) #3`. */
+  /** The victim's steps until it crashed, such as `before a flush (epoch 2) #3`. */
   readonly points: readonly string[];
-  /** From the operator's first question until all others were in the next epoch, simulated milliseconds. */
+  /** Simulated ms from the operator's first request until all other members were in the next epoch. */
   readonly tookMs: number;
 }
 
 /**
- * One migration in which the victim dies at `point`; null: not at all. Until then all runs of a seed are the same. Throws when a promise is
- * broken, or the step does not come.
+ * Runs one migration in which the victim crashes at `point`, or not at all if that is null. Runs with the same seed are
+ * identical until then. Throws if a guarantee is violated or the step is never reached.
  */
-export async function dieAt(way: Way, point: string | null, conditions: Conditions): Promise<Crash> {
-  const cluster = { mechanisms: [way.from, way.to], nodes: NODES, member: (id: NodeId) => ({ publicKey: id }) };
-  const options = { ...conditions, ...cluster, machine: () => new Ledger() };
-  return (await inWorld(options, (world) => new Run(world, way, point).go())).value;
+export async function crashAt(scenario: CrashScenario, point: string | null, conditions: Conditions): Promise<Crash> {
+  const cluster = {
+    mechanisms: [scenario.from, scenario.to],
+    nodes: NODES,
+    member: (id: NodeId) => ({ publicKey: id }),
+  };
+  const options = { ...conditions, ...cluster, machine: () => new CommandLog() };
+  return (await inWorld(options, (world) => new Run(world, scenario, point).go())).value;
 }
 
-/** With a few writes before, during and after the migration: so few that its steps can be counted. */
+/** One migration with writes before, during and after it. There are few, so that its steps can be enumerated. */
 class Run {
   readonly #points: string[] = [];
   readonly #world: World;
-  readonly #way: Way;
+  readonly #way: CrashScenario;
   readonly #point: string | null;
   readonly #acknowledged: string[] = [];
   #dead: NodeId | null = null;
 
-  constructor(world: World, way: Way, point: string | null) {
+  constructor(world: World, scenario: CrashScenario, point: string | null) {
     this.#world = world;
-    this.#way = way;
+    this.#way = scenario;
     this.#point = point;
   }
 
@@ -64,11 +69,11 @@ class Run {
     await Promise.all(NODES.map((id) => this.#write(id, 'before')));
     const tookMs = await this.#migrate();
     if (this.#point !== null && this.#points.at(-1) !== this.#point) throw new Error(`no step "${this.#point}"`);
-    await world.demand(() => NODES.every(this.#hasArrived), IN_TIME_MS, 'not everybody is in the next epoch');
+    await world.waitFor(() => NODES.every(this.#hasArrived), IN_TIME_MS, 'not everybody is in the next epoch');
     await Promise.all(NODES.map((id) => this.#write(id, 'last')));
-    demandSameBeginnings(world, NODES);
-    await demandOneHistory(world, NODES, this.#acknowledged);
-    await demandLastEpochOnly(world, NODES);
+    assertSameGenesis(world, NODES);
+    await assertOneHistory(world, NODES, this.#acknowledged);
+    await assertOnlyCurrentEpoch(world, NODES);
     return { points: this.#points, tookMs };
   }
 
@@ -80,22 +85,22 @@ class Run {
     const victim = { leader, asked, follower: followers.at(-1)! }[this.#way.victim];
     const others = NODES.filter((id) => id !== victim);
     this.#watch(victim);
-    // These may end either way.
+    // These writes may succeed or fail.
     for (const id of NODES) this.#write(id, 'during').catch(() => {});
     const start = world.simulation.ms;
     const isOver = (): boolean => others.every(this.#hasArrived);
-    const inTime = world.demand(isOver, IN_TIME_MS, 'the epoch does not end');
+    const inTime = world.waitFor(isOver, IN_TIME_MS, 'the epoch does not end');
     await Promise.all([inTime, this.#askUntil(isOver, asked, leader)]);
     const tookMs = world.simulation.ms - start;
     await Promise.all(others.map((id) => this.#write(id, 'after')));
     const isThrough = (): boolean => this.#points.some((one) => one === this.#point || one === LAST_STEP);
-    await world.demand(isThrough, IN_TIME_MS, 'the last epoch is not dropped');
+    await world.waitFor(isThrough, IN_TIME_MS, 'the last epoch is not dropped');
     world.onBoundary = () => {};
     await this.#revive();
     return tookMs;
   }
 
-  /** An operator who asks until it is done, and somebody else when the first one is dead. */
+  /** Repeats the request until the migration is done, through another member if the first has crashed. */
   async #askUntil(isOver: () => boolean, first: NodeId, second: NodeId): Promise<void> {
     const world = this.#world;
     const needsAll = needsAllToSeal(world.node(first).descriptor);
@@ -116,7 +121,7 @@ class Run {
     ]);
   }
 
-  /** A step is named by its kind and how many of the kind came before. */
+  /** Names each step by its kind and its ordinal among the steps of that kind. */
   #watch(victim: NodeId): void {
     const world = this.#world;
     const counts = new Map<string, number>();
@@ -144,7 +149,7 @@ class Run {
   async #write(id: NodeId, when: string): Promise<void> {
     const key = `${id} ${when}`;
     await this.#world.node(id).propose({ key, value: 'v' }, { timeoutMs: IN_TIME_MS });
-    // The dead answer nobody.
+    // A crashed node acknowledges nothing.
     if (id !== this.#dead) this.#acknowledged.push(key);
   }
 

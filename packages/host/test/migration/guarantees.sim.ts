@@ -5,16 +5,16 @@ import { encodeEpoch } from '../../src/epoch/epoch.ts';
 import { IN_TIME_MS } from './guarantees.ts';
 import { inWorld, type World } from './world.ts';
 
-const PATIENCE = { timeoutMs: IN_TIME_MS };
+const TIMEOUT = { timeoutMs: IN_TIME_MS };
 
 function handsOn(world: World) {
   const node = (id: NodeId) => world.node(id);
   return {
     node,
-    write: (id: NodeId, value: string) => node(id).propose({ key: 'color', value }, PATIENCE),
-    read: async (id: NodeId) => (await node(id).read('color', PATIENCE)).values.map(fromUtf8),
+    write: (id: NodeId, value: string) => node(id).propose({ key: 'color', value }, TIMEOUT),
+    read: async (id: NodeId) => (await node(id).read('color', TIMEOUT)).values.map(fromUtf8),
     arrive: (ids: readonly NodeId[], epoch: number) =>
-      world.demand(
+      world.waitFor(
         () => ids.every((id) => node(id).epoch.number === epoch),
         IN_TIME_MS,
         `not all are in epoch ${epoch}`,
@@ -22,8 +22,8 @@ function handsOn(world: World) {
   };
 }
 
-describe('promises of a migration that load and deaths do not show', () => {
-  it('M13: a minority that is cut off once all are ready begins no epoch, and follows the others later', async () => {
+describe('migration guarantees that load and crashes do not exercise', () => {
+  it('M13: a minority that is partitioned after the preflight starts no epoch, and catches up later', async () => {
     const nodes = ['a', 'b', 'c', 'd', 'e'];
     await inWorld({ mechanisms: ['raft', 'paxos'], nodes }, async (world) => {
       const { node, write, read, arrive } = handsOn(world);
@@ -38,9 +38,9 @@ describe('promises of a migration that load and deaths do not show', () => {
       };
       const lost = node(leader).migration.start({ mechanism: 'raft' });
       lost.catch(() => {});
-      await world.notifier.until(() => node(leader).migration.phase !== 'preparing', PATIENCE.timeoutMs);
+      await world.notifier.until(() => node(leader).migration.phase !== 'preparing', TIMEOUT.timeoutMs);
       await write(majority[0]!, 'red');
-      await node(majority[0]!).migration.start({ mechanism: 'paxos' }, PATIENCE);
+      await node(majority[0]!).migration.start({ mechanism: 'paxos' }, TIMEOUT);
       await arrive(majority, 2);
       for (const id of minority) expect([node(id).epoch.number, node(id).member.sealed]).toEqual([1, false]);
 
@@ -51,28 +51,28 @@ describe('promises of a migration that load and deaths do not show', () => {
     });
   });
 
-  it('M8: a leader that was cut off with a lease shows nothing outdated once the next epoch has written', async () => {
+  it('M8: a partitioned leaseholder serves no stale read once the next epoch has a write', async () => {
     const nodes = ['a', 'b', 'c'];
     await inWorld({ mechanisms: ['raft', 'paxos'], nodes }, async (world) => {
       const { node, write, arrive } = handsOn(world);
-      // Longer than the others need to elect somebody and to move, and the old leader has not stepped down by then.
+      // Long enough for the others to elect a leader and migrate before the old leader steps down.
       const config = { leaseMs: 1400, electionTimeoutMs: 1500 };
-      await node('a').migration.start({ mechanism: 'raft', config }, PATIENCE);
+      await node('a').migration.start({ mechanism: 'raft', config }, TIMEOUT);
       await arrive(nodes, 2);
       await write('a', 'blue');
       const old = node(node('a').leader ?? 'a');
       const other = nodes.find((id) => id !== old.id)!;
       const underLease = async (timeoutMs: number) =>
         (await old.read('color', { level: 'lease', timeoutMs })).values.map(fromUtf8);
-      expect(await underLease(PATIENCE.timeoutMs)).toEqual(['blue']);
-      world.kill(old.id); // its connections end, which the others notice at once; it still answers from memory
-      await node(other).migration.start({ mechanism: 'paxos' }, PATIENCE);
+      expect(await underLease(TIMEOUT.timeoutMs)).toEqual(['blue']);
+      world.kill(old.id); // The others see its connections close at once, but it still answers from memory.
+      await node(other).migration.start({ mechanism: 'paxos' }, TIMEOUT);
       await write(other, 'red');
       await expect(underLease(100)).rejects.toThrow();
     });
   });
 
-  it('M9, M10: two heavy members of four move alone, decide alone afterwards, and sign weights and plugin', async () => {
+  it('M9, M10: two heavy members of four migrate and decide alone, and sign the weights and the plugin', async () => {
     const weights: Readonly<Record<NodeId, number>> = { a: 5, b: 4, c: 1, d: 1 };
     const member = (id: NodeId) => ({ weight: weights[id]!, publicKey: id });
     await inWorld({ mechanisms: ['pbft', 'tendermint'], nodes: Object.keys(weights), member }, async (world) => {
@@ -80,7 +80,7 @@ describe('promises of a migration that load and deaths do not show', () => {
       await write('a', 'blue');
       const { members } = node('a').epoch;
       for (const id of ['c', 'd']) world.kill(id);
-      await node('a').migration.start({ mechanism: 'tendermint' }, PATIENCE);
+      await node('a').migration.start({ mechanism: 'tendermint' }, TIMEOUT);
       await arrive(['a', 'b'], 2);
       expect(node('b').epoch.members).toEqual(members);
       expect(await read('b')).toEqual(['blue']);
@@ -88,7 +88,7 @@ describe('promises of a migration that load and deaths do not show', () => {
       const plugin = sha512Hex(world.installed.host.plugin('tendermint').module);
       const record = sha512Hex(encodeEpoch({ ...node('a').epoch, members }));
       const signatures = ['a', 'b'].map((id) => ({ member: id, plugin }));
-      await world.notifier.until(() => node('b').certificate !== null, PATIENCE.timeoutMs);
+      await world.notifier.until(() => node('b').certificate !== null, TIMEOUT.timeoutMs);
       expect(node('b').certificate).toMatchObject({ epoch: 2, record, signatures });
     });
   });

@@ -1,31 +1,31 @@
 import { sha512Hex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { encodeGenesis } from '../../src/epoch/epoch.ts';
-import type { Ledger } from './command-ledger.ts';
+import type { CommandLog } from './command-log.ts';
 import type { World } from './world.ts';
 
-/** M12: what a connected quorum may take for a migration, and a member that is back for following it; simulated milliseconds. */
+/** M12: the time limit for a connected quorum to migrate, and for a returning member to catch up, in simulated ms. */
 export const IN_TIME_MS = 5_000;
 
-/** M3, for members that are in the same epoch. */
-export function demandSameBeginnings(world: World, nodes: readonly NodeId[]): void {
-  world.judge.sameBeginnings(nodes.map((id) => sha512Hex(encodeGenesis(world.node(id).member.genesis))));
+/** Checks M3 for members in the same epoch. */
+export function assertSameGenesis(world: World, nodes: readonly NodeId[]): void {
+  world.oracle.sameGenesis(nodes.map((id) => sha512Hex(encodeGenesis(world.node(id).member.genesis))));
 }
 
-/** M5, once nobody writes any more; for members with a `Ledger`. */
-export async function demandOneHistory(
+/** Checks M5 after all writes have stopped, for members that run a `CommandLog`. */
+export async function assertOneHistory(
   world: World,
   nodes: readonly NodeId[],
   acknowledged: readonly string[],
 ): Promise<void> {
-  const commands = (id: NodeId): readonly string[] => (world.node(id).member.state.machine as Ledger).commands;
+  const commands = (id: NodeId): readonly string[] => (world.node(id).member.state.machine as CommandLog).commands;
   const agree = (): boolean => new Set(nodes.map((id) => commands(id).join())).size === 1;
-  await world.demand(agree, IN_TIME_MS, 'members do not hold the same commands');
-  world.judge.history(commands(nodes[0]!), acknowledged);
+  await world.waitFor(agree, IN_TIME_MS, 'members do not hold the same commands');
+  world.oracle.history(commands(nodes[0]!), acknowledged);
 }
 
-/** Once all are in the same epoch: whatever a member went through on its way, it keeps none of those before. */
-export function demandLastEpochOnly(world: World, nodes: readonly NodeId[]): Promise<void> {
+/** Checks that members in the same epoch eventually keep no earlier epoch. */
+export function assertOnlyCurrentEpoch(world: World, nodes: readonly NodeId[]): Promise<void> {
   const isTidy = (id: NodeId): boolean => Math.min(...world.epochsOf(id)) === world.node(id).epoch.number;
-  return world.demand(() => nodes.every(isTidy), IN_TIME_MS, 'an earlier epoch is not dropped');
+  return world.waitFor(() => nodes.every(isTidy), IN_TIME_MS, 'an earlier epoch is not dropped');
 }

@@ -2,16 +2,16 @@ import { fromUtf8 } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { World } from './world.ts';
 
-const PATIENCE = { timeoutMs: 2_000 };
+const TIMEOUT = { timeoutMs: 2_000 };
 
 export interface LoadOptions {
-  /** The longest that a client waits between two calls. */
+  /** The longest pause between two calls of a client, in ms. */
   readonly pauseMs: number;
-  /** Only where every epoch has one order, and the nodes have a `Ledger`. */
+  /** Whether to read too. This needs total order in every epoch, and nodes that run a `CommandLog`. */
   readonly reads: boolean;
 }
 
-/** A client at every node, and one that reads: what it is shown may never go back (M4, M14). */
+/** A writing client on every node, and one reader that checks that reads never go back in time (M4, M14). */
 export class Load {
   readonly acknowledged: string[] = [];
   reads = 0;
@@ -33,7 +33,7 @@ export class Load {
     await this.#work;
   }
 
-  /** The longest time without an acknowledged command, simulated milliseconds. */
+  /** Returns the longest time without an acknowledged command, in simulated ms. */
   gapSince(start: number): number {
     const times = [start, ...this.#times.filter((time) => time > start)];
     return Math.max(...times.slice(1).map((time, i) => time - times[i]!));
@@ -43,8 +43,8 @@ export class Load {
     const world = this.#world;
     for (let n = 0; !this.#over; n++) {
       const [key, node] = [`${id}${n}`, world.node(id)];
-      const done = await node.propose({ key, value: 'v' }, PATIENCE).catch(() => null);
-      // The dead answer nobody.
+      const done = await node.propose({ key, value: 'v' }, TIMEOUT).catch(() => null);
+      // A crashed node acknowledges nothing.
       if (done !== null && node.ended === null && !world.isDead(id)) {
         this.acknowledged.push(key);
         this.#times.push(world.simulation.ms);
@@ -58,7 +58,7 @@ export class Load {
     for (let seen = 0, turn = 0; !this.#over; turn++) {
       const before = Math.max(seen, this.acknowledged.length);
       const node = this.#world.node(nodes[turn % nodes.length]!);
-      const answer = await node.read('', { level: 'linearizable', ...PATIENCE }).catch(() => null);
+      const answer = await node.read('', { level: 'linearizable', ...TIMEOUT }).catch(() => null);
       if (answer !== null) {
         seen = Number(fromUtf8(answer.values[0]!));
         if (seen < before) throw new Error(`${node.id} shows ${seen} commands after ${before} were there`);

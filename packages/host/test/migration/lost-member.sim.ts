@@ -4,8 +4,8 @@ import { inWorld } from './world.ts';
 
 const text = (bytes: Uint8Array | undefined): string => new TextDecoder().decode(bytes);
 
-/** Such an epoch ends by everybody's word, and a machine that burned down says nothing. */
-it.each(['crdt'])('%s: a member that died while the epoch ended is removed, and the others go on', async (id) => {
+/** Such an epoch ends only when every member has reported, which a lost member never does. */
+it.each(['crdt'])('%s: a member that crashed while the epoch was ending can be removed', async (id) => {
   const nodes = ['a', 'b', 'c'];
   await inWorld({ mechanisms: [id], nodes }, async (world) => {
     const node = (name: NodeId) => world.node(name);
@@ -21,12 +21,14 @@ it.each(['crdt'])('%s: a member that died while the epoch ended is removed, and 
     await expect(node('b').propose({ key: 'color', value: 'red' }, { timeoutMs: 100 })).rejects.toThrow();
 
     const asked = performance.now();
-    await expect(node('a').migration.start(again)).rejects.toMatchObject({ code: 'HS-2053' }); // c would still be a member
+    // c would still be a member.
+    await expect(node('a').migration.start(again)).rejects.toMatchObject({ code: 'HS-2053' });
     const smaller = { ...again, members: node('a').epoch.members.filter((member) => member.id !== 'c') };
-    await expect(node('a').migration.start(smaller)).rejects.toMatchObject({ code: 'HS-2055' }); // what only c had heard of
+    // Writes known only to c would be lost.
+    await expect(node('a').migration.start(smaller)).rejects.toMatchObject({ code: 'HS-2055' });
     await node('a').migration.start(smaller, { allowWeaker: true });
     expect(await world.notifier.until(() => node('b').epoch.number === 2, 5_000)).toBe(true);
-    expect(performance.now() - asked, 'nobody waits for the dead').toBeLessThan(5_000);
+    expect(performance.now() - asked, 'the migration must not wait for the crashed member').toBeLessThan(5_000);
     expect(text((await node('b').read('color')).values[0])).toBe('blue');
     await node('b').propose({ key: 'color', value: 'red' });
   });

@@ -10,17 +10,20 @@ import type { Disk } from '../../src/storage/disk.ts';
 import type { Simulation } from './simulation.ts';
 
 /** One incarnation of a node. */
-export interface Life {
+export interface Incarnation {
   isOver: boolean;
-  /** Whatever it wants to write fails. */
+  /** Whether the disk is full, so that every write fails. */
   isFull: boolean;
-  /** It is about to do, or has just done, something that others or its next incarnation can notice: it may end here. */
+  /** Marks a crash point: just before or after an action that peers or the next incarnation can observe. */
   readonly step: (what: string, about?: string) => void;
 }
 
-/** What a node's incarnations have in common. Everything takes time, and what was not flushed ends with the incarnation. */
-export class DataFolder {
-  /** Those of which it holds something. */
+/**
+ * A simulated data directory, shared by a node's incarnations. Every operation takes time, and unflushed writes are
+ * lost in a crash.
+ */
+export class SimulatedDataDirectory {
+  /** The epochs for which it holds data. */
   readonly epochs = new Set<number>();
   readonly #simulation: Simulation;
   readonly #kept = memoryStorage();
@@ -30,8 +33,8 @@ export class DataFolder {
     this.#simulation = simulation;
   }
 
-  /** For the next incarnation; the last one is over. */
-  async open(life: Life): Promise<NodeStorage> {
+  /** Opens the directory for a new incarnation, after the previous one has ended. */
+  async open(incarnation: Incarnation): Promise<NodeStorage> {
     for (const disk of this.#open) await disk.close();
     this.#open.clear();
     return {
@@ -39,33 +42,33 @@ export class DataFolder {
       latest: () => this.#kept.latest(),
       begin: async (entry) => {
         const { number } = entry.genesis.epoch;
-        await this.#reach(life, `before it keeps epoch ${number}`);
+        await this.#reach(incarnation, `before it keeps epoch ${number}`);
         this.epochs.add(number);
         await this.#kept.begin(entry);
-        await this.#reach(life, `after it kept epoch ${number}`);
+        await this.#reach(incarnation, `after it kept epoch ${number}`);
       },
-      openDisk: (epoch) => this.#openDisk(life, epoch),
+      openDisk: (epoch) => this.#openDisk(incarnation, epoch),
       retire: async (before) => {
-        await this.#reach(life, 'before it drops the last epoch');
+        await this.#reach(incarnation, 'before it drops the last epoch');
         for (const epoch of this.epochs) if (epoch < before) this.epochs.delete(epoch);
         await this.#kept.retire(before);
-        await this.#reach(life, 'after it dropped the last epoch');
+        await this.#reach(incarnation, 'after it dropped the last epoch');
       },
     };
   }
 
-  async #reach(life: Life, what: string, about?: string): Promise<void> {
+  async #reach(incarnation: Incarnation, what: string, about?: string): Promise<void> {
     await this.#simulation.take('disk');
-    life.step(what, about);
-    if (life.isOver) throw new Error('the machine is off');
-    if (life.isFull && what.startsWith('before')) throw new HyperSyncError('HS-2027', 'No space is left.');
+    incarnation.step(what, about);
+    if (incarnation.isOver) throw new Error('the machine is off');
+    if (incarnation.isFull && what.startsWith('before')) throw new HyperSyncError('HS-2027', 'No space is left.');
   }
 
-  async #openDisk(life: Life, epoch: number): Promise<Disk> {
-    await this.#reach(life, 'before it opens a log', `epoch ${epoch}`);
+  async #openDisk(incarnation: Incarnation, epoch: number): Promise<Disk> {
+    await this.#reach(incarnation, 'before it opens a log', `epoch ${epoch}`);
     this.epochs.add(epoch);
     const disk = await this.#kept.openDisk(epoch);
-    // A real one is locked.
+    // A real log is locked.
     if (this.#open.has(disk)) this.#simulation.fail(new Error(`the log of epoch ${epoch} is opened twice`));
     this.#open.add(disk);
     let isClosed = false;
@@ -77,17 +80,17 @@ export class DataFolder {
         return disk.durable;
       },
       write: (batch) => {
-        if (!life.isOver) disk.write(batch);
+        if (!incarnation.isOver) disk.write(batch);
       },
       flush: async () => {
-        await this.#reach(life, 'before a flush', `epoch ${epoch}`);
+        await this.#reach(incarnation, 'before a flush', `epoch ${epoch}`);
         const tokens = isClosed ? [] : await disk.flush();
-        await this.#reach(life, 'after a flush', `epoch ${epoch}`);
+        await this.#reach(incarnation, 'after a flush', `epoch ${epoch}`);
         return tokens;
       },
       image: () => disk.image(),
       close: async () => {
-        if (life.isOver || isClosed) return;
+        if (incarnation.isOver || isClosed) return;
         isClosed = true;
         this.#open.delete(disk);
         await disk.close();
@@ -96,10 +99,13 @@ export class DataFolder {
   }
 }
 
-/** The border without its walls: the same bytes, on this thread. As a worker's, its answers come later, in order, and not after its end. */
+/**
+ * Runs a plugin on this thread, with the sandbox's encoding but no isolation. As from a worker, replies are
+ * asynchronous and ordered, and stop after release.
+ */
 export async function openRealm(simulation: Simulation, plugin: MechanismPlugin): Promise<Realm> {
   await simulation.take('start');
-  const desk = new Dispatcher(plugin);
+  const dispatcher = new Dispatcher(plugin);
   const writer = new BorderWriter(64 * 1024 * 1024);
   let ended: HyperSyncError | null = null;
   let busyUntil = 0;
@@ -107,7 +113,7 @@ export async function openRealm(simulation: Simulation, plugin: MechanismPlugin)
     call: async (operation, request) => {
       if (ended !== null) throw ended;
       writer.reset();
-      desk.dispatch(OPERATIONS[operation], request)(writer);
+      dispatcher.dispatch(OPERATIONS[operation], request)(writer);
       const reply = writer.written().slice();
       const { clock } = simulation;
       busyUntil = Math.max(busyUntil, clock.now) + simulation.delay('call');
@@ -119,7 +125,10 @@ export async function openRealm(simulation: Simulation, plugin: MechanismPlugin)
   };
 }
 
-/** A digest of signer and message in place of Ed25519, whose threads finish in any order. A mechanism can ask only for its own. */
+/**
+ * Replaces Ed25519, whose threads finish in any order, with a digest of signer and message. A mechanism can sign only
+ * as itself.
+ */
 export function simulatedKeys(simulation: Simulation): KeyRing {
   const signatureOf = (signer: NodeId, message: Uint8Array): Buffer =>
     hash('sha512', concatBytes([toUtf8(`${signer}\n`), message]), 'buffer');

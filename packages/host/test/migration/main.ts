@@ -1,31 +1,32 @@
-// `npm run migrations`: every pair of mechanisms once, a death at every step of a few, a few pairs there and back under load, and storms.
+// The command behind `npm run migrations`; see README.md.
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { dieAt, WAYS, type Way } from './crash-points.ts';
-import { allMoves, tryMove, type MigrationAssessment } from './pairs.ts';
-import { goRounds, type Rounds } from './rounds.ts';
+import { crashAt, SCENARIOS, type CrashScenario } from './crash-points.ts';
+import { allPairs, tryPair, type PairResult } from './pairs.ts';
+import { runRounds, type Rounds } from './rounds.ts';
 import type { Conditions } from './simulation.ts';
 import { storm } from './storms.ts';
 
 const USAGE = `usage: npm run migrations -- [--pairs | --crashes | --storms N | --rounds N] [options]
 
-  --pairs        every ordered pair of mechanisms, each in a cluster of its own
-  --crashes      a member dies at every step of a migration, each in a cluster of its own (some minutes)
-  --storms N     so many seeds, from --seed on: migrations while any members die, are cut off and come back
-  --rounds N     there and back, so many migrations in all (200)
-  --between A,B  only these (repeatable; storms take more than two; rounds by default: raft,paxos and raft,pbft)
-  --at WHO,STEP  only this crash, as a failure names it
-  --seed N       the same seed gives the same run (1)
-  --story        print all that happens
-  --ledger       write what was done to moves.md, crash-points.md or rounds.md
+  --pairs        migrate between every ordered pair of mechanisms, each in a new cluster
+  --crashes      crash a member at every step of a migration, each in a new cluster (takes minutes)
+  --storms N     run N seeds, starting at --seed, of migrations under random crashes and partitions
+  --rounds N     migrate back and forth N times under load (the default, with N = 200)
+  --between A,B  use only these mechanisms (repeatable; storms accept more than two;
+                 the default for rounds is raft,paxos and raft,pbft)
+  --at WHO,STEP  run only this crash point, as named in a failure
+  --seed N       the random seed; the same seed gives the same run (default 1)
+  --story        print the execution trace
+  --ledger       write the results to pairs.md, crash-points.md or rounds.md
 
-Ends with 0 when nothing was lost, nothing happened twice, and nobody disagreed. A failure says how to run it again.
+Exits with 0 if no write was lost or duplicated and all members agreed. A failure prints the command to reproduce it.
 `;
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
 function failed(what: string, again: string, seed: number): void {
-  say(`${what}\n  again: npm run migrations -- ${again} --seed ${seed} --story`);
+  say(`${what}\n  reproduce: npm run migrations -- ${again} --seed ${seed} --story`);
   process.exitCode = 1;
 }
 
@@ -36,24 +37,24 @@ const page = (name: string, command: string, lines: readonly string[]): void => 
 };
 
 async function pairs(conditions: Conditions, between: readonly string[] | undefined): Promise<void> {
-  const some = between?.map((pair) => tryMove(...(pair.split(',') as [string, string]), conditions));
-  const moves: MigrationAssessment[] = [];
-  for await (const move of some ?? allMoves(conditions)) moves.push(move);
+  const some = between?.map((pair) => tryPair(...(pair.split(',') as [string, string]), conditions));
+  const moves: PairResult[] = [];
+  for await (const move of some ?? allPairs(conditions)) moves.push(move);
   const broken = moves.filter(({ problem }) => problem !== null && problem !== 'refused');
   for (const { from, to, problem } of broken)
     failed(`${from} to ${to}: ${problem}`, `--pairs --between ${from},${to}`, conditions.seed);
   const refused = moves.filter(({ problem }) => problem === 'refused').length;
-  const sum = `${moves.length - refused - broken.length} moves, ${refused} refused as the table says, ${broken.length} failed`;
+  const sum = `${moves.length - refused - broken.length} migrated, ${refused} refused as expected, ${broken.length} failed`;
   say(sum);
   const ids = [...new Set(moves.map(({ from }) => from))];
   const cell = (from: string, to: string): string => {
     const move = moves.find((one) => one.from === from && one.to === to);
-    return move === undefined ? '' : (move.problem ?? 'moved');
+    return move === undefined ? '' : (move.problem ?? 'ok');
   };
-  page('moves.md', '--pairs', [
-    '# Every pair of mechanisms, as last tried',
+  page('pairs.md', '--pairs', [
+    '# Migrations between every pair of mechanisms',
     '',
-    `Seed ${conditions.seed}: ${sum}. Moved: what was written was there afterwards at every member, and writing went on.`,
+    `Seed ${conditions.seed}: ${sum}.\n\nAfter each migration, the data written before it was present on every member, and new writes succeeded.`,
     '',
     `| from \\ to | ${ids.join(' | ')} |`,
     `|---|${ids.map(() => '---|').join('')}`,
@@ -63,30 +64,30 @@ async function pairs(conditions: Conditions, between: readonly string[] | undefi
 
 async function crashes(conditions: Conditions, between: readonly string[] | undefined): Promise<void> {
   const [, who, step] = /^(\w+),(.*)$/.exec(values.at ?? '') ?? [];
-  const isWanted = ({ from, to, victim }: Way): boolean =>
+  const isWanted = ({ from, to, victim }: CrashScenario): boolean =>
     (between?.includes(`${from},${to}`) ?? true) && (who ?? victim) === victim;
   const rows: string[] = [];
-  for (const way of WAYS.filter(isWanted)) {
-    const name = `${way.from} to ${way.to}`;
-    const points = step === undefined ? (await dieAt(way, null, conditions)).points : [step];
+  for (const scenario of SCENARIOS.filter(isWanted)) {
+    const name = `${scenario.from} to ${scenario.to}`;
+    const points = step === undefined ? (await crashAt(scenario, null, conditions)).points : [step];
     const times: number[] = [];
     for (const point of points)
       try {
-        times.push((await dieAt(way, point, conditions)).tookMs);
+        times.push((await crashAt(scenario, point, conditions)).tookMs);
       } catch (thrown) {
-        const again = `--crashes --between ${way.from},${way.to} --at '${way.victim},${point}'`;
+        const again = `--crashes --between ${scenario.from},${scenario.to} --at '${scenario.victim},${point}'`;
         failed(`${name}: ${(thrown as Error).message}`, again, conditions.seed);
       }
-    rows.push(`| ${[name, way.victim, points.length, times.length, Math.ceil(Math.max(...times))].join(' | ')} |`);
+    rows.push(`| ${[name, scenario.victim, points.length, times.length, Math.ceil(Math.max(...times))].join(' | ')} |`);
     say(rows.at(-1)!);
   }
   page('crash-points.md', '--crashes', [
-    '# A death at every step, as last run',
+    '# A crash at every step of a migration',
     '',
-    `Seed ${conditions.seed}. Steps: those of one member in a migration in which nobody died ([what counts as one](README.md)). At each, in a cluster of its own, that`,
-    'member died and came back: all began the next epoch alike, no acknowledged write was lost, none took effect twice.',
+    `Seed ${conditions.seed}. The [steps](README.md#crash-points) of one member were counted in a migration without faults. The member was`,
+    'then crashed and restarted at each step, in a new cluster each time. In every run, all members started the next epoch\nfrom the same state, and no acknowledged write was lost or applied twice.',
     '',
-    '| migration | who dies | steps | deaths | longest migration, simulated ms |',
+    '| migration | crashed member | steps | runs passed | longest migration, simulated ms |',
     '|---|---|---|---|---|',
     ...rows,
   ]);
@@ -107,7 +108,7 @@ async function storms(conditions: Conditions, between: readonly string[] | undef
         failed((thrown as Error).message, `--storms 1 --between ${among}`, seed);
       }
     say(
-      `${among}: ${migrations} migrations of ${moves.size} ordered pairs, over at most ${longest} simulated ms after the last fault`,
+      `${among}: ${migrations} migrations between ${moves.size} ordered pairs, finished at most ${longest} simulated ms after the last fault`,
     );
   }
 }
@@ -116,31 +117,31 @@ async function rounds(conditions: Conditions, between: readonly string[], count:
   const rows: string[] = [];
   for (const pair of between)
     try {
-      const { value, trace } = await goRounds(pair.split(','), count, conditions);
-      const words = [...tell(value), `${trace.slice(0, 16)} trace`];
+      const { value, trace } = await runRounds(pair.split(','), count, conditions);
+      const words = [...summarize(value), `${trace.slice(0, 16)} trace`];
       say(`${pair}: ${words.join(', ')}`);
       rows.push(`| ${[pair.replace(',', ' and '), ...words.map((word) => word.split(' ')[0])].join(' | ')} |`);
     } catch (thrown) {
       failed(`${pair}: ${(thrown as Error).message}`, `--rounds ${count} --between ${pair}`, conditions.seed);
     }
   page('rounds.md', `--rounds ${count}`, [
-    '# There and back, as last run',
+    '# Repeated migrations under load',
     '',
-    `Seed ${conditions.seed}. Four members, one cluster for all migrations. No acknowledged command was lost, none took effect twice, no read went back, every epoch began`,
-    'and ended alike at all members. Gap: the longest time without an acknowledged command around one migration, with time-outs of a fifth, and',
-    'with members that die. The time is simulated: it says what protocols wait for, and nothing about a machine.',
+    `Seed ${conditions.seed}. One cluster of four members migrated back and forth while members crashed. No acknowledged command was lost or`,
+    'applied twice, no read went back in time, and all members started and ended every epoch alike.\n',
+    'The gap is the longest time without an acknowledged command around one migration, with timeouts at a fifth of their\ndefaults. Time is simulated, so it shows what the protocols wait for, not the speed of a machine.',
     '',
-    '| between | migrations | deaths | acknowledged | reads | outdated messages | median gap, ms | p90 | longest | trace |',
+    '| between | migrations | crashes | acknowledged | reads | outdated messages | median gap, ms | p90 | longest | trace |',
     '|---|---|---|---|---|---|---|---|---|---|',
     ...rows,
   ]);
 }
 
-function tell({ migrations, deaths, acknowledged, reads, outdated, gaps }: Rounds): readonly string[] {
+function summarize({ migrations, crashes, acknowledged, reads, outdated, gaps }: Rounds): readonly string[] {
   const at = (share: number): number => Math.round(gaps[Math.floor(share * (gaps.length - 1))]!);
   return [
     `${migrations} migrations`,
-    `${deaths} deaths`,
+    `${crashes} crashes`,
     `${acknowledged} acknowledged commands`,
     `${reads} reads`,
     `${outdated} outdated messages`,

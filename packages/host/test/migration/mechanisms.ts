@@ -8,16 +8,19 @@ const catalog = loadCatalog();
 
 export const MECHANISMS: readonly string[] = catalog.mechanisms.map(({ id }) => id).sort();
 
-/** What is installed on every node of a world. */
+/** The plugins installed on every simulated node. */
 export interface Installed {
   readonly host: Host;
   readonly plugins: ReadonlyMap<string, MechanismPlugin>;
 }
 
-/** Bundling takes longer than most runs. */
+/** A cache, because bundling takes longer than most runs. */
 const bundled = new Map<string, Promise<{ made: HandMade; plugin: MechanismPlugin }>>();
 
-/** Mechanisms of this repository with a tier's configuration, every time in it a fifth. Not within a simulation: it reads files. */
+/**
+ * Loads this repository's mechanisms with a tier's configuration, with every duration divided by five. It reads files,
+ * so call it outside a simulation.
+ */
 export async function mechanismsAt(ids: readonly string[]): Promise<Installed> {
   for (const id of ids) if (!bundled.has(id)) bundled.set(id, load(id));
   const all = await Promise.all([...new Set(ids)].map((id) => bundled.get(id)!));

@@ -5,11 +5,14 @@ import type { Simulation } from './simulation.ts';
 interface End {
   readonly transport: Transport;
   readonly handlers: TransportHandlers;
-  /** Peers of which its owner was told that they are connected. */
+  /** The peers that have been reported to this node as connected. */
   readonly known: Set<NodeId>;
 }
 
-/** The network in memory, with what a real one adds: messages take time, in order on each lane only, and who comes back is announced. */
+/**
+ * The in-memory network with realistic behavior: messages are delayed, are ordered only within a lane, and reconnects
+ * are reported.
+ */
 export class SimulatedNetwork {
   readonly #simulation: Simulation;
   readonly #network = new MemoryNetwork();
@@ -32,7 +35,7 @@ export class SimulatedNetwork {
     this.#ends.set(self, { transport, handlers, known: new Set() });
     return {
       self,
-      send: (...letter) => transport.send(...letter),
+      send: (...sent) => transport.send(...sent),
       peers: () => transport.peers(),
       connect: (peers) => {
         transport.connect(peers);
@@ -47,7 +50,7 @@ export class SimulatedNetwork {
     };
   }
 
-  /** Both ways; nobody is told. */
+  /** Silently cuts the link in both directions. */
   cut(one: NodeId, other: NodeId): void {
     this.#network.cut(one, other);
     this.#network.cut(other, one);

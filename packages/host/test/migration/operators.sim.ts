@@ -4,7 +4,7 @@ import { inWorld, type World } from './world.ts';
 
 const cluster = { mechanisms: ['raft', 'paxos'], nodes: ['a', 'b', 'c'] };
 
-it('a member whose question was lost with a connection is asked again when it is back', async () => {
+it('a prepare request that was lost with a connection is resent after the reconnect', async () => {
   await inWorld(cluster, async (world) => {
     world.onBoundary = (_node, what, about) => {
       if (what !== 'tells c' || about !== 'prepare') return;
@@ -18,7 +18,7 @@ it('a member whose question was lost with a connection is asked again when it is
   });
 });
 
-it('a member that was cut off does not say "done" of its own migration when the others have made two of theirs', async () => {
+it('a partitioned coordinator does not report success after the others have migrated twice', async () => {
   await inWorld(cluster, async (world) => {
     let ready = 0;
     world.onBoundary = (_node, _what, about) => {
@@ -27,7 +27,7 @@ it('a member that was cut off does not say "done" of its own migration when the 
     };
     const [a, b] = [world.node('a'), world.node('b')];
     const lost = a.migration.start({ mechanism: 'paxos' });
-    await world.demand(() => a.migration.phase === 'sealing', IN_TIME_MS, 'a does not ask for the end');
+    await world.waitFor(() => a.migration.phase === 'sealing', IN_TIME_MS, 'a does not ask for the end');
     for (let i = 0; i < 2; i++) await b.migration.start({ mechanism: 'raft' });
     world.heal();
     await expect(lost).rejects.toMatchObject({ code: 'HS-2054' });
@@ -36,16 +36,16 @@ it('a member that was cut off does not say "done" of its own migration when the 
 });
 
 it.each([
-  ['who may come yet', (world: World) => vi.spyOn(world.node('a'), 'peers', 'get').mockReturnValue([])],
-  ['whose answer takes long', (world: World) => vi.spyOn(world.node('c').migration, 'receive').mockReturnValue()],
-])('a migration waits no longer than it was told for a member %s, and changes nothing', async (_, hinder) => {
+  ['that has not connected yet', (world: World) => vi.spyOn(world.node('a'), 'peers', 'get').mockReturnValue([])],
+  ['that does not answer', (world: World) => vi.spyOn(world.node('c').migration, 'receive').mockReturnValue()],
+])('a migration times out on a member %s, and changes nothing', async (_, hinder) => {
   await inWorld(cluster, async (world) => {
     const a = world.node('a');
     hinder(world);
     const asked = world.simulation.ms;
     await expect(a.migration.start({ mechanism: 'paxos' }, { timeoutMs: 500 })).rejects.toMatchObject({
       code: 'HS-2017',
-      message: expect.stringContaining('c did not answer in time'),
+      message: expect.stringMatching(/did not answer in time: (b, )?c\./),
     });
     expect(world.simulation.ms - asked).toBeLessThan(510);
     await a.propose({ key: 'color', value: 'blue' });

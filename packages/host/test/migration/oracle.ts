@@ -1,19 +1,25 @@
 import type { NodeId } from '@hypersync/interface';
 import type { NodeEvent } from '../../src/epoch/node-event.ts';
 
-/** What must hold at every member, and between them. */
-export class Judge {
+/** The test oracle: it checks invariants on each member and between members. */
+export class Oracle {
   readonly #signs = new Map<number, string>();
   readonly #mechanisms = new Map<number, string>();
   readonly #sealed = new Map<NodeId, number>();
 
   saw(event: NodeEvent): void {
-    // No plugin is slow here: to be stopped or removed, and a full disk, are the only reasons to fail.
+    // No plugin is slow here, so a node may fail only because it was stopped or removed, or its disk is full.
     if (event.type === 'node-failed' && !['HS-2021', 'HS-2027', 'HS-2052'].includes(event.error.code))
       throw new Error(`${event.node} fails: ${event.error.message}`, { cause: event.error });
     if (event.type === 'sealed') {
       const { position, sign } = event.end;
-      this.#agree(this.#signs, position.epoch, Buffer.from(sign.metadata).toString('hex'), 'ended by two signs'); // M1
+      // M1
+      this.#agree(
+        this.#signs,
+        position.epoch,
+        Buffer.from(sign.metadata).toString('hex'),
+        'ended by two different stop signs',
+      );
       this.#sealed.set(event.node, position.epoch);
     }
     if (event.type === 'node-failed') this.startsAgain(event.node);
@@ -31,17 +37,17 @@ export class Judge {
     known.set(epoch, what);
   }
 
-  /** It is told once more what it had decided since its last snapshot. */
+  /** Call after a restart, when the node delivers the decisions since its last snapshot again. */
   startsAgain(node: NodeId): void {
     this.#sealed.delete(node);
   }
 
-  /** M3: everybody begins an epoch with the same state. */
-  sameBeginnings(digests: readonly string[]): void {
+  /** M3: all members start an epoch with the same state. */
+  sameGenesis(digests: readonly string[]): void {
     if (new Set(digests).size > 1) throw new Error('members began the epoch with different states');
   }
 
-  /** M5: what was acknowledged took effect, and nothing twice. */
+  /** M5: every acknowledged command took effect, and none twice. */
   history(commands: readonly string[], acknowledged: readonly string[]): void {
     const all = new Set(commands);
     if (all.size < commands.length) throw new Error(`${commands.length - all.size} commands took effect twice`);

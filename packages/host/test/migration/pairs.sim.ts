@@ -15,7 +15,7 @@ async function made(id: string): Promise<HandMade> {
   return { ...(await realMechanism(id)), edit: (entry) => ({ ...entry, config, profile: source.profile }) };
 }
 
-describe('a cluster that goes on with another mechanism', () => {
+describe('a migration with the real sandbox and signatures', () => {
   let host: Host;
   const clusters: Cluster[] = [];
   beforeAll(async () => {
@@ -38,7 +38,7 @@ describe('a cluster that goes on with another mechanism', () => {
     ['merkle-tree', 'crdt'],
     ['quorum', 'quorum'],
     ['raft', 'quorum'],
-  ])('%s to %s: what was written is there, and writing goes on', async (from, to) => {
+  ])('%s to %s: keeps the data and accepts new writes', async (from, to) => {
     const cluster = await start(from);
     await cluster.propose({ key: 'color', value: 'blue' });
     await cluster.migrate({ mechanism: to }, { allowWeaker: true });
@@ -49,10 +49,10 @@ describe('a cluster that goes on with another mechanism', () => {
     expect(text((await cluster.read('color')).values[0])).toBe('red');
   });
 
-  it('quorum to crdt is refused with the reason, consent or not, and the cluster goes on as it was', async () => {
+  it('quorum to crdt is refused with a reason, even with consent, and the cluster keeps running', async () => {
     const cluster = await start('quorum');
     await cluster.propose({ key: 'color', value: 'blue' });
-    const refusal = { code: 'HS-2053', message: expect.stringContaining('only a total-order mechanism can settle') };
+    const refusal = { code: 'HS-2053', message: expect.stringContaining('only a total-order mechanism can reconcile') };
     await expect(cluster.migrate({ mechanism: 'crdt' }, { allowWeaker: true })).rejects.toMatchObject(refusal);
     expect(cluster.descriptor.id).toBe('quorum');
     expect(text((await cluster.read('color')).values[0])).toBe('blue');

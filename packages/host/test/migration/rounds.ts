@@ -1,7 +1,7 @@
 import type { NodeId } from '@hypersync/interface';
-import { Ledger } from './command-ledger.ts';
+import { CommandLog } from './command-log.ts';
 import { Load } from './load.ts';
-import { demandOneHistory, demandSameBeginnings, IN_TIME_MS } from './guarantees.ts';
+import { assertOneHistory, assertSameGenesis, IN_TIME_MS } from './guarantees.ts';
 import type { Conditions, Simulated } from './simulation.ts';
 import { inWorld, type World } from './world.ts';
 
@@ -9,55 +9,65 @@ const NODES: readonly NodeId[] = ['a', 'b', 'c', 'd'];
 
 export interface Rounds {
   readonly migrations: number;
-  /** Members that died meanwhile and came back. */
-  readonly deaths: number;
-  /** Commands that were acknowledged, reads that were answered, messages of earlier epochs that were said again. */
+  /** The number of member crashes. */
+  readonly crashes: number;
+  /** The numbers of acknowledged commands, answered reads, and replayed messages of earlier epochs. */
   readonly acknowledged: number;
   readonly reads: number;
   readonly outdated: number;
-  /** The longest time without an acknowledged command in each migration, simulated milliseconds, ascending. */
+  /** For each migration, the longest time without an acknowledged command, in simulated ms, in ascending order. */
   readonly gaps: readonly number[];
 }
 
 /**
- * A cluster that goes from one mechanism to another and back, under load, while members die and messages of earlier epochs come again.
- * Throws when a promise of a migration is broken (M1 to M7, M12 and M14 of README.md).
+ * Migrates a cluster back and forth under load, while members crash and messages of earlier epochs are replayed. Throws
+ * if a guarantee is violated (M1 to M7, M12 and M14 in README.md).
  */
-export function goRounds(
+export function runRounds(
   between: readonly string[],
   migrations: number,
   conditions: Conditions,
 ): Promise<Simulated<Rounds>> {
-  const options = { ...conditions, mechanisms: between, nodes: NODES, machine: () => new Ledger() };
+  const options = { ...conditions, mechanisms: between, nodes: NODES, machine: () => new CommandLog() };
   return inWorld(options, async (world) => {
     const load = new Load(world, NODES, { pauseMs: 10, reads: true });
-    await world.demand(() => load.acknowledged.length > 0, IN_TIME_MS, 'nothing is acknowledged');
+    await world.waitFor(() => load.acknowledged.length > 0, IN_TIME_MS, 'nothing is acknowledged');
     const gaps: number[] = [];
-    let [deaths, outdated] = [0, 0];
+    let [crashes, outdated] = [0, 0];
     for (let epoch = 2; epoch <= migrations + 1; epoch++) {
       const start = world.simulation.ms;
       await move(world, load, epoch, between[(epoch - 1) % 2]!);
       gaps.push(load.gapSince(start));
       for (const id of NODES.filter((one) => world.isDead(one))) {
-        deaths++;
+        crashes++;
         await world.restart(id);
       }
       const isThere = (id: NodeId): boolean => world.node(id).epoch.number === epoch;
-      await world.demand(() => NODES.every(isThere), IN_TIME_MS, `not everybody is in epoch ${epoch}`);
-      for (const letter of world.letters.splice(0).filter(({ channel }) => channel < epoch)) {
-        world.sayAgain(letter, epoch);
+      await world.waitFor(() => NODES.every(isThere), IN_TIME_MS, `not everybody is in epoch ${epoch}`);
+      for (const sent of world.sentMessages.splice(0).filter(({ channel }) => channel < epoch)) {
+        world.replayMessage(sent, epoch);
         outdated++;
       }
-      demandSameBeginnings(world, NODES);
+      assertSameGenesis(world, NODES);
     }
     await load.end();
-    await demandOneHistory(world, NODES, load.acknowledged);
+    await assertOneHistory(world, NODES, load.acknowledged);
     const { acknowledged, reads } = load;
-    return { migrations, deaths, acknowledged: acknowledged.length, reads, outdated, gaps: gaps.sort((a, b) => a - b) };
+    return {
+      migrations,
+      crashes,
+      acknowledged: acknowledged.length,
+      reads,
+      outdated,
+      gaps: gaps.sort((a, b) => a - b),
+    };
   });
 }
 
-/** Until commands are acknowledged in the next epoch. Every other time a member is to die at some step. */
+/**
+ * Migrates and waits for acknowledged commands in the next epoch. With probability 1/2, a member crashes at a random
+ * step.
+ */
 async function move(world: World, load: Load, epoch: number, mechanism: string): Promise<void> {
   const { random } = world.simulation;
   const victim = random.chance(1, 2) ? random.pick(NODES) : null;
@@ -68,10 +78,10 @@ async function move(world: World, load: Load, epoch: number, mechanism: string):
   const others = NODES.filter((id) => id !== victim).map((id) => world.node(id));
   const arrived = (): boolean => others.every((node) => node.epoch.number === epoch);
   for (const node of others.slice(0, 2)) node.migration.start({ mechanism }, { allowWeaker: true }).catch(() => {});
-  await world.demand(arrived, IN_TIME_MS, `epoch ${epoch} of ${mechanism} does not begin`);
+  await world.waitFor(arrived, IN_TIME_MS, `epoch ${epoch} of ${mechanism} does not begin`);
   const there = load.acknowledged.length;
   const goesOn = (): boolean =>
     load.acknowledged.length > there + 2 && others.every(({ migration }) => migration.phase !== 'sealing');
-  await world.demand(goesOn, IN_TIME_MS, `nothing is acknowledged in epoch ${epoch}`);
+  await world.waitFor(goesOn, IN_TIME_MS, `nothing is acknowledged in epoch ${epoch}`);
   world.onBoundary = () => {};
 }

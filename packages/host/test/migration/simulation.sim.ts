@@ -2,17 +2,17 @@ import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { within } from '@hypersync/network';
+import { withDeadline } from '@hypersync/network';
 import { expect, it } from 'vitest';
-import { goRounds } from './rounds.ts';
+import { runRounds } from './rounds.ts';
 import { SEED, Simulation } from './simulation.ts';
 import { inWorld } from './world.ts';
 
 const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
 const never = new Promise<never>(() => {});
 
-it('the same seed gives the same trace, at once and in another process; the next seed another one', async () => {
-  const traceOf = async (seed: number) => (await goRounds(['raft', 'pbft'], 2, { seed })).trace;
+it('the same seed gives the same trace, also concurrently and in another process; another seed does not', async () => {
+  const traceOf = async (seed: number) => (await runRounds(['raft', 'pbft'], 2, { seed })).trace;
   const elsewhere = promisify(execFile)(process.execPath, [
     MAIN,
     '--rounds=2',
@@ -25,7 +25,7 @@ it('the same seed gives the same trace, at once and in another process; the next
   expect((await elsewhere).stdout).toContain(`${first!.slice(0, 16)} trace`);
 });
 
-it('a failure names its seed and moment, and leaves the clocks of the process as they were', async () => {
+it('a failure names its seed and time, and the real clocks are restored', async () => {
   const clocks = () => [
     setTimeout,
     clearTimeout,
@@ -42,18 +42,18 @@ it('a failure names its seed and moment, and leaves the clocks of the process as
   expect(clocks()).toEqual(before);
 });
 
-it('a time-out that one run left open is none of the next', async () => {
-  await Simulation.run({ seed: 1 }, async () => void within(never, 1000, () => 'late'));
-  expect((await Simulation.run({ seed: 1 }, () => within(never, 1000, () => 'late'))).value).toBe('late');
+it('a timeout left pending by one run does not affect the next', async () => {
+  await Simulation.run({ seed: 1 }, async () => void withDeadline(never, 1000, () => 'late'));
+  expect((await Simulation.run({ seed: 1 }, () => withDeadline(never, 1000, () => 'late'))).value).toBe('late');
 });
 
 it('a run that waits for the real world fails', async () => {
   await expect(Simulation.run({ seed: 1 }, () => readFile(MAIN))).rejects.toThrow('something that is not simulated');
 });
 
-it('a promise that is broken within a node ends the run, though the node would catch it', async () => {
+it('a violation inside a node fails the run, even if the node would catch the error', async () => {
   const run = inWorld({ mechanisms: ['raft'], nodes: ['a', 'b', 'c'] }, async (world) => {
-    world.judge.saw({ type: 'epoch', node: 'x', epoch: 2, mechanism: 'paxos' });
+    world.oracle.saw({ type: 'epoch', node: 'x', epoch: 2, mechanism: 'paxos' });
     await world.migrate({ mechanism: 'raft' }, {}).catch(() => {});
   });
   await expect(run).rejects.toThrow(/simulated ms: epoch 2 is of two mechanisms$/);

@@ -3,10 +3,10 @@ import { crc32 } from 'node:zlib';
 import { Prng } from '@hypersync/consensus-kit';
 import { VirtualClock } from './virtual-clock.ts';
 
-/** The same in every run of the tests, unless somebody asks for another one. */
+/** The seed for tests. It is fixed unless `HYPERSYNC_SEED` is set. */
 export const SEED = Number(process.env['HYPERSYNC_SEED'] ?? 1);
 
-/** Least and most that something takes, microseconds: a local network, a solid-state disk, a thread beside the main one. */
+/** Minimum and maximum delays in microseconds, modeled on a local network, an SSD and a worker thread. */
 const TAKES = {
   message: [50, 500],
   disk: [100, 2000],
@@ -15,26 +15,26 @@ const TAKES = {
   start: [1000, 20_000],
 } as const;
 const LONGEST_STALL = 200_000;
-/** No test's own time-out can ring during a run. */
-const MOST_MS = 3_600_000;
+/** Limit on simulated time. A test's own timeout cannot fire during a run. */
+const MAX_MS = 3_600_000;
 
 export interface Conditions {
   readonly seed: number;
-  /** One in so many things that take time takes up to 200 ms more; default: none. */
+  /** One in this many delays is up to 200 ms longer. By default none is. */
   readonly stalls?: number;
-  /** Is told everything that happens, line by line. */
+  /** Receives the execution trace, line by line. */
   readonly story?: ((line: string) => void) | undefined;
 }
 
 export interface Simulated<T> {
   readonly value: T;
-  /** Digest of all that happened, and when. */
+  /** A digest of all events and their times. */
   readonly trace: string;
 }
 
-/** Time and chance of one run. */
+/** The virtual time and the randomness of one run. */
 export class Simulation {
-  /** For what a scenario chooses. */
+  /** Randomness for the scenario's own choices. */
   readonly random: Prng;
   readonly clock = new VirtualClock();
   readonly #conditions: Conditions;
@@ -49,9 +49,9 @@ export class Simulation {
   }
 
   /**
-   * Runs `scenario` in virtual time; what it throws names the seed. From its first step to its last the event loop does not turn. So nothing
-   * else in the process meets the virtual clock, runs that are started at once take turns, and a scenario that waits for a real disk or
-   * thread fails, where it would have been unrepeatable.
+   * Runs a scenario in virtual time; errors name the seed. The event loop does not turn during a run. So nothing else
+   * in the process sees the virtual clock, concurrent runs take turns, and a scenario that waits for a real disk or
+   * thread fails instead of being unrepeatable.
    */
   static async run<T>(conditions: Conditions, scenario: (simulation: Simulation) => Promise<T>): Promise<Simulated<T>> {
     await new Promise((resolve) => setImmediate(resolve));
@@ -68,12 +68,12 @@ export class Simulation {
     }
   }
 
-  /** Since the run began. */
+  /** Simulated ms since the run began. */
   get ms(): number {
     return this.clock.now / 1000;
   }
 
-  /** How long it takes this time, microseconds. */
+  /** Draws a delay, in microseconds. */
   delay(what: keyof typeof TAKES): number {
     const { stalls } = this.#conditions;
     const stall = stalls !== undefined && this.#delays.chance(1, stalls) ? this.#delays.nextInt(LONGEST_STALL) : 0;
@@ -88,14 +88,14 @@ export class Simulation {
     return new Promise((resolve) => this.clock.after(1000 * ms, resolve));
   }
 
-  /** Something that happened. `more` is for who reads the story. */
+  /** Adds a line to the trace. `more` adds detail that is printed but not hashed. */
   note(what: string, bytes?: Uint8Array, more?: () => string): void {
     const line = `${this.ms.toFixed(3)} ${what}${bytes === undefined ? '' : ` #${crc32(bytes).toString(16)}`}`;
     this.#trace.update(`${line}\n`);
     this.#conditions.story?.(more === undefined ? line : `${line} ${more()}`);
   }
 
-  /** Ends the run, from where a throw would be caught by the code under test. */
+  /** Fails the run. Use it where the code under test would catch an exception. */
   fail(thrown: unknown): void {
     this.#failure ??= { thrown };
   }
@@ -107,11 +107,11 @@ export class Simulation {
       (thrown: unknown) => this.fail(thrown),
     );
     for (;;) {
-      // Comes when no promise has anything left to do, and before the event loop.
+      // Resumes after all pending promise jobs and before the event loop turns.
       await new Promise((resolve) => process.nextTick(resolve));
       if (this.#failure !== null) throw this.#failure.thrown;
       if (isOver) return scenario;
-      if (this.ms > MOST_MS) throw new Error('it does not end');
+      if (this.ms > MAX_MS) throw new Error('it does not end');
       if (!this.clock.tick()) throw new Error('it waits for something that is not simulated');
     }
   }

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { SEED } from './simulation.ts';
 import { storm } from './storms.ts';
 
-/** `npm run migrations -- --storms N` goes through many seeds. */
-it('a cluster whose members die and are cut off while it moves keeps every promise', async () => {
+/** `npm run migrations -- --storms N` runs many seeds. */
+it('a cluster keeps every guarantee while members crash and are partitioned during migrations', async () => {
   expect((await storm({ seed: SEED })).value.epochs.length).toBeGreaterThan(1);
 });

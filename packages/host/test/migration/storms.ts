@@ -3,30 +3,33 @@ import type { NodeId } from '@hypersync/interface';
 import type { Epoch } from '../../src/epoch/epoch.ts';
 import type { MigrationTarget } from '../../src/migration/coordinator.ts';
 import { requiredAuthorizers, assessMigration } from '../../src/migration/compatibility.ts';
-import { Ledger } from './command-ledger.ts';
+import { CommandLog } from './command-log.ts';
 import { Load } from './load.ts';
-import { demandLastEpochOnly, demandOneHistory, demandSameBeginnings, IN_TIME_MS } from './guarantees.ts';
+import { assertOnlyCurrentEpoch, assertOneHistory, assertSameGenesis, IN_TIME_MS } from './guarantees.ts';
 import type { Conditions, Simulated } from './simulation.ts';
 import { inWorld, type World } from './world.ts';
 
 const ORDERED = ['raft', 'paxos', 'pbft', 'simple-bft', 'tendermint', 'hotstuff', 'proof-of-stake'];
-/** The others that hold values by keys. */
+/** The mechanisms without total order that store values by key. */
 const KEYED = ['quorum', 'crdt', 'merkle-tree', 'vector-clock'];
 const FAULTS = 8;
-/** After the last fault: mechanisms have backed off, and a member may wait ten seconds for an answer that was lost. */
+/**
+ * Time allowed after the last fault. Mechanisms have backed off by then, and a member may wait 10 s for a lost answer.
+ */
 const CALM_MS = 30_000;
 
 export interface Storm {
   /** The mechanism of each epoch. */
   readonly epochs: readonly string[];
-  /** From the end of the last fault until all were in one more epoch, simulated milliseconds. */
+  /** Simulated ms from the end of the last fault until all members were in one more epoch. */
   readonly calmMs: number;
 }
 
 /**
- * Operators, at times two at once, move a cluster from mechanism to mechanism while any number of its members die, are cut off or have a full disk, and come
- * back at any time; one of five is removed and taken in again. The seed chooses all of it, unless it is to be `between` certain
- * mechanisms, one of them ordered. Throws when a promise is broken.
+ * Runs migrations, sometimes by two operators at once, while any number of members crash, are partitioned or run out of
+ * disk space, and recover at random times. In a cluster of five, one member is also removed and added again. The seed
+ * chooses everything, except the mechanisms if `between` is given; one of those must provide total order. Throws if a
+ * guarantee is violated.
  */
 export function storm(conditions: Conditions, between?: readonly string[]): Promise<Simulated<Storm>> {
   const random = new Prng(conditions.seed, 2);
@@ -36,7 +39,7 @@ export function storm(conditions: Conditions, between?: readonly string[]): Prom
   );
   const isOrdered = mechanisms.every((id) => ORDERED.includes(id));
   const weather = random.chance(1, 2) ? { stalls: random.pick([50, 500]) } : {};
-  const cluster = { mechanisms, nodes, machine: () => new Ledger(), member: (id: NodeId) => ({ publicKey: id }) };
+  const cluster = { mechanisms, nodes, machine: () => new CommandLog(), member: (id: NodeId) => ({ publicKey: id }) };
   return inWorld({ ...conditions, ...weather, ...cluster }, async (world) => {
     const load = new Load(world, nodes, { pauseMs: 100, reads: isOrdered });
     const operator = new Operator(world, nodes, mechanisms, isOrdered && nodes.length > 4);
@@ -45,20 +48,20 @@ export function storm(conditions: Conditions, between?: readonly string[]): Prom
     const calm = world.simulation.ms;
     operator.finish();
     const isThere = (id: NodeId): boolean => operator.isDone && world.node(id).epoch.number === operator.latest.number;
-    await world.demand(() => nodes.every(isThere), CALM_MS, 'not everybody comes to a last epoch');
+    await world.waitFor(() => nodes.every(isThere), CALM_MS, 'not everybody comes to a last epoch');
     const calmMs = world.simulation.ms - calm;
     await Promise.all([asking, load.end()]);
     const last = nodes.map((id) => world.node(id).propose({ key: id, value: 'v' }, { timeoutMs: CALM_MS }));
     await Promise.all(last);
-    demandSameBeginnings(world, nodes);
-    await demandOneHistory(world, nodes, [...load.acknowledged, ...nodes]);
-    await demandLastEpochOnly(world, nodes);
-    const epochs = Array.from({ length: operator.latest.number }, (_, i) => world.judge.mechanismOf(i + 1)!);
+    assertSameGenesis(world, nodes);
+    await assertOneHistory(world, nodes, [...load.acknowledged, ...nodes]);
+    await assertOnlyCurrentEpoch(world, nodes);
+    const epochs = Array.from({ length: operator.latest.number }, (_, i) => world.oracle.mechanismOf(i + 1)!);
     return { epochs, calmMs };
   });
 }
 
-/** One fault, from some step of a migration on; over when this returns. */
+/** Injects one fault at a random step of a migration, and returns when it has been repaired. */
 async function strike(world: World, nodes: readonly NodeId[]): Promise<void> {
   const { simulation } = world;
   const { random } = simulation;
@@ -83,7 +86,10 @@ async function strike(world: World, nodes: readonly NodeId[]): Promise<void> {
   await Promise.all(mends.map((mend) => away().then(mend)));
 }
 
-/** Counts neither a mechanism's messages nor its flushes, which would be nearly all. Where no such step comes, it is at some time. */
+/**
+ * Acts at a random step. Mechanism messages and flushes do not count, because they would be nearly all steps. If the
+ * step never comes, it acts after a timeout.
+ */
 async function atSomeStep(world: World, act: (node: NodeId) => void): Promise<void> {
   const { random } = world.simulation;
   let steps = random.nextInt(80);
@@ -102,9 +108,9 @@ class Operator {
   readonly #nodes: readonly NodeId[];
   readonly #mechanisms: readonly string[];
   readonly #everybody: Epoch['members'];
-  /** Only under one order: elsewhere what a member alone has heard of goes with it. */
+  /** Members are removed only under total order. Otherwise writes known only to them would be lost. */
   readonly #removes: boolean;
-  /** What is to come after each epoch. */
+  /** The migration target that follows each epoch. */
   readonly #wanted = new Map<number, MigrationTarget>();
   #leastEpoch = Number.POSITIVE_INFINITY;
 
@@ -125,7 +131,7 @@ class Operator {
     return number >= this.#leastEpoch && ORDERED.includes(mechanism) && members.length === this.#nodes.length;
   }
 
-  /** One more migration, to one order of all operations: there everything can be compared. */
+  /** Requests a final migration to total order, under which all members' states can be compared. */
   finish(): void {
     this.#leastEpoch = this.latest.number + 1;
   }
@@ -164,7 +170,7 @@ class Operator {
     const options = { allowWeaker: true, timeoutMs: IN_TIME_MS };
     const plans = await Promise.all(asked.map(({ migration }) => migration.start(target, options).catch(() => null)));
     const since = Array.from({ length: this.latest.number - number }, (_, i) =>
-      world.judge.mechanismOf(number + 1 + i),
+      world.oracle.mechanismOf(number + 1 + i),
     );
     if (plans.some((plan) => plan !== null) && since.length > 0 && !since.includes(target.mechanism))
       world.simulation.fail(new Error(`done, and no epoch after ${number} is of ${target.mechanism}`));

@@ -1,11 +1,11 @@
-import { within } from '@hypersync/network';
+import { withDeadline } from '@hypersync/network';
 
-/** What `setImmediate` waits, microseconds. Not nothing: who is busy for ever has to come to the end of its time, too. */
+/** The delay of `setImmediate`, in microseconds. It is not zero, so that a busy loop still reaches its deadline. */
 const TURN = 10;
-/** What the wall clock shows at first: 2026-01-01, milliseconds. */
+/** The initial wall time, 2026-01-01, in ms. */
 const BEGAN = 1_767_225_600_000;
 
-/** As much of Node's timers as the host uses. */
+/** The part of Node's timer API that the host uses. */
 class Timer {
   readonly at: number;
   readonly ring: () => void;
@@ -20,13 +20,16 @@ class Timer {
   }
 }
 
-/** Time that passes only from one timer to the next. Those of one moment ring in the order in which they were set. */
+/**
+ * A clock that jumps from one timer to the next. Timers with the same due time fire in the order in which they were
+ * set.
+ */
 export class VirtualClock {
-  /** The next one last. */
+  /** Sorted so that the next timer to fire is last. */
   readonly #timers: Timer[] = [];
   #now = 0;
 
-  /** Microseconds since it was made. */
+  /** Microseconds since the clock was created. */
   get now(): number {
     return this.#now;
   }
@@ -37,7 +40,7 @@ export class VirtualClock {
     return timer;
   }
 
-  /** Rings the next timer; false when there is none. */
+  /** Fires the next timer. Returns false if there is none. */
   tick(): boolean {
     const timer = this.#timers.pop();
     if (timer === undefined) return false;
@@ -46,7 +49,7 @@ export class VirtualClock {
     return true;
   }
 
-  /** Takes the place of the process's clocks and timers until what it returns is called. */
+  /** Replaces the process's clocks and timers until the returned function is called. */
   install(): () => void {
     const clear = (timer: unknown): void => this.#clear(timer);
     const later = (micros: number, callback: (...values: unknown[]) => void, values: unknown[]): Timer =>
@@ -76,7 +79,7 @@ export class VirtualClock {
     if (place >= 0) this.#timers.splice(place, 1);
   }
 
-  /** Of the first one that is due at that time or before. */
+  /** Returns the index of the first timer that is due at or before this time. */
   #placeOf(at: number): number {
     let [low, high] = [0, this.#timers.length];
     while (low < high) {
@@ -94,7 +97,10 @@ function replace(owner: object, name: string, value: unknown): () => void {
   return () => void (before ? Object.defineProperty(owner, name, before) : Reflect.deleteProperty(owner, name));
 }
 
-/** Calls of `within` share its latest timer, whichever clock that is of: this one suits no other call. */
+/**
+ * Calls of `withDeadline` share their latest timer, even across clocks. This replaces it with one that no other call
+ * can use.
+ */
 function forgetSharedTimer(): void {
-  void within(Promise.resolve(), 0, () => {});
+  void withDeadline(Promise.resolve(), 0, () => {});
 }

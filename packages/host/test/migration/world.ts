@@ -12,16 +12,19 @@ import { describeEvent } from '../../src/telemetry/event-texts.ts';
 import { KeyValue } from '../../src/state/key-value.ts';
 import type { StateMachine } from '../../src/state/state-machine.ts';
 import { systemTime } from '../../src/primitives/time.ts';
-import { Judge } from './oracle.ts';
-import { DataFolder, openRealm, simulatedKeys, type Life } from './machine.ts';
+import { Oracle } from './oracle.ts';
+import { SimulatedDataDirectory, openRealm, simulatedKeys, type Incarnation } from './machine.ts';
 import { mechanismsAt, type Installed } from './mechanisms.ts';
 import { SimulatedNetwork } from './network.ts';
 import { SEED, Simulation, type Conditions, type Simulated } from './simulation.ts';
 
-/** What a node is about to do that others, or its next incarnation, can notice; `about`: the kind of message, or the epoch of a disk. */
+/**
+ * Called at each action of a node that peers or its next incarnation can observe. `about` is the message type or a
+ * disk's epoch.
+ */
 export type Boundary = (node: NodeId, what: string, about?: string) => void;
 
-export interface Letter {
+export interface SentMessage {
   readonly from: NodeId;
   readonly to: NodeId;
   /** The epoch that it belongs to. */
@@ -30,18 +33,20 @@ export interface Letter {
 }
 
 export interface WorldOptions extends Partial<Conditions> {
-  /** Those that are installed; the cluster is founded with the first. */
+  /** The installed mechanisms. The cluster is bootstrapped with the first. */
   readonly mechanisms: readonly string[];
   readonly nodes: readonly NodeId[];
-  /** Default: keys and values. */
+  /** The default is the built-in key-value store. */
   readonly machine?: () => StateMachine;
-  /** Default: one vote, and no public key, so that it signs no beginning of an epoch. */
+  /** The default is weight 1 and no public key, so that the member signs no epoch certificate. */
   readonly member?: (id: NodeId) => Partial<ClusterMember>;
-  /** What some nodes run in place of the mechanism. */
+  /** Wraps the mechanism on the nodes that are Byzantine. */
   readonly faulty?: Readonly<Record<NodeId, (honest: MechanismPlugin) => MechanismPlugin>>;
 }
 
-/** Starts a cluster in a simulation of its own, plays `scenario` with it and stops it. The same options give the same run. */
+/**
+ * Starts a cluster in a new simulation, runs the scenario and stops the cluster. The same options give the same run.
+ */
 export async function inWorld<T>(options: WorldOptions, scenario: (world: World) => Promise<T>): Promise<Simulated<T>> {
   const installed = await mechanismsAt(options.mechanisms);
   return Simulation.run({ ...options, seed: options.seed ?? SEED }, async (simulation) => {
@@ -53,22 +58,22 @@ export async function inWorld<T>(options: WorldOptions, scenario: (world: World)
   });
 }
 
-/** A cluster whose nodes can crash between any two of their effects: what was not flushed is lost, and they start again. */
+/** A simulated cluster whose nodes can crash between any two effects, lose their unflushed writes and restart. */
 export class World {
   readonly simulation: Simulation;
   readonly installed: Installed;
   readonly notifier = new ChangeNotifier();
   /** Sees every event of the honest nodes. */
-  readonly judge = new Judge();
+  readonly oracle = new Oracle();
   onBoundary: Boundary = () => {};
   onEvent: (event: NodeEvent) => void = () => {};
-  /** Some of what mechanisms said lately, to be said again when it is out of date. */
-  readonly letters: Letter[] = [];
+  /** A sample of recent mechanism messages, to be replayed in later epochs. */
+  readonly sentMessages: SentMessage[] = [];
   readonly #options: WorldOptions;
   readonly #network: SimulatedNetwork;
   readonly #nodes = new Map<NodeId, Node>();
-  readonly #folders: ReadonlyMap<NodeId, DataFolder>;
-  readonly #lives = new Map<NodeId, Life>();
+  readonly #folders: ReadonlyMap<NodeId, SimulatedDataDirectory>;
+  readonly #incarnations = new Map<NodeId, Incarnation>();
   readonly #transports = new Map<NodeId, Transport>();
   #sent = 0;
 
@@ -77,21 +82,21 @@ export class World {
     this.installed = installed;
     this.#options = options;
     this.#network = new SimulatedNetwork(simulation);
-    this.#folders = new Map(options.nodes.map((id) => [id, new DataFolder(simulation)]));
+    this.#folders = new Map(options.nodes.map((id) => [id, new SimulatedDataDirectory(simulation)]));
   }
 
-  /** Its latest incarnation. */
+  /** Returns a node's latest incarnation. */
   node(id: NodeId): Node {
     return this.#nodes.get(id)!;
   }
 
-  /** Those of which its data folder holds something. */
+  /** Returns the epochs for which a node's data directory holds data. */
   epochsOf(id: NodeId): readonly number[] {
     return [...this.#folders.get(id)!.epochs];
   }
 
   isDead(id: NodeId): boolean {
-    return this.#lives.get(id)!.isOver;
+    return this.#incarnations.get(id)!.isOver;
   }
 
   async start(): Promise<void> {
@@ -99,35 +104,35 @@ export class World {
     await Promise.all(nodes.map((node) => node.run()));
   }
 
-  /** From now on nothing of this incarnation reaches disk or network. */
+  /** Crashes a node: nothing more from this incarnation reaches the disk or the network. */
   kill(id: NodeId): void {
     this.simulation.note(`${id} dies`);
-    this.#lives.get(id)!.isOver = true;
+    this.#incarnations.get(id)!.isOver = true;
     void this.#transports.get(id)?.close();
     queueMicrotask(() => this.notifier.notify());
   }
 
-  /** For this incarnation, until what it returns is called. */
+  /** Makes this incarnation's disk full until the returned function is called. */
   fillDisk(id: NodeId): () => void {
-    const life = this.#lives.get(id)!;
+    const incarnation = this.#incarnations.get(id)!;
     this.simulation.note(`the disk of ${id} is full`);
-    life.isFull = true;
-    return () => void (life.isFull = false);
+    incarnation.isFull = true;
+    return () => void (incarnation.isFull = false);
   }
 
   async restart(id: NodeId): Promise<void> {
     this.kill(id);
     await this.node(id).stop({ drainMs: 0 });
     await this.simulation.take('start');
-    this.judge.startsAgain(id);
+    this.oracle.startsAgain(id);
     const node = await this.#load(id);
-    const life = this.#lives.get(id)!;
+    const incarnation = this.#incarnations.get(id)!;
     await node.run().catch((thrown: unknown) => {
-      if (!life.isOver) throw thrown;
+      if (!incarnation.isOver) throw thrown;
     });
   }
 
-  /** Nothing passes between these and the others, and nobody is told. */
+  /** Silently partitions these nodes from the others. */
   separate(ids: readonly NodeId[]): void {
     this.simulation.note(`${ids.join(', ')} cut off`);
     for (const other of this.#options.nodes.filter((id) => !ids.includes(id)))
@@ -139,12 +144,12 @@ export class World {
     this.#network.heal();
   }
 
-  /** As if it had been under way all the time, and belonged to this epoch. */
-  sayAgain({ from, to, bytes }: Letter, channel: number): void {
+  /** Replays an old message as if it belonged to the given epoch. */
+  replayMessage({ from, to, bytes }: SentMessage, channel: number): void {
     this.#transports.get(from)!.send(to, channel, bytes, 'control');
   }
 
-  /** Asks as many nodes as it takes. */
+  /** Sends the migration request to as many nodes as must authorize it. */
   async migrate(target: MigrationTarget, options: Parameters<Migration['start']>[1]): Promise<void> {
     const nodes = this.#options.nodes.map((id) => this.node(id));
     const [{ descriptor, epoch }] = nodes as [Node];
@@ -152,8 +157,8 @@ export class World {
     await Promise.all(asked.map((node) => node.migration.start(target, options)));
   }
 
-  /** Throws `broken`, and where everybody is, unless `condition` holds within so many simulated milliseconds. */
-  async demand(condition: () => boolean, withinMs: number, broken: string): Promise<void> {
+  /** Throws `broken`, with every node's status, unless `condition` holds within the simulated time limit. */
+  async waitFor(condition: () => boolean, withinMs: number, broken: string): Promise<void> {
     if (await this.notifier.until(condition, withinMs)) return;
     const lines = [...this.#nodes].map(async ([id, node]) => {
       const status = await node.status().catch((error: Error) => error.message);
@@ -172,8 +177,12 @@ export class World {
     const { mechanisms, nodes, machine = () => new KeyValue(), member, faulty } = this.#options;
     const { simulation } = this;
     const { host, plugins } = this.installed;
-    const life: Life = { isOver: false, isFull: false, step: (what, about) => this.#step(id, life, what, about) };
-    this.#lives.set(id, life);
+    const incarnation: Incarnation = {
+      isOver: false,
+      isFull: false,
+      step: (what, about) => this.#step(id, incarnation, what, about),
+    };
+    this.#incarnations.set(id, incarnation);
     const members = nodes.map((one) => ({ id: one, address: '', weight: 1, publicKey: '', ...member?.(one) }));
     const mechanism = mechanisms[0]!;
     const epoch = { number: 1, mechanism, config: host.plugin(mechanism).entry.config as Epoch['config'], members };
@@ -186,16 +195,16 @@ export class World {
         plugin: (wanted) => host.plugin(wanted),
         admit: () => {},
         openRealm: (plugin) => openRealm(simulation, wrap(plugins.get(plugin.id)!)),
-        storage: await this.#folders.get(id)!.open(life),
+        storage: await this.#folders.get(id)!.open(incarnation),
         addressOf: () => '',
-        network: async (handlers) => this.#noticed(life, this.#network.open(id, handlers)),
+        network: async (handlers) => this.#noticed(incarnation, this.#network.open(id, handlers)),
         keys: () => simulatedKeys(simulation),
         machine: machine(),
         time: systemTime,
         random: { bytes: (length) => Uint8Array.from({ length }, () => simulation.random.nextInt(256)) },
         autoRestart: true,
-        // An epoch that it begins as it dies is durable, and counts.
-        onEvent: (event) => void ((life.isOver && event.type !== 'epoch') || this.#saw(event)),
+        // An epoch that a node enters as it crashes is durable, so its event counts.
+        onEvent: (event) => void ((incarnation.isOver && event.type !== 'epoch') || this.#saw(event)),
       },
       new EventStream(1),
       this.notifier,
@@ -205,17 +214,17 @@ export class World {
     return node;
   }
 
-  #step(id: NodeId, life: Life, what: string, about?: string, letter?: Letter): void {
-    if (life.isOver) return;
-    const more = letter && (() => this.#describe(letter));
-    this.simulation.note(`${id} ${what}${about === undefined ? '' : ` (${about})`}`, letter?.bytes, more);
+  #step(id: NodeId, incarnation: Incarnation, what: string, about?: string, sent?: SentMessage): void {
+    if (incarnation.isOver) return;
+    const more = sent && (() => this.#describe(sent));
+    this.simulation.note(`${id} ${what}${about === undefined ? '' : ` (${about})`}`, sent?.bytes, more);
     this.onBoundary(id, what, about);
-    // No node has a reason to tell anybody.
+    // Nodes do not notify after dropping an epoch.
     if (what.startsWith('after it dropped')) this.notifier.notify();
   }
 
-  #describe({ channel, bytes }: Letter): string {
-    const mechanism = this.judge.mechanismOf(channel);
+  #describe({ channel, bytes }: SentMessage): string {
+    const mechanism = this.oracle.mechanismOf(channel);
     return mechanism === undefined ? '' : this.installed.plugins.get(mechanism)!.describeMessage(bytes);
   }
 
@@ -224,34 +233,34 @@ export class World {
     if (event.type !== 'decision') simulation.note(`${event.node}: ${describeEvent(event).text}`);
     else simulation.note(`${event.node} decides ${JSON.stringify(event.decision.position)}`, event.decision.value);
     try {
-      if (this.#options.faulty?.[event.node] === undefined) this.judge.saw(event);
+      if (this.#options.faulty?.[event.node] === undefined) this.oracle.saw(event);
       this.onEvent(event);
     } catch (thrown) {
       simulation.fail(thrown);
     }
   }
 
-  #noticed(life: Life, transport: Transport): Transport {
+  #noticed(incarnation: Incarnation, transport: Transport): Transport {
     const from = transport.self;
     this.#transports.set(from, transport);
-    if (life.isOver) void transport.close();
+    if (incarnation.isOver) void transport.close();
     return {
       ...transport,
       send: (to, channel, bytes, lane) => {
-        const letter = { from, to, channel, bytes };
-        if (channel === PEER_CHANNEL) this.#step(from, life, `tells ${to}`, decodePeerMessage(bytes)?.t, letter);
+        const sent = { from, to, channel, bytes };
+        if (channel === PEER_CHANNEL) this.#step(from, incarnation, `tells ${to}`, decodePeerMessage(bytes)?.t, sent);
         else {
-          this.#step(from, life, `sends to ${to}`, `epoch ${channel}`, letter);
-          this.#keep(letter);
+          this.#step(from, incarnation, `sends to ${to}`, `epoch ${channel}`, sent);
+          this.#keep(sent);
         }
-        return !life.isOver && transport.send(to, channel, bytes, lane);
+        return !incarnation.isOver && transport.send(to, channel, bytes, lane);
       },
     };
   }
 
-  #keep(letter: Letter): void {
+  #keep(sent: SentMessage): void {
     if (this.#sent++ % 17 !== 0) return;
-    this.letters.push({ ...letter, bytes: letter.bytes.slice() });
-    if (this.letters.length > 400) this.letters.splice(0, 100);
+    this.sentMessages.push({ ...sent, bytes: sent.bytes.slice() });
+    if (this.sentMessages.length > 400) this.sentMessages.splice(0, 100);
   }
 }

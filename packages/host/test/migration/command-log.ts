@@ -4,8 +4,11 @@ import type { StateMachine } from '../../src/state/state-machine.ts';
 
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
 
-/** Remembers every command (of a write, its key) as often as it took effect; whoever reads is told how many there are. */
-export class Ledger implements StateMachine {
+/**
+ * A state machine that records every command (the key, for a write) each time it is applied. A read returns their
+ * number.
+ */
+export class CommandLog implements StateMachine {
   commands: string[] = [];
 
   apply(command: Uint8Array): null {
