@@ -7,8 +7,8 @@ interface Queued {
 }
 
 /**
- * News of members that still has to travel, carried by whatever is sent anyway (SWIM, section 4.1). Per member only the
- * newest counts; the least sent goes first; what was sent often enough is forgotten.
+ * Membership updates waiting to be piggybacked on outgoing messages (SWIM, section 4.1). Holds the newest claim per
+ * member, sends the least-transmitted claims first and drops a claim at its retransmission limit.
  */
 export class ClaimQueue {
   readonly #limit: number;
@@ -26,7 +26,7 @@ export class ClaimQueue {
     this.#queued.set(claim.member, { claim, transmits: 0 });
   }
 
-  /** At most `budget` bytes of claims; counts them as sent once more. */
+  /** Returns the claims that fit in `budget` bytes and counts one transmission for each. */
   take(budget: number): readonly Claim[] {
     const most = Math.floor(budget / CLAIM_BYTES);
     const first = [...this.#queued.values()]

@@ -6,143 +6,142 @@ export const SETTINGS = {
     min: 1,
     max: 64,
     default: 6,
-    reason: 'peers that one round of news about members reaches; more than a handful only repeats what others send',
+    reason: 'each round of membership updates goes to this many peers; a large value mostly adds duplicates',
   },
   gossipIntervalMs: {
     min: 10,
     max: 60_000,
     default: 100,
-    reason: 'the pause between rounds; below 10 ms rounds carry one rumour each, above a minute rumours crawl',
+    reason:
+      'this is the interval between push rounds; a shorter one defeats batching, and a longer one delays delivery',
   },
   retransmitMultiplier: {
     min: 1,
     max: 16,
     default: 4,
-    reason:
-      'news of a member travels this many times the logarithm of the cluster size; SWIM shows that 3 to 4 is enough',
+    reason: 'a membership update is retransmitted this many times log2(n + 1); 3 or 4 is enough for SWIM',
   },
   packetBytes: {
     min: 512,
     max: 65_536,
     default: 1_400,
-    reason: 'budget of one message with what it carries beside its purpose; a datagram of an Ethernet fits 1400',
+    reason: 'this is the size budget of a message with its piggybacked updates; 1400 bytes fit in an Ethernet frame',
   },
   meshDegree: {
     min: 1,
     max: 64,
     default: 6,
-    reason:
-      'links along which rumours are pushed; fewer break when members crash, more repeat what others push already',
+    reason: 'rumours are pushed along this many mesh links; fewer are fragile under crashes, and more add duplicates',
   },
   meshLow: {
     min: 1,
     max: 64,
     default: 4,
-    reason: 'with fewer links than this a member looks for more; must not exceed meshDegree',
+    reason: 'a member with fewer mesh links grafts new ones; the value must not exceed meshDegree',
   },
   meshHigh: {
     min: 1,
     max: 128,
     default: 12,
-    reason: 'with more links than this a member takes some down; must not be below meshDegree',
+    reason: 'a member with more mesh links prunes some; the value must not be below meshDegree',
   },
   lazyDegree: {
     min: 0,
     max: 64,
     default: 6,
-    reason:
-      'members outside the mesh that are told once per heartbeat what there is; they bridge a mesh that has split',
+    reason: 'this many peers outside the mesh get an advertisement on each heartbeat, which bridges a split mesh',
   },
   heartbeatMs: {
     min: 50,
     max: 60_000,
     default: 1_000,
-    reason: 'how often links are looked after and rumours advertised; slower leaves holes in the mesh after a crash',
+    reason: 'the mesh is repaired and rumours are advertised at this interval; a longer one slows repair after a crash',
   },
   pruneBackoffMs: {
     min: 100,
     max: 3_600_000,
     default: 60_000,
-    reason: 'how long a link that was taken down stays down, so that two members do not quarrel over it',
+    reason: 'a pruned link cannot be grafted again for this time, which keeps it from flapping',
   },
   antiEntropyIntervalMs: {
     min: 50,
     max: 600_000,
     default: 500,
-    reason: 'the pause between push-pull exchanges while some member may lack a rumour; gossip alone reaches only most',
+    reason: 'push-pull runs at this interval while a member may be missing a rumour, because pushing can miss members',
   },
   idleIntervalMs: {
     min: 100,
     max: 600_000,
     default: 10_000,
-    reason: 'the pause between push-pull exchanges while every member is known to have everything',
+    reason: 'push-pull runs at this interval while all members are known to be up to date',
   },
   repairDelayMs: {
     min: 10,
     max: 60_000,
     default: 300,
-    reason: 'how long a hole in the numbers of an origin may stay before it is asked for; gossip fills most by itself',
+    reason: 'a gap in the rumours of an origin is requested after this delay, because most gaps close on their own',
   },
   probeIntervalMs: {
     min: 50,
     max: 600_000,
     default: 1_000,
-    reason: 'one member is probed per interval, so a crash is noticed after about n intervals at the latest',
+    reason: 'one member is probed per interval, so a crash is detected within about n intervals',
   },
   probeTimeoutMs: {
     min: 10,
     max: 60_000,
     default: 300,
-    reason: 'how long a direct answer may take before others are asked to try; must exceed the round trip',
+    reason: 'indirect probes start when a direct probe gets no reply for this time; it must exceed the round-trip time',
   },
   indirectProbes: {
     min: 0,
     max: 16,
     default: 3,
-    reason: 'members asked to try in our place, so that one bad link accuses nobody',
+    reason: 'this many peers probe an unresponsive member indirectly, so that one bad link causes no suspicion',
   },
   maxSelfDoubt: {
     min: 0,
     max: 8,
     default: 8,
-    reason: 'a member that misses answers probes this many times slower at most (Lifeguard); 0 never doubts itself',
+    reason:
+      'this caps the local health multiplier (Lifeguard), which slows a member that misses replies; 0 disables it',
   },
   suspicionMultiplier: {
     min: 1,
     max: 32,
     default: 4,
-    reason: 'a suspect has this many times log(n) probe intervals to refute; shorter times accuse the slow',
+    reason:
+      'a suspect has at least this many times log2(n + 1) probe intervals to refute; less time penalizes slow members',
   },
   suspicionStretch: {
     min: 1,
     max: 16,
     default: 6,
-    reason: 'a suspect that nobody else suspects has this many times as long (Lifeguard); 1 makes no difference',
+    reason: 'an unconfirmed suspicion lasts this many times the minimum timeout (Lifeguard); 1 disables the extension',
   },
   maxUnstableRumours: {
     min: 16,
     max: 1_000_000,
     default: 16_384,
-    reason:
-      'own rumours that some member lacks; beyond it publishing is refused as overloaded, nothing is lost silently',
+    reason: 'publishing is rejected as "overloaded" when this many local rumours have not reached all members',
   },
   maxUnstableBytes: {
     min: 2_097_152,
     max: 1_073_741_824,
     default: 16_777_216,
-    reason: 'bytes of own rumours that some member lacks; at least two of the largest values must fit',
+    reason: 'this limits the local rumours that have not reached all members; two values of the maximum size must fit',
   },
   history: {
     min: 0,
     max: 65_536,
     default: 64,
-    reason: 'rumours per origin kept for reading after everybody has them',
+    reason: 'this many rumours per origin are kept for reads after all members have them',
   },
   maxBatchBytes: {
     min: 4_096,
     max: 2_097_152,
     default: 262_144,
-    reason: 'bytes of one push-pull answer; with one value of 1 MiB more it must fit a message of 4 MiB',
+    reason: 'this limits one push-pull reply, which must fit in a 4 MiB message together with one more 1 MiB value',
   },
 } as const satisfies Readonly<Record<string, IntegerSetting>>;
 
@@ -150,12 +149,12 @@ export const CHOICES = {
   authentication: {
     allowed: ['channel', 'signatures'],
     reason:
-      'with signatures no relay can invent or change a rumour; each costs its origin a signature and every other member a verification',
+      'signatures keep relays from forging or altering rumours, at the cost of one signature and n - 1 verifications each',
   },
 } as const;
 
 export type GossipConfig = { readonly [K in keyof typeof SETTINGS]: number } & {
-  /** Members sign their rumours. */
+  /** Whether members sign their rumours. */
   readonly signs: boolean;
 };
 
@@ -167,14 +166,14 @@ export function validateConfig(config: Readonly<Record<string, unknown>>, _nodes
     problems.push({
       key: 'meshDegree',
       allowed: `from meshLow (${meshLow}) to meshHigh (${meshHigh})`,
-      reason: 'a mesh that is brought back to this many links must then be between the limits',
+      reason: 'the target number of mesh links must be within the lower and upper limits',
     });
   }
   if (2 * probeTimeoutMs > probeIntervalMs) {
     problems.push({
       key: 'probeTimeoutMs',
       allowed: `at most half of probeIntervalMs (${Math.floor(probeIntervalMs / 2)})`,
-      reason: 'indirect probes need the other half of the interval to come back',
+      reason: 'indirect probes need the other half of the interval to complete',
     });
   }
   return problems;
@@ -184,7 +183,7 @@ export function readConfig(config: Readonly<Record<string, unknown>>): GossipCon
   return { ...withDefaults(SETTINGS, config), signs: config['authentication'] === 'signatures' };
 }
 
-/** Least whole number not below log2(n + 1): exact, and the same on every engine. */
+/** Returns ceil(log2(n + 1)) in integer arithmetic, so that every JavaScript engine gives the same result. */
 export function logOfSize(members: number): number {
   return 32 - Math.clz32(members);
 }

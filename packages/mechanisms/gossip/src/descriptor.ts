@@ -7,7 +7,7 @@ export const DESCRIPTOR: Descriptor<'convergent'> = {
   guarantee: 'convergent',
   operations: ['publish'],
   reads: ['eventual'],
-  // Any number of crashed or separated members leaves the rest safe and available.
+  // // The remaining members stay safe and available under any number of crashes and partitions.
   faults: {
     model: 'crash',
     safety: { numerator: 1, denominator: 1 },
@@ -20,11 +20,11 @@ export const DESCRIPTOR: Descriptor<'convergent'> = {
   cost: { normal: 'O(n log n)', worst: 'O(n^2)' },
   capabilities: {
     leader: false,
-    transfer: true, // to nobody in particular: a member that stops says so
+    transfer: true, // only with `to: null`, which announces a graceful shutdown
     leases: false,
     learners: false,
     weights: false,
-    evidence: true, // where members sign
+    evidence: true, // only with `authentication: signatures`
     membership: 'none',
     snapshot: 'state',
     stop: 'frontier',

@@ -35,7 +35,10 @@ type Rumours = Extract<Purpose, { type: 'gossip' }>;
 const MICROS_PER_MS = 1_000;
 const NOBODY: readonly number[] = [];
 
-/** One member: rumours by a relay mesh (GossipSub v1.1) and push-pull (Demers et al. 1987), members by SWIM with Lifeguard. */
+/**
+ * One member of a gossip cluster. Disseminates rumours through a relay mesh (GossipSub v1.1) and push-pull anti-entropy
+ * (Demers et al. 1987), and tracks membership with SWIM and Lifeguard.
+ */
 export class Gossip implements ConsensusMechanism<G> {
   readonly descriptor = DESCRIPTOR;
   readonly #init: MechanismInit;
@@ -83,23 +86,26 @@ export class Gossip implements ConsensusMechanism<G> {
     this.#output = new StableOutput(this.#here());
   }
 
-  /** Continues from `durable`; throws when it belongs to another epoch or membership, or is damaged. */
+  /**
+   * Creates a member from its durable state.
+   * @throws RangeError if the state is corrupt or belongs to another epoch or membership.
+   */
   static create(init: MechanismInit, durable: DurableImage): Gossip {
     const node = new Gossip(init);
     const restored = readImage(durable, init.epoch, node.#members);
     if (restored === null) return node;
     node.#fresh = false;
     if (!node.#store.restore(restored))
-      throw new RangeError(`gossip: the durable image lacks rumours that it must hold.`);
+      throw new RangeError('gossip: the durable state is missing rumours that it must contain.');
     node.#handed = new HandedOver(restored.handed);
     node.#end = new EpochEnd(init.epoch, node.#members, node.#self, restored.cut);
     node.#output = new StableOutput(node.#here());
     node.#sessions = restored.sessions;
     if (node.#end.frozen) node.#freeze();
-    // A crash between disk and application may have swallowed a decision, so what is not surely handed over comes again.
+    // A crash can lose a decision between the disk and the application, so redeliver all that are unconfirmed.
     for (const rumour of node.#store.since(restored.handed)) node.#deliver(rumour);
     for (const rumour of node.#store.unsigned) node.#authorship.make(node.#output, rumour, statementOf);
-    // What was said of the life before must not be taken for this one (memberlist#345).
+    // Use a new incarnation, so that claims about the previous run do not apply to this one (memberlist#345).
     node.#membership.rise(restored.incarnation + 1);
     return node;
   }
@@ -154,7 +160,7 @@ export class Gossip implements ConsensusMechanism<G> {
         return this.#output.reject(input.ticket, 'unsupported');
       case 'time':
       case 'clock':
-      case 'compact': // nothing here depends on them
+      case 'compact': // not used by gossip
     }
   }
 
@@ -174,7 +180,7 @@ export class Gossip implements ConsensusMechanism<G> {
     this.#spread(now, this.#authorship.make(this.#output, rumour, statementOf));
   }
 
-  /** Own rumours that may leave now; a signature stays with its rumour, for whoever has to be given it later. */
+  /** Pushes local rumours that are ready to send. Stores each signature, so that the rumour can be resent later. */
   #spread(now: Micros, made: readonly Made<Rumour>[]): void {
     for (const { item, signature } of made) {
       const rumour = signature.length === 0 ? item : { ...item, signature };
@@ -184,7 +190,7 @@ export class Gossip implements ConsensusMechanism<G> {
     }
   }
 
-  /** Memory and disk together; the output holds everything else back until the disk has it. */
+  /** Stores and delivers a rumour. `StableOutput` holds back all later effects until the write is durable. */
   #take(rumour: Rumour): void {
     this.#store.add(rumour);
     this.#disk.rumour(rumour);
@@ -248,13 +254,13 @@ export class Gossip implements ConsensusMechanism<G> {
       const lie = equivocation(this.#store.find(rumour.origin, rumour.counter), rumour, this.#members);
       if (lie !== null) this.#output.evidence(lie);
       if (this.#store.has(rumour.origin, rumour.counter)) this.#overlay.seenAt(rumour, sender);
-      else if (rumour.origin === this.#self) this.#forged(sender); // nobody else numbers this member's rumours
+      else if (rumour.origin === this.#self) this.#forged(sender); // only this member creates rumours with its origin
       else if (this.#store.accepts(rumour)) {
         this.#take(rumour);
         this.#overlay.spread(rumour, [sender, ...also], this.#membership.isAlive, this.#prng);
       }
     }
-    // Only progress asks for more: a message that comes twice must not start a second exchange beside the first.
+    // Request the next batch only after progress, so that a duplicated message cannot start a second exchange.
     const isProgress = more && this.#store.count > before;
     if (isProgress) this.#sendAll([this.#pushPull.digest(sender, this.#store, this.#end.cut, true)]);
     this.#pushPull.heard(now, sender, this.#store.hasHoles);
@@ -276,7 +282,7 @@ export class Gossip implements ConsensusMechanism<G> {
     for (const { to, purpose, lane } of outgoing) this.#send(to, purpose, lane);
   }
 
-  /** A digest carries all claims, everything else as many as fit beside it. */
+  /** Sends a message. A digest carries the whole membership view; other messages piggyback the claims that fit. */
   #send(peer: number, purpose: Purpose, lane: Lane = 'control'): void {
     const budget = this.#config.packetBytes;
     const all = purpose.type === 'digest';
@@ -284,9 +290,9 @@ export class Gossip implements ConsensusMechanism<G> {
     this.#output.send(this.#members[peer]!, encodeMessage(this.#init.epoch, { claims, purpose }), lane);
   }
 
-  // The end of the epoch
+  // End of the epoch
 
-  /** Rumours that this member has published in this epoch, durably or about to be. */
+  /** Number of rumours that this member has published in this epoch, including those not yet durable. */
   get ownCounter(): number {
     return this.#store.frontier[this.#self]!;
   }
@@ -303,7 +309,7 @@ export class Gossip implements ConsensusMechanism<G> {
     this.#clockMoved = true;
   }
 
-  /** Some are told in this very step, and tell the others: nobody has to suspect this member when it falls silent. */
+  /** Announces a graceful leave in this step, so that peers do not suspect this member when it stops. */
   #leave(now: Micros, { ticket, to }: InputOf<'transfer'>): void {
     if (to !== null) return this.#output.reject(ticket, 'unsupported');
     this.#membership.leave();
@@ -311,7 +317,7 @@ export class Gossip implements ConsensusMechanism<G> {
     this.#output.resolve(ticket, { kind: 'committed', position: this.#here() });
   }
 
-  // Time
+  // Timers
 
   #settle(now: Micros): void {
     this.#disk.forget(this.#store.prune(this.#handed.vector));
@@ -326,7 +332,7 @@ export class Gossip implements ConsensusMechanism<G> {
     this.#clockMoved = false;
   }
 
-  /** Who has sealed goes on purpose: peers that see it stop need not suspect it. */
+  /** Advances the end of the epoch. A sealed member announces that it leaves, so that peers do not suspect it. */
   #settleEnd(): void {
     if (!this.#end.frozen) return;
     const final = () => ({ position: this.#here(), state: encodeSealedState(this.#members, this.#store) });
@@ -338,7 +344,7 @@ export class Gossip implements ConsensusMechanism<G> {
     return this.#overlay.queued > 0 || this.#membership.hasNews;
   }
 
-  /** What waits for links goes to them; news of members goes to `fanout` others, if none of it has gone along. */
+  /** Pushes queued rumours to the mesh, then sends any remaining membership updates to `fanout` peers. */
   #round(now: Micros): void {
     this.#nextRound = now + this.#config.gossipIntervalMs * MICROS_PER_MS;
     this.#sendAll(this.#overlay.push(this.#store));
@@ -351,7 +357,7 @@ export class Gossip implements ConsensusMechanism<G> {
     return Math.min(this.#membership.deadline, this.#overlay.deadline, this.#pushPull.deadline, round);
   }
 
-  /** Who is alive, for observers. */
+  /** The membership view, for inspection. */
   get view(): SwimView {
     return this.#membership.view;
   }

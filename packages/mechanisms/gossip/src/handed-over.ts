@@ -5,11 +5,11 @@ interface Name {
   readonly counter: number;
 }
 
-/** Which rumours the application has been given, as a vector without holes and what lies beyond it. */
+/** Tracks the rumours delivered to the application, as a gap-free version vector plus the counters above it. */
 export class HandedOver {
   #vector: Vector;
   #beyond = new Map<number, Set<number>>();
-  /** On their way to the application, in this order. */
+  /** Rumours queued for delivery, in order. */
   #onTheirWay: Name[] = [];
 
   constructor(vector: Vector) {
@@ -24,12 +24,12 @@ export class HandedOver {
     return this.#vector;
   }
 
-  /** Is about to be handed over, after all before it. */
+  /** Queues a rumour for delivery. */
   enqueue({ origin, counter }: Name): void {
     this.#onTheirWay.push({ origin, counter });
   }
 
-  /** The driver has been given the next `count`. */
+  /** Records that the next `count` queued rumours were returned to the driver. */
   over(count: number): void {
     if (count === 0) return;
     for (const { origin, counter } of this.#onTheirWay.splice(0, count)) this.add(origin, counter);

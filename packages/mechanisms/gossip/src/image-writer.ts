@@ -3,7 +3,7 @@ import type { Epoch, NodeId } from '@hypersync/interface';
 import * as image from './image.ts';
 import type { Rumour } from './rumour.ts';
 
-/** Writes the durable image as the state in memory changes. */
+/** Persists changes to the in-memory state. See `image.ts` for the records. */
 export class ImageWriter {
   readonly #output: StableOutput<'convergent'>;
 

@@ -13,15 +13,15 @@ import type { Past, PastRumour } from './past.ts';
 import { readRumour, VALUE_BYTES, writeRumour, type Rumour } from './rumour.ts';
 
 /*
- * The durable image:
- *   meta                 format, epoch, names of the members
- *   clock                frontier, and what the application has been given
- *   life                 this member's incarnation
- *   cut                  who has frozen
- *   r/<origin>/<number>  rumours
- *   p/<place>            rumours of earlier epochs, in order
- *   k/<key>              what another mechanism had before this epoch
- *   s/<session>          what was published for the session
+ * Format version of the durable state, which has these records:
+ * - `meta`: format version, epoch and member IDs
+ * - `clock`: the frontier and the vector of delivered rumours
+ * - `life`: this member's incarnation
+ * - `cut`: the members that have frozen for the end of the epoch
+ * - `r/<origin>/<counter>`: a rumour
+ * - `p/<index>`: a rumour from an earlier epoch
+ * - `k/<key>`: values imported from another mechanism
+ * - `s/<session>`: the deduplication record of a client session
  */
 const FORMAT = 1;
 export const META = 'meta';
@@ -73,7 +73,7 @@ export function encodeCut(cut: FrontierCut): Uint8Array {
   return writer.finish();
 }
 
-/** The image of a member that has said nothing yet in an epoch that began with `past`. */
+/** Returns the initial durable state of an epoch that starts with the transferred state `past`. */
 export function beginning(epoch: Epoch, members: readonly NodeId[], past: Past): DurableImage {
   const zero = zeroVector(members.length);
   const image = new Map([
@@ -95,14 +95,17 @@ export function readPastRumour(reader: ByteReader): PastRumour {
   return { origin: reader.string(64), value: reader.bytes(VALUE_BYTES) };
 }
 
-/** Null for an empty image. Throws when it is not what this mechanism wrote for this epoch and these members. */
+/**
+ * Decodes the durable state. Returns null if it is empty.
+ * @throws RangeError if it is corrupt or was written for another epoch, membership or format.
+ */
 export function readImage(image: DurableImage, epoch: Epoch, members: readonly NodeId[]): Restored | null {
   if (image.size === 0) return null;
   const expected = encodeMeta(epoch, members);
   const meta = image.get(META);
   if (meta?.length !== expected.length || !meta.every((byte, i) => byte === expected[i])) {
     throw new RangeError(
-      `gossip: the durable image was written for another epoch, other members or another format than epoch ${epoch} of ${members.join(', ')}.`,
+      `gossip: the durable state has another epoch, membership or format; expected epoch ${epoch} with members ${members.join(', ')}.`,
     );
   }
   const [frontier, handed] = readRecord(image, CLOCK, (reader) => [
@@ -134,5 +137,5 @@ function readRecord<T>(image: DurableImage, key: string, read: (reader: ByteRead
 }
 
 function damaged(key: string): RangeError {
-  return new RangeError(`gossip: record ${key} of the durable image is missing or damaged.`);
+  return new RangeError(`gossip: record "${key}" of the durable state is missing or corrupt.`);
 }

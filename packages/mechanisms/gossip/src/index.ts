@@ -1,4 +1,4 @@
-/** @file Rumours to everybody and a view of who is alive, by gossip, as a plugin. */
+/** @file The gossip plugin: epidemic broadcast with SWIM membership. */
 import type { MechanismPlugin } from '@hypersync/interface';
 import { validateConfig } from './config.ts';
 import { DESCRIPTOR } from './descriptor.ts';

@@ -3,15 +3,15 @@ import type { Micros } from '@hypersync/interface';
 import { nameOf } from './rumour.ts';
 import { MOST_SPANS, type Span } from './rumour-store.ts';
 
-/** Heartbeats for which a rumour is advertised (GossipSub's gossip history). */
+/** Number of heartbeats for which a rumour is advertised (GossipSub's gossip history). */
 const WINDOWS = 3;
-/** Rumours that one heartbeat's window remembers; the rest is left to push-pull. */
+/** Maximum number of rumours recorded per heartbeat. Push-pull delivers the rest. */
 const WINDOW_SIZE = 4_096;
-/** Heartbeats within which what was promised has to come; then it is asked for again where it is advertised next. */
+/** Heartbeats within which a requested rumour must arrive. After that, the next advertiser is asked. */
 const PATIENCE = 1;
-/** Promises outstanding, of all peers together. */
+/** Maximum number of outstanding requests across all peers. */
 const MOST_PROMISES = 4_096;
-/** Advertisements of one peer that are looked at between two heartbeats. */
+/** Maximum number of advertisements processed per peer and heartbeat. */
 const MOST_ADVERTS = 10;
 
 interface Name {
@@ -20,11 +20,12 @@ interface Name {
 }
 
 /**
- * Lazy push: what has come lately is advertised to some members outside the mesh (IHAVE), and who lacks it asks for it
- * (IWANT). One peer is asked at a time; who advertises and does not deliver has broken a promise.
+ * GossipSub's lazy push. Recent rumours are advertised to some peers outside the mesh (IHAVE), which request those they
+ * are missing (IWANT). A rumour is requested from one peer at a time. A peer that advertises a rumour and then fails to
+ * send it has broken a promise, which lowers its score.
  */
 export class LazyPush {
-  /** Latest first. */
+  /** Rumours received in each recent heartbeat, newest first. */
   #windows: Name[][] = [[]];
   #promises = new Map<string, { readonly from: number; readonly until: Micros }>();
   #adverts = new Map<number, number>();
@@ -38,14 +39,14 @@ export class LazyPush {
     return this.#promises.size;
   }
 
-  /** A rumour has come here, from wherever. */
+  /** Records a new rumour for advertising and clears any outstanding request for it. */
   arrived({ origin, counter }: Name): void {
     const window = this.#windows[0]!;
     if (window.length < WINDOW_SIZE) window.push({ origin, counter });
     this.#promises.delete(nameOf(origin, counter));
   }
 
-  /** What is advertised now, as spans in the order of origin and number. */
+  /** The rumours to advertise, as spans sorted by origin and counter. */
   get news(): readonly Span[] {
     const names = this.#windows.flat().sort((a, b) => a.origin - b.origin || a.counter - b.counter);
     const spans: Span[] = [];
@@ -57,7 +58,7 @@ export class LazyPush {
     return spans.slice(0, MOST_SPANS);
   }
 
-  /** A heartbeat has passed: forgets the oldest window; returns who has broken a promise, once for each. */
+  /** Drops the oldest window on a heartbeat. Returns the peer of each expired promise, once per promise. */
   beat(now: Micros): readonly number[] {
     this.#windows = [[], ...this.#windows.slice(0, WINDOWS - 1)];
     this.#adverts.clear();
@@ -70,7 +71,7 @@ export class LazyPush {
     return broken;
   }
 
-  /** `from` advertises; returns what to ask it for: what of a span is `lacking` here, and nobody else has promised. */
+  /** Handles an IHAVE. Returns the spans to request: rumours that are missing and not yet requested elsewhere. */
   advertised(
     now: Micros,
     from: number,

@@ -7,12 +7,12 @@ import { SwimView, type Claim, type Health } from './swim-view.ts';
 import type { Outgoing, Purpose } from './wire.ts';
 
 const MICROS_PER_MS = 1_000;
-/** Advice of the failure detector from which on a member is probed at once; suspicion still needs a failed probe. */
+/** Phi at which the host's failure detector makes a member the next probe target. Suspicion requires a failed probe. */
 const WORRYING_PHI = 8;
 
 export type SwimPurpose = Extract<Purpose, { type: 'ping' | 'ping-request' | 'ack' | 'nack' }>;
 
-/** SWIM of one member: view, probes, and the news that travels with every message. */
+/** The SWIM state of one member: its view, its prober and the updates to piggyback. */
 export class Membership {
   readonly #self: number;
   readonly #fanout: number;
@@ -41,10 +41,13 @@ export class Membership {
     return this.#view;
   }
 
-  /** For status: own incarnation, accusations refuted, self-doubt and probes in this life, how many are alive, suspect and dead, and each as `name=health@incarnation`. */
+  /**
+   * Returns status details: the local incarnation; refutations, local health and probes since startup; the number of
+   * members in each state; and each member as `name=health@incarnation`.
+   */
   detail(names: readonly string[]): Readonly<Record<string, number | string>> {
     const view = this.#view;
-    // Asked after every step by observers, and changed by few.
+    // Cached, because the status is read after every step and the view rarely changes.
     const { doubt, probes } = this.#prober;
     const own = { doubt, probes, refuted: this.#refuted };
     if (this.#told?.version === view.version) return { ...this.#told.detail, ...own };
@@ -64,25 +67,25 @@ export class Membership {
     return this.#queue.size > 0;
   }
 
-  /** At the beginning of a life: members started together must not probe in step. */
+  /** Randomizes the first probe, so that members that start together do not probe at the same time. */
   stagger(prng: Prng): void {
     this.#prober.stagger(prng);
   }
 
-  /** A new life; the caller has made the incarnation durable, or does before anything is sent. */
+  /** Starts a new incarnation. The caller must persist it before any message is sent. */
   rise(incarnation: number): void {
     this.#view.rise(incarnation);
     this.#queue.push(this.#view.claimOf(this.#self));
   }
 
-  /** This member goes on purpose, and says so (once). */
+  /** Announces a graceful leave. Idempotent. */
   leave(): void {
     if (this.#view.healthOf(this.#self) === 'left') return;
     this.#view.leave();
     this.#queue.push(this.#view.claimOf(this.#self));
   }
 
-  /** Takes claims in. True when this member had to refute one: its incarnation must become durable. */
+  /** Merges received claims. Returns true if one was refuted, in which case the new incarnation must be persisted. */
   hear(now: Micros, claims: readonly Claim[]): boolean {
     let refuted = false;
     for (const claim of claims) {
@@ -97,7 +100,7 @@ export class Membership {
     return refuted;
   }
 
-  /** Claims to carry along to `peer`, first of all what is held against it, so that it can refute. */
+  /** Returns the claims to piggyback for `peer`. Includes any claim against the peer, so that it can refute it. */
   claimsFor(peer: number, budget: number): readonly Claim[] {
     const news = this.#queue.take(budget);
     if (this.#view.healthOf(peer) === 'alive' || news.some((claim) => claim.member === peer)) return news;
@@ -106,18 +109,18 @@ export class Membership {
 
   readonly isAlive = (member: number): boolean => this.#view.healthOf(member) === 'alive';
 
-  /** Undefined for a stranger. */
+  /** Handles a report from the host's failure detector. `node` is undefined if it is not a member. */
   advise(node: number | undefined, phi: number): void {
     if (node !== undefined && phi >= WORRYING_PHI && this.isAlive(node)) this.#prober.hurry(node);
   }
 
-  /** Whom to compare notes with: mostly one held alive, but now and then one held dead, since partitions heal. */
+  /** Picks a push-pull partner. Occasionally considers dead members too, to detect a healed partition. */
   partner(candidates: readonly number[], prng: Prng): number {
     const live = candidates.filter((peer) => this.#view.healthOf(peer) !== 'dead');
     return prng.pick(live.length > 0 && !prng.chance(1, 4) ? live : candidates);
   }
 
-  /** What has to be sent by now; suspicions that ran out become deaths. */
+  /** Returns the probe messages that are due, and declares suspects dead when their timeout expires. */
   tick(now: Micros, prng: Prng): readonly Outgoing[] {
     const outgoing: Outgoing[] = [];
     const known = { isAlive: this.isAlive, hasLeft: (member: number) => this.#view.healthOf(member) === 'left' };
@@ -137,7 +140,7 @@ export class Membership {
     if (this.#view.hear(now, claim)) this.#queue.push(claim);
   }
 
-  /** News for `fanout` others, one after the other, as long as there is any. */
+  /** Yields a message for each of up to `fanout` peers, until no updates are left to send. */
   *spread(peers: readonly number[], frontier: Vector, prng: Prng): Generator<Outgoing> {
     if (!this.hasNews) return;
     const health = (peer: number): Health => this.#view.healthOf(peer);
@@ -148,7 +151,7 @@ export class Membership {
     }
   }
 
-  /** SWIM's three messages and Lifeguard's one; returns what to send in answer. */
+  /** Handles SWIM's ping, ping-request and ack, and Lifeguard's nack. Returns the messages to send. */
   handle(now: Micros, from: number, purpose: SwimPurpose): readonly Outgoing[] {
     switch (purpose.type) {
       case 'ping': {

@@ -8,9 +8,9 @@ export interface MeshLimits {
   readonly backoff: Micros;
 }
 
-/** What the mesh has to know of others. */
+/** Liveness and score of peers, as the mesh needs them. */
 export interface Standing {
-  /** Alive, as far as is known here. */
+  /** Whether the member is alive in the local view. */
   readonly isAlive: (member: number) => boolean;
   readonly score: (member: number) => number;
 }
@@ -20,12 +20,12 @@ export interface Change {
   readonly pruned: readonly number[];
 }
 
-/** Of the links that stay when there are too many, as many are the best by score; the others are drawn. */
+/** Number of top-scoring links kept when the mesh is pruned (GossipSub's D_score). The rest are chosen at random. */
 const KEPT_BY_SCORE = 4;
 
 /**
- * The links along which rumours are pushed at once: the mesh of GossipSub v1.1 (Vyzovitis et al. 2020). Both ends keep
- * their number of links between `low` and `high`; a link that one end takes down stays down for the back-off time.
+ * The links along which rumours are pushed eagerly: the mesh of GossipSub v1.1 (Vyzovitis et al. 2020). Each member
+ * keeps between `low` and `high` links. A pruned link cannot be grafted again during the backoff period.
  */
 export class Mesh {
   readonly #peers: readonly number[];
@@ -38,7 +38,7 @@ export class Mesh {
     this.#limits = limits;
   }
 
-  /** Ascending. */
+  /** The linked peers, in ascending order. */
   get links(): readonly number[] {
     return this.#links;
   }
@@ -47,7 +47,7 @@ export class Mesh {
     return this.#links.includes(member);
   }
 
-  /** A peer wants this link. False: refuse it. */
+  /** Handles a GRAFT. Returns false if the link is refused. */
   grafted(now: Micros, peer: number, standing: Standing): boolean {
     if (this.has(peer)) return true;
     if (this.isBackingOff(now, peer) || standing.score(peer) < 0 || this.#links.length >= this.#limits.high) {
@@ -58,7 +58,7 @@ export class Mesh {
     return true;
   }
 
-  /** A peer has taken this link down and does not want it back before `backoff` has passed. */
+  /** Handles a PRUNE: removes the link and backs off for the requested time, up to the configured backoff. */
   pruned(now: Micros, peer: number, backoff: Micros): void {
     this.#remove([peer]);
     this.#backOff(now, peer, Math.min(backoff, this.#limits.backoff));
@@ -72,7 +72,7 @@ export class Mesh {
     this.#backoff.set(peer, Math.max(this.#backoff.get(peer) ?? 0, now + backoff));
   }
 
-  /** Once per heartbeat: lets go of the dead and the bad, and brings the number of links back between the limits. */
+  /** Heartbeat maintenance: drops dead and negatively scored peers, then grafts or prunes to stay within the limits. */
   maintain(now: Micros, standing: Standing, prng: Prng): Change {
     for (const [peer, until] of this.#backoff) if (now >= until) this.#backoff.delete(peer);
     this.#remove(this.#links.filter((peer) => !standing.isAlive(peer)));

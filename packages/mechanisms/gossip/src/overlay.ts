@@ -13,8 +13,8 @@ const MICROS_PER_MS = 1_000;
 export type OverlayPurpose = Extract<Purpose, { type: 'graft' | 'prune' | 'have' | 'want' }>;
 
 /**
- * How rumours spread: pushed at once along the links of a mesh, advertised to some others once per heartbeat (GossipSub
- * v1.1). What both miss comes by push-pull, so nothing here has to be certain, and every queue may overflow.
+ * The GossipSub v1.1 overlay: eager push along the mesh, and lazy advertisements to other peers on each heartbeat. It
+ * is best effort, and any queue may overflow, because push-pull repairs what it misses.
  */
 export class Overlay {
   readonly #config: GossipConfig;
@@ -25,7 +25,7 @@ export class Overlay {
   #lazy: LazyPush;
   #scores: Scores;
   #nextBeat: Micros;
-  /** Bytes given to each peer on demand since the last heartbeat. */
+  /** Bytes sent to each peer in reply to IWANT since the last heartbeat. */
   #served = new Map<number, number>();
 
   constructor(now: Micros, peers: readonly number[], config: GossipConfig) {
@@ -70,8 +70,8 @@ export class Overlay {
   }
 
   /**
-   * A rumour is new here. It goes to the links, but to nobody of `holders`: who sent it and whom that one sent it to. A
-   * member without links draws some for it (GossipSub's fan-out).
+   * Queues a new rumour for the mesh links, except for `holders` (the sender, followed by its other recipients). A
+   * member without links picks random peers instead (GossipSub's fan-out).
    */
   spread(rumour: Rumour, holders: readonly number[], isAlive: (member: number) => boolean, prng: Prng): void {
     const [sender] = holders;
@@ -84,7 +84,7 @@ export class Overlay {
     }
   }
 
-  /** `member` has what is known here already. */
+  /** Cancels a queued push, because `member` already has the rumour. */
   seenAt(rumour: Rumour, member: number): void {
     this.#queues.seenAt(member, rumour);
   }
@@ -93,7 +93,7 @@ export class Overlay {
     switch (purpose.type) {
       case 'graft': {
         if (this.#mesh.isBackingOff(now, from)) this.#scores.misbehaved(from);
-        // Whoever speaks is alive, whatever is believed of it.
+        // The sender is evidently alive, whatever the view says.
         if (
           this.#mesh.grafted(
             now,
@@ -118,7 +118,7 @@ export class Overlay {
     }
   }
 
-  /** Gives what is asked for, up to one batch per peer and heartbeat: asking is cheap, answering is not. */
+  /** Answers an IWANT. Sends at most one batch per peer and heartbeat, because replies cost far more than requests. */
   #serve(to: number, spans: readonly Span[], store: RumourStore): readonly Outgoing[] {
     const rumours: Rumour[] = [];
     let bytes = this.#served.get(to) ?? 0;
@@ -135,11 +135,11 @@ export class Overlay {
     ];
   }
 
-  /** What is due by now: links brought in order, advertisements. */
+  /** Runs the heartbeat if it is due: mesh maintenance, advertisements and score decay. */
   tick(now: Micros, isAlive: (member: number) => boolean, store: RumourStore, prng: Prng): readonly Outgoing[] {
     if (now < this.#nextBeat) return [];
     const heartbeat = this.#config.heartbeatMs * MICROS_PER_MS;
-    this.#nextBeat = now + prng.between(Math.floor(heartbeat * 0.75), heartbeat); // not in step with others
+    this.#nextBeat = now + prng.between(Math.floor(heartbeat * 0.75), heartbeat); // jitter
     this.#served.clear();
     this.#scores.fade();
     const outgoing: Outgoing[] = [];
@@ -166,7 +166,7 @@ export class Overlay {
     return chosen.map((to) => ({ to, purpose: { type: 'have', spans } }));
   }
 
-  /** What waits for the links, one message each: with whom else it goes to, so that these need not tell each other. */
+  /** Builds one message per link from the queues. Each lists the other recipients, which then skip each other. */
   push(store: RumourStore): readonly Outgoing[] {
     const taken: { readonly to: number; readonly rumours: readonly Rumour[] }[] = [];
     for (const to of this.#queues.targets) {

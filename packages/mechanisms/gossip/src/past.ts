@@ -3,28 +3,28 @@ import type { KeyedValues, NodeId } from '@hypersync/interface';
 import { beginning, readPastRumour } from './image.ts';
 import type { RumourStore } from './rumour-store.ts';
 
-/** What is published has no key; where one is needed, in other mechanisms, it stands under this one. */
+/** The key under which rumours appear in mechanisms that require a key. */
 const UNKEYED = 'value';
-/** Bytes that an epoch may begin with: they are held until its end. */
+/** Maximum size of the state imported from another mechanism, which stays in memory for the whole epoch. */
 const MOST_BYTES = 64 * 1024 * 1024;
 
-/** A rumour of an earlier epoch; `origin` is empty where another mechanism had the value. */
+/** A rumour from an earlier epoch. `origin` is empty if the value came from another mechanism. */
 export interface PastRumour {
   readonly origin: NodeId;
   readonly value: Uint8Array;
 }
 
-/** What an epoch began with, the same on every member. */
+/** The state transferred from the previous epoch. It is identical on all members. */
 export interface Past {
-  /** Oldest first. Each new rumour, whoever publishes it, takes the place of the oldest. */
+  /** Oldest first. Each new rumour, from any origin, evicts the oldest. */
   readonly rumours: readonly PastRumour[];
-  /** What other mechanisms had under keys; nothing is written there any more. */
+  /** Keyed values imported from other mechanisms. Read-only. */
   readonly entries: readonly KeyedValues[];
 }
 
 export const NO_PAST: Past = { rumours: [], entries: [] };
 
-/** The latest rumours, oldest first, those of earlier epochs too: a function of the frontier. */
+/** Returns the recent rumours, oldest first, including those of earlier epochs. Depends only on the frontier. */
 function latest(members: readonly NodeId[], store: RumourStore): readonly PastRumour[] {
   const published = store.frontier.reduce((sum, counter) => sum + counter, 0);
   const rumours = store.past.rumours.slice(published);
@@ -38,7 +38,10 @@ function latest(members: readonly NodeId[], store: RumourStore): readonly PastRu
   return rumours;
 }
 
-/** Under the name of a member its latest rumours, under none those of all, under a key what was there before gossip. */
+/**
+ * Serves a read. A member ID selects that member's recent rumours, and an empty key or `value` selects all. Values
+ * imported under the key come first.
+ */
 export function valuesUnder(key: string, members: readonly NodeId[], store: RumourStore): readonly Uint8Array[] {
   const rumours = latest(members, store);
   const wanted = key === '' || key === UNKEYED ? rumours : rumours.filter(({ origin }) => origin === key);
@@ -81,7 +84,7 @@ const estate: Estate<Past> = {
 
 export const heritage = heritageOf(estate);
 
-/** The state that an ended epoch hands over, the same bytes on every member. */
+/** Encodes the final state of the epoch. All members produce the same bytes. */
 export function encodeSealedState(members: readonly NodeId[], store: RumourStore): Uint8Array {
   return stateOf(estate, { rumours: latest(members, store), entries: store.past.entries });
 }

@@ -2,11 +2,11 @@ import { positionFromReceipt, toRecord, type Vector } from '@hypersync/consensus
 import type { Decision, Epoch, NodeId, Position } from '@hypersync/interface';
 import type { Rumour } from './rumour.ts';
 
-/** Where a member stands, in the words of the contract. No root: rumours are a stream, not a state. */
+/** Converts frontiers to the interface's positions. The root is empty, because rumours are a stream without a state. */
 export class Place {
   readonly #epoch: Epoch;
   readonly #members: readonly NodeId[];
-  /** Made once for a frontier: with a thousand members it is long. */
+  /** Cache for the latest frontier. Converting one is expensive in a large cluster. */
   #last: { readonly frontier: Vector; readonly position: Position<'convergent'> } | null = null;
 
   constructor(epoch: Epoch, members: readonly NodeId[]) {

@@ -2,7 +2,7 @@ import type { Prng, StateWriter } from '@hypersync/consensus-kit';
 import type { Micros } from '@hypersync/interface';
 
 const MAX_RELAYS = 128;
-/** Tenths of the time-out, after which a silent target is reported to whoever asked (memberlist). */
+/** Fraction of the probe timeout, in tenths, after which a helper sends a nack (as in memberlist). */
 const NACK_TENTHS = 8;
 
 export interface ProbeTimes {
@@ -10,16 +10,18 @@ export interface ProbeTimes {
   readonly timeout: Micros;
   readonly indirect: number;
   /**
-   * Where Lifeguard's local health multiplier ends (8): a member that misses answers left and right first doubts itself,
-   * and is that much more patient.
+   * Cap of Lifeguard's local health multiplier. A member that misses many replies assumes that it is slow itself, and
+   * lengthens its probe interval and timeout.
    */
   readonly maxDoubt: number;
 }
 
 /**
- * What probing wants to happen. `ping`: with `fallback`, once more on the other lane, since a connection may be stuck that the
- * peer is not. `nack`: who asked us to try learns that we are there, and the target is silent. `suspect`: the target
- * answered neither us nor those that we asked.
+ * An action requested by the prober.
+ * - `ping`: probe the target. A `fallback` ping uses the other lane, because one connection may be stuck.
+ * - `ping-request`: ask a helper to probe the target.
+ * - `nack`: report to the requester that the target has not replied.
+ * - `suspect`: the direct and indirect probes all failed.
  */
 export type ProbeAction =
   | { readonly kind: 'ping'; readonly target: number; readonly sequence: number; readonly fallback: boolean }
@@ -32,7 +34,7 @@ interface Probe {
   readonly sequence: number;
   readonly answered: boolean;
   readonly indirectAt: Micros;
-  /** Helpers asked, and those that said that they are there. */
+  /** The helpers asked for an indirect probe; null until then. `nacks` lists those that sent a nack. */
   readonly asked: readonly number[] | null;
   readonly nacks: readonly number[];
 }
@@ -45,16 +47,16 @@ interface Relay {
   readonly nacked: boolean;
 }
 
-/** What others are to this member's probing. */
+/** The parts of the membership view that the prober needs. */
 export interface Known {
   readonly isAlive: (member: number) => boolean;
-  /** Gone on purpose: not to be probed. */
+  /** Whether the member left gracefully. Such a member is not probed. */
   readonly hasLeft: (member: number) => boolean;
 }
 
 /**
- * SWIM's failure detector: one member per interval, in a random round robin so that nobody is left out for long; first
- * directly, then through `indirect` others. The dead are probed too, which is how a healed partition is noticed.
+ * SWIM's failure detector. Probes one member per interval in randomized round-robin order, which bounds the detection
+ * time: first directly, then through `indirect` helpers. Dead members are probed too, to detect a healed partition.
  */
 export class Prober {
   readonly #self: number;
@@ -77,22 +79,22 @@ export class Prober {
     this.#nextProbe = now + times.interval;
   }
 
-  /** The first probe comes anywhere in the first interval, so that members started together do not probe in step. */
+  /** Moves the first probe to a random time in the first interval, to desynchronize members that start together. */
   stagger(prng: Prng): void {
     this.#nextProbe -= prng.nextInt(this.#times.interval);
   }
 
-  /** 0 when this member hears what it should hear, up to 8 when it is probably itself the slow one. */
+  /** The local health multiplier: 0 when healthy, up to `maxDoubt` when this member is probably the slow one. */
   get doubt(): number {
     return this.#doubt;
   }
 
-  /** Members probed so far in this life. */
+  /** Number of probes since startup. */
   get probes(): number {
     return this.#probes;
   }
 
-  /** Somebody else has reason to doubt this member: it was accused and is alive. */
+  /** Records that this member refuted a claim against it, which suggests that it is slow. */
   accused(): void {
     this.#worry(1);
   }
@@ -101,7 +103,7 @@ export class Prober {
     this.#doubt = Math.min(this.#times.maxDoubt, this.#doubt + steps);
   }
 
-  /** Advice from outside: probe this one next. */
+  /** Schedules `member` to be probed ahead of the round-robin order. */
   hurry(member: number): void {
     if (this.#peers.includes(member) && !this.#urgent.includes(member)) this.#urgent = [...this.#urgent, member];
   }
@@ -111,7 +113,7 @@ export class Prober {
     this.#nack(now, actions);
     const current = this.#current;
     if (current !== null && isOpen(current) && now >= current.indirectAt) {
-      // Who has left meanwhile answers no more, and need not.
+      // A member that has left in the meantime is not expected to reply.
       if (known.hasLeft(current.target)) this.#current = null;
       else this.#askOthers(current, known, prng, actions);
     }
@@ -129,7 +131,7 @@ export class Prober {
     return [...actions, { kind: 'ping', target, sequence, fallback: false }];
   }
 
-  /** No answer in time: others try, and we once more. */
+  /** Sends the indirect probes and a fallback ping after the direct probe has timed out. */
   #askOthers(probe: Probe, known: Known, prng: Prng, actions: ProbeAction[]): void {
     const { target, sequence } = probe;
     const helpers = prng.sample(
@@ -141,7 +143,7 @@ export class Prober {
     actions.push({ kind: 'ping', target, sequence, fallback: true });
   }
 
-  /** The time of a probe is up. Helpers that are silent, too, speak for the trouble being here (Lifeguard, section IV.A). */
+  /** Suspects the target of an unanswered probe. Missing nacks indicate a local problem (Lifeguard, section IV.A). */
   #judge(known: Known, actions: ProbeAction[]): void {
     const current = this.#current;
     if (current === null || current.answered || known.hasLeft(current.target)) return;
@@ -150,7 +152,7 @@ export class Prober {
     actions.push({ kind: 'suspect', target: current.target });
   }
 
-  /** Whoever asked us to try gets word in time, also of failure. */
+  /** Sends a nack for each relayed probe that has timed out, and discards expired relays. */
   #nack(now: Micros, actions: ProbeAction[]): void {
     for (const [sequence, relay] of this.#relays) {
       if (now < relay.nackAt) continue;
@@ -178,7 +180,7 @@ export class Prober {
     return null;
   }
 
-  /** A ping for somebody else: the number to ping the target with. */
+  /** Registers an indirect probe on behalf of member `to`. Returns the sequence number for the ping. */
   relay(now: Micros, to: number, theirs: number, about: number): number {
     const sequence = this.#nextSequence++;
     const nackAt = now + Math.floor((this.#times.timeout * NACK_TENTHS) / 10);
@@ -187,7 +189,7 @@ export class Prober {
     return sequence;
   }
 
-  /** An answer from `from`; returns whom to hand it on to, if it was for somebody else. `about` is who is alive by it. */
+  /** Handles an ack that shows `about` to be alive. Returns the relay entry if the ack must be forwarded. */
   answered(about: number, sequence: number): Relay | null {
     const relay = this.#relays.get(sequence) ?? null;
     if (relay !== null) {
@@ -203,7 +205,7 @@ export class Prober {
     return null;
   }
 
-  /** A helper says that it is there, and has heard nothing. */
+  /** Handles a nack: the helper is reachable, but the target has not replied to it. */
   refused(from: number, sequence: number): void {
     const current = this.#current;
     if (current === null || current.sequence !== sequence || current.nacks.includes(from)) return;
@@ -248,7 +250,7 @@ export class Prober {
   }
 }
 
-/** Still waiting for the direct answer. */
+/** Whether the probe is still waiting for the direct ack. */
 function isOpen(probe: Probe): boolean {
   return !probe.answered && probe.asked === null;
 }

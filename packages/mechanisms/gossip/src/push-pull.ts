@@ -15,8 +15,8 @@ import type { Outgoing, Purpose } from './wire.ts';
 export type Digest = Extract<Purpose, { type: 'digest' }>;
 
 /**
- * Anti-entropy (Demers et al. 1987, section 1.3): two members compare what they have, and each gives what the other lacks.
- * This is what makes every rumour arrive; everything faster may fail.
+ * Push-pull anti-entropy (Demers et al. 1987, section 1.3): two members exchange digests and send each other the
+ * missing rumours. This alone guarantees delivery; the overlay only makes it faster.
  */
 export class PushPull {
   readonly #self: number;
@@ -29,19 +29,19 @@ export class PushPull {
     this.#timer = new AntiEntropyTimer(now, config);
   }
 
-  /** Something has come from `sender`: are there holes now? */
+  /** Starts or cancels the gap repair timer after a message from `sender`. */
   heard(now: Micros, sender: number, hasHoles: boolean): void {
     if (hasHoles) this.#timer.gapSeen(now, sender);
     else this.#timer.gapClosed();
   }
 
-  /** `answered`: no digest is wanted back. */
+  /** Builds a digest. If `answered` is true, the receiver sends no digest in return. */
   digest(to: number, store: RumourStore, cut: FrontierCut, answered: boolean): Outgoing {
     const { matrix, beyond } = store;
     return { to, purpose: { type: 'digest', matrix, beyond, cut, answered } };
   }
 
-  /** What goes back to whoever has sent a digest, which has been taken in already. */
+  /** Returns the replies to a digest. The caller must have merged the digest already. */
   answer(
     to: number,
     { matrix, beyond, cut, answered }: Digest,
@@ -61,7 +61,7 @@ export class PushPull {
     return outgoing;
   }
 
-  /** Digests due by now: what is evidently missing is asked for, and notes are compared with members that may lack something. */
+  /** Returns the digests that are due: one to repair a gap, and a periodic one, preferably to a lagging member. */
   tick(
     now: Micros,
     peers: readonly number[],

@@ -1,7 +1,7 @@
 import type { StateWriter } from '@hypersync/consensus-kit';
 import { messageShare, nameOf, rumourBytes, type Rumour } from './rumour.ts';
 
-/** Bytes that may wait for one link; what comes on top is left to advertisements and push-pull. */
+/** Maximum bytes queued per link. Advertisements and push-pull deliver what does not fit. */
 const QUEUE_BYTES = 4 * 1024 * 1024;
 
 interface Queue {
@@ -9,18 +9,18 @@ interface Queue {
   bytes: number;
 }
 
-/** Per link, the rumours that wait to be pushed: each once, oldest first, never to who sent it here. Bounded. */
+/** Bounded FIFO queues of rumours to push, one per link. */
 export class PushQueues {
   #queues = new Map<number, Queue>();
   #size = 0;
   #dropped = 0;
 
-  /** Rumours waiting, all links together. */
+  /** Number of queued rumours across all links. */
   get size(): number {
     return this.#size;
   }
 
-  /** Rumours that found a full queue. */
+  /** Number of rumours dropped because a queue was full. */
   get dropped(): number {
     return this.#dropped;
   }
@@ -41,12 +41,12 @@ export class PushQueues {
     this.#size++;
   }
 
-  /** Members for whom something waits, ascending. */
+  /** The peers with queued rumours, in ascending order. */
   get targets(): readonly number[] {
     return [...this.#queues.keys()].sort((a, b) => a - b);
   }
 
-  /** `member` turns out to have it. */
+  /** Removes a rumour from the queue of a member that already has it. */
   seenAt(member: number, rumour: Rumour): void {
     const queue = this.#queues.get(member);
     if (queue === undefined || !queue.waiting.delete(nameOf(rumour.origin, rumour.counter))) return;
@@ -55,7 +55,7 @@ export class PushQueues {
     if (queue.waiting.size === 0) this.#queues.delete(member);
   }
 
-  /** Takes out what fits in `budget` bytes, at least one; what is known at `to` goes unsent. */
+  /** Dequeues the rumours that fit in `budget` bytes, at least one. Discards those that the peer already has. */
   take(to: number, isKnown: (rumour: Rumour) => boolean, budget: number): readonly Rumour[] {
     const taken: Rumour[] = [];
     const queue = this.#queues.get(to);
@@ -75,7 +75,7 @@ export class PushQueues {
     return taken;
   }
 
-  /** The link is gone, and with it what waited for it. */
+  /** Discards the queue of a removed link. */
   forget(to: number): void {
     this.#size -= this.#queues.get(to)?.waiting.size ?? 0;
     this.#queues.delete(to);

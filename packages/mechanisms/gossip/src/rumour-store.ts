@@ -13,19 +13,19 @@ import type { Restored } from './image.ts';
 import { NO_PAST, type Past, writePast } from './past.ts';
 import { messageShare, rumourBytes, VALUE_BYTES, writeRumour, type Rumour } from './rumour.ts';
 
-/** How far beyond the first hole of an origin rumours are taken in; further ones come again by push-pull. */
+/** How far above an origin's first gap rumours are accepted. Push-pull delivers later ones again. */
 const WINDOW = 4_096;
-/** Bytes of rumours behind holes, all origins together. */
+/** Maximum bytes of out-of-order rumours across all origins. */
 const BEYOND_BYTES = 16 * 1024 * 1024;
-/** Bytes of rumours per origin that are kept only for reading. */
+/** Maximum bytes of read history per origin. */
 const HISTORY_BYTES = 262_144;
 
 const NONE: readonly never[] = Object.freeze([]);
 
-/** Spans that a digest may carry; what is left out is sent once more. */
+/** Maximum number of spans in a message. Rumours omitted from a digest are sent again. */
 export const MOST_SPANS = 256;
 
-/** Rumours of one origin with numbers from `from` to `to`, both included. */
+/** The rumours of one origin with counters from `from` to `to`, inclusive. */
 export interface Span {
   readonly origin: number;
   readonly from: number;
@@ -33,34 +33,37 @@ export interface Span {
 }
 
 /**
- * Every rumour that this member has: kept until all members have it, so that any member can give it to any other, and the
- * latest few of each origin after that, for reading. Which ones those are follows from the frontier alone.
+ * The rumours that this member holds. A rumour is kept until it is stable (all members have it), so that any member can
+ * repair any other. The latest rumours of each origin are kept longer, for reads. This history depends only on the
+ * frontier.
  */
 export class RumourStore {
   readonly #self: number;
   readonly #history: number;
-  /** Per origin, the counter up to which nothing is missing. */
+  /** Per origin, the highest counter with no gap below it. */
   #frontier: Vector;
-  /** Row k: what member k is known to have made durable, without holes. Rows equal to the frontier are the frontier. */
+  /**
+   * Matrix clock: row k is the latest known durable frontier of member k. Equal rows share one array where possible.
+   */
   #matrix: Vector[];
-  /** What every member has: the least of each column. */
+  /** The stable frontier: the minimum of each column of the matrix. */
   #stable: number[];
-  /** Per origin by counter. */
+  /** Stored rumours, by origin and counter. */
   #kept: Map<number, Rumour>[];
-  /** Per origin, the counter up to which everything has been forgotten, and the latest that is no history. */
+  /** Per origin, the highest pruned counter. `#historyStart` holds the highest counter that has left the history. */
   #gone: number[];
   #past: number[];
-  /** Per origin, bytes of what is history. */
+  /** Per origin, the size of the read history in bytes. */
   #recentBytes: number[];
-  /** Per origin, the last counter that counts in this epoch, infinite while there may be more. */
+  /** Per origin, the last counter in this epoch; infinite until the origin has frozen. */
   #limits: Vector;
-  /** Per origin, how many are here behind a hole. */
+  /** Per origin, the number of out-of-order rumours stored above the frontier. */
   #beyond: number[];
   #beyondBytes = 0;
   #ownBytes = 0;
   #bytes = 0;
   #count = 0;
-  /** Something may have become forgettable. */
+  /** Whether more rumours may have become prunable. */
   #ripe = true;
   #handed: Vector | null = null;
   #inherited = NO_PAST;
@@ -88,7 +91,7 @@ export class RumourStore {
     return this.#matrix;
   }
 
-  /** For observers: rumours of this epoch, and those that are kept. */
+  /** Status counters: the rumours in this epoch, and the number and size of those stored. */
   get figures(): Readonly<Record<string, number>> {
     const rumours = this.#frontier.reduce((sum, counter) => sum + counter, 0);
     return { rumours, kept: this.#count, keptBytes: this.#bytes };
@@ -102,12 +105,12 @@ export class RumourStore {
     return this.#stable;
   }
 
-  /** What there was before this epoch. */
+  /** The state transferred from the previous epoch. */
   get past(): Past {
     return this.#inherited;
   }
 
-  /** Why a value of this size cannot be published now; null when it can. */
+  /** Returns the reason to reject a value of `size` bytes, or null if it can be published. */
   refusal(size: number, limits: Pick<GossipConfig, 'maxUnstableRumours' | 'maxUnstableBytes'>): RejectReason | null {
     if (size > VALUE_BYTES) return 'too-large';
     const { rumours, bytes } = this.ownUnstable;
@@ -115,22 +118,22 @@ export class RumourStore {
     return isFull ? 'overloaded' : null;
   }
 
-  /** Own rumours that some member may lack. */
+  /** Number and size of the local rumours that some member may be missing. */
   get ownUnstable(): { readonly rumours: number; readonly bytes: number } {
     return { rumours: this.#frontier[this.#self]! - this.#stable[this.#self]!, bytes: this.#ownBytes };
   }
 
-  /** Null for one that never came, or was forgotten. */
+  /** Returns a stored rumour, or null if it was never received or has been pruned. */
   find(origin: number, counter: number): Rumour | null {
     return this.#kept[origin]!.get(counter) ?? null;
   }
 
-  /** Own rumours that still lack their signature. */
+  /** Local rumours that have no signature yet. */
   get unsigned(): readonly Rumour[] {
     return [...this.#kept[this.#self]!.values()].filter(({ signature }) => signature === undefined);
   }
 
-  /** The rumour with its signature takes the place of the one without. False when it is forgotten already. */
+  /** Replaces a stored rumour with its signed version. Returns false if it has been pruned. */
   sign(rumour: Rumour): boolean {
     const kept = this.#kept[rumour.origin]!;
     const isKept = kept.has(rumour.counter);
@@ -142,7 +145,7 @@ export class RumourStore {
     return counter <= this.#frontier[origin]! || this.#kept[origin]!.has(counter);
   }
 
-  /** True when the rumour is new, and near enough to be taken in. */
+  /** Whether the rumour is new and within the limits for out-of-order rumours. */
   accepts(rumour: Rumour): boolean {
     const { origin, counter } = rumour;
     if (this.has(origin, counter) || counter > this.#limits[origin]!) return false;
@@ -155,7 +158,7 @@ export class RumourStore {
     if (rumour.counter === this.#frontier[rumour.origin]! + 1) this.#advance(rumour.origin);
   }
 
-  /** Later rumours than these do not count any more, nor do they where they are here already. */
+  /** Sets the last counter of each origin for this epoch. Later rumours are ignored, even if already stored. */
   limit(limits: Vector): void {
     this.#limits = limits;
     for (const origin of limits.keys()) if (this.#beyond[origin]! > 0) this.#advance(origin);
@@ -189,7 +192,7 @@ export class RumourStore {
     this.#beyondBytes += bytes;
   }
 
-  /** As many, and as many bytes, as are kept for reading are history; what is older is past. */
+  /** Trims the read history of an origin to its count and size limits. */
   #agePast(origin: number): void {
     const kept = this.#kept[origin]!;
     const frontier = this.#frontier[origin]!;
@@ -200,7 +203,7 @@ export class RumourStore {
     this.#ripe = true;
   }
 
-  /** True while something later of an origin has come and something earlier has not. */
+  /** Whether some rumour has arrived before an earlier one from the same origin. */
   get hasHoles(): boolean {
     return this.#beyondBytes > 0;
   }
@@ -208,12 +211,12 @@ export class RumourStore {
   acknowledge(k: number, vector: Vector): void {
     const row = this.#matrix[k]!;
     if (k === this.#self || row === vector || covers(row, vector)) return;
-    // Rows are shared wherever they can be: with a thousand members a matrix of its own would have a million numbers.
+    // Share rows where possible. With 1,000 members, separate rows would hold a million counters.
     const joined = covers(vector, row) ? vector : joinVectors(row, vector);
     this.#setRow(k, equalVectors(joined, this.#frontier) ? this.#frontier : joined);
   }
 
-  /** Replaces a row; the least of a column can only have grown where this row was the least. */
+  /** Replaces a row. A column's minimum is recomputed only if the old row held it. */
   #setRow(k: number, vector: Vector): void {
     const before = this.#matrix[k]!;
     this.#matrix[k] = vector;
@@ -228,7 +231,7 @@ export class RumourStore {
     }
   }
 
-  /** True when member k is known to have everything that is here. */
+  /** Whether member `k` is known to have the same frontier as this member. */
   isInformed(k: number): boolean {
     const row = this.#matrix[k]!;
     if (row === this.#frontier) return true;
@@ -237,7 +240,7 @@ export class RumourStore {
     return true;
   }
 
-  /** What is here behind holes, as far as a digest has room for it. */
+  /** The out-of-order rumours, as at most `MAX_SPANS` spans for a digest. */
   get beyond(): readonly Span[] {
     const spans: Span[] = [];
     if (!this.hasHoles) return spans;
@@ -252,7 +255,7 @@ export class RumourStore {
     return spans;
   }
 
-  /** Counters of an origin above `floor` that are here, ascending. */
+  /** Returns the stored counters of an origin above `floor`, in ascending order. */
   #above(origin: number, floor: number): number[] {
     const counters: number[] = [];
     const frontier = this.#frontier[origin]!;
@@ -262,7 +265,7 @@ export class RumourStore {
     return [...counters, ...behind.sort((a, b) => a - b)];
   }
 
-  /** Counters of a span that are missing here and near enough to be taken in. */
+  /** Returns the counters of a span that are missing and within the acceptance window. */
   lacking({ origin, from, to }: Span): readonly number[] {
     const frontier = this.#frontier[origin]!;
     const missing: number[] = [];
@@ -272,7 +275,7 @@ export class RumourStore {
     return missing;
   }
 
-  /** What of these spans is here. */
+  /** Yields the stored rumours within `spans`. */
   *within(spans: readonly Span[]): Generator<Rumour> {
     for (const { origin, from, to } of spans) {
       const latest = Math.min(to, this.#frontier[origin]! + WINDOW);
@@ -284,8 +287,9 @@ export class RumourStore {
   }
 
   /**
-   * What a member with this frontier, and these spans beyond it, lacks: oldest first, the origins in turn, so that a hole
-   * that nobody here can fill does not hold up the others. As many as fit, at least one.
+   * Returns the rumours missing at a member with frontier `theirs` and out-of-order spans `beyond`: as many as fit in
+   * `maxBytes`, and at least one. Takes the origins in round-robin order, oldest rumour first, so that an unfillable
+   * gap in one origin does not block the others.
    */
   missing(
     theirs: Vector,
@@ -316,12 +320,12 @@ export class RumourStore {
     return { rumours, complete: true };
   }
 
-  /** Rumours after `vector`, each origin's in order. */
+  /** Returns the rumours above `vector`, in counter order for each origin. */
   since(vector: Vector): readonly Rumour[] {
     return this.missing(vector, [], Number.POSITIVE_INFINITY).rumours;
   }
 
-  /** Forgets what everybody has, the application has been given (`handed`) and is no recent history; returns it. */
+  /** Removes and returns the rumours that are stable, delivered and no longer in the read history. */
   prune(handed: Vector): readonly Rumour[] {
     if (!this.#ripe && handed === this.#handed) return NONE;
     this.#ripe = false;
@@ -342,7 +346,7 @@ export class RumourStore {
     return forgotten;
   }
 
-  /** The latest rumours of an origin, oldest first: the same at every member with this frontier. */
+  /** Returns the read history of an origin, oldest first. Members with equal frontiers return the same rumours. */
   historyOf(origin: number): readonly Rumour[] {
     const frontier = this.#frontier[origin]!;
     const kept = this.#kept[origin]!;
@@ -351,7 +355,7 @@ export class RumourStore {
     return recent;
   }
 
-  /** From a durable image. False when a rumour is missing that only a damaged image lacks. */
+  /** Loads the durable state. Returns false if a rumour is missing, which means that the state is corrupt. */
   restore({ frontier, rumours, past }: Pick<Restored, 'frontier' | 'rumours' | 'past'>): boolean {
     this.#inherited = past;
     this.#frontier = frontier;
@@ -365,7 +369,7 @@ export class RumourStore {
       for (; counter < reached; counter++) this.#recentBytes[origin]! += rumourBytes(kept.get(counter + 1)!);
       this.#agePast(origin);
     }
-    const everywhere = [...this.#gone]; // what has been forgotten was known to be
+    const everywhere = [...this.#gone]; // only stable rumours are pruned
     [this.#matrix, this.#stable] = [this.#matrix.map(() => everywhere), [...everywhere]];
     this.#setRow(this.#self, frontier);
     return rumours.every(({ origin, counter }) => counter > this.#gone[origin]!);

@@ -3,14 +3,14 @@ import { LIMITS } from '@hypersync/base';
 
 export const VALUE_BYTES = LIMITS.proposalBytes;
 
-/** One published value, named by its origin and the origin's counter (from 1, without gaps, never used twice). */
+/** A published value, identified by its origin and a per-origin counter that starts at 1 and never skips or repeats. */
 export interface Rumour {
   readonly origin: number;
   readonly counter: number;
   readonly session: number;
   readonly sequence: number;
   readonly value: Uint8Array;
-  /** The origin's, where members sign. */
+  /** The origin's signature, with `authentication: signatures`. */
   readonly signature?: Uint8Array;
 }
 
@@ -21,7 +21,7 @@ export function writeRumour(writer: ByteWriter, rumour: Rumour): void {
   writer.bytes(rumour.signature ?? NOTHING);
 }
 
-/** What the origin signs. */
+/** Returns the bytes that the origin signs. */
 export function statementOf(rumour: Rumour): Uint8Array {
   const writer = new ByteWriter(64 + rumour.value.length);
   writeStatement(writer, rumour);
@@ -45,7 +45,7 @@ export function readRumour(reader: ByteReader, members: number): Rumour {
   return signature.length === 0 ? rumour : { ...rumour, signature };
 }
 
-/** Of a rumour among all of an epoch. */
+/** Returns the ID of a rumour, unique within an epoch. */
 export function nameOf(origin: number, counter: number): string {
   return `${origin}/${counter}`;
 }
@@ -55,10 +55,10 @@ export function rumourBytes(rumour: Rumour): number {
   return 40 + rumour.value.length;
 }
 
-/** A signature to be verified holds the receiver up like so many bytes more. */
+/** Cost of verifying one signature, expressed in bytes of message budget. */
 const VERIFICATION = 2_048;
 
-/** What it takes of the room in a message. */
+/** Returns the bytes of message budget that a rumour uses, including the cost of verifying it. */
 export function messageShare(rumour: Rumour): number {
   return rumourBytes(rumour) + (rumour.signature === undefined ? 0 : VERIFICATION);
 }

@@ -1,18 +1,18 @@
 import type { StateWriter } from '@hypersync/consensus-kit';
 
-/** Hundredths, so that decay needs no fractions. */
+/** Counters are kept in hundredths, so that decay needs only integers. */
 const ONE = 100;
 const MOST_FIRST = 100 * ONE;
 const MOST_FAULTS = 1_000 * ONE;
 
-/** Below this a peer's advertisements are not listened to (GossipSub's gossip threshold). */
+/** Score below which a peer's advertisements are ignored (GossipSub's gossip threshold). */
 export const DEAF_BELOW = -100;
 
 /**
- * What each peer has earned as a relay, after GossipSub v1.1 (Vyzovitis et al. 2020, section 5): rumours that it was the
- * first to bring count for it, once each up to 100; what a correct relay does not do (bytes that are no message, promises
- * not kept, knocking during back-off) counts against it, ten times the square. Both fade by a tenth per heartbeat. A score
- * decides who relays for whom, and never who is alive or believed.
+ * Peer scores, after GossipSub v1.1 (Vyzovitis et al. 2020, section 5). Each first delivery of a rumour adds 1, up to
+ * 100. Faults (malformed messages, broken promises, grafting during backoff) subtract ten times the square of their
+ * count. Both counters decay by a tenth per heartbeat. Scores only select relays; they affect neither membership nor
+ * which rumours are accepted.
  */
 export class Scores {
   #first: number[];

@@ -4,11 +4,11 @@ import { statementOf, writeRumour, type Rumour } from './rumour.ts';
 import type { RumourStore } from './rumour-store.ts';
 
 /*
- * With `authentication: signatures` a rumour carries its origin's signature wherever it goes, and each member looks at it before the
- * rumour counts: relays can withhold rumours, but neither invent nor change one.
+ * @file With `authentication: signatures`, each rumour carries its origin's signature, which every member verifies
+ * before accepting it. A relay can withhold rumours but cannot forge or alter them.
  */
 
-/** What has to be verified of these rumours: not what is here already. */
+/** Returns the signatures to verify, skipping the rumours that this member already has. */
 export function unproven(
   rumours: readonly Rumour[],
   store: RumourStore,
@@ -24,12 +24,12 @@ export function unproven(
   });
 }
 
-/** Equal but for the signature, of which there may be several good ones. */
+/** Compares two rumours without their signatures, because one statement can have several valid signatures. */
 function isSame(a: Rumour, b: Rumour): boolean {
   return sameBytes(statementOf(a), statementOf(b));
 }
 
-/** Two rumours of one number, both signed: proof, for everybody, that their origin lies. */
+/** Returns a proof of equivocation if the origin signed two different rumours with the same counter. */
 export function equivocation(known: Rumour | null, rumour: Rumour, members: readonly NodeId[]): Misbehaviour | null {
   if (known?.signature === undefined || rumour.signature === undefined || isSame(known, rumour)) return null;
   const proof = new ByteWriter().list([known, rumour], writeRumour).finish();

@@ -1,49 +1,50 @@
 import type { ByteReader, ByteWriter, StateWriter } from '@hypersync/consensus-kit';
 import type { Micros } from '@hypersync/interface';
 
-/** Worst last; `left` is what only a member itself says, when it goes on purpose. */
+/** Member states in increasing precedence. Only a member itself announces `left`, on a graceful shutdown. */
 export const HEALTH = ['alive', 'suspect', 'dead', 'left'] as const;
 export type Health = (typeof HEALTH)[number];
 
-/** What one member says of another. Only a member itself raises its incarnation. */
+/** A membership update. Only the member concerned increments its incarnation. */
 export interface Claim {
   readonly member: number;
   readonly health: Health;
   readonly incarnation: number;
-  /** Who found it suspect or dead; the member itself where it says that it is alive. */
+  /** The member that reported `suspect` or `dead`; otherwise the member itself. */
   readonly accuser: number;
 }
 
 interface Entry {
   readonly health: Health;
   readonly incarnation: number;
-  /** While suspect: since when, and by whom independently. */
+  /** When the member entered this state. `accusers` lists the members that suspect it independently. */
   readonly since: Micros;
   readonly accusers: readonly number[];
 }
 
-/** Time that a suspect has, with no confirmation and with all that are counted. */
+/** Suspicion timeouts: `longest` with no confirmation, `shortest` with the maximum number of confirmations. */
 export interface SuspicionTimes {
   readonly longest: Micros;
   readonly shortest: Micros;
 }
 
 /**
- * Beyond this incarnation nothing counts that is said against a member: a lie could use up all that there are, and leave it none to
- * come back with. Doubles count exactly to 2^53.
+ * Accusations above this incarnation are ignored. Otherwise a false one could exhaust the incarnation numbers (doubles
+ * are exact up to 2^53) and leave the member unable to refute it.
  */
 const MOST_REFUTED = 2 ** 52;
 
 /**
- * Share of the way from longest to shortest after c of k confirmations, in thousandths: log(c + 1) / log(k + 1), Lifeguard
- * (Dadgar, Phillips, Currey 2018), section IV.B. A table, since logarithms are not the same on every engine.
+ * How far the timeout moves from `longest` to `shortest` after c of k confirmations, in thousandths: log(c + 1) / log(k
+ * + 1), from Lifeguard (Dadgar, Phillips, Currey 2018), section IV.B. This is a table because `Math.log` differs
+ * between engines.
  */
 const SHARE = [[1000], [0, 1000], [0, 631, 1000], [0, 500, 792, 1000]] as const;
 
 /**
- * Who is alive, as far as this member knows: SWIM (Das, Gupta, Motivala 2002) with incarnation numbers, suspicion and
- * refutation, and Lifeguard's suspicion times that shrink as others confirm. The list of members is fixed in an epoch, so
- * the dead stay in it and may come back, but only by a higher incarnation of their own.
+ * The local membership view: SWIM (Das, Gupta, Motivala 2002) with incarnation numbers, suspicion and refutation, and
+ * Lifeguard's suspicion timeouts that shrink with confirmations. Membership is fixed within an epoch, so a dead member
+ * stays listed and can return with a higher incarnation.
  */
 export class SwimView {
   readonly #self: number;
@@ -61,7 +62,7 @@ export class SwimView {
     this.#entries = Array.from({ length: members }, () => fresh);
   }
 
-  /** Grows with every change. */
+  /** A counter that increases with every change to the view. */
   get version(): number {
     return this.#version;
   }
@@ -80,7 +81,7 @@ export class SwimView {
     return this.#entries[member]!.incarnation;
   }
 
-  /** Who suspects it, each by evidence of its own, the first first; or who has declared it dead. */
+  /** Returns the members that suspect `member` independently, in order, or the one that declared it dead. */
   accusersOf(member: number): readonly number[] {
     return this.#entries[member]!.accusers;
   }
@@ -89,12 +90,12 @@ export class SwimView {
     return this.#entries[this.#self]!.incarnation;
   }
 
-  /** A new life of this member: nothing that was said of an earlier one counts any more. */
+  /** Marks this member alive in a new incarnation, which overrides all claims about earlier ones. */
   rise(incarnation: number): void {
     this.#set(this.#self, { health: 'alive', incarnation, since: 0, accusers: [] });
   }
 
-  /** This member goes on purpose: nobody has to suspect it, and nothing said of it later counts any more. */
+  /** Marks this member as having left. It refutes no further claims. */
   leave(): void {
     this.#set(this.#self, { health: 'left', incarnation: this.ownIncarnation, since: 0, accusers: [] });
   }
@@ -104,7 +105,7 @@ export class SwimView {
     return { member, health, incarnation, accuser: accusers[0] ?? member };
   }
 
-  /** Everything that is not as it was at the beginning, for push-pull. */
+  /** All entries that differ from the initial state, for push-pull. */
   get claims(): readonly Claim[] {
     const claims: Claim[] = [];
     for (const [member, { health, incarnation }] of this.#entries.entries()) {
@@ -114,14 +115,15 @@ export class SwimView {
   }
 
   /**
-   * Takes a claim in. True when it is news, to be passed on. A claim against this member itself is answered by a higher
-   * incarnation, which is then the news (`ownIncarnation` has changed).
+   * Merges a claim. Returns true if it is new and must be disseminated. A claim against this member is refuted by
+   * raising `ownIncarnation`; the caller then disseminates the refutation instead.
    */
   hear(now: Micros, claim: Claim): boolean {
     const isAboutSelf = claim.member === this.#self;
     if (claim.incarnation > MOST_REFUTED && (isAboutSelf || claim.health !== 'alive')) return false;
     if (isAboutSelf) return this.#refute(claim);
-    if (claim.health === 'left' && claim.accuser !== claim.member) return false; // nobody leaves for another
+    // only the member itself may announce this
+    if (claim.health === 'left' && claim.accuser !== claim.member) return false;
     const entry = this.#entries[claim.member]!;
     if (!overrides(claim, entry)) return this.#confirm(claim, entry);
     const accusers = claim.health === 'alive' || claim.health === 'left' ? [] : [claim.accuser];
@@ -132,13 +134,13 @@ export class SwimView {
   #refute({ health, incarnation }: Claim): boolean {
     const own = this.ownIncarnation;
     if (this.healthOf(this.#self) === 'left') return false;
-    // An alive claim above our own comes from a life whose end this member does not remember.
+    // An alive claim with a higher incarnation comes from an earlier run whose state this member has lost.
     if (health === 'alive' ? incarnation <= own : incarnation < own) return false;
     this.rise(incarnation + 1);
     return true;
   }
 
-  /** The same suspicion from somebody else: the suspect gets less time. */
+  /** Counts an independent confirmation of a suspicion, which shortens its timeout. */
   #confirm(claim: Claim, entry: Entry): boolean {
     const same = claim.health === 'suspect' && entry.health === 'suspect' && claim.incarnation === entry.incarnation;
     if (!same || entry.accusers.includes(claim.accuser) || entry.accusers.length > this.#confirmations) return false;
@@ -146,7 +148,7 @@ export class SwimView {
     return true;
   }
 
-  /** Suspects whose time is up are dead; returns them. */
+  /** Declares dead the suspects whose timeout has expired, and returns them. */
   expire(now: Micros): readonly number[] {
     const dead: number[] = [];
     if (this.#suspects === 0) return dead;
@@ -189,7 +191,7 @@ export class SwimView {
   }
 }
 
-/** SWIM, section 4.2: a higher incarnation wins; within one, worse news wins. */
+/** SWIM, section 4.2: the higher incarnation wins; within an incarnation, the later state in `HEALTH` wins. */
 function overrides(claim: Claim, entry: Entry): boolean {
   if (claim.incarnation !== entry.incarnation) return claim.incarnation > entry.incarnation;
   return HEALTH.indexOf(claim.health) > HEALTH.indexOf(entry.health);

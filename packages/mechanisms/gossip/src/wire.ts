@@ -8,18 +8,20 @@ import { readClaim, writeClaim, type Claim } from './swim-view.ts';
 const VERSION = 1;
 const NAMES = ['gossip', 'digest', 'ping', 'ping-request', 'ack', 'nack', 'graft', 'prune', 'have', 'want'] as const;
 const MAX_RUMOURS = 65_536;
-/** A day, in milliseconds. */
+/** One day, in ms. */
 const MAX_BACKOFF = 86_400_000;
 
 /**
- * What a message is for; every one also carries claims about members.
- *
- * - `gossip`: rumours, pushed or as the answer to a digest (`more`: come back for the rest), the sender's frontier, and to whom
- *   `also` the same rumours go at this moment.
- * - `digest`: push-pull. Who has what, as far as the sender knows, what it has behind holes, who has frozen; `answered`: no digest is wanted back.
- * - `ping`, `ping-request`, `ack`: SWIM. `sequence` is the asker's own number; `about` is who is alive; `fallback`: sent once
- *   more, on the other lane, and to be answered there. `nack`: the sender is there, `about` has not answered it (Lifeguard).
- * - `graft`, `prune`: a link of the mesh goes up, or down for at least `backoffMs`. `have`, `want`: what there is, what is lacking.
+ * The body of a message. Every message also piggybacks membership claims.
+ * - `gossip`: rumours, pushed or sent in reply to a request, with the sender's frontier. `also` lists the other
+ *   recipients of the same rumours. `more` asks the receiver to request the next batch.
+ * - `digest`: push-pull. Carries the sender's matrix clock, its out-of-order spans and the end-of-epoch cut. If
+ *   `answered` is true, the receiver sends no digest in return.
+ * - `ping`, `ping-request`, `ack`: SWIM. `sequence` is chosen by the requester, and `about` is the probed member. A
+ *   `fallback` ping is sent and answered on the bulk lane.
+ * - `nack`: the helper got no reply from `about` (Lifeguard).
+ * - `graft`, `prune`: add a mesh link, or remove it for `backoffMs`.
+ * - `have`, `want`: GossipSub's IHAVE and IWANT.
  */
 export type Purpose =
   | {
@@ -43,7 +45,7 @@ export type Purpose =
   | { readonly type: 'prune'; readonly backoffMs: number }
   | { readonly type: 'have' | 'want'; readonly spans: readonly Span[] };
 
-/** `lane` is `control` where it is left out. */
+/** A message to send. `lane` defaults to `control`. */
 export interface Outgoing {
   readonly to: number;
   readonly purpose: Purpose;
@@ -87,12 +89,12 @@ export function encodeMessage(epoch: Epoch, { claims, purpose }: Message): Uint8
     case 'want':
       writer.list(purpose.spans, writeSpan);
       break;
-    case 'graft': // says it all
+    case 'graft': // no fields
   }
   return writer.finish();
 }
 
-/** Null for anything that is not a message of this epoch and this cluster. */
+/** Decodes a message. Returns null if it is malformed or belongs to another epoch or cluster size. */
 export function decodeMessage(bytes: Uint8Array, epoch: Epoch, members: number): Message | null {
   const reader = new ByteReader(bytes);
   if (reader.u8() !== VERSION || reader.varint() !== epoch || bytes.length > LIMITS.messageBytes) return null;
@@ -134,7 +136,7 @@ function readPurpose(reader: ByteReader, type: Purpose['type'], members: number)
   }
 }
 
-/** In a large cluster few members publish: entries that are not zero, each by its distance from the one before. */
+/** Writes only the nonzero entries, with delta-encoded indices, because few members of a large cluster publish. */
 function writeSparse(writer: ByteWriter, vector: Vector): void {
   let entries = 0;
   for (const counter of vector) if (counter > 0) entries++;
@@ -161,7 +163,7 @@ function readSparse(reader: ByteReader, members: number): Vector {
   return vector;
 }
 
-/** Most members stand at one of few points, so each point is written once; members of whom nothing is known are left out. */
+/** Writes each distinct row once, because most members share one of a few frontiers. Omits all-zero rows. */
 function writeMatrix(writer: ByteWriter, matrix: readonly Vector[]): void {
   const points = new Map<Vector, number>();
   const rows: { readonly member: number; readonly point: number }[] = [];
@@ -203,7 +205,7 @@ function readSpan(reader: ByteReader, members: number): Span {
   return { origin: reader.varint(members - 1), from: reader.varint(), to: reader.varint() };
 }
 
-/** Knows no cluster, so it tells only what stands before the vectors. */
+/** Describes a message for traces. Decodes only the header, because the vectors depend on the cluster size. */
 export function describeMessage(bytes: Uint8Array): string {
   const reader = new ByteReader(bytes);
   const version = reader.u8();

@@ -1,67 +1,84 @@
-# Each stands for a bug that a gossip library has had, or that one of the papers warns of.
+# Mutations that the tests must detect. See test/planted-bugs/README.md.
 - id: alive-within-the-same-incarnation
   file: src/swim-view.ts
   anchor: if (claim.incarnation !== entry.incarnation) return claim.incarnation > entry.incarnation;
   replacement: if (claim.incarnation !== entry.incarnation || claim.health === 'alive') return claim.incarnation >= entry.incarnation;
-  story: SWIM, section 4.2. An old "alive" that is still on its way takes back a suspicion, or brings the dead back; only the member itself may, by a higher incarnation.
+  story: >-
+    SWIM, section 4.2. A delayed "alive" claim cancels a suspicion or revives a dead member. Only a higher incarnation
+    may do that.
 - id: older-news-overwrites
   file: src/swim-view.ts
   anchor: if (claim.incarnation !== entry.incarnation) return claim.incarnation > entry.incarnation;
   replacement: if (claim.incarnation !== entry.incarnation) return true;
-  story: A push-pull merge that takes whatever comes. The view of a peer that was away overwrites what is known here.
+  story: >-
+    A push-pull merge accepts any incarnation, so the stale view of a returning peer overwrites the local one.
 - id: refuted-without-a-higher-incarnation
   file: src/swim-view.ts
   anchor: this.rise(incarnation + 1);
   replacement: this.rise(own);
-  story: A member that answers an accusation under its old incarnation is not heard, because within one incarnation the worse news wins; it is declared dead while it lives.
+  story: >-
+    A refutation keeps the old incarnation, in which "suspect" overrides "alive". A live member is declared dead.
 - id: life-begins-where-the-last-one-ended
   file: src/gossip.ts
   anchor: node.#membership.rise(restored.incarnation + 1);
   replacement: node.#membership.rise(restored.incarnation);
-  story: memberlist#345. After a restart under the old incarnation, what was said of the life before (suspect, dead) is taken for this one.
+  story: >-
+    memberlist#345. A member restarts with its old incarnation, so "suspect" and "dead" claims about the previous run
+    still apply.
 - id: refutation-not-on-disk
   file: src/gossip.ts
   anchor: if (this.#membership.hear(now, message.claims)) this.#disk.life(this.#membership.view.ownIncarnation);
   replacement: this.#membership.hear(now, message.claims);
-  story: The raised incarnation lives in memory only. After a crash the member begins below what others know of it, and is ignored.
+  story: >-
+    The raised incarnation is not persisted. After a crash, the member restarts below the incarnation that peers know,
+    and is ignored.
 - id: silence-is-forgiven
   file: src/prober.ts
   anchor: "actions.push({ kind: 'suspect', target: current.target });"
   replacement: ""
-  story: A probe that nobody answered has no consequence. Who crashes stays alive in every view.
+  story: >-
+    An unanswered probe raises no suspicion, so a crashed member stays alive in every view.
 - id: suspicions-confirm-nothing
   file: src/swim-view.ts
   anchor: "this.#set(claim.member, { ...entry, accusers: [...entry.accusers, claim.accuser] });"
   replacement: ""
-  story: Lifeguard. Independent suspicions have to shorten the time to death; when they are dropped, every crash takes the longest time to be declared.
+  story: >-
+    Lifeguard. Independent confirmations are dropped, so every crash takes the maximum suspicion timeout to be declared.
 - id: suspects-live-for-ever
   file: src/swim-view.ts
   anchor: if (entry.health !== 'suspect' || now < this.#deadlineOf(entry)) continue;
   replacement: if (entry.health !== 'suspect' || now < entry.since + 1e12) continue;
-  story: The timer of a suspicion is never looked at, so the dead are suspected for ever, and everybody goes on asking for them.
+  story: >-
+    Suspicions never expire, so a crashed member is never declared dead.
 - id: own-failed-probe-counts-nothing
   file: src/membership.ts
   anchor: if (health === 'dead' || health === 'left') return;
   replacement: if (health !== 'alive') return;
-  story: A member that suspects somebody on hearsay ignores its own failed probe, and so confirms nothing (memberlist confirms in suspectNode).
+  story: >-
+    A failed probe of a member that is already suspected does not count as a confirmation (compare memberlist's
+    suspectNode).
 - id: raised-by-others
   file: src/swim-view.ts
   anchor: this.#suspects += Number(entry.health === 'suspect')
   replacement: |-
     if (entry.incarnation > this.incarnationOf(member) && member !== this.#self) entry = { ...entry, incarnation: entry.incarnation + 1 };
         this.#suspects += Number(entry.health === 'suspect')
-  story: Somebody else than the member raises its incarnation. Its own next refutation is then older than what is believed of it.
+  story: >-
+    Peers increment a member's incarnation, so its next refutation is older than their view of it.
 - id: seen-forgotten-too-early
   file: src/rumour-store.ts
   anchor: return counter <= this.#frontier[origin]! || this.#kept[origin]!.has(counter);
   replacement: return this.#kept[origin]!.has(counter);
-  story: The memory of what has been seen goes with the rumour itself (a seen cache whose time to live is too short). A late copy is delivered once more.
+  story: >-
+    Pruning a rumour also forgets that it was seen, like a seen cache with too short a TTL. A late duplicate is
+    delivered again.
   run: { nodes: 3, config: { history: 0 }, faults: { reorder: 0.2, duplicate: 0.2, delay: 3 } }
 - id: forgotten-before-all-have-it
   file: src/rumour-store.ts
   anchor: const floor = Math.min(this.#stable[origin]!, handed[origin]!, this.#past[origin]!);
   replacement: const floor = Math.min(this.#frontier[origin]!, handed[origin]!, this.#past[origin]!);
-  story: A rumour is dropped when this member has it, not when all have. Whoever missed the push can get it from nobody.
+  story: >-
+    A rumour is pruned before it is stable, so a member that missed the push can never get it.
   run: { nodes: 3, config: { history: 0 } }
 - id: frontier-jumps-over-holes
   file: src/rumour-store.ts
@@ -69,46 +86,53 @@
   replacement: |-
     this.#frontier = raised(this.#frontier, rumour.origin, rumour.counter - 1);
     this.#advance(rumour.origin);
-  story: The vector says that everything up to the latest is here. What is missing in between is never asked for again.
+  story: >-
+    The frontier skips gaps, so the missing rumours are never requested.
 - id: clock-not-on-disk
   file: src/gossip.ts
   anchor: if (this.#clockMoved) this.#disk.clock(this.#store.frontier, this.#handed.vector);
   replacement: ""
-  story: The counter of one's own rumours is lost in a crash, and numbers are used twice; others take the new rumour for the old one.
+  story: >-
+    The local counter is lost in a crash and reused, so peers discard a new rumour as a duplicate.
 - id: acknowledged-before-disk
   file: ../../consensus-kit/src/convergence/stable-output.ts
   anchor: if (this.#lastToken <= this.#effects.durable) this.#release(rest);
   replacement: if (this.#lastToken <= this.#effects.durable || rest.answers.length > 0) this.#release(rest);
-  story: The client hears "committed" while the disk has nothing. A power cut takes the rumour back.
+  story: >-
+    The client gets "committed" before the write is durable, so a power loss loses an acknowledged rumour.
 - id: links-without-end
   file: src/mesh.ts
   anchor: standing.score(peer) < 0 || this.#links.length >= this.#limits.high
   replacement: standing.score(peer) < 0
-  story: Everybody who knocks is let in. Popular members relay for all (Lodestar had to lower the upper bound to survive, lodestar#5420).
+  story: >-
+    Every GRAFT is accepted, so popular members relay for the whole cluster (see lodestar#5420).
   run: { nodes: 7 }
 - id: promises-outlive-the-rumour
   file: src/lazy-push.ts
   anchor: this.#promises.delete(nameOf(origin, counter));
   replacement: ""
-  story: What was asked for and has come stays on the list of what is awaited, and good relays are blamed for broken promises.
+  story: >-
+    A request stays outstanding after its rumour has arrived, so correct relays are penalized for broken promises.
   run: { nodes: 5 }
 - id: windows-shared-with-the-copy
   file: src/lazy-push.ts
   anchor: copy.#windows = this.#windows.map((window) => [...window]);
   replacement: copy.#windows = this.#windows;
-  story: A copy that shares state with its original makes every search through states meaningless.
+  story: >-
+    A clone shares mutable state with its original, which invalidates state exploration.
   run: { check: clone }
 - id: forged-by-a-relay
   file: ../../consensus-kit/src/authorship.ts
   anchor: "isGenuine: verdict.valid };"
   replacement: "isGenuine: true };"
-  story: Signatures are verified, and nobody looks at the answer. A relay spreads rumours that their origins never published.
+  story: >-
+    The result of signature verification is ignored, so a relay can forge rumours.
   run: { nodes: 4, config: { authentication: signatures }, attackers: [impersonating], seal: false }
 - id: answer-awaited-from-who-left
   file: src/prober.ts
   anchor: 'if (known.hasLeft(current.target)) this.#current = null;'
   replacement: 'if (known.hasLeft(current.target)) void 0;'
   story: >-
-    Found here by simulation. A member that leaves while it is probed is not asked for any more, and its time-out stays in the past: the others
-    wake up without pause until their next probe.
+    When the probed member leaves, the probe's deadline stays in the past, so the prober busy-loops until its next
+    probe.
   run: { diskLatency: [20000, 300000], faults: { crash: 30, power-cut: 10, loss: 0.05 }, recoverWithin: 100000000 }
