@@ -14,26 +14,26 @@ import type {
 } from '@hypersync/interface';
 import { readConfig, type GossipConfig } from './config.ts';
 import { DESCRIPTOR } from './descriptor.ts';
-import { HandedOver } from './handed-over.ts';
+import { DeliveryTracker } from './delivery-tracker.ts';
 import { readImage } from './image.ts';
 import { ImageWriter } from './image-writer.ts';
 import { Membership } from './membership.ts';
 import { Overlay } from './overlay.ts';
-import { encodeSealedState, valuesUnder } from './past.ts';
-import { Place } from './place.ts';
+import { encodeSealedState, valuesUnder } from './state-transfer.ts';
+import { Positions } from './positions.ts';
 import { PushPull, type Digest } from './push-pull.ts';
 import { statementOf, type Rumour } from './rumour.ts';
 import { RumourStore } from './rumour-store.ts';
-import { equivocation, unproven } from './signed-rumours.ts';
+import { equivocation, signaturesToVerify } from './signed-rumours.ts';
 import type { SwimView } from './swim-view.ts';
-import { decodeMessage, encodeMessage, type Outgoing, type Purpose } from './wire.ts';
+import { decodeMessage, encodeMessage, type Outgoing, type Body } from './wire.ts';
 
 type G = 'convergent';
 type InputOf<T extends Input<G>['t']> = Extract<Input<G>, { t: T }>;
-type Rumours = Extract<Purpose, { type: 'gossip' }>;
+type Rumours = Extract<Body, { type: 'gossip' }>;
 
 const MICROS_PER_MS = 1_000;
-const NOBODY: readonly number[] = [];
+const NO_HOLDERS: readonly number[] = [];
 
 /**
  * One member of a gossip cluster. Disseminates rumours through a relay mesh (GossipSub v1.1) and push-pull anti-entropy
@@ -52,17 +52,17 @@ export class Gossip implements ConsensusMechanism<G> {
   #store: RumourStore;
   #overlay: Overlay;
   #membership: Membership;
-  #handed: HandedOver;
+  #delivered: DeliveryTracker;
   #sessions = new SessionTable();
   #authorship: Authorship<Rumour, Rumours>;
   #end: EpochEnd<G>;
   #pushPull: PushPull;
   #nextRound: Micros;
   #fresh = true;
-  #risen = false;
+  #started = false;
   #malformed = 0;
   #clockMoved = false;
-  readonly #place: Place;
+  readonly #positions: Positions;
 
   private constructor(init: MechanismInit) {
     this.#init = init;
@@ -73,17 +73,17 @@ export class Gossip implements ConsensusMechanism<G> {
     this.#peers = this.#members.map((_, i) => i).filter((i) => i !== this.#self);
     this.#config = readConfig(init.config);
     this.#prng = new Prng(init.seed);
-    this.#place = new Place(init.epoch, this.#members);
+    this.#positions = new Positions(init.epoch, this.#members);
     this.#store = new RumourStore(this.#self, count, this.#config.history);
     this.#authorship = new Authorship({ ...init, ...this.#config, members: this.#members, domain: 'hypersync gossip' });
     this.#overlay = new Overlay(init.now, this.#peers, this.#config);
     this.#membership = new Membership(init.now, this.#self, count, this.#config);
     this.#membership.stagger(this.#prng);
-    this.#handed = HandedOver.nothing(count);
+    this.#delivered = DeliveryTracker.empty(count);
     this.#end = new EpochEnd(init.epoch, this.#members, this.#self, new FrontierCut(count));
     this.#pushPull = new PushPull(init.now, this.#self, this.#config);
     this.#nextRound = init.now;
-    this.#output = new StableOutput(this.#here());
+    this.#output = new StableOutput(this.#position());
   }
 
   /**
@@ -97,34 +97,34 @@ export class Gossip implements ConsensusMechanism<G> {
     node.#fresh = false;
     if (!node.#store.restore(restored))
       throw new RangeError('gossip: the durable state is missing rumours that it must contain.');
-    node.#handed = new HandedOver(restored.handed);
+    node.#delivered = new DeliveryTracker(restored.delivered);
     node.#end = new EpochEnd(init.epoch, node.#members, node.#self, restored.cut);
-    node.#output = new StableOutput(node.#here());
+    node.#output = new StableOutput(node.#position());
     node.#sessions = restored.sessions;
     if (node.#end.frozen) node.#freeze();
     // A crash can lose a decision between the disk and the application, so redeliver all that are unconfirmed.
-    for (const rumour of node.#store.since(restored.handed)) node.#deliver(rumour);
+    for (const rumour of node.#store.since(restored.delivered)) node.#deliver(rumour);
     for (const rumour of node.#store.unsigned) node.#authorship.make(node.#output, rumour, statementOf);
     // Use a new incarnation, so that claims about the previous run do not apply to this one (memberlist#345).
-    node.#membership.rise(restored.incarnation + 1);
+    node.#membership.startIncarnation(restored.incarnation + 1);
     return node;
   }
 
   step(now: Micros, inputs: readonly Input<G>[]): Effects<G> {
-    if (!this.#risen) this.#rise();
+    if (!this.#started) this.#start();
     for (const input of inputs) this.#handle(now, input);
     this.#settle(now);
-    const effects = this.#output.take(this.#here());
-    this.#handed.over(effects.deliver.length);
+    const effects = this.#output.take(this.#position());
+    this.#delivered.markDelivered(effects.deliver.length);
     return effects;
   }
 
-  #rise(): void {
-    this.#risen = true;
+  #start(): void {
+    this.#started = true;
     if (this.#fresh) this.#disk.meta(this.#init.epoch, this.#members);
     this.#clockMoved ||= this.#fresh;
     this.#fresh = false;
-    this.#disk.life(this.#membership.view.ownIncarnation);
+    this.#disk.incarnation(this.#membership.view.ownIncarnation);
   }
 
   get #disk(): ImageWriter {
@@ -171,12 +171,12 @@ export class Gossip implements ConsensusMechanism<G> {
     const earlier = this.#sessions.find(session, sequence);
     if (earlier === 'forgotten') return this.#output.resolve(ticket, { kind: 'unknown' });
     if (earlier !== 'new')
-      return this.#output.resolve(ticket, { kind: 'committed', position: this.#place.fromReceipt(earlier) });
+      return this.#output.resolve(ticket, { kind: 'committed', position: this.#positions.fromReceipt(earlier) });
     const refused = this.#end.frozen ? 'sealed' : this.#store.refusal(op.value.length, this.#config);
     if (refused !== null) return this.#output.reject(ticket, refused);
     const rumour = { origin: this.#self, counter: this.ownCounter + 1, session, sequence, value: op.value };
     this.#take(rumour);
-    this.#output.resolve(ticket, { kind: 'committed', position: this.#here() });
+    this.#output.resolve(ticket, { kind: 'committed', position: this.#position() });
     this.#spread(now, this.#authorship.make(this.#output, rumour, statementOf));
   }
 
@@ -185,7 +185,7 @@ export class Gossip implements ConsensusMechanism<G> {
     for (const { item, signature } of made) {
       const rumour = signature.length === 0 ? item : { ...item, signature };
       if (rumour !== item && this.#store.sign(rumour)) this.#disk.rumour(rumour);
-      this.#overlay.spread(rumour, NOBODY, this.#membership.isAlive, this.#prng);
+      this.#overlay.spread(rumour, NO_HOLDERS, this.#membership.isAlive, this.#prng);
       this.#nextRound = Math.min(this.#nextRound, now);
     }
   }
@@ -200,18 +200,18 @@ export class Gossip implements ConsensusMechanism<G> {
   }
 
   #deliver(rumour: Rumour): void {
-    this.#handed.enqueue(rumour);
-    this.#output.deliver(this.#place.decision(rumour, this.#store.frontier));
+    this.#delivered.enqueue(rumour);
+    this.#output.deliver(this.#positions.decision(rumour, this.#store.frontier));
   }
 
   #read({ ticket, level, key }: InputOf<'read'>): void {
     if (!this.descriptor.reads.includes(level)) return this.#output.reject(ticket, 'unsupported');
     const values = valuesUnder(key, this.#members, this.#store);
-    this.#output.resolve(ticket, { kind: 'values', position: this.#here(), values });
+    this.#output.resolve(ticket, { kind: 'values', position: this.#position(), values });
   }
 
-  #here(): Position<G> {
-    return this.#place.of(this.#store.frontier);
+  #position(): Position<G> {
+    return this.#positions.of(this.#store.frontier);
   }
 
   // Messages
@@ -224,26 +224,26 @@ export class Gossip implements ConsensusMechanism<G> {
       this.#malformed++;
       return;
     }
-    if (this.#membership.hear(now, message.claims)) this.#disk.life(this.#membership.view.ownIncarnation);
-    const { purpose } = message;
-    switch (purpose.type) {
+    if (this.#membership.merge(now, message.claims)) this.#disk.incarnation(this.#membership.view.ownIncarnation);
+    const { body } = message;
+    switch (body.type) {
       case 'gossip': {
-        const statementsIn = ({ rumours }: Rumours) => unproven(rumours, this.#store, this.#members);
-        const isGenuine = this.#authorship.admit(this.#output, from, purpose, bytes.length, statementsIn);
-        return isGenuine === true ? this.#gossip(now, sender, purpose) : undefined;
+        const statementsIn = ({ rumours }: Rumours) => signaturesToVerify(rumours, this.#store, this.#members);
+        const isGenuine = this.#authorship.admit(this.#output, from, body, bytes.length, statementsIn);
+        return isGenuine === true ? this.#gossip(now, sender, body) : undefined;
       }
       case 'digest':
-        return this.#digest(sender, purpose);
+        return this.#digest(sender, body);
       case 'ping':
       case 'ping-request':
       case 'ack':
       case 'nack':
-        return this.#sendAll(this.#membership.handle(now, sender, purpose));
+        return this.#sendAll(this.#membership.handle(now, sender, body));
       case 'graft':
       case 'prune':
       case 'have':
       case 'want':
-        this.#sendAll(this.#overlay.handle(now, sender, purpose, this.#store));
+        this.#sendAll(this.#overlay.handle(now, sender, body, this.#store));
     }
   }
 
@@ -251,8 +251,8 @@ export class Gossip implements ConsensusMechanism<G> {
     this.#store.acknowledge(sender, frontier);
     const before = this.#store.count;
     for (const rumour of rumours) {
-      const lie = equivocation(this.#store.find(rumour.origin, rumour.counter), rumour, this.#members);
-      if (lie !== null) this.#output.evidence(lie);
+      const evidence = equivocation(this.#store.find(rumour.origin, rumour.counter), rumour, this.#members);
+      if (evidence !== null) this.#output.evidence(evidence);
       if (this.#store.has(rumour.origin, rumour.counter)) this.#overlay.seenAt(rumour, sender);
       else if (rumour.origin === this.#self) this.#forged(sender); // only this member creates rumours with its origin
       else if (this.#store.accepts(rumour)) {
@@ -263,7 +263,7 @@ export class Gossip implements ConsensusMechanism<G> {
     // Request the next batch only after progress, so that a duplicated message cannot start a second exchange.
     const isProgress = more && this.#store.count > before;
     if (isProgress) this.#sendAll([this.#pushPull.digest(sender, this.#store, this.#end.cut, true)]);
-    this.#pushPull.heard(now, sender, this.#store.hasHoles);
+    this.#pushPull.heard(now, sender, this.#store.hasGaps);
   }
 
   #forged(sender: number): void {
@@ -279,15 +279,15 @@ export class Gossip implements ConsensusMechanism<G> {
   }
 
   #sendAll(outgoing: Iterable<Outgoing>): void {
-    for (const { to, purpose, lane } of outgoing) this.#send(to, purpose, lane);
+    for (const { to, body, lane } of outgoing) this.#send(to, body, lane);
   }
 
   /** Sends a message. A digest carries the whole membership view; other messages piggyback the claims that fit. */
-  #send(peer: number, purpose: Purpose, lane: Lane = 'control'): void {
+  #send(peer: number, body: Body, lane: Lane = 'control'): void {
     const budget = this.#config.packetBytes;
-    const all = purpose.type === 'digest';
+    const all = body.type === 'digest';
     const claims = all ? this.#membership.view.claims : this.#membership.claimsFor(peer, budget / 2);
-    this.#output.send(this.#members[peer]!, encodeMessage(this.#init.epoch, { claims, purpose }), lane);
+    this.#output.send(this.#members[peer]!, encodeMessage(this.#init.epoch, { claims, body }), lane);
   }
 
   // End of the epoch
@@ -314,34 +314,34 @@ export class Gossip implements ConsensusMechanism<G> {
     if (to !== null) return this.#output.reject(ticket, 'unsupported');
     this.#membership.leave();
     this.#nextRound = now;
-    this.#output.resolve(ticket, { kind: 'committed', position: this.#here() });
+    this.#output.resolve(ticket, { kind: 'committed', position: this.#position() });
   }
 
   // Timers
 
   #settle(now: Micros): void {
-    this.#disk.forget(this.#store.prune(this.#handed.vector));
+    this.#disk.forget(this.#store.prune(this.#delivered.vector));
     this.#settleEnd();
     if (this.#peers.length > 0) {
       this.#sendAll(this.#membership.tick(now, this.#prng));
       this.#sendAll(this.#overlay.tick(now, this.#membership.isAlive, this.#store, this.#prng));
-      if (this.#hasNews && now >= this.#nextRound) this.#round(now);
+      if (this.#hasUpdates && now >= this.#nextRound) this.#round(now);
       this.#sendAll(this.#pushPull.tick(now, this.#peers, this.#store, this.#end, this.#membership, this.#prng));
     }
-    if (this.#clockMoved) this.#disk.clock(this.#store.frontier, this.#handed.vector);
+    if (this.#clockMoved) this.#disk.clock(this.#store.frontier, this.#delivered.vector);
     this.#clockMoved = false;
   }
 
   /** Advances the end of the epoch. A sealed member announces that it leaves, so that peers do not suspect it. */
   #settleEnd(): void {
     if (!this.#end.frozen) return;
-    const final = () => ({ position: this.#here(), state: encodeSealedState(this.#members, this.#store) });
+    const final = () => ({ position: this.#position(), state: encodeSealedState(this.#members, this.#store) });
     if (this.#end.settle(this.#output, this.#store.frontier, final)) this.#disk.cut(this.#end.cut);
     if (this.#end.sealed) this.#membership.leave();
   }
 
-  get #hasNews(): boolean {
-    return this.#overlay.queued > 0 || this.#membership.hasNews;
+  get #hasUpdates(): boolean {
+    return this.#overlay.queued > 0 || this.#membership.hasUpdates;
   }
 
   /** Pushes queued rumours to the mesh, then sends any remaining membership updates to `fanout` peers. */
@@ -353,7 +353,7 @@ export class Gossip implements ConsensusMechanism<G> {
 
   nextDeadline(): Micros | null {
     if (this.#peers.length === 0) return null;
-    const round = this.#hasNews ? this.#nextRound : Number.POSITIVE_INFINITY;
+    const round = this.#hasUpdates ? this.#nextRound : Number.POSITIVE_INFINITY;
     return Math.min(this.#membership.deadline, this.#overlay.deadline, this.#pushPull.deadline, round);
   }
 
@@ -370,7 +370,7 @@ export class Gossip implements ConsensusMechanism<G> {
       position: this.#output.position,
       ready: !this.#end.frozen,
       detail: {
-        ...this.#store.figures,
+        ...this.#store.counters,
         ...this.#overlay.detail,
         ...this.#membership.detail(this.#members),
         malformed: this.#malformed,
@@ -381,9 +381,17 @@ export class Gossip implements ConsensusMechanism<G> {
 
   fingerprint(): Uint8Array {
     const state = new StateWriter();
-    const parts = [this.#output, this.#store, this.#overlay, this.#membership, this.#handed, this.#sessions, this.#end];
+    const parts = [
+      this.#output,
+      this.#store,
+      this.#overlay,
+      this.#membership,
+      this.#delivered,
+      this.#sessions,
+      this.#end,
+    ];
     for (const part of [...parts, this.#pushPull, this.#authorship]) part.writeTo(state);
-    state.data([this.#prng.state(), this.#nextRound, this.#fresh, this.#risen, this.#malformed]);
+    state.data([this.#prng.state(), this.#nextRound, this.#fresh, this.#started, this.#malformed]);
     return state.digest();
   }
 
@@ -394,13 +402,13 @@ export class Gossip implements ConsensusMechanism<G> {
     copy.#store = this.#store.clone();
     copy.#overlay = this.#overlay.clone();
     copy.#membership = this.#membership.clone(this.#config, this.#members.length);
-    copy.#handed = this.#handed.clone();
+    copy.#delivered = this.#delivered.clone();
     copy.#sessions = this.#sessions.clone();
     copy.#authorship = this.#authorship.clone();
     copy.#end = this.#end.clone();
     copy.#pushPull = this.#pushPull.clone();
     [copy.#nextRound, copy.#malformed] = [this.#nextRound, this.#malformed];
-    [copy.#fresh, copy.#risen] = [this.#fresh, this.#risen];
+    [copy.#fresh, copy.#started] = [this.#fresh, this.#started];
     return copy;
   }
 }

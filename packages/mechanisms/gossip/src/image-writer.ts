@@ -15,12 +15,12 @@ export class ImageWriter {
     this.#output.put(image.META, image.encodeMeta(epoch, members));
   }
 
-  life(incarnation: number): void {
-    this.#output.put(image.LIFE, image.encodeLife(incarnation));
+  incarnation(incarnation: number): void {
+    this.#output.put(image.INCARNATION, image.encodeIncarnation(incarnation));
   }
 
-  clock(frontier: Vector, handed: Vector): void {
-    this.#output.put(image.CLOCK, image.encodeClock(frontier, handed));
+  clock(frontier: Vector, delivered: Vector): void {
+    this.#output.put(image.CLOCK, image.encodeClock(frontier, delivered));
   }
 
   rumour(rumour: Rumour): void {

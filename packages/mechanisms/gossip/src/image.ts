@@ -9,7 +9,7 @@ import {
   zeroVector,
 } from '@hypersync/consensus-kit';
 import type { DurableImage, Epoch, KeyedValues, NodeId } from '@hypersync/interface';
-import type { Past, PastRumour } from './past.ts';
+import type { TransferredState, PastRumour } from './state-transfer.ts';
 import { readRumour, VALUE_BYTES, writeRumour, type Rumour } from './rumour.ts';
 
 /*
@@ -26,7 +26,7 @@ import { readRumour, VALUE_BYTES, writeRumour, type Rumour } from './rumour.ts';
 const FORMAT = 1;
 export const META = 'meta';
 export const CLOCK = 'clock';
-export const LIFE = 'life';
+export const INCARNATION = 'life';
 export const CUT = 'cut';
 
 export const rumourKey = (rumour: Rumour): string => `r/${rumour.origin}/${rumour.counter}`;
@@ -34,12 +34,12 @@ export const sessionKey = (session: number): string => `s/${session}`;
 
 export interface Restored {
   readonly frontier: Vector;
-  readonly handed: Vector;
+  readonly delivered: Vector;
   readonly incarnation: number;
   readonly rumours: readonly Rumour[];
   readonly sessions: SessionTable;
   readonly cut: FrontierCut;
-  readonly past: Past;
+  readonly past: TransferredState;
 }
 
 export function encodeMeta(epoch: Epoch, members: readonly NodeId[]): Uint8Array {
@@ -50,14 +50,14 @@ export function encodeMeta(epoch: Epoch, members: readonly NodeId[]): Uint8Array
     .finish();
 }
 
-export function encodeClock(frontier: Vector, handed: Vector): Uint8Array {
+export function encodeClock(frontier: Vector, delivered: Vector): Uint8Array {
   const writer = new ByteWriter();
   writeVector(writer, frontier);
-  writeVector(writer, handed);
+  writeVector(writer, delivered);
   return writer.finish();
 }
 
-export function encodeLife(incarnation: number): Uint8Array {
+export function encodeIncarnation(incarnation: number): Uint8Array {
   return new ByteWriter().varint(incarnation).finish();
 }
 
@@ -74,12 +74,12 @@ export function encodeCut(cut: FrontierCut): Uint8Array {
 }
 
 /** Returns the initial durable state of an epoch that starts with the transferred state `past`. */
-export function beginning(epoch: Epoch, members: readonly NodeId[], past: Past): DurableImage {
+export function initialImage(epoch: Epoch, members: readonly NodeId[], past: TransferredState): DurableImage {
   const zero = zeroVector(members.length);
   const image = new Map([
     [META, encodeMeta(epoch, members)],
     [CLOCK, encodeClock(zero, zero)],
-    [LIFE, encodeLife(0)],
+    [INCARNATION, encodeIncarnation(0)],
   ]);
   for (const [i, { origin, value }] of past.rumours.entries())
     image.set(
@@ -108,11 +108,11 @@ export function readImage(image: DurableImage, epoch: Epoch, members: readonly N
       `gossip: the durable state has another epoch, membership or format; expected epoch ${epoch} with members ${members.join(', ')}.`,
     );
   }
-  const [frontier, handed] = readRecord(image, CLOCK, (reader) => [
+  const [frontier, delivered] = readRecord(image, CLOCK, (reader) => [
     readVector(reader, members.length),
     readVector(reader, members.length),
   ]) as [Vector, Vector];
-  const incarnation = readRecord(image, LIFE, (reader) => reader.varint());
+  const incarnation = readRecord(image, INCARNATION, (reader) => reader.varint());
   const cut = image.has(CUT)
     ? readRecord(image, CUT, (reader) => FrontierCut.read(reader, members.length))
     : new FrontierCut(members.length);
@@ -126,7 +126,7 @@ export function readImage(image: DurableImage, epoch: Epoch, members: readonly N
     else if (key.startsWith('r/')) rumours.push(readRecord(image, key, (reader) => readRumour(reader, members.length)));
     else if (key.startsWith('s/') && !sessions.restore(Number(key.slice(2)), bytes)) throw damaged(key);
   }
-  return { frontier, handed, incarnation, rumours, sessions, cut, past };
+  return { frontier, delivered, incarnation, rumours, sessions, cut, past };
 }
 
 function readRecord<T>(image: DurableImage, key: string, read: (reader: ByteReader) => T): T {

@@ -3,7 +3,7 @@ import type { MechanismPlugin } from '@hypersync/interface';
 import { validateConfig } from './config.ts';
 import { DESCRIPTOR } from './descriptor.ts';
 import { Gossip } from './gossip.ts';
-import { heritage } from './past.ts';
+import { heritage } from './state-transfer.ts';
 import { describeMessage } from './wire.ts';
 
 const plugin: MechanismPlugin<'convergent'> = {

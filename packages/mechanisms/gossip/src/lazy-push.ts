@@ -1,20 +1,20 @@
 import type { StateWriter } from '@hypersync/consensus-kit';
 import type { Micros } from '@hypersync/interface';
-import { nameOf } from './rumour.ts';
-import { MOST_SPANS, type Span } from './rumour-store.ts';
+import { idOf } from './rumour.ts';
+import { MAX_SPANS, type Span } from './rumour-store.ts';
 
 /** Number of heartbeats for which a rumour is advertised (GossipSub's gossip history). */
 const WINDOWS = 3;
 /** Maximum number of rumours recorded per heartbeat. Push-pull delivers the rest. */
 const WINDOW_SIZE = 4_096;
 /** Heartbeats within which a requested rumour must arrive. After that, the next advertiser is asked. */
-const PATIENCE = 1;
+const PROMISE_HEARTBEATS = 1;
 /** Maximum number of outstanding requests across all peers. */
-const MOST_PROMISES = 4_096;
+const MAX_PROMISES = 4_096;
 /** Maximum number of advertisements processed per peer and heartbeat. */
-const MOST_ADVERTS = 10;
+const MAX_ADVERTS = 10;
 
-interface Name {
+interface RumourId {
   readonly origin: number;
   readonly counter: number;
 }
@@ -26,13 +26,13 @@ interface Name {
  */
 export class LazyPush {
   /** Rumours received in each recent heartbeat, newest first. */
-  #windows: Name[][] = [[]];
+  #windows: RumourId[][] = [[]];
   #promises = new Map<string, { readonly from: number; readonly until: Micros }>();
   #adverts = new Map<number, number>();
-  readonly #patience: Micros;
+  readonly #promiseTimeout: Micros;
 
   constructor(heartbeat: Micros) {
-    this.#patience = PATIENCE * heartbeat;
+    this.#promiseTimeout = PROMISE_HEARTBEATS * heartbeat;
   }
 
   get promises(): number {
@@ -40,14 +40,14 @@ export class LazyPush {
   }
 
   /** Records a new rumour for advertising and clears any outstanding request for it. */
-  arrived({ origin, counter }: Name): void {
+  arrived({ origin, counter }: RumourId): void {
     const window = this.#windows[0]!;
     if (window.length < WINDOW_SIZE) window.push({ origin, counter });
-    this.#promises.delete(nameOf(origin, counter));
+    this.#promises.delete(idOf(origin, counter));
   }
 
   /** The rumours to advertise, as spans sorted by origin and counter. */
-  get news(): readonly Span[] {
+  get advertisedSpans(): readonly Span[] {
     const names = this.#windows.flat().sort((a, b) => a.origin - b.origin || a.counter - b.counter);
     const spans: Span[] = [];
     for (const { origin, counter } of names) {
@@ -55,7 +55,7 @@ export class LazyPush {
       if (last?.origin === origin && last.to === counter - 1) spans[spans.length - 1] = { ...last, to: counter };
       else if (last?.origin !== origin || last.to < counter) spans.push({ origin, from: counter, to: counter });
     }
-    return spans.slice(0, MOST_SPANS);
+    return spans.slice(0, MAX_SPANS);
   }
 
   /** Drops the oldest window on a heartbeat. Returns the peer of each expired promise, once per promise. */
@@ -80,25 +80,25 @@ export class LazyPush {
   ): readonly Span[] {
     const adverts = (this.#adverts.get(from) ?? 0) + 1;
     this.#adverts.set(from, adverts);
-    if (adverts > MOST_ADVERTS) return [];
+    if (adverts > MAX_ADVERTS) return [];
     const wanted: Span[] = [];
     for (const span of spans) {
       const { origin } = span;
       for (const counter of lacking(span)) {
-        const name = nameOf(origin, counter);
-        if (this.#promises.has(name) || this.#promises.size >= MOST_PROMISES) continue;
+        const name = idOf(origin, counter);
+        if (this.#promises.has(name) || this.#promises.size >= MAX_PROMISES) continue;
         const last = wanted.at(-1);
         if (last?.origin === origin && last.to === counter - 1) wanted[wanted.length - 1] = { ...last, to: counter };
-        else if (wanted.length < MOST_SPANS) wanted.push({ origin, from: counter, to: counter });
+        else if (wanted.length < MAX_SPANS) wanted.push({ origin, from: counter, to: counter });
         else continue;
-        this.#promises.set(name, { from, until: now + this.#patience });
+        this.#promises.set(name, { from, until: now + this.#promiseTimeout });
       }
     }
     return wanted;
   }
 
   clone(): LazyPush {
-    const copy = new LazyPush(this.#patience / PATIENCE);
+    const copy = new LazyPush(this.#promiseTimeout / PROMISE_HEARTBEATS);
     copy.#windows = this.#windows.map((window) => [...window]);
     copy.#promises = new Map(this.#promises);
     copy.#adverts = new Map(this.#adverts);

@@ -4,13 +4,13 @@ import { ClaimQueue } from './claim-queue.ts';
 import { logOfSize, type GossipConfig } from './config.ts';
 import { Prober, type ProbeAction } from './prober.ts';
 import { SwimView, type Claim, type Health } from './swim-view.ts';
-import type { Outgoing, Purpose } from './wire.ts';
+import type { Outgoing, Body } from './wire.ts';
 
 const MICROS_PER_MS = 1_000;
 /** Phi at which the host's failure detector makes a member the next probe target. Suspicion requires a failed probe. */
-const WORRYING_PHI = 8;
+const PROBE_PHI = 8;
 
-export type SwimPurpose = Extract<Purpose, { type: 'ping' | 'ping-request' | 'ack' | 'nack' }>;
+export type SwimBody = Extract<Body, { type: 'ping' | 'ping-request' | 'ack' | 'nack' }>;
 
 /** The SWIM state of one member: its view, its prober and the updates to piggyback. */
 export class Membership {
@@ -20,7 +20,7 @@ export class Membership {
   #queue: ClaimQueue;
   #prober: Prober;
   #refuted = 0;
-  #told: { readonly version: number; readonly detail: Readonly<Record<string, number | string>> } | null = null;
+  #cachedDetail: { readonly version: number; readonly detail: Readonly<Record<string, number | string>> } | null = null;
 
   constructor(now: Micros, self: number, members: number, config: GossipConfig) {
     this.#self = self;
@@ -50,7 +50,7 @@ export class Membership {
     // Cached, because the status is read after every step and the view rarely changes.
     const { doubt, probes } = this.#prober;
     const own = { doubt, probes, refuted: this.#refuted };
-    if (this.#told?.version === view.version) return { ...this.#told.detail, ...own };
+    if (this.#cachedDetail?.version === view.version) return { ...this.#cachedDetail.detail, ...own };
     const detail = {
       incarnation: view.ownIncarnation,
       alive: view.count('alive'),
@@ -59,11 +59,11 @@ export class Membership {
       left: view.count('left'),
       members: names.map((name, i) => `${name}=${view.healthOf(i)}@${view.incarnationOf(i)}`).join(' '),
     };
-    this.#told = { version: view.version, detail };
+    this.#cachedDetail = { version: view.version, detail };
     return { ...detail, ...own };
   }
 
-  get hasNews(): boolean {
+  get hasUpdates(): boolean {
     return this.#queue.size > 0;
   }
 
@@ -73,8 +73,8 @@ export class Membership {
   }
 
   /** Starts a new incarnation. The caller must persist it before any message is sent. */
-  rise(incarnation: number): void {
-    this.#view.rise(incarnation);
+  startIncarnation(incarnation: number): void {
+    this.#view.startIncarnation(incarnation);
     this.#queue.push(this.#view.claimOf(this.#self));
   }
 
@@ -86,10 +86,10 @@ export class Membership {
   }
 
   /** Merges received claims. Returns true if one was refuted, in which case the new incarnation must be persisted. */
-  hear(now: Micros, claims: readonly Claim[]): boolean {
+  merge(now: Micros, claims: readonly Claim[]): boolean {
     let refuted = false;
     for (const claim of claims) {
-      if (!this.#view.hear(now, claim)) continue;
+      if (!this.#view.merge(now, claim)) continue;
       if (claim.member === this.#self) {
         refuted = true;
         this.#refuted++;
@@ -102,16 +102,17 @@ export class Membership {
 
   /** Returns the claims to piggyback for `peer`. Includes any claim against the peer, so that it can refute it. */
   claimsFor(peer: number, budget: number): readonly Claim[] {
-    const news = this.#queue.take(budget);
-    if (this.#view.healthOf(peer) === 'alive' || news.some((claim) => claim.member === peer)) return news;
-    return [this.#view.claimOf(peer), ...news];
+    const advertisedSpans = this.#queue.take(budget);
+    if (this.#view.healthOf(peer) === 'alive' || advertisedSpans.some((claim) => claim.member === peer))
+      return advertisedSpans;
+    return [this.#view.claimOf(peer), ...advertisedSpans];
   }
 
   readonly isAlive = (member: number): boolean => this.#view.healthOf(member) === 'alive';
 
   /** Handles a report from the host's failure detector. `node` is undefined if it is not a member. */
   advise(node: number | undefined, phi: number): void {
-    if (node !== undefined && phi >= WORRYING_PHI && this.isAlive(node)) this.#prober.hurry(node);
+    if (node !== undefined && phi >= PROBE_PHI && this.isAlive(node)) this.#prober.prioritize(node);
   }
 
   /** Picks a push-pull partner. Occasionally considers dead members too, to detect a healed partition. */
@@ -137,39 +138,39 @@ export class Membership {
     if (health === 'dead' || health === 'left') return;
     const incarnation = this.#view.incarnationOf(member);
     const claim: Claim = { member, health: 'suspect', incarnation, accuser: this.#self };
-    if (this.#view.hear(now, claim)) this.#queue.push(claim);
+    if (this.#view.merge(now, claim)) this.#queue.push(claim);
   }
 
   /** Yields a message for each of up to `fanout` peers, until no updates are left to send. */
   *spread(peers: readonly number[], frontier: Vector, prng: Prng): Generator<Outgoing> {
-    if (!this.hasNews) return;
+    if (!this.hasUpdates) return;
     const health = (peer: number): Health => this.#view.healthOf(peer);
     const reachable = peers.filter((peer) => health(peer) === 'alive' || health(peer) === 'suspect');
     for (const to of prng.sample(reachable, this.#fanout)) {
-      if (!this.hasNews) return;
-      yield { to, purpose: { type: 'gossip', frontier, rumours: [], also: [], more: false } };
+      if (!this.hasUpdates) return;
+      yield { to, body: { type: 'gossip', frontier, rumours: [], also: [], more: false } };
     }
   }
 
   /** Handles SWIM's ping, ping-request and ack, and Lifeguard's nack. Returns the messages to send. */
-  handle(now: Micros, from: number, purpose: SwimPurpose): readonly Outgoing[] {
-    switch (purpose.type) {
+  handle(now: Micros, from: number, body: SwimBody): readonly Outgoing[] {
+    switch (body.type) {
       case 'ping': {
-        const lane = purpose.fallback ? 'bulk' : 'control';
-        return [{ to: from, lane, purpose: { type: 'ack', sequence: purpose.sequence, about: this.#self } }];
+        const lane = body.fallback ? 'bulk' : 'control';
+        return [{ to: from, lane, body: { type: 'ack', sequence: body.sequence, about: this.#self } }];
       }
       case 'ping-request': {
-        if (purpose.target === this.#self || purpose.target === from) return [];
-        const sequence = this.#prober.relay(now, from, purpose.sequence, purpose.target);
-        return [{ to: purpose.target, purpose: { type: 'ping', sequence, fallback: false } }];
+        if (body.target === this.#self || body.target === from) return [];
+        const sequence = this.#prober.relay(now, from, body.sequence, body.target);
+        return [{ to: body.target, body: { type: 'ping', sequence, fallback: false } }];
       }
       case 'ack': {
-        const relay = this.#prober.answered(purpose.about, purpose.sequence);
+        const relay = this.#prober.answered(body.about, body.sequence);
         if (relay === null) return [];
-        return [{ to: relay.to, purpose: { type: 'ack', sequence: relay.theirs, about: purpose.about } }];
+        return [{ to: relay.to, body: { type: 'ack', sequence: relay.theirs, about: body.about } }];
       }
       case 'nack':
-        this.#prober.refused(from, purpose.sequence);
+        this.#prober.refused(from, body.sequence);
         return [];
     }
   }
@@ -202,11 +203,11 @@ function messageOf(action: Exclude<ProbeAction, { kind: 'suspect' }>): Outgoing 
       return {
         to: action.target,
         lane: action.fallback ? 'bulk' : 'control',
-        purpose: { type: 'ping', sequence, fallback: action.fallback },
+        body: { type: 'ping', sequence, fallback: action.fallback },
       };
     case 'ping-request':
-      return { to: action.through, purpose: { type: 'ping-request', sequence, target: action.target } };
+      return { to: action.through, body: { type: 'ping-request', sequence, target: action.target } };
     case 'nack':
-      return { to: action.to, purpose: { type: 'nack', sequence, about: action.about } };
+      return { to: action.to, body: { type: 'nack', sequence, about: action.about } };
   }
 }

@@ -9,7 +9,7 @@ export interface MeshLimits {
 }
 
 /** Liveness and score of peers, as the mesh needs them. */
-export interface Standing {
+export interface PeerInfo {
   /** Whether the member is alive in the local view. */
   readonly isAlive: (member: number) => boolean;
   readonly score: (member: number) => number;
@@ -48,9 +48,9 @@ export class Mesh {
   }
 
   /** Handles a GRAFT. Returns false if the link is refused. */
-  grafted(now: Micros, peer: number, standing: Standing): boolean {
+  grafted(now: Micros, peer: number, peerInfo: PeerInfo): boolean {
     if (this.has(peer)) return true;
-    if (this.isBackingOff(now, peer) || standing.score(peer) < 0 || this.#links.length >= this.#limits.high) {
+    if (this.isBackingOff(now, peer) || peerInfo.score(peer) < 0 || this.#links.length >= this.#limits.high) {
       this.#backOff(now, peer, this.#limits.backoff);
       return false;
     }
@@ -73,14 +73,14 @@ export class Mesh {
   }
 
   /** Heartbeat maintenance: drops dead and negatively scored peers, then grafts or prunes to stay within the limits. */
-  maintain(now: Micros, standing: Standing, prng: Prng): Change {
+  maintain(now: Micros, peerInfo: PeerInfo, prng: Prng): Change {
     for (const [peer, until] of this.#backoff) if (now >= until) this.#backoff.delete(peer);
-    this.#remove(this.#links.filter((peer) => !standing.isAlive(peer)));
-    const pruned = this.#links.filter((peer) => standing.score(peer) < 0);
+    this.#remove(this.#links.filter((peer) => !peerInfo.isAlive(peer)));
+    const pruned = this.#links.filter((peer) => peerInfo.score(peer) < 0);
     const { degree, low, high } = this.#limits;
-    const good = this.#links.filter((peer) => standing.score(peer) >= 0);
+    const good = this.#links.filter((peer) => peerInfo.score(peer) >= 0);
     if (good.length > high) {
-      const best = prng.shuffle(good).sort((a, b) => standing.score(b) - standing.score(a));
+      const best = prng.shuffle(good).sort((a, b) => peerInfo.score(b) - peerInfo.score(a));
       const kept = Math.min(KEPT_BY_SCORE, degree);
       pruned.push(...prng.shuffle(best.slice(kept)).slice(degree - kept));
     }
@@ -88,7 +88,7 @@ export class Mesh {
     for (const peer of pruned) this.#backOff(now, peer, this.#limits.backoff);
     if (this.#links.length >= low) return { grafted: [], pruned };
     const usable = this.#peers.filter(
-      (peer) => standing.isAlive(peer) && standing.score(peer) >= 0 && !this.has(peer) && !this.isBackingOff(now, peer),
+      (peer) => peerInfo.isAlive(peer) && peerInfo.score(peer) >= 0 && !this.has(peer) && !this.isBackingOff(now, peer),
     );
     const grafted = prng.sample(usable, degree - this.#links.length);
     this.#add(grafted);

@@ -2,15 +2,15 @@ import { type Prng, type StateWriter, type Vector } from '@hypersync/consensus-k
 import type { Micros } from '@hypersync/interface';
 import type { GossipConfig } from './config.ts';
 import { LazyPush } from './lazy-push.ts';
-import { Mesh, type Standing } from './mesh.ts';
+import { Mesh, type PeerInfo } from './mesh.ts';
 import { PushQueues } from './push-queues.ts';
-import { messageShare, rumourBytes, type Rumour } from './rumour.ts';
+import { messageCost, rumourBytes, type Rumour } from './rumour.ts';
 import type { RumourStore, Span } from './rumour-store.ts';
-import { DEAF_BELOW, Scores } from './scores.ts';
-import type { Outgoing, Purpose } from './wire.ts';
+import { GOSSIP_THRESHOLD, Scores } from './scores.ts';
+import type { Outgoing, Body } from './wire.ts';
 
 const MICROS_PER_MS = 1_000;
-export type OverlayPurpose = Extract<Purpose, { type: 'graft' | 'prune' | 'have' | 'want' }>;
+export type OverlayBody = Extract<Body, { type: 'graft' | 'prune' | 'have' | 'want' }>;
 
 /**
  * The GossipSub v1.1 overlay: eager push along the mesh, and lazy advertisements to other peers on each heartbeat. It
@@ -65,7 +65,7 @@ export class Overlay {
     this.#scores.misbehaved(member);
   }
 
-  #standing(isAlive: (member: number) => boolean): Standing {
+  #peerInfo(isAlive: (member: number) => boolean): PeerInfo {
     return { isAlive, score: (member) => this.#scores.of(member) };
   }
 
@@ -89,8 +89,8 @@ export class Overlay {
     this.#queues.seenAt(member, rumour);
   }
 
-  handle(now: Micros, from: number, purpose: OverlayPurpose, store: RumourStore): readonly Outgoing[] {
-    switch (purpose.type) {
+  handle(now: Micros, from: number, body: OverlayBody, store: RumourStore): readonly Outgoing[] {
+    switch (body.type) {
       case 'graft': {
         if (this.#mesh.isBackingOff(now, from)) this.#scores.misbehaved(from);
         // The sender is evidently alive, whatever the view says.
@@ -98,23 +98,23 @@ export class Overlay {
           this.#mesh.grafted(
             now,
             from,
-            this.#standing(() => true),
+            this.#peerInfo(() => true),
           )
         )
           return [];
-        return [{ to: from, purpose: { type: 'prune', backoffMs: this.#config.pruneBackoffMs } }];
+        return [{ to: from, body: { type: 'prune', backoffMs: this.#config.pruneBackoffMs } }];
       }
       case 'prune':
-        this.#mesh.pruned(now, from, purpose.backoffMs * MICROS_PER_MS);
+        this.#mesh.pruned(now, from, body.backoffMs * MICROS_PER_MS);
         this.#queues.forget(from);
         return [];
       case 'have': {
-        if (this.#scores.of(from) < DEAF_BELOW) return [];
-        const wanted = this.#lazy.advertised(now, from, purpose.spans, (span) => store.lacking(span));
-        return wanted.length === 0 ? [] : [{ to: from, purpose: { type: 'want', spans: wanted } }];
+        if (this.#scores.of(from) < GOSSIP_THRESHOLD) return [];
+        const wanted = this.#lazy.advertised(now, from, body.spans, (span) => store.lacking(span));
+        return wanted.length === 0 ? [] : [{ to: from, body: { type: 'want', spans: wanted } }];
       }
       case 'want':
-        return this.#serve(from, purpose.spans, store);
+        return this.#serve(from, body.spans, store);
     }
   }
 
@@ -124,15 +124,13 @@ export class Overlay {
     let bytes = this.#served.get(to) ?? 0;
     for (const rumour of store.within(spans)) {
       if (this.#config.signs && rumour.signature === undefined) continue;
-      bytes += messageShare(rumour);
+      bytes += messageCost(rumour);
       if (bytes > this.#config.maxBatchBytes && (rumours.length > 0 || this.#served.has(to))) break;
       rumours.push(rumour);
     }
     if (rumours.length === 0) return [];
     this.#served.set(to, bytes);
-    return [
-      { to, lane: 'bulk', purpose: { type: 'gossip', frontier: store.frontier, rumours, also: [], more: false } },
-    ];
+    return [{ to, lane: 'bulk', body: { type: 'gossip', frontier: store.frontier, rumours, also: [], more: false } }];
   }
 
   /** Runs the heartbeat if it is due: mesh maintenance, advertisements and score decay. */
@@ -141,29 +139,29 @@ export class Overlay {
     const heartbeat = this.#config.heartbeatMs * MICROS_PER_MS;
     this.#nextBeat = now + prng.between(Math.floor(heartbeat * 0.75), heartbeat); // jitter
     this.#served.clear();
-    this.#scores.fade();
+    this.#scores.decay();
     const outgoing: Outgoing[] = [];
     const before = this.#mesh.links;
-    const { grafted, pruned } = this.#mesh.maintain(now, this.#standing(isAlive), prng);
+    const { grafted, pruned } = this.#mesh.maintain(now, this.#peerInfo(isAlive), prng);
     for (const to of before) if (!this.#mesh.has(to)) this.#queues.forget(to);
-    for (const to of grafted) outgoing.push({ to, purpose: { type: 'graft' } });
+    for (const to of grafted) outgoing.push({ to, body: { type: 'graft' } });
     const { pruneBackoffMs: backoffMs } = this.#config;
-    for (const to of pruned) outgoing.push({ to, purpose: { type: 'prune', backoffMs } });
+    for (const to of pruned) outgoing.push({ to, body: { type: 'prune', backoffMs } });
     outgoing.push(...this.#advertise(isAlive, store.matrix, prng));
     for (const member of this.#lazy.beat(now)) this.#scores.misbehaved(member);
     return outgoing;
   }
 
   #advertise(isAlive: (member: number) => boolean, matrix: readonly Vector[], prng: Prng): readonly Outgoing[] {
-    const spans = this.#lazy.news;
+    const spans = this.#lazy.advertisedSpans;
     if (spans.length === 0) return [];
-    const isIgnorant = (peer: number): boolean =>
+    const mayBeMissing = (peer: number): boolean =>
       isAlive(peer) &&
       !this.#mesh.has(peer) &&
       this.#scores.of(peer) >= 0 &&
       spans.some(({ origin, to }) => to > matrix[peer]![origin]!);
-    const chosen = prng.sample(this.#peers.filter(isIgnorant), this.#config.lazyDegree);
-    return chosen.map((to) => ({ to, purpose: { type: 'have', spans } }));
+    const chosen = prng.sample(this.#peers.filter(mayBeMissing), this.#config.lazyDegree);
+    return chosen.map((to) => ({ to, body: { type: 'have', spans } }));
   }
 
   /** Builds one message per link from the queues. Each lists the other recipients, which then skip each other. */
@@ -180,7 +178,7 @@ export class Overlay {
       const same = taken.filter((other) => other.to !== to && sameRumours(other.rumours, rumours));
       const also = same.map((other) => other.to);
       const lane = bytesOf(rumours) > this.#config.packetBytes ? 'bulk' : 'control';
-      return { to, lane, purpose: { type: 'gossip', frontier, rumours, also, more: false } };
+      return { to, lane, body: { type: 'gossip', frontier, rumours, also, more: false } };
     });
   }
 

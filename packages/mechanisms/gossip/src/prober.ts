@@ -96,15 +96,15 @@ export class Prober {
 
   /** Records that this member refuted a claim against it, which suggests that it is slow. */
   accused(): void {
-    this.#worry(1);
+    this.#raiseDoubt(1);
   }
 
-  #worry(steps: number): void {
+  #raiseDoubt(steps: number): void {
     this.#doubt = Math.min(this.#times.maxDoubt, this.#doubt + steps);
   }
 
   /** Schedules `member` to be probed ahead of the round-robin order. */
-  hurry(member: number): void {
+  prioritize(member: number): void {
     if (this.#peers.includes(member) && !this.#urgent.includes(member)) this.#urgent = [...this.#urgent, member];
   }
 
@@ -115,10 +115,10 @@ export class Prober {
     if (current !== null && isOpen(current) && now >= current.indirectAt) {
       // A member that has left in the meantime is not expected to reply.
       if (known.hasLeft(current.target)) this.#current = null;
-      else this.#askOthers(current, known, prng, actions);
+      else this.#probeIndirectly(current, known, prng, actions);
     }
     if (now < this.#nextProbe) return actions;
-    this.#judge(known, actions);
+    this.#concludeProbe(known, actions);
     const target = this.#nextTarget(known, prng);
     const scale = 1 + this.#doubt;
     this.#nextProbe = now + this.#times.interval * scale;
@@ -132,7 +132,7 @@ export class Prober {
   }
 
   /** Sends the indirect probes and a fallback ping after the direct probe has timed out. */
-  #askOthers(probe: Probe, known: Known, prng: Prng, actions: ProbeAction[]): void {
+  #probeIndirectly(probe: Probe, known: Known, prng: Prng, actions: ProbeAction[]): void {
     const { target, sequence } = probe;
     const helpers = prng.sample(
       this.#peers.filter((peer) => peer !== target && known.isAlive(peer)),
@@ -144,11 +144,11 @@ export class Prober {
   }
 
   /** Suspects the target of an unanswered probe. Missing nacks indicate a local problem (Lifeguard, section IV.A). */
-  #judge(known: Known, actions: ProbeAction[]): void {
+  #concludeProbe(known: Known, actions: ProbeAction[]): void {
     const current = this.#current;
     if (current === null || current.answered || known.hasLeft(current.target)) return;
     const asked = current.asked?.length ?? 0;
-    this.#worry(asked === 0 ? 1 : asked - current.nacks.length);
+    this.#raiseDoubt(asked === 0 ? 1 : asked - current.nacks.length);
     actions.push({ kind: 'suspect', target: current.target });
   }
 

@@ -10,9 +10,9 @@ import type { Micros } from '@hypersync/interface';
 import type { GossipConfig } from './config.ts';
 import type { Membership } from './membership.ts';
 import type { RumourStore } from './rumour-store.ts';
-import type { Outgoing, Purpose } from './wire.ts';
+import type { Outgoing, Body } from './wire.ts';
 
-export type Digest = Extract<Purpose, { type: 'digest' }>;
+export type Digest = Extract<Body, { type: 'digest' }>;
 
 /**
  * Push-pull anti-entropy (Demers et al. 1987, section 1.3): two members exchange digests and send each other the
@@ -30,15 +30,15 @@ export class PushPull {
   }
 
   /** Starts or cancels the gap repair timer after a message from `sender`. */
-  heard(now: Micros, sender: number, hasHoles: boolean): void {
-    if (hasHoles) this.#timer.gapSeen(now, sender);
+  heard(now: Micros, sender: number, hasGaps: boolean): void {
+    if (hasGaps) this.#timer.gapSeen(now, sender);
     else this.#timer.gapClosed();
   }
 
   /** Builds a digest. If `answered` is true, the receiver sends no digest in return. */
   digest(to: number, store: RumourStore, cut: FrontierCut, answered: boolean): Outgoing {
     const { matrix, beyond } = store;
-    return { to, purpose: { type: 'digest', matrix, beyond, cut, answered } };
+    return { to, body: { type: 'digest', matrix, beyond, cut, answered } };
   }
 
   /** Returns the replies to a digest. The caller must have merged the digest already. */
@@ -54,10 +54,10 @@ export class PushPull {
     const { rumours: lacking, complete } = store.missing(theirs, beyond, this.#config.maxBatchBytes);
     const rumours = lacking.filter(({ signature }) => !this.#config.signs || signature !== undefined);
     if (rumours.length > 0) {
-      outgoing.push({ to, lane: 'bulk', purpose: { type: 'gossip', frontier, rumours, also: [], more: !complete } });
+      outgoing.push({ to, lane: 'bulk', body: { type: 'gossip', frontier, rumours, also: [], more: !complete } });
     }
-    const isNews = !equalVectors(matrix[this.#self]!, frontier) || own.isAheadOf(cut);
-    if (!answered && (isNews || !covers(frontier, theirs))) outgoing.push(this.digest(to, store, own, true));
+    const isPeerStale = !equalVectors(matrix[this.#self]!, frontier) || own.isAheadOf(cut);
+    if (!answered && (isPeerStale || !covers(frontier, theirs))) outgoing.push(this.digest(to, store, own, true));
     return outgoing;
   }
 
@@ -76,7 +76,7 @@ export class PushPull {
       if (asked !== null) outgoing.push(this.digest(asked, store, end.cut, true));
     }
     const isEnding = end.frozen && !end.sealed;
-    const mayLack = (k: number): boolean => isEnding || !store.isInformed(k);
+    const mayLack = (k: number): boolean => isEnding || !store.isUpToDate(k);
     if (!this.#timer.digestDue(now, peers.some(mayLack), prng)) return outgoing;
     const lagging = peers.filter(mayLack);
     const partner = membership.partner(lagging.length > 0 ? lagging : peers, prng);

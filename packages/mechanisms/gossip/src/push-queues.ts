@@ -1,5 +1,5 @@
 import type { StateWriter } from '@hypersync/consensus-kit';
-import { messageShare, nameOf, rumourBytes, type Rumour } from './rumour.ts';
+import { messageCost, idOf, rumourBytes, type Rumour } from './rumour.ts';
 
 /** Maximum bytes queued per link. Advertisements and push-pull deliver what does not fit. */
 const QUEUE_BYTES = 4 * 1024 * 1024;
@@ -36,7 +36,7 @@ export class PushQueues {
       this.#dropped++;
       return;
     }
-    queue.waiting.set(nameOf(rumour.origin, rumour.counter), rumour);
+    queue.waiting.set(idOf(rumour.origin, rumour.counter), rumour);
     queue.bytes += bytes;
     this.#size++;
   }
@@ -49,7 +49,7 @@ export class PushQueues {
   /** Removes a rumour from the queue of a member that already has it. */
   seenAt(member: number, rumour: Rumour): void {
     const queue = this.#queues.get(member);
-    if (queue === undefined || !queue.waiting.delete(nameOf(rumour.origin, rumour.counter))) return;
+    if (queue === undefined || !queue.waiting.delete(idOf(rumour.origin, rumour.counter))) return;
     this.#size--;
     queue.bytes -= rumourBytes(rumour);
     if (queue.waiting.size === 0) this.#queues.delete(member);
@@ -63,12 +63,12 @@ export class PushQueues {
     let bytes = 0;
     for (const [name, rumour] of queue.waiting) {
       const isWanted = !isKnown(rumour);
-      if (isWanted && taken.length > 0 && bytes + messageShare(rumour) > budget) break;
+      if (isWanted && taken.length > 0 && bytes + messageCost(rumour) > budget) break;
       queue.waiting.delete(name);
       queue.bytes -= rumourBytes(rumour);
       this.#size--;
       if (!isWanted) continue;
-      bytes += messageShare(rumour);
+      bytes += messageCost(rumour);
       taken.push(rumour);
     }
     if (queue.waiting.size === 0) this.#queues.delete(to);

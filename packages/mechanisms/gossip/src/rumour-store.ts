@@ -10,8 +10,8 @@ import {
 import type { RejectReason } from '@hypersync/interface';
 import type { GossipConfig } from './config.ts';
 import type { Restored } from './image.ts';
-import { NO_PAST, type Past, writePast } from './past.ts';
-import { messageShare, rumourBytes, VALUE_BYTES, writeRumour, type Rumour } from './rumour.ts';
+import { NO_TRANSFERRED_STATE, type TransferredState, writeTransferredState } from './state-transfer.ts';
+import { messageCost, rumourBytes, VALUE_BYTES, writeRumour, type Rumour } from './rumour.ts';
 
 /** How far above an origin's first gap rumours are accepted. Push-pull delivers later ones again. */
 const WINDOW = 4_096;
@@ -23,7 +23,7 @@ const HISTORY_BYTES = 262_144;
 const NONE: readonly never[] = Object.freeze([]);
 
 /** Maximum number of spans in a message. Rumours omitted from a digest are sent again. */
-export const MOST_SPANS = 256;
+export const MAX_SPANS = 256;
 
 /** The rumours of one origin with counters from `from` to `to`, inclusive. */
 export interface Span {
@@ -51,8 +51,8 @@ export class RumourStore {
   /** Stored rumours, by origin and counter. */
   #kept: Map<number, Rumour>[];
   /** Per origin, the highest pruned counter. `#historyStart` holds the highest counter that has left the history. */
-  #gone: number[];
-  #past: number[];
+  #pruned: number[];
+  #historyStart: number[];
   /** Per origin, the size of the read history in bytes. */
   #recentBytes: number[];
   /** Per origin, the last counter in this epoch; infinite until the origin has frozen. */
@@ -64,9 +64,9 @@ export class RumourStore {
   #bytes = 0;
   #count = 0;
   /** Whether more rumours may have become prunable. */
-  #ripe = true;
-  #handed: Vector | null = null;
-  #inherited = NO_PAST;
+  #mayPrune = true;
+  #delivered: Vector | null = null;
+  #transferred = NO_TRANSFERRED_STATE;
 
   constructor(self: number, members: number, history: number) {
     const zero = zeroVector(members);
@@ -76,8 +76,8 @@ export class RumourStore {
     this.#matrix = zero.map(() => zero);
     this.#stable = [...zero];
     this.#kept = zero.map(() => new Map<number, Rumour>());
-    this.#gone = [...zero];
-    this.#past = [...zero];
+    this.#pruned = [...zero];
+    this.#historyStart = [...zero];
     this.#recentBytes = [...zero];
     this.#limits = zero.map(() => Number.POSITIVE_INFINITY);
     this.#beyond = [...zero];
@@ -92,7 +92,7 @@ export class RumourStore {
   }
 
   /** Status counters: the rumours in this epoch, and the number and size of those stored. */
-  get figures(): Readonly<Record<string, number>> {
+  get counters(): Readonly<Record<string, number>> {
     const rumours = this.#frontier.reduce((sum, counter) => sum + counter, 0);
     return { rumours, kept: this.#count, keptBytes: this.#bytes };
   }
@@ -106,8 +106,8 @@ export class RumourStore {
   }
 
   /** The state transferred from the previous epoch. */
-  get past(): Past {
-    return this.#inherited;
+  get past(): TransferredState {
+    return this.#transferred;
   }
 
   /** Returns the reason to reject a value of `size` bytes, or null if it can be published. */
@@ -176,7 +176,7 @@ export class RumourStore {
       this.#recentBytes[origin]! += rumourBytes(next);
     }
     this.#frontier = raised(this.#frontier, origin, reached);
-    this.#agePast(origin);
+    this.#trimHistory(origin);
     this.#setRow(this.#self, this.#frontier);
   }
 
@@ -193,18 +193,18 @@ export class RumourStore {
   }
 
   /** Trims the read history of an origin to its count and size limits. */
-  #agePast(origin: number): void {
+  #trimHistory(origin: number): void {
     const kept = this.#kept[origin]!;
     const frontier = this.#frontier[origin]!;
-    while (frontier - this.#past[origin]! > this.#history || this.#recentBytes[origin]! > HISTORY_BYTES) {
-      this.#past[origin]!++;
-      this.#recentBytes[origin]! -= rumourBytes(kept.get(this.#past[origin]!)!);
+    while (frontier - this.#historyStart[origin]! > this.#history || this.#recentBytes[origin]! > HISTORY_BYTES) {
+      this.#historyStart[origin]!++;
+      this.#recentBytes[origin]! -= rumourBytes(kept.get(this.#historyStart[origin]!)!);
     }
-    this.#ripe = true;
+    this.#mayPrune = true;
   }
 
   /** Whether some rumour has arrived before an earlier one from the same origin. */
-  get hasHoles(): boolean {
+  get hasGaps(): boolean {
     return this.#beyondBytes > 0;
   }
 
@@ -227,12 +227,12 @@ export class RumourStore {
       for (let i = 0; i < this.#matrix.length && grown > least; i++) grown = Math.min(grown, this.#matrix[i]![origin]!);
       if (grown === least) continue;
       this.#stable[origin] = grown;
-      this.#ripe = true;
+      this.#mayPrune = true;
     }
   }
 
   /** Whether member `k` is known to have the same frontier as this member. */
-  isInformed(k: number): boolean {
+  isUpToDate(k: number): boolean {
     const row = this.#matrix[k]!;
     if (row === this.#frontier) return true;
     if (!equalVectors(row, this.#frontier)) return false;
@@ -243,13 +243,13 @@ export class RumourStore {
   /** The out-of-order rumours, as at most `MAX_SPANS` spans for a digest. */
   get beyond(): readonly Span[] {
     const spans: Span[] = [];
-    if (!this.hasHoles) return spans;
+    if (!this.hasGaps) return spans;
     for (const origin of this.#kept.keys()) {
       for (const counter of this.#above(origin, this.#frontier[origin]!)) {
         const last = spans.at(-1);
         if (last?.origin === origin && last.to === counter - 1) spans[spans.length - 1] = { ...last, to: counter };
         else spans.push({ origin, from: counter, to: counter });
-        if (spans.length > MOST_SPANS) return spans.slice(0, MOST_SPANS);
+        if (spans.length > MAX_SPANS) return spans.slice(0, MAX_SPANS);
       }
     }
     return spans;
@@ -259,7 +259,8 @@ export class RumourStore {
   #above(origin: number, floor: number): number[] {
     const counters: number[] = [];
     const frontier = this.#frontier[origin]!;
-    for (let counter = Math.max(floor, this.#gone[origin]!) + 1; counter <= frontier; counter++) counters.push(counter);
+    for (let counter = Math.max(floor, this.#pruned[origin]!) + 1; counter <= frontier; counter++)
+      counters.push(counter);
     if (this.#beyond[origin] === 0) return counters;
     const behind = [...this.#kept[origin]!.keys()].filter((counter) => counter > frontier && counter > floor);
     return [...counters, ...behind.sort((a, b) => a - b)];
@@ -279,7 +280,7 @@ export class RumourStore {
   *within(spans: readonly Span[]): Generator<Rumour> {
     for (const { origin, from, to } of spans) {
       const latest = Math.min(to, this.#frontier[origin]! + WINDOW);
-      for (let counter = Math.max(from, this.#gone[origin]! + 1); counter <= latest; counter++) {
+      for (let counter = Math.max(from, this.#pruned[origin]! + 1); counter <= latest; counter++) {
         const rumour = this.#kept[origin]!.get(counter);
         if (rumour !== undefined) yield rumour;
       }
@@ -312,7 +313,7 @@ export class RumourStore {
       for (const queue of queues) {
         const rumour = queue[turn];
         if (rumour === undefined) continue;
-        bytes += messageShare(rumour);
+        bytes += messageCost(rumour);
         if (bytes > maxBytes && rumours.length > 0) return { rumours, complete: false };
         rumours.push(rumour);
       }
@@ -326,15 +327,15 @@ export class RumourStore {
   }
 
   /** Removes and returns the rumours that are stable, delivered and no longer in the read history. */
-  prune(handed: Vector): readonly Rumour[] {
-    if (!this.#ripe && handed === this.#handed) return NONE;
-    this.#ripe = false;
-    this.#handed = handed;
+  prune(delivered: Vector): readonly Rumour[] {
+    if (!this.#mayPrune && delivered === this.#delivered) return NONE;
+    this.#mayPrune = false;
+    this.#delivered = delivered;
     const forgotten: Rumour[] = [];
     for (const [origin, kept] of this.#kept.entries()) {
-      const floor = Math.min(this.#stable[origin]!, handed[origin]!, this.#past[origin]!);
-      while (this.#gone[origin]! < floor) {
-        const counter = ++this.#gone[origin]!;
+      const floor = Math.min(this.#stable[origin]!, delivered[origin]!, this.#historyStart[origin]!);
+      while (this.#pruned[origin]! < floor) {
+        const counter = ++this.#pruned[origin]!;
         const rumour = kept.get(counter)!;
         kept.delete(counter);
         this.#count--;
@@ -351,28 +352,28 @@ export class RumourStore {
     const frontier = this.#frontier[origin]!;
     const kept = this.#kept[origin]!;
     const recent: Rumour[] = [];
-    for (let counter = this.#past[origin]! + 1; counter <= frontier; counter++) recent.push(kept.get(counter)!);
+    for (let counter = this.#historyStart[origin]! + 1; counter <= frontier; counter++) recent.push(kept.get(counter)!);
     return recent;
   }
 
   /** Loads the durable state. Returns false if a rumour is missing, which means that the state is corrupt. */
   restore({ frontier, rumours, past }: Pick<Restored, 'frontier' | 'rumours' | 'past'>): boolean {
-    this.#inherited = past;
+    this.#transferred = past;
     this.#frontier = frontier;
     for (const rumour of rumours) this.#keep(rumour);
     for (const [origin, kept] of this.#kept.entries()) {
       const reached = frontier[origin]!;
       let counter = reached;
       while (counter > 0 && kept.has(counter)) counter--;
-      this.#gone[origin] = counter;
-      this.#past[origin] = counter;
+      this.#pruned[origin] = counter;
+      this.#historyStart[origin] = counter;
       for (; counter < reached; counter++) this.#recentBytes[origin]! += rumourBytes(kept.get(counter + 1)!);
-      this.#agePast(origin);
+      this.#trimHistory(origin);
     }
-    const everywhere = [...this.#gone]; // only stable rumours are pruned
+    const everywhere = [...this.#pruned]; // only stable rumours are pruned
     [this.#matrix, this.#stable] = [this.#matrix.map(() => everywhere), [...everywhere]];
     this.#setRow(this.#self, frontier);
-    return rumours.every(({ origin, counter }) => counter > this.#gone[origin]!);
+    return rumours.every(({ origin, counter }) => counter > this.#pruned[origin]!);
   }
 
   clone(): RumourStore {
@@ -381,8 +382,8 @@ export class RumourStore {
     copy.#matrix = [...this.#matrix];
     copy.#stable = [...this.#stable];
     copy.#kept = this.#kept.map((kept) => new Map(kept));
-    copy.#gone = [...this.#gone];
-    copy.#past = [...this.#past];
+    copy.#pruned = [...this.#pruned];
+    copy.#historyStart = [...this.#historyStart];
     copy.#recentBytes = [...this.#recentBytes];
     copy.#limits = this.#limits;
     copy.#beyond = [...this.#beyond];
@@ -390,15 +391,15 @@ export class RumourStore {
     copy.#ownBytes = this.#ownBytes;
     copy.#bytes = this.#bytes;
     copy.#count = this.#count;
-    copy.#ripe = this.#ripe;
-    copy.#handed = this.#handed;
-    copy.#inherited = this.#inherited;
+    copy.#mayPrune = this.#mayPrune;
+    copy.#delivered = this.#delivered;
+    copy.#transferred = this.#transferred;
     return copy;
   }
 
   writeTo(state: StateWriter): void {
-    state.data([this.#frontier, this.#matrix, this.#gone, this.#limits]);
+    state.data([this.#frontier, this.#matrix, this.#pruned, this.#limits]);
     for (const kept of this.#kept) state.map(kept, writeRumour);
-    writePast(state, this.#inherited);
+    writeTransferredState(state, this.#transferred);
   }
 }

@@ -46,7 +46,7 @@ export function readRumour(reader: ByteReader, members: number): Rumour {
 }
 
 /** Returns the ID of a rumour, unique within an epoch. */
-export function nameOf(origin: number, counter: number): string {
+export function idOf(origin: number, counter: number): string {
   return `${origin}/${counter}`;
 }
 
@@ -59,6 +59,6 @@ export function rumourBytes(rumour: Rumour): number {
 const VERIFICATION = 2_048;
 
 /** Returns the bytes of message budget that a rumour uses, including the cost of verifying it. */
-export function messageShare(rumour: Rumour): number {
+export function messageCost(rumour: Rumour): number {
   return rumourBytes(rumour) + (rumour.signature === undefined ? 0 : VERIFICATION);
 }

@@ -2,11 +2,11 @@ import type { StateWriter } from '@hypersync/consensus-kit';
 
 /** Counters are kept in hundredths, so that decay needs only integers. */
 const ONE = 100;
-const MOST_FIRST = 100 * ONE;
-const MOST_FAULTS = 1_000 * ONE;
+const MAX_FIRST = 100 * ONE;
+const MAX_FAULTS = 1_000 * ONE;
 
 /** Score below which a peer's advertisements are ignored (GossipSub's gossip threshold). */
-export const DEAF_BELOW = -100;
+export const GOSSIP_THRESHOLD = -100;
 
 /**
  * Peer scores, after GossipSub v1.1 (Vyzovitis et al. 2020, section 5). Each first delivery of a rumour adds 1, up to
@@ -29,14 +29,14 @@ export class Scores {
   }
 
   delivered(member: number): void {
-    this.#first[member] = Math.min(MOST_FIRST, this.#first[member]! + ONE);
+    this.#first[member] = Math.min(MAX_FIRST, this.#first[member]! + ONE);
   }
 
   misbehaved(member: number): void {
-    this.#faults[member] = Math.min(MOST_FAULTS, this.#faults[member]! + ONE);
+    this.#faults[member] = Math.min(MAX_FAULTS, this.#faults[member]! + ONE);
   }
 
-  fade(): void {
+  decay(): void {
     for (const counters of [this.#first, this.#faults]) {
       for (const [i, value] of counters.entries()) if (value > 0) counters[i] = value - Math.ceil(value / 10);
     }

@@ -9,7 +9,7 @@ import type { RumourStore } from './rumour-store.ts';
  */
 
 /** Returns the signatures to verify, skipping the rumours that this member already has. */
-export function unproven(
+export function signaturesToVerify(
   rumours: readonly Rumour[],
   store: RumourStore,
   members: readonly NodeId[],

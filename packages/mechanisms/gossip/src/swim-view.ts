@@ -32,7 +32,7 @@ export interface SuspicionTimes {
  * Accusations above this incarnation are ignored. Otherwise a false one could exhaust the incarnation numbers (doubles
  * are exact up to 2^53) and leave the member unable to refute it.
  */
-const MOST_REFUTED = 2 ** 52;
+const MAX_ACCUSED_INCARNATION = 2 ** 52;
 
 /**
  * How far the timeout moves from `longest` to `shortest` after c of k confirmations, in thousandths: log(c + 1) / log(k
@@ -91,7 +91,7 @@ export class SwimView {
   }
 
   /** Marks this member alive in a new incarnation, which overrides all claims about earlier ones. */
-  rise(incarnation: number): void {
+  startIncarnation(incarnation: number): void {
     this.#set(this.#self, { health: 'alive', incarnation, since: 0, accusers: [] });
   }
 
@@ -118,9 +118,9 @@ export class SwimView {
    * Merges a claim. Returns true if it is new and must be disseminated. A claim against this member is refuted by
    * raising `ownIncarnation`; the caller then disseminates the refutation instead.
    */
-  hear(now: Micros, claim: Claim): boolean {
+  merge(now: Micros, claim: Claim): boolean {
     const isAboutSelf = claim.member === this.#self;
-    if (claim.incarnation > MOST_REFUTED && (isAboutSelf || claim.health !== 'alive')) return false;
+    if (claim.incarnation > MAX_ACCUSED_INCARNATION && (isAboutSelf || claim.health !== 'alive')) return false;
     if (isAboutSelf) return this.#refute(claim);
     // only the member itself may announce this
     if (claim.health === 'left' && claim.accuser !== claim.member) return false;
@@ -136,7 +136,7 @@ export class SwimView {
     if (this.healthOf(this.#self) === 'left') return false;
     // An alive claim with a higher incarnation comes from an earlier run whose state this member has lost.
     if (health === 'alive' ? incarnation <= own : incarnation < own) return false;
-    this.rise(incarnation + 1);
+    this.startIncarnation(incarnation + 1);
     return true;
   }
 

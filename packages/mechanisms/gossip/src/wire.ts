@@ -2,7 +2,7 @@ import { ByteReader, ByteWriter, FrontierCut, type Vector, equalVectors, zeroVec
 import { LIMITS } from '@hypersync/base';
 import type { Epoch, Lane } from '@hypersync/interface';
 import { readRumour, writeRumour, type Rumour } from './rumour.ts';
-import { MOST_SPANS, type Span } from './rumour-store.ts';
+import { MAX_SPANS, type Span } from './rumour-store.ts';
 import { readClaim, writeClaim, type Claim } from './swim-view.ts';
 
 const VERSION = 1;
@@ -23,7 +23,7 @@ const MAX_BACKOFF = 86_400_000;
  * - `graft`, `prune`: add a mesh link, or remove it for `backoffMs`.
  * - `have`, `want`: GossipSub's IHAVE and IWANT.
  */
-export type Purpose =
+export type Body =
   | {
       readonly type: 'gossip';
       readonly frontier: Vector;
@@ -48,46 +48,46 @@ export type Purpose =
 /** A message to send. `lane` defaults to `control`. */
 export interface Outgoing {
   readonly to: number;
-  readonly purpose: Purpose;
+  readonly body: Body;
   readonly lane?: Lane;
 }
 
 export interface Message {
   readonly claims: readonly Claim[];
-  readonly purpose: Purpose;
+  readonly body: Body;
 }
 
-export function encodeMessage(epoch: Epoch, { claims, purpose }: Message): Uint8Array {
-  const writer = new ByteWriter(256).u8(VERSION).varint(epoch).u8(NAMES.indexOf(purpose.type));
+export function encodeMessage(epoch: Epoch, { claims, body }: Message): Uint8Array {
+  const writer = new ByteWriter(256).u8(VERSION).varint(epoch).u8(NAMES.indexOf(body.type));
   writer.list(claims, writeClaim);
-  switch (purpose.type) {
+  switch (body.type) {
     case 'gossip':
-      writer.bool(purpose.more).list(purpose.also, (inner, member) => inner.varint(member));
-      writeSparse(writer, purpose.frontier);
-      writer.list(purpose.rumours, writeRumour);
+      writer.bool(body.more).list(body.also, (inner, member) => inner.varint(member));
+      writeSparse(writer, body.frontier);
+      writer.list(body.rumours, writeRumour);
       break;
     case 'digest':
-      writer.bool(purpose.answered);
-      writeMatrix(writer, purpose.matrix);
-      writer.list(purpose.beyond, writeSpan);
-      purpose.cut.writeTo(writer);
+      writer.bool(body.answered);
+      writeMatrix(writer, body.matrix);
+      writer.list(body.beyond, writeSpan);
+      body.cut.writeTo(writer);
       break;
     case 'ping':
-      writer.varint(purpose.sequence).bool(purpose.fallback);
+      writer.varint(body.sequence).bool(body.fallback);
       break;
     case 'ping-request':
-      writer.varint(purpose.sequence).varint(purpose.target);
+      writer.varint(body.sequence).varint(body.target);
       break;
     case 'ack':
     case 'nack':
-      writer.varint(purpose.sequence).varint(purpose.about);
+      writer.varint(body.sequence).varint(body.about);
       break;
     case 'prune':
-      writer.varint(purpose.backoffMs);
+      writer.varint(body.backoffMs);
       break;
     case 'have':
     case 'want':
-      writer.list(purpose.spans, writeSpan);
+      writer.list(body.spans, writeSpan);
       break;
     case 'graft': // no fields
   }
@@ -101,11 +101,11 @@ export function decodeMessage(bytes: Uint8Array, epoch: Epoch, members: number):
   const type = NAMES[reader.u8()];
   const claims = reader.list(members, () => readClaim(reader, members));
   if (type === undefined || !reader.ok) return null;
-  const purpose = readPurpose(reader, type, members);
-  return reader.done() ? { claims, purpose } : null;
+  const body = readBody(reader, type, members);
+  return reader.done() ? { claims, body } : null;
 }
 
-function readPurpose(reader: ByteReader, type: Purpose['type'], members: number): Purpose {
+function readBody(reader: ByteReader, type: Body['type'], members: number): Body {
   switch (type) {
     case 'gossip': {
       const more = reader.bool();
@@ -116,7 +116,7 @@ function readPurpose(reader: ByteReader, type: Purpose['type'], members: number)
     case 'digest': {
       const answered = reader.bool();
       const matrix = readMatrix(reader, members);
-      const beyond = reader.list(MOST_SPANS, () => readSpan(reader, members));
+      const beyond = reader.list(MAX_SPANS, () => readSpan(reader, members));
       return { type, answered, matrix, beyond, cut: FrontierCut.read(reader, members) };
     }
     case 'ping':
@@ -132,7 +132,7 @@ function readPurpose(reader: ByteReader, type: Purpose['type'], members: number)
       return { type, backoffMs: reader.varint(MAX_BACKOFF) };
     case 'have':
     case 'want':
-      return { type, spans: reader.list(MOST_SPANS, () => readSpan(reader, members)) };
+      return { type, spans: reader.list(MAX_SPANS, () => readSpan(reader, members)) };
   }
 }
 

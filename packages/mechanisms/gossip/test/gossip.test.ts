@@ -192,7 +192,7 @@ describe('members', () => {
     c.elapse(1_000_000);
     for (const incarnation of [2 ** 53 - 2, 2 ** 52]) {
       const claims = [{ member: 0, health, incarnation, accuser: 0 }];
-      const lie = encodeMessage(1, { claims, purpose: { type: 'graft' } });
+      const lie = encodeMessage(1, { claims, body: { type: 'graft' } });
       for (const to of ['a', 'c']) c.step(to, { t: 'message', from: 'b', bytes: lie });
       c.crash('a');
       c.elapse(60_000_000);

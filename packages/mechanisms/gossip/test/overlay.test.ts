@@ -2,7 +2,7 @@ import { Prng } from '@hypersync/consensus-kit';
 import { describe, expect, it } from 'vitest';
 import { readConfig } from '../src/config.ts';
 import { LazyPush } from '../src/lazy-push.ts';
-import { Mesh, type Standing } from '../src/mesh.ts';
+import { Mesh, type PeerInfo } from '../src/mesh.ts';
 import { Overlay } from '../src/overlay.ts';
 import { RumourStore } from '../src/rumour-store.ts';
 import type { Rumour } from '../src/rumour.ts';
@@ -10,7 +10,7 @@ import { Scores } from '../src/scores.ts';
 
 const LIMITS = { degree: 6, low: 4, high: 12, backoff: 60_000 };
 const PEERS = Array.from({ length: 30 }, (_, i) => i + 1);
-const good: Standing = { isAlive: () => true, score: () => 0 };
+const good: PeerInfo = { isAlive: () => true, score: () => 0 };
 const rumour = (origin: number, counter: number, size = 1): Rumour => ({
   origin,
   counter,
@@ -58,10 +58,10 @@ describe('the mesh', () => {
   it('lets go of the dead without a word, and of the bad with one', () => {
     const mesh = new Mesh(PEERS, LIMITS);
     for (let peer = 1; peer <= 6; peer++) mesh.grafted(0, peer, good);
-    const standing: Standing = { isAlive: (peer) => peer !== 1, score: (peer) => (peer === 2 ? -1 : 0) };
-    expect(mesh.maintain(0, standing, new Prng(1))).toEqual({ grafted: [], pruned: [2] });
+    const peerInfo: PeerInfo = { isAlive: (peer) => peer !== 1, score: (peer) => (peer === 2 ? -1 : 0) };
+    expect(mesh.maintain(0, peerInfo, new Prng(1))).toEqual({ grafted: [], pruned: [2] });
     expect(mesh.links).toEqual([3, 4, 5, 6]);
-    expect(mesh.grafted(1, 2, standing)).toBe(false);
+    expect(mesh.grafted(1, 2, peerInfo)).toBe(false);
   });
 });
 
@@ -72,7 +72,7 @@ describe('scores', () => {
     expect(scores.of(1)).toBe(100);
     for (let i = 0; i < 4; i++) scores.misbehaved(2);
     expect(scores.of(2)).toBe(-160);
-    for (let i = 0; i < 40; i++) scores.fade();
+    for (let i = 0; i < 40; i++) scores.decay();
     expect([scores.of(1) < 5, scores.of(2)]).toEqual([true, 0]);
   });
 });
@@ -86,10 +86,10 @@ describe('lazy push', () => {
     const lazy = new LazyPush(1_000);
     for (const counter of [2, 1, 5]) lazy.arrived({ origin: 0, counter });
     for (let beat = 0; beat < 3; beat++) {
-      expect(lazy.news).toEqual([span(1, 2), span(5, 5)]);
+      expect(lazy.advertisedSpans).toEqual([span(1, 2), span(5, 5)]);
       lazy.beat(beat);
     }
-    expect(lazy.news).toEqual([]);
+    expect(lazy.advertisedSpans).toEqual([]);
   });
 
   it('asks one at a time, again after a heartbeat, and tells who did not keep the promise', () => {
@@ -122,8 +122,7 @@ describe('the overlay', () => {
     const tick = (now: number) => overlay.tick(now, () => true, store, new Prng(now + 1));
     return { overlay, store, tick };
   };
-  const kinds = (outgoing: readonly { purpose: { type: string } }[]): string[] =>
-    outgoing.map(({ purpose }) => purpose.type);
+  const kinds = (outgoing: readonly { body: { type: string } }[]): string[] => outgoing.map(({ body }) => body.type);
 
   it('pushes along its links, never back, and says with whom it shares', () => {
     const { overlay, store, tick } = start();
@@ -134,8 +133,8 @@ describe('the overlay', () => {
     overlay.spread(fresh, [sender!, told!], () => true, new Prng(1));
     const pushes = overlay.push(store);
     expect(pushes.map(({ to }) => to)).toEqual(others.filter((to) => to !== 29));
-    for (const { to, purpose } of pushes)
-      expect(purpose).toMatchObject({ type: 'gossip', also: others.filter((other) => other !== to && other !== 29) });
+    for (const { to, body } of pushes)
+      expect(body).toMatchObject({ type: 'gossip', also: others.filter((other) => other !== to && other !== 29) });
     expect([overlay.push(store), overlay.queued]).toEqual([[], 0]);
   });
 
@@ -149,7 +148,7 @@ describe('the overlay', () => {
     expect(kinds(adverts)).toEqual(Array.from({ length: 6 }, () => 'have'));
     for (const { to } of adverts) expect(overlay.links).not.toContain(to);
     const [answer] = overlay.handle(2_000_001, 20, { type: 'want', spans: [{ origin: 0, from: 1, to: 9 }] }, store);
-    expect(answer).toMatchObject({ to: 20, purpose: { type: 'gossip', rumours: [fresh] } });
+    expect(answer).toMatchObject({ to: 20, body: { type: 'gossip', rumours: [fresh] } });
   });
 
   it('serves each peer one batch per heartbeat, however often it asks', () => {
@@ -158,7 +157,7 @@ describe('the overlay', () => {
     for (let counter = 1; counter <= 8; counter++) store.add(rumour(0, counter, 50_000));
     const ask = () => overlay.handle(1, 20, { type: 'want', spans: [{ origin: 0, from: 1, to: 8 }] }, store);
     const [first] = ask();
-    expect(first?.purpose.type === 'gossip' && first.purpose.rumours.length).toBe(5);
+    expect(first?.body.type === 'gossip' && first.body.rumours.length).toBe(5);
     expect(ask()).toEqual([]);
     tick(2_000_000);
     expect(ask().length).toBe(1);
@@ -170,7 +169,7 @@ describe('the overlay', () => {
     const graft = () => overlay.handle(1, 25, { type: 'graft' }, store);
     overlay.handle(1, 25, { type: 'prune', backoffMs: 60_000 }, store);
     for (let i = 0; i < 4; i++) {
-      expect(graft()).toEqual([{ to: 25, purpose: { type: 'prune', backoffMs: 60_000 } }]);
+      expect(graft()).toEqual([{ to: 25, body: { type: 'prune', backoffMs: 60_000 } }]);
     }
     const have = { type: 'have', spans: [{ origin: 3, from: 1, to: 1 }] } as const;
     expect(overlay.handle(2, 25, have, store)).toEqual([]);

@@ -14,21 +14,21 @@
     A push-pull merge accepts any incarnation, so the stale view of a returning peer overwrites the local one.
 - id: refuted-without-a-higher-incarnation
   file: src/swim-view.ts
-  anchor: this.rise(incarnation + 1);
-  replacement: this.rise(own);
+  anchor: this.startIncarnation(incarnation + 1);
+  replacement: this.startIncarnation(own);
   story: >-
     A refutation keeps the old incarnation, in which "suspect" overrides "alive". A live member is declared dead.
 - id: life-begins-where-the-last-one-ended
   file: src/gossip.ts
-  anchor: node.#membership.rise(restored.incarnation + 1);
-  replacement: node.#membership.rise(restored.incarnation);
+  anchor: node.#membership.startIncarnation(restored.incarnation + 1);
+  replacement: node.#membership.startIncarnation(restored.incarnation);
   story: >-
     memberlist#345. A member restarts with its old incarnation, so "suspect" and "dead" claims about the previous run
     still apply.
 - id: refutation-not-on-disk
   file: src/gossip.ts
-  anchor: if (this.#membership.hear(now, message.claims)) this.#disk.life(this.#membership.view.ownIncarnation);
-  replacement: this.#membership.hear(now, message.claims);
+  anchor: if (this.#membership.merge(now, message.claims)) this.#disk.incarnation(this.#membership.view.ownIncarnation);
+  replacement: this.#membership.merge(now, message.claims);
   story: >-
     The raised incarnation is not persisted. After a crash, the member restarts below the incarnation that peers know,
     and is ignored.
@@ -75,8 +75,8 @@
   run: { nodes: 3, config: { history: 0 }, faults: { reorder: 0.2, duplicate: 0.2, delay: 3 } }
 - id: forgotten-before-all-have-it
   file: src/rumour-store.ts
-  anchor: const floor = Math.min(this.#stable[origin]!, handed[origin]!, this.#past[origin]!);
-  replacement: const floor = Math.min(this.#frontier[origin]!, handed[origin]!, this.#past[origin]!);
+  anchor: const floor = Math.min(this.#stable[origin]!, delivered[origin]!, this.#historyStart[origin]!);
+  replacement: const floor = Math.min(this.#frontier[origin]!, delivered[origin]!, this.#historyStart[origin]!);
   story: >-
     A rumour is pruned before it is stable, so a member that missed the push can never get it.
   run: { nodes: 3, config: { history: 0 } }
@@ -90,7 +90,7 @@
     The frontier skips gaps, so the missing rumours are never requested.
 - id: clock-not-on-disk
   file: src/gossip.ts
-  anchor: if (this.#clockMoved) this.#disk.clock(this.#store.frontier, this.#handed.vector);
+  anchor: if (this.#clockMoved) this.#disk.clock(this.#store.frontier, this.#delivered.vector);
   replacement: ""
   story: >-
     The local counter is lost in a crash and reused, so peers discard a new rumour as a duplicate.
@@ -102,14 +102,14 @@
     The client gets "committed" before the write is durable, so a power loss loses an acknowledged rumour.
 - id: links-without-end
   file: src/mesh.ts
-  anchor: standing.score(peer) < 0 || this.#links.length >= this.#limits.high
-  replacement: standing.score(peer) < 0
+  anchor: peerInfo.score(peer) < 0 || this.#links.length >= this.#limits.high
+  replacement: peerInfo.score(peer) < 0
   story: >-
     Every GRAFT is accepted, so popular members relay for the whole cluster (see lodestar#5420).
   run: { nodes: 7 }
 - id: promises-outlive-the-rumour
   file: src/lazy-push.ts
-  anchor: this.#promises.delete(nameOf(origin, counter));
+  anchor: this.#promises.delete(idOf(origin, counter));
   replacement: ""
   story: >-
     A request stays outstanding after its rumour has arrived, so correct relays are penalized for broken promises.

@@ -136,8 +136,8 @@ describe('probing', () => {
 
   it('probes next whom the failure detector worries about', () => {
     const { prober, tick } = start(20);
-    prober.hurry(13);
-    prober.hurry(99);
+    prober.prioritize(13);
+    prober.prioritize(99);
     expect(pinged(tick(1_000)).target).toBe(13);
   });
 });
@@ -145,18 +145,18 @@ describe('probing', () => {
 describe('what is said to a member', () => {
   it('begins with what is held against it, so that it can refute', () => {
     const membership = new Membership(0, 0, 3, readConfig({}));
-    membership.rise(1);
+    membership.startIncarnation(1);
     const accusation = { member: 1, health: 'suspect' as const, incarnation: 4, accuser: 2 };
-    membership.hear(0, [accusation]);
+    membership.merge(0, [accusation]);
     for (let i = 0; i < 50; i++) membership.claimsFor(2, 1_000); // until it is no news any more
-    expect(membership.hasNews).toBe(false);
+    expect(membership.hasUpdates).toBe(false);
     expect(membership.claimsFor(1, 1_000)).toEqual([accusation]);
     expect(membership.claimsFor(2, 1_000)).toEqual([]);
   });
 
   it('confirms by a failed probe of its own what others suspect', () => {
     const membership = new Membership(0, 0, 4, readConfig({ indirectProbes: 0 }));
-    for (const member of [1, 2, 3]) membership.hear(0, [{ member, health: 'suspect', incarnation: 0, accuser: 3 }]);
+    for (const member of [1, 2, 3]) membership.merge(0, [{ member, health: 'suspect', incarnation: 0, accuser: 3 }]);
     for (const now of [1_000_000, 2_000_000]) membership.tick(now, new Prng(1));
     expect([1, 2, 3].map((member) => membership.view.accusersOf(member).length).reduce((a, b) => a + b)).toBe(4);
   });
@@ -166,20 +166,20 @@ describe('what is said to a member', () => {
     membership.advise(33, 7.9);
     membership.advise(44, 8);
     const [ping] = membership.tick(1_000_000, new Prng(1));
-    expect(ping).toMatchObject({ to: 44, purpose: { type: 'ping' } });
+    expect(ping).toMatchObject({ to: 44, body: { type: 'ping' } });
     expect(membership.detail([])).toMatchObject({ alive: 50, suspect: 0 });
   });
 
   it('answers a ping, passes a request on, and brings the answer back', () => {
     const membership = new Membership(0, 0, 4, readConfig({}));
     // on the lane where it was asked
-    const ack = { to: 1, lane: 'bulk', purpose: { type: 'ack', sequence: 5, about: 0 } };
+    const ack = { to: 1, lane: 'bulk', body: { type: 'ack', sequence: 5, about: 0 } };
     expect(membership.handle(0, 1, { type: 'ping', sequence: 5, fallback: true })).toEqual([ack]);
     const [ping] = membership.handle(0, 1, { type: 'ping-request', sequence: 6, target: 3 });
-    if (ping?.purpose.type !== 'ping') throw new Error('expected a ping');
+    if (ping?.body.type !== 'ping') throw new Error('expected a ping');
     expect(ping.to).toBe(3);
-    const passedOn = { to: 1, purpose: { type: 'ack', sequence: 6, about: 3 } };
-    expect(membership.handle(0, 3, { type: 'ack', sequence: ping.purpose.sequence, about: 3 })).toEqual([passedOn]);
+    const passedOn = { to: 1, body: { type: 'ack', sequence: 6, about: 3 } };
+    expect(membership.handle(0, 3, { type: 'ack', sequence: ping.body.sequence, about: 3 })).toEqual([passedOn]);
     for (const target of [0, 1])
       expect(membership.handle(0, 1, { type: 'ping-request', sequence: 7, target })).toEqual([]);
   });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { HandedOver } from '../src/handed-over.ts';
+import { DeliveryTracker } from '../src/delivery-tracker.ts';
 import { PushQueues } from '../src/push-queues.ts';
 import { rumourBytes, type Rumour } from '../src/rumour.ts';
 import { RumourStore } from '../src/rumour-store.ts';
@@ -21,9 +21,9 @@ describe('the rumours of a member', () => {
       store.add(rumour(1, counter));
       expect(store.accepts(rumour(1, counter))).toBe(false);
     }
-    expect([store.frontier, store.hasHoles]).toEqual([[0, 1], true]);
+    expect([store.frontier, store.hasGaps]).toEqual([[0, 1], true]);
     store.add(rumour(1, 2));
-    expect([store.frontier, store.hasHoles]).toEqual([[0, 3], false]);
+    expect([store.frontier, store.hasGaps]).toEqual([[0, 3], false]);
     expect(store.accepts(rumour(1, 2))).toBe(false);
   });
 
@@ -50,7 +50,7 @@ describe('the rumours of a member', () => {
     expect(counters(store.historyOf(0))).toEqual(['0.4', '0.5']);
     store.acknowledge(1, [5, 0]);
     expect(store.prune([5, 0])).toEqual([]);
-    expect(store.figures['keptBytes']).toBe(2 * rumourBytes(rumour(0, 4)));
+    expect(store.counters['keptBytes']).toBe(2 * rumourBytes(rumour(0, 4)));
   });
 
   it('are given to who lacks them, oldest first, the origins in turn, as many as fit and at least one', () => {
@@ -113,13 +113,13 @@ describe('a queue of pushes', () => {
 
 describe('what the application has been given', () => {
   it('is known without holes and beyond them', () => {
-    const handed = HandedOver.nothing(2);
-    for (const counter of [2, 4, 1]) handed.add(0, counter);
-    expect(handed.vector).toEqual([2, 0]);
-    handed.add(0, 3);
-    expect(handed.vector).toEqual([4, 0]);
-    const copy = handed.clone();
+    const delivered = DeliveryTracker.empty(2);
+    for (const counter of [2, 4, 1]) delivered.add(0, counter);
+    expect(delivered.vector).toEqual([2, 0]);
+    delivered.add(0, 3);
+    expect(delivered.vector).toEqual([4, 0]);
+    const copy = delivered.clone();
     copy.add(1, 1);
-    expect(handed.vector).toEqual([4, 0]);
+    expect(delivered.vector).toEqual([4, 0]);
   });
 });

@@ -3,7 +3,7 @@ import type { StoreOp } from '@hypersync/interface';
 import { Cluster } from '@hypersync/testkit/log-cluster';
 import plugin from '../src/index.ts';
 import type { Rumour } from '../src/rumour.ts';
-import { decodeMessage, encodeMessage, type Purpose } from '../src/wire.ts';
+import { decodeMessage, encodeMessage, type Body } from '../src/wire.ts';
 
 const THREE = ['a', 'b', 'c'];
 const config = { authentication: 'signatures' };
@@ -11,8 +11,8 @@ const publish = (text: string) => ({ kind: 'publish', value: new TextEncoder().e
 
 function rumoursIn(sent: readonly { readonly bytes: Uint8Array }[]): readonly Rumour[] {
   return sent.flatMap(({ bytes }) => {
-    const purpose = decodeMessage(bytes, 1, THREE.length)?.purpose;
-    return purpose?.type === 'gossip' ? purpose.rumours : [];
+    const body = decodeMessage(bytes, 1, THREE.length)?.body;
+    return body?.type === 'gossip' ? body.rumours : [];
   });
 }
 
@@ -38,8 +38,8 @@ describe('signed rumours', () => {
     const [good] = rumoursIn(cluster.log);
     const { signature: _, ...unsigned } = good!;
     const tell = (rumour: Rumour): void => {
-      const purpose: Purpose = { type: 'gossip', frontier: [0, 0, 0], rumours: [rumour], also: [], more: false };
-      cluster.deliver({ from: 'b', to: 'c', bytes: encodeMessage(1, { claims: [], purpose }) });
+      const body: Body = { type: 'gossip', frontier: [0, 0, 0], rumours: [rumour], also: [], more: false };
+      cluster.deliver({ from: 'b', to: 'c', bytes: encodeMessage(1, { claims: [], body }) });
     };
     const lies = [
       { ...good!, value: publish('evil').value },

@@ -4,7 +4,7 @@ import { SwimView, type Claim, type Health } from '../src/swim-view.ts';
 const times = { shortest: 1_000, longest: 6_000 };
 const view = (members = 5): SwimView => {
   const fresh = new SwimView(0, members, times);
-  fresh.rise(1);
+  fresh.startIncarnation(1);
   return fresh;
 };
 const claim = (member: number, health: Health, incarnation: number, accuser = member): Claim => ({
@@ -17,41 +17,41 @@ const claim = (member: number, health: Health, incarnation: number, accuser = me
 describe('the SWIM view', () => {
   it('lets the higher incarnation win, and worse news within one', () => {
     const v = view();
-    expect(v.hear(0, claim(1, 'alive', 3))).toBe(true);
-    expect(v.hear(0, claim(1, 'suspect', 2, 2))).toBe(false);
-    expect(v.hear(0, claim(1, 'suspect', 3, 2))).toBe(true);
-    expect(v.hear(0, claim(1, 'alive', 3))).toBe(false); // the suspicion needs a real refutation
+    expect(v.merge(0, claim(1, 'alive', 3))).toBe(true);
+    expect(v.merge(0, claim(1, 'suspect', 2, 2))).toBe(false);
+    expect(v.merge(0, claim(1, 'suspect', 3, 2))).toBe(true);
+    expect(v.merge(0, claim(1, 'alive', 3))).toBe(false); // the suspicion needs a real refutation
     expect(v.healthOf(1)).toBe('suspect');
-    expect(v.hear(0, claim(1, 'alive', 4))).toBe(true);
+    expect(v.merge(0, claim(1, 'alive', 4))).toBe(true);
     expect(v.healthOf(1)).toBe('alive');
   });
 
   it('never brings the dead back by stale news', () => {
     const v = view();
-    v.hear(0, claim(1, 'dead', 3, 2));
+    v.merge(0, claim(1, 'dead', 3, 2));
     for (const stale of [claim(1, 'alive', 3), claim(1, 'alive', 2), claim(1, 'suspect', 3, 4)]) {
-      expect(v.hear(1, stale)).toBe(false);
+      expect(v.merge(1, stale)).toBe(false);
     }
     expect(v.healthOf(1)).toBe('dead');
-    expect(v.hear(1, claim(1, 'alive', 4))).toBe(true);
+    expect(v.merge(1, claim(1, 'alive', 4))).toBe(true);
   });
 
   it('refutes what is said of this member by a higher incarnation, and only when needed', () => {
     const v = view();
-    expect(v.hear(0, claim(0, 'suspect', 0, 2))).toBe(false);
+    expect(v.merge(0, claim(0, 'suspect', 0, 2))).toBe(false);
     expect(v.ownIncarnation).toBe(1);
-    expect(v.hear(0, claim(0, 'suspect', 1, 2))).toBe(true);
+    expect(v.merge(0, claim(0, 'suspect', 1, 2))).toBe(true);
     expect(v.ownIncarnation).toBe(2);
-    expect(v.hear(0, claim(0, 'dead', 7, 2))).toBe(true);
+    expect(v.merge(0, claim(0, 'dead', 7, 2))).toBe(true);
     expect(v.ownIncarnation).toBe(8);
-    expect(v.hear(0, claim(0, 'alive', 8))).toBe(false);
+    expect(v.merge(0, claim(0, 'alive', 8))).toBe(false);
     expect(v.healthOf(0)).toBe('alive');
   });
 
   it('gives a suspect less time the more members accuse it independently', () => {
     const deadline = (accusers: readonly number[]): number => {
       const v = view();
-      for (const accuser of accusers) v.hear(0, claim(1, 'suspect', 0, accuser));
+      for (const accuser of accusers) v.merge(0, claim(1, 'suspect', 0, accuser));
       return v.deadline;
     };
     expect(deadline([2])).toBe(6_000);
@@ -63,25 +63,25 @@ describe('the SWIM view', () => {
 
   it('takes a member’s word for its leaving, and nobody else’s; only a new life ends that', () => {
     const v = view();
-    expect(v.hear(0, claim(1, 'left', 0, 2))).toBe(false);
-    expect(v.hear(0, claim(1, 'left', 0))).toBe(true);
-    for (const late of [claim(1, 'suspect', 0, 2), claim(1, 'dead', 0, 2)]) expect(v.hear(1, late)).toBe(false);
+    expect(v.merge(0, claim(1, 'left', 0, 2))).toBe(false);
+    expect(v.merge(0, claim(1, 'left', 0))).toBe(true);
+    for (const late of [claim(1, 'suspect', 0, 2), claim(1, 'dead', 0, 2)]) expect(v.merge(1, late)).toBe(false);
     expect(v.healthOf(1)).toBe('left');
-    expect(v.hear(1, claim(1, 'alive', 1))).toBe(true);
+    expect(v.merge(1, claim(1, 'alive', 1))).toBe(true);
   });
 
   it('does not refute once this member has left', () => {
     const v = view();
     v.leave();
-    expect(v.hear(0, claim(0, 'suspect', 9, 2))).toBe(false);
+    expect(v.merge(0, claim(0, 'suspect', 9, 2))).toBe(false);
     expect([v.healthOf(0), v.ownIncarnation]).toEqual(['left', 1]);
   });
 
   it('declares dead only who did not refute in time', () => {
     const v = view();
-    v.hear(0, claim(1, 'suspect', 0, 2));
-    v.hear(0, claim(2, 'suspect', 0, 3));
-    v.hear(10, claim(2, 'alive', 1));
+    v.merge(0, claim(1, 'suspect', 0, 2));
+    v.merge(0, claim(2, 'suspect', 0, 3));
+    v.merge(10, claim(2, 'alive', 1));
     expect(v.expire(5_999)).toEqual([]);
     expect(v.expire(6_000)).toEqual([1]);
     expect(v.healthOf(2)).toBe('alive');

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { readImage } from '../src/image.ts';
 import plugin from '../src/index.ts';
 import { HEALTH } from '../src/swim-view.ts';
-import { decodeMessage, encodeMessage, type Message, type Purpose } from '../src/wire.ts';
+import { decodeMessage, encodeMessage, type Message, type Body } from '../src/wire.ts';
 
 const MEMBERS = 5;
 const member = fc.nat({ max: MEMBERS - 1 });
@@ -35,7 +35,7 @@ const cut = fc
     for (const freeze of freezes) made.freeze(freeze.member, freeze.has, freeze, freeze.lost);
     return made;
   });
-const purpose: fc.Arbitrary<Purpose> = fc.oneof(
+const body: fc.Arbitrary<Body> = fc.oneof(
   fc.record({
     type: fc.constant('gossip' as const),
     frontier: vector,
@@ -63,7 +63,7 @@ const claim = fc.record({
   incarnation: fc.nat({ max: 2 ** 31 - 1 }),
   accuser: member,
 });
-const message: fc.Arbitrary<Message> = fc.record({ claims: fc.array(claim, { maxLength: MEMBERS }), purpose });
+const message: fc.Arbitrary<Message> = fc.record({ claims: fc.array(claim, { maxLength: MEMBERS }), body });
 
 describe('messages', () => {
   it('come out as they went in', () => {
@@ -72,8 +72,8 @@ describe('messages', () => {
         const decoded = decodeMessage(encodeMessage(7, original), 7, MEMBERS);
         expect(decoded).not.toBeNull();
         expect(encodeMessage(7, decoded!)).toEqual(encodeMessage(7, original));
-        const { purpose: sent } = original;
-        const { purpose: got } = decoded!;
+        const { body: sent } = original;
+        const { body: got } = decoded!;
         expect(got.type).toBe(sent.type);
         if (sent.type === 'digest' && got.type === 'digest') expect(got.matrix).toEqual(sent.matrix);
         else expect(decoded).toEqual(original);
@@ -107,8 +107,8 @@ describe('messages', () => {
         const decoded = decodeMessage(input, 7, MEMBERS);
         for (const { member: about, accuser } of decoded?.claims ?? [])
           expect(Math.max(about, accuser)).toBeLessThan(MEMBERS);
-        if (decoded?.purpose.type === 'digest') {
-          expect(decoded.purpose.matrix.map((row) => row.length)).toEqual([5, 5, 5, 5, 5]);
+        if (decoded?.body.type === 'digest') {
+          expect(decoded.body.matrix.map((row) => row.length)).toEqual([5, 5, 5, 5, 5]);
         }
       }),
       { numRuns: 500 },

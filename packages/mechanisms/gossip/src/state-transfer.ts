@@ -1,12 +1,12 @@
 import { type ByteWriter, type Estate, heritageOf, readEntries, stateOf, writeEntries } from '@hypersync/consensus-kit';
 import type { KeyedValues, NodeId } from '@hypersync/interface';
-import { beginning, readPastRumour } from './image.ts';
+import { initialImage, readPastRumour } from './image.ts';
 import type { RumourStore } from './rumour-store.ts';
 
 /** The key under which rumours appear in mechanisms that require a key. */
 const UNKEYED = 'value';
 /** Maximum size of the state imported from another mechanism, which stays in memory for the whole epoch. */
-const MOST_BYTES = 64 * 1024 * 1024;
+const MAX_IMPORT_BYTES = 64 * 1024 * 1024;
 
 /** A rumour from an earlier epoch. `origin` is empty if the value came from another mechanism. */
 export interface PastRumour {
@@ -15,14 +15,14 @@ export interface PastRumour {
 }
 
 /** The state transferred from the previous epoch. It is identical on all members. */
-export interface Past {
+export interface TransferredState {
   /** Oldest first. Each new rumour, from any origin, evicts the oldest. */
   readonly rumours: readonly PastRumour[];
   /** Keyed values imported from other mechanisms. Read-only. */
   readonly entries: readonly KeyedValues[];
 }
 
-export const NO_PAST: Past = { rumours: [], entries: [] };
+export const NO_TRANSFERRED_STATE: TransferredState = { rumours: [], entries: [] };
 
 /** Returns the recent rumours, oldest first, including those of earlier epochs. Depends only on the frontier. */
 function latest(members: readonly NodeId[], store: RumourStore): readonly PastRumour[] {
@@ -49,14 +49,14 @@ export function valuesUnder(key: string, members: readonly NodeId[], store: Rumo
   return [...before, ...wanted.map(({ value }) => value)];
 }
 
-export function writePast(writer: ByteWriter, { rumours, entries }: Past): void {
+export function writeTransferredState(writer: ByteWriter, { rumours, entries }: TransferredState): void {
   writer.list(rumours, (inner, { origin, value }) => inner.string(origin).bytes(value));
   writeEntries(writer, entries);
 }
 
-const estate: Estate<Past> = {
+const stateFormat: Estate<TransferredState> = {
   label: 'gossip 1',
-  write: writePast,
+  write: writeTransferredState,
   read(reader) {
     const rumours = reader.list(reader.remaining, readPastRumour);
     const entries = readEntries(reader);
@@ -69,22 +69,22 @@ const estate: Estate<Past> = {
   },
   adopt(all) {
     const bytes = all.flatMap(({ values }) => values).reduce((sum, { length }) => sum + length, 0);
-    if (bytes > MOST_BYTES) return null;
+    if (bytes > MAX_IMPORT_BYTES) return null;
     const unkeyed = all.find(({ key }) => key === UNKEYED)?.values ?? [];
     const rumours = unkeyed.map((value) => ({ origin: '', value }));
     return { rumours, entries: all.filter(({ key }) => key !== UNKEYED) };
   },
   image: (past, { epoch, members }) =>
-    beginning(
+    initialImage(
       epoch,
       members.map(({ id }) => id),
       past,
     ),
 };
 
-export const heritage = heritageOf(estate);
+export const heritage = heritageOf(stateFormat);
 
 /** Encodes the final state of the epoch. All members produce the same bytes. */
 export function encodeSealedState(members: readonly NodeId[], store: RumourStore): Uint8Array {
-  return stateOf(estate, { rumours: latest(members, store), entries: store.past.entries });
+  return stateOf(stateFormat, { rumours: latest(members, store), entries: store.past.entries });
 }

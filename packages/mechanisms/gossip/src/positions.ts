@@ -3,7 +3,7 @@ import type { Decision, Epoch, NodeId, Position } from '@hypersync/interface';
 import type { Rumour } from './rumour.ts';
 
 /** Converts frontiers to the interface's positions. The root is empty, because rumours are a stream without a state. */
-export class Place {
+export class Positions {
   readonly #epoch: Epoch;
   readonly #members: readonly NodeId[];
   /** Cache for the latest frontier. Converting one is expensive in a large cluster. */

@@ -1,23 +1,23 @@
 import { type StateWriter, type Vector, raised, zeroVector } from '@hypersync/consensus-kit';
 
-interface Name {
+interface RumourId {
   readonly origin: number;
   readonly counter: number;
 }
 
 /** Tracks the rumours delivered to the application, as a gap-free version vector plus the counters above it. */
-export class HandedOver {
+export class DeliveryTracker {
   #vector: Vector;
   #beyond = new Map<number, Set<number>>();
   /** Rumours queued for delivery, in order. */
-  #onTheirWay: Name[] = [];
+  #pending: RumourId[] = [];
 
   constructor(vector: Vector) {
     this.#vector = vector;
   }
 
-  static nothing(members: number): HandedOver {
-    return new HandedOver(zeroVector(members));
+  static empty(members: number): DeliveryTracker {
+    return new DeliveryTracker(zeroVector(members));
   }
 
   get vector(): Vector {
@@ -25,14 +25,14 @@ export class HandedOver {
   }
 
   /** Queues a rumour for delivery. */
-  enqueue({ origin, counter }: Name): void {
-    this.#onTheirWay.push({ origin, counter });
+  enqueue({ origin, counter }: RumourId): void {
+    this.#pending.push({ origin, counter });
   }
 
   /** Records that the next `count` queued rumours were returned to the driver. */
-  over(count: number): void {
+  markDelivered(count: number): void {
     if (count === 0) return;
-    for (const { origin, counter } of this.#onTheirWay.splice(0, count)) this.add(origin, counter);
+    for (const { origin, counter } of this.#pending.splice(0, count)) this.add(origin, counter);
   }
 
   add(origin: number, counter: number): void {
@@ -50,15 +50,15 @@ export class HandedOver {
     this.#vector = raised(this.#vector, origin, reached);
   }
 
-  clone(): HandedOver {
-    const copy = new HandedOver(this.#vector);
+  clone(): DeliveryTracker {
+    const copy = new DeliveryTracker(this.#vector);
     for (const [origin, beyond] of this.#beyond) copy.#beyond.set(origin, new Set(beyond));
-    copy.#onTheirWay = [...this.#onTheirWay];
+    copy.#pending = [...this.#pending];
     return copy;
   }
 
   writeTo(state: StateWriter): void {
     state.data([this.#vector, this.#beyond]);
-    state.list(this.#onTheirWay, (writer, { origin, counter }) => writer.varint(origin).varint(counter));
+    state.list(this.#pending, (writer, { origin, counter }) => writer.varint(origin).varint(counter));
   }
 }
