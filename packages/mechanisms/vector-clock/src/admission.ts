@@ -2,7 +2,7 @@ import { fromRecord, keyRefusal, type Vector } from '@hypersync/consensus-kit';
 import type { CausalOp, NodeId, RejectReason, VersionVector } from '@hypersync/interface';
 import { VALUE_BYTES } from './event.ts';
 
-/** Why this put cannot be taken, whatever else happens; null when it can. */
+/** Returns the reason to reject a put outright, or null if it is acceptable. */
 export function refusalOf(
   op: CausalOp,
   after: VersionVector | undefined,
@@ -18,7 +18,7 @@ export function refusalOf(
   return op.context !== null && fromRecord(members, op.context) === null ? 'invalid' : null;
 }
 
-/** What a put replaces; null for a blind one. */
+/** Returns the causal context of a put as a vector, or null for a blind write. */
 export function contextOf(members: readonly NodeId[], op: CausalOp): Vector | null {
   return op.context === null ? null : fromRecord(members, op.context);
 }

@@ -11,34 +11,34 @@ import { batchShare, eventBytes, eventVector, writeEvent, type CausalEvent } fro
 
 export interface BroadcastLimits {
   readonly maxPendingEvents: number;
-  /** Bytes held back, all authors together. */
+  /** Maximum bytes in the causal buffer, across all authors. */
   readonly maxPendingBytes: number;
-  /** Events leave only with their author's signature. */
+  /** If true, an event is sent only after its author has signed it. */
   readonly signs: boolean;
 }
 
 /**
- * Causal broadcast (Birman, Schiper, Stephenson 1991, section 5.1) with gap repair. An event waits until it is the next of
- * its author and everything its author had delivered is delivered here. Delivered events are kept until every member has
- * them (causal stability: the column minimum of the matrix clock, Wuu and Bernstein 1984), so that any member can repair
- * any other, also after the author's crash.
+ * Causal broadcast (Birman, Schiper, Stephenson 1991, section 5.1) with gap repair. An event is buffered until it is
+ * its author's next and all its causes have been delivered. A delivered event is kept until it is causally stable (the
+ * column minimum of the matrix clock, Wuu and Bernstein 1984), so that any member can repair any other, even after the
+ * author has crashed.
  */
 export class CausalBroadcast {
   readonly #self: number;
   readonly #limits: BroadcastLimits;
   #delivered: Vector;
-  /** Row k: what member k is known to have made durable. Row `self` is kept at #delivered. */
+  /** Matrix clock: row k is the latest known durable vector of member k. Row `self` equals `#delivered`. */
   #matrix: Vector[];
   #stable: Vector;
   /** Per author, the delivered events from #stable + 1 on. */
   #unstable: CausalEvent[][];
-  /** Per author, events that came too early, by counter. */
+  /** The causal buffer: events that wait for their causes, by author and counter. */
   #pending: Map<number, CausalEvent>[];
   #pendingCount = 0;
   #pendingBytes = 0;
   #ownUnstableBytes = 0;
   #dropped = 0;
-  /** Whether `prune` may find more than the last time, and what it was given then. */
+  /** Whether the matrix has changed since the last `prune`. Together with `#applied`, this skips needless passes. */
   #learned = false;
   #handed: Vector | null = null;
 
@@ -52,7 +52,7 @@ export class CausalBroadcast {
     this.#pending = Array.from({ length: members }, () => new Map());
   }
 
-  /** Continues from a durable image: `events` are those delivered and not known to be stable, each author's in order. */
+  /** Loads the durable state. `events` are the delivered but unstable events, in counter order per author. */
   restore(delivered: Vector, stable: Vector, events: readonly CausalEvent[]): void {
     this.#delivered = delivered;
     this.#stable = stable;
@@ -68,18 +68,18 @@ export class CausalBroadcast {
     return this.#stable;
   }
 
-  /** Events delivered here after `vector`, causes first, out of those that are kept. */
+  /** Returns the retained events above `vector`, in causal order. */
   since(vector: Vector): readonly CausalEvent[] {
     return this.#after(vector, Number.POSITIVE_INFINITY, false).events;
   }
 
-  /** Own events that still lack their signature. */
+  /** Local events that have no signature yet. */
   get unsigned(): readonly CausalEvent[] {
     if (!this.#limits.signs) return [];
     return this.#unstable[this.#self]!.filter(({ signature }) => signature.length === 0);
   }
 
-  /** The event with its signature takes the place of the one without. False when it is forgotten already. */
+  /** Replaces a retained event with its signed version. Returns false if it has been pruned. */
   sign(event: CausalEvent): boolean {
     const log = this.#unstable[event.author]!;
     const at = event.counter - this.#stable[event.author]! - 1;
@@ -89,7 +89,7 @@ export class CausalBroadcast {
     return true;
   }
 
-  /** Delivered or held back; null for one that never came, or was forgotten. */
+  /** Returns a retained or buffered event, or null if it was never received or has been pruned. */
   find(author: number, counter: number): CausalEvent | null {
     const delivered = this.#unstable[author]![counter - this.#stable[author]! - 1];
     return delivered ?? this.#pending[author]!.get(counter) ?? null;
@@ -103,7 +103,7 @@ export class CausalBroadcast {
     return this.#pendingCount;
   }
 
-  /** For observers. `dropped`: early events that found no room; they come again by repair. */
+  /** Status counters. `dropped` counts events that did not fit in the causal buffer; repair resends them. */
   get figures(): Readonly<Record<string, number>> {
     return {
       delivered: this.#delivered.reduce((sum, counter) => sum + counter, 0),
@@ -114,12 +114,12 @@ export class CausalBroadcast {
     };
   }
 
-  /** Own events that some member may lack. */
+  /** Number and size of the local events that some member may be missing. */
   get ownUnstable(): { readonly events: number; readonly bytes: number } {
     return { events: this.#unstable[this.#self]!.length, bytes: this.#ownUnstableBytes };
   }
 
-  /** Takes an event in and returns what became deliverable, in causal order. Duplicates change nothing. */
+  /** Accepts an event and returns all events that became deliverable, in causal order. Ignores duplicates. */
   receive(event: CausalEvent): readonly CausalEvent[] {
     this.acknowledge(event.author, eventVector(event));
     if (event.counter <= this.#delivered[event.author]! || this.#pending[event.author]!.has(event.counter)) return [];
@@ -136,7 +136,7 @@ export class CausalBroadcast {
     return ready;
   }
 
-  /** The delivery condition: next of its author, and no cause is missing. */
+  /** The delivery condition: the event is its author's next, and all its causes have been delivered. */
   #isNext(event: CausalEvent): boolean {
     return event.counter === this.#delivered[event.author]! + 1 && covers(this.#delivered, event.past);
   }
@@ -179,20 +179,23 @@ export class CausalBroadcast {
     this.#pendingBytes += bytes;
   }
 
-  /** Forgets what waits for something earlier. */
+  /** Empties the causal buffer. */
   dropPending(): void {
     for (const held of this.#pending) held.clear();
     [this.#pendingCount, this.#pendingBytes] = [0, 0];
   }
 
-  /** Member `k` has made `vector` durable. */
+  /** Records that member `k` has made `vector` durable. */
   acknowledge(k: number, vector: Vector): void {
     if (k === this.#self || covers(this.#matrix[k]!, vector)) return;
     this.#matrix[k] = joinVectors(this.#matrix[k]!, vector);
     this.#learned = true;
   }
 
-  /** Forgets what every member has and this node has `handed` to its application. Null when that is nothing new. */
+  /**
+   * Discards the events that all members have and that the application has received (`applied`). Returns the old and
+   * new stable vectors, or null if nothing changed.
+   */
   prune(handed: Vector): { readonly before: Vector; readonly after: Vector } | null {
     if (!this.#learned && handed === this.#handed) return null;
     this.#learned = false;
@@ -209,7 +212,7 @@ export class CausalBroadcast {
     return { before, after };
   }
 
-  /** Events that `vector` lacks, causes first, as many as fit; `complete` says whether that is all of them. */
+  /** Returns the events above `vector` that fit in `maxBytes`, in causal order. `complete` is false if more remain. */
   missing(vector: Vector, maxBytes: number): { readonly events: readonly CausalEvent[]; readonly complete: boolean } {
     return this.#after(vector, maxBytes, this.#limits.signs);
   }
@@ -228,7 +231,7 @@ export class CausalBroadcast {
     }
   }
 
-  /** An event just beyond `reached` all of whose causes are within it; there is one while anything is missing. */
+  /** Returns an event above `reached` whose causes are all within `reached`, or null if there is none to send. */
   #nextAfter(reached: Vector, signed: boolean): CausalEvent | null {
     for (const [author, log] of this.#unstable.entries()) {
       const event = log[reached[author]! - this.#stable[author]!];

@@ -1,7 +1,7 @@
 import { type IntegerSetting, settingProblems, withDefaults } from '@hypersync/consensus-kit';
 import type { ConfigProblem } from '@hypersync/interface';
 
-/** More authors make the vectors of one message longer than most values. */
+/** With more members, the vectors in a message would be larger than most values. */
 export const MAX_MEMBERS = 128;
 
 export const SETTINGS = {
@@ -9,61 +9,62 @@ export const SETTINGS = {
     min: 10,
     max: 60_000,
     default: 100,
-    reason: 'below 10 ms digests outweigh the events, above a minute lost events stay lost for too long',
+    reason:
+      'digests are sent at this interval; a shorter one costs more than the events, and a longer one delays repair',
   },
   idleIntervalMs: {
     min: 100,
     max: 600_000,
     default: 2_000,
-    reason: 'the pause between digests while every member is known to have everything; must not be a busy loop',
+    reason: 'digests are sent at this interval while all members are known to be up to date',
   },
   repairDelayMs: {
     min: 1,
     max: 10_000,
     default: 40,
-    reason: 'how long a reordered message may be late before its loss is assumed; zero would ask for everything twice',
+    reason: 'a missing event is assumed lost after this delay; without one, every reordered event would be sent twice',
   },
   contextWaitMs: {
     min: 0,
     max: 60_000,
     default: 2_000,
-    reason: 'how long a put may wait until its context has arrived here; clients give up after a minute at the latest',
+    reason: 'a request waits this long for its causal dependencies; clients time out within a minute',
   },
   maxPendingEvents: {
     min: 16,
     max: 1_000_000,
     default: 4_096,
-    reason: 'events held back until their causes arrive; the memory bound of the causal buffer',
+    reason: 'this limits the number of events buffered until their causes arrive',
   },
   maxPendingBytes: {
     min: 2_097_152,
     max: 1_073_741_824,
     default: 16_777_216,
-    reason: 'bytes held back until their causes arrive; at least two of the largest values must fit',
+    reason: 'this limits the bytes buffered until their causes arrive; two values of the maximum size must fit',
   },
   maxUnstableEvents: {
     min: 16,
     max: 10_000_000,
     default: 65_536,
-    reason: 'own events that some member lacks; beyond it puts are refused as overloaded instead of growing for ever',
+    reason: 'puts are rejected as "overloaded" when this many local events have not reached all members',
   },
   maxUnstableBytes: {
     min: 2_097_152,
     max: 1_073_741_824,
     default: 33_554_432,
-    reason: 'bytes of own events that some member lacks; at least two of the largest values must fit',
+    reason: 'this limits the local events that have not reached all members; two values of the maximum size must fit',
   },
   maxSiblings: {
     min: 1,
     max: 1_024,
     default: 64,
-    reason: 'concurrent values of one key; a put that replaces none of so many is refused, its client has to merge',
+    reason: 'a put that would leave more concurrent values under one key is rejected, so the client must merge them',
   },
   maxBatchBytes: {
     min: 4_096,
     max: 2_097_152,
     default: 262_144,
-    reason: 'bytes of one repair message; a batch must fit a message of 4 MiB together with one value of 1 MiB',
+    reason: 'this limits one repair message, which must fit in 4 MiB together with one more 1 MiB value',
   },
 } as const satisfies Readonly<Record<string, IntegerSetting>>;
 
@@ -71,12 +72,12 @@ export const CHOICES = {
   authentication: {
     allowed: ['channel', 'signatures'],
     reason:
-      'with signatures nobody who passes on events can invent or change one; each costs its author a signature and every other member a verification',
+      'signatures keep relays from forging or altering events, at the cost of one signature and n - 1 verifications each',
   },
 } as const;
 
 export type VectorClockConfig = { readonly [K in keyof typeof SETTINGS]: number } & {
-  /** Authors sign their events. */
+  /** Whether authors sign their events. */
   readonly signs: boolean;
 };
 

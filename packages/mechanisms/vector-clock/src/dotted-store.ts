@@ -1,7 +1,7 @@
 import { ByteReader, ByteWriter, type StateWriter, type Vector } from '@hypersync/consensus-kit';
 import { VALUE_BYTES, type CausalEvent } from './event.ts';
 
-/** One of several concurrent values, named by the dot of the put that wrote it. */
+/** One of the concurrent values of a key, identified by the dot (author, counter) of the put that wrote it. */
 export interface Sibling {
   readonly author: number;
   readonly counter: number;
@@ -9,9 +9,9 @@ export interface Sibling {
 }
 
 /**
- * Values by key under dotted version vectors (Preguica et al. 2010). A put replaces exactly the siblings whose dot its
- * context includes and adds its own, so siblings are the maximal set: every value that no later put has seen. With a plain
- * vector per key instead of dots, two clients that write through one node would replace or multiply each other's values.
+ * A key-value store with dotted version vectors (Preguica et al. 2010). A put replaces exactly the siblings whose dots
+ * are in its context, and adds its own value. With a plain vector per key, two clients that write through one node
+ * would overwrite each other's values or create false siblings.
  */
 export class DottedStore {
   #siblings = new Map<string, readonly Sibling[]>();
@@ -20,12 +20,12 @@ export class DottedStore {
     return this.#siblings.size;
   }
 
-  /** In order of their dots, so that equal histories read equal. */
+  /** Returns the siblings of a key, sorted by dot, so that replicas with the same events return the same list. */
   read(key: string): readonly Sibling[] {
     return this.#siblings.get(key) ?? [];
   }
 
-  /** Puts must come in causal order; returns the key's new siblings. */
+  /** Applies a put and returns the key's new siblings. Puts must be applied in causal order. */
   apply(event: CausalEvent): readonly Sibling[] {
     const { author, counter, value, context } = event;
     const kept = this.read(event.key).filter((old) => old.counter > context[old.author]!);
@@ -34,17 +34,17 @@ export class DottedStore {
     return siblings;
   }
 
-  /** How many siblings of `key` a put with this context would leave beside itself. */
+  /** Returns the number of siblings of `key` that a put with this context would not replace. */
   survivors(key: string, context: Vector): number {
     return this.read(key).filter((old) => old.counter > context[old.author]!).length;
   }
 
-  /** From a durable image. */
+  /** Loads a key from the durable state. */
   restore(key: string, siblings: readonly Sibling[]): void {
     this.#siblings.set(key, siblings);
   }
 
-  /** By key, in UTF-16 order. */
+  /** Returns all entries, sorted by key in UTF-16 order. */
   entries(): readonly (readonly [string, readonly Sibling[]])[] {
     return [...this.#siblings].sort(([a], [b]) => (a < b ? -1 : 1));
   }
@@ -72,7 +72,7 @@ export function encodeSiblings(siblings: readonly Sibling[]): Uint8Array {
   return new ByteWriter().list(siblings, writeSibling).finish();
 }
 
-/** Null on bytes that `encodeSiblings` did not write. */
+/** Decodes the output of `encodeSiblings`. Returns null if the bytes are malformed. */
 export function decodeSiblings(bytes: Uint8Array, members: number): readonly Sibling[] | null {
   const reader = new ByteReader(bytes);
   const siblings = reader.list(0xffff_ffff, () => ({

@@ -5,10 +5,10 @@ import { LIMITS } from '@hypersync/base';
 export const VALUE_BYTES = LIMITS.proposalBytes;
 
 /**
- * One put. Its dot is (author, counter); `past` is what the author had delivered before it (the timestamp of causal
- * broadcast, with entry `author` at counter - 1); `context` is what the client had read, or `past` itself for a blind write,
- * which so replaces what its node showed. `context` never exceeds `past`: whatever a put replaces has been delivered
- * wherever the put is.
+ * A put, identified by its dot (author, counter).
+ * - `past` is its vector timestamp: what the author had delivered before it. The author's entry is `counter - 1`.
+ * - `context` is what the client had read. For a blind write it equals `past`, so the put replaces all local siblings.
+ *   It never exceeds `past`, so the values that a put replaces are always delivered before it.
  */
 export interface CausalEvent {
   readonly author: number;
@@ -19,7 +19,7 @@ export interface CausalEvent {
   readonly sequence: number;
   readonly key: string;
   readonly value: Uint8Array;
-  /** The author's, over all the rest; empty where authors do not sign. */
+  /** The author's signature over the other fields; empty without `authentication: signatures`. */
   readonly signature: Uint8Array;
 }
 
@@ -34,7 +34,7 @@ export function encodeEvent(event: CausalEvent): Uint8Array {
   return writer.finish();
 }
 
-/** What the author signs. */
+/** Returns the bytes that the author signs. */
 export function statementOf(event: CausalEvent): Uint8Array {
   const writer = new ByteWriter(64 + event.value.length);
   writeStatement(writer, event);
@@ -48,7 +48,7 @@ function writeStatement(writer: ByteWriter, event: CausalEvent): void {
   writer.varint(event.session).varint(event.sequence).string(event.key).bytes(event.value);
 }
 
-/** Fails the reader on anything that no correct author writes. */
+/** Decodes an event. Fails the reader if no correct author could have written it. */
 export function readEvent(reader: ByteReader, members: number): CausalEvent {
   const author = reader.varint(members - 1);
   const counter = reader.varint();
@@ -69,20 +69,20 @@ export function eventBytes(event: CausalEvent): number {
   return 64 + 16 * event.past.length + 3 * event.key.length + event.value.length + event.signature.length;
 }
 
-/** A signature to be verified holds the receiver up like so many bytes more. */
+/** Cost of verifying one signature, expressed in bytes of batch budget. */
 const VERIFICATION = 2_048;
 
-/** What it takes of the room in a batch. */
+/** Returns the bytes of batch budget that an event uses, including the cost of verifying it. */
 export function batchShare(event: CausalEvent): number {
   return eventBytes(event) + (event.signature.length === 0 ? 0 : VERIFICATION);
 }
 
-/** What a reader of this event has seen: its past and itself. */
+/** Returns the event's causal past, including the event itself. */
 export function eventVector(event: CausalEvent): Vector {
   return event.past.map((counter, i) => (i === event.author ? event.counter : counter));
 }
 
-/** Groups of at most `budget` bytes, or of one event where that is larger. */
+/** Splits events into batches of at most `budget` bytes. A larger event gets a batch of its own. */
 export function* batchesOf(events: readonly CausalEvent[], budget: number): Generator<readonly CausalEvent[]> {
   let batch: CausalEvent[] = [];
   let bytes = 0;

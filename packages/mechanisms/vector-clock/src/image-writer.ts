@@ -4,7 +4,7 @@ import { encodeSiblings, type Sibling } from './dotted-store.ts';
 import { encodeEvent, type CausalEvent } from './event.ts';
 import * as image from './image.ts';
 
-/** Writes the durable image as the state in memory changes. */
+/** Persists changes to the in-memory state. See `image.ts` for the records. */
 export class ImageWriter {
   readonly #output: StableOutput<'causal'>;
 
@@ -34,7 +34,7 @@ export class ImageWriter {
     if (evicted !== null) this.#output.delete(image.sessionKey(evicted));
   }
 
-  /** Events that every member has. */
+  /** Deletes the events that became stable between `before` and `after`. */
   forget({ before, after }: { readonly before: Vector; readonly after: Vector }): void {
     for (const [author, counter] of after.entries()) {
       if (counter <= before[author]!) continue;

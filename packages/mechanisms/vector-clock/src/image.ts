@@ -13,13 +13,13 @@ import { decodeSiblings, type Sibling } from './dotted-store.ts';
 import { readEvent, type CausalEvent } from './event.ts';
 
 /*
- * The durable image:
- *   meta              format, epoch, names of the members
- *   clock             vectors: delivered, stable, handed to the application
- *   cut               who has frozen
- *   e/<author>/<nr>   events that some member may lack
- *   k/<key>           siblings
- *   s/<session>       what was applied for the session
+ * Format version of the durable state, which has these records:
+ * - `meta`: format version, epoch and member IDs
+ * - `clock`: three vectors: delivered, stable and received by the application
+ * - `cut`: the members that have frozen for the end of the epoch
+ * - `e/<author>/<counter>`: an event that is not yet stable
+ * - `k/<key>`: the siblings of a key
+ * - `s/<session>`: the deduplication record of a client session
  */
 const FORMAT = 1;
 export const META = 'meta';
@@ -62,13 +62,16 @@ export function encodeCut(cut: FrontierCut): Uint8Array {
   return writer.finish();
 }
 
-/** Null for an empty image. Throws when it is not what this mechanism wrote for this epoch and these members. */
+/**
+ * Decodes the durable state. Returns null if it is empty.
+ * @throws RangeError if it is corrupt or was written for another epoch, membership or format.
+ */
 export function readImage(image: DurableImage, epoch: Epoch, members: readonly NodeId[]): Restored | null {
   if (image.size === 0) return null;
   const meta = image.get(META);
   if (meta === undefined || !sameBytes(meta, encodeMeta(epoch, members))) {
     throw new RangeError(
-      `vector-clock: the durable image was written for another epoch, other members or another format than epoch ${epoch} of ${members.join(', ')}.`,
+      `vector-clock: the durable state has another epoch, membership or format; expected epoch ${epoch} with members ${members.join(', ')}.`,
     );
   }
   const clock = new ByteReader(require(image, CLOCK));
@@ -112,5 +115,5 @@ function fail(key: string): never {
 }
 
 function damaged(key: string): RangeError {
-  return new RangeError(`vector-clock: record ${key} of the durable image is missing or damaged.`);
+  return new RangeError(`vector-clock: record "${key}" of the durable state is missing or corrupt.`);
 }

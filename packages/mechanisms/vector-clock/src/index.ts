@@ -1,4 +1,4 @@
-/** @file Causal broadcast and a key-value store with dotted version vectors, as a plugin. */
+/** @file The vector-clock plugin: causal broadcast and a key-value store with dotted version vectors. */
 import type { MechanismPlugin } from '@hypersync/interface';
 import { validateConfig } from './config.ts';
 import { DESCRIPTOR } from './descriptor.ts';

@@ -4,14 +4,14 @@ import type { CausalEvent } from './event.ts';
 
 const NOTHING = new Uint8Array(0);
 
-/** Where a session's put stands, so that its retry gets the same answer. */
+/** Encodes the position of a put for the session table, so that a retry gets the same reply. */
 export function encodeReceipt({ author, counter, past }: CausalEvent): Uint8Array {
   const writer = new ByteWriter().varint(author).varint(counter);
   writeVector(writer, past);
   return writer.finish();
 }
 
-/** Where events and members stand, in the words of the contract. */
+/** Converts events and vectors to the interface's positions and decisions. */
 export class Place {
   readonly #epoch: Epoch;
   readonly #members: readonly NodeId[];
@@ -41,7 +41,7 @@ export class Place {
     return this.at({ author, counter, past: readVector(reader, this.#members.length) });
   }
 
-  /** The member itself, as the one object as long as it stands there: most steps deliver nothing. */
+  /** Returns this member's position. Cached, because most steps deliver nothing. */
   of(delivered: Vector): Position<'causal'> {
     if (this.#last?.delivered === delivered) return this.#last.position;
     const dot = { node: this.#members[this.#self]!, counter: delivered[this.#self]! };

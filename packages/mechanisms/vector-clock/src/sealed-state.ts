@@ -14,8 +14,8 @@ import { encodeSiblings, type DottedStore } from './dotted-store.ts';
 import { CLOCK, encodeClock, encodeMeta, META, siblingsKey } from './image.ts';
 
 /**
- * What an epoch leaves are the siblings of each key. In the next one vectors begin from zero, and every put has seen all that was
- * there at the start: the dots of inherited siblings are those of no event.
+ * The state transferred between epochs: the siblings of each key. Vectors restart from zero in the next epoch.
+ * Transferred siblings get counter 0, so every new put replaces them.
  */
 const estate: Estate<readonly KeyedValues[]> = {
   label: 'vector-clock 1',
@@ -45,7 +45,7 @@ const estate: Estate<readonly KeyedValues[]> = {
 
 export const heritage = heritageOf(estate);
 
-/** The same on every member, in the same bytes. */
+/** Returns the final position and state of the epoch. All members produce the same bytes. */
 export function finalState(
   epoch: Epoch,
   members: readonly NodeId[],

@@ -5,11 +5,11 @@ import { encodeEvent, statementOf, type CausalEvent } from './event.ts';
 import type { Message } from './wire.ts';
 
 /*
- * With `authentication: signatures` an event carries its author's signature wherever it goes, and each member looks at it before the
- * event counts: whoever passes on events can withhold them, but neither invent nor change one.
+ * @file With `authentication: signatures`, each event carries its author's signature, which every member verifies
+ * before accepting it. A relay can withhold events but cannot forge or alter them.
  */
 
-/** What has to be verified of these events: not what is here already. */
+/** Returns the signatures to verify, skipping the events that this member already has. */
 export function unproven(
   events: readonly CausalEvent[],
   broadcast: CausalBroadcast,
@@ -26,12 +26,12 @@ function signedBy(event: CausalEvent, members: readonly NodeId[]): Signed {
   return { signer: members[event.author]!, payload: statementOf(event), signature: event.signature };
 }
 
-/** Equal but for the signature, of which there may be several good ones. */
+/** Compares two events without their signatures, because one statement can have several valid signatures. */
 function isSame(a: CausalEvent, b: CausalEvent): boolean {
   return sameBytes(a.signature, b.signature) || sameBytes(statementOf(a), statementOf(b));
 }
 
-/** Two events under one dot, both signed: proof, for everybody, that their author lies. */
+/** Returns a proof of equivocation if the author signed two different events with the same dot. */
 export function equivocation(
   known: CausalEvent | null,
   event: CausalEvent,
@@ -44,7 +44,7 @@ export function equivocation(
 
 type Digest = Extract<Message, { type: 'digest' }>;
 
-/** What the sender says of itself, and what it takes this member to have: of others it may say what it likes. */
+/** Strips a digest of its unverifiable claims about third members. Keeps the sender's and the receiver's rows. */
 export function ownWords({ matrix, cut, ...rest }: Digest, sender: number, self: number): Digest {
   const nothing = zeroVector(matrix.length);
   const believed = matrix.map((row, k) => (k === sender || k === self ? row : nothing));

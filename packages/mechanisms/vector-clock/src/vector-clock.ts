@@ -34,7 +34,7 @@ type MessageOf<T extends Message['type']> = Extract<Message, { type: T }>;
 const MICROS_PER_MS = 1_000;
 const NOTHING = new Uint8Array(0);
 
-/** One member of the causal store: turns inputs into calls of broadcast and store, and their results into effects. */
+/** One member of the causal store. Connects the causal broadcast and the store to the mechanism interface. */
 export class VectorClock implements ConsensusMechanism<'causal'> {
   readonly descriptor = DESCRIPTOR;
   readonly #init: MechanismInit;
@@ -50,9 +50,9 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
   #end: EpochEnd<'causal'>;
   #waiting = new WaitingRequests();
   #authorship: Authorship<CausalEvent, MessageOf<'events'>>;
-  /** Events of this step, told to all at its end; empty between steps. */
+  /** Local events to broadcast at the end of this step. Empty between steps. */
   readonly #outgoing: CausalEvent[] = [];
-  /** Decisions that the application has been given, this incarnation or surely an earlier one. */
+  /** The decisions that the application is known to have received, in this run or an earlier one. */
   #handed: Vector;
   #fresh = true;
   #timer: AntiEntropyTimer;
@@ -77,7 +77,10 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     this.#output = new StableOutput(this.#here());
   }
 
-  /** Continues from `durable`; throws when it belongs to another epoch or membership, or is damaged. */
+  /**
+   * Creates a member from its durable state.
+   * @throws RangeError if the state is corrupt or belongs to another epoch or membership.
+   */
   static create(init: MechanismInit, durable: DurableImage): VectorClock {
     const node = new VectorClock(init);
     const restored = readImage(durable, init.epoch, node.#members);
@@ -86,7 +89,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     node.#broadcast.restore(restored.delivered, restored.stable, restored.events);
     node.#output = new StableOutput(node.#here());
     node.#handed = restored.handed;
-    // A crash between disk and application may have swallowed a decision, so what is not surely handed over comes again.
+    // A crash can lose a decision between the disk and the application, so redeliver all that are unconfirmed.
     for (const event of node.#broadcast.since(restored.handed)) node.#output.deliver(node.#place.decision(event));
     for (const event of node.#broadcast.unsigned) node.#authorship.make(node.#output, event, statementOf);
     for (const [key, siblings] of restored.siblings) node.#store.restore(key, siblings);
@@ -141,7 +144,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
         if (examined?.isGenuine) this.#events(now, this.#members.indexOf(examined.from), examined.message);
         return;
       }
-      case 'time': // the others are for other capabilities
+      case 'time': // timers run at the end of the step; the inputs below are not used
       case 'transfer':
       case 'reconfigure':
       case 'suspicion':
@@ -169,7 +172,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     if (!this.#waiting.add({ request, needs, deadline })) this.#output.reject(request.ticket, 'overloaded');
   }
 
-  /** A retry gets the answer of the first time. */
+  /** Answers a retry with the original result. Returns false if the put is new. */
   #isAnswered({ ticket, session, sequence }: Propose): boolean {
     const earlier = this.#sessions.find(session, sequence);
     if (earlier === 'new') return false;
@@ -197,7 +200,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     this.#spread(this.#authorship.make(this.#output, event, statementOf));
   }
 
-  /** Own events that may leave now; a signature stays with its event, for whoever has to be given it later. */
+  /** Queues local events that are ready to send. Stores each signature, so that the event can be resent later. */
   #spread(made: readonly Made<CausalEvent>[]): void {
     for (const { item, signature } of made) {
       const event = { ...item, signature };
@@ -206,7 +209,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     }
   }
 
-  /** Memory and disk together; the output holds everything else back until the disk has it. */
+  /** Applies and persists an event. `StableOutput` holds back all later effects until the write is durable. */
   #apply(event: CausalEvent): void {
     this.#disk.siblings(event.key, this.#store.apply(event));
     this.#disk.event(event);
@@ -231,7 +234,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     this.#output.resolve(ticket, { kind: 'values', position: this.#here(), values });
   }
 
-  /** Everything delivered here: as a context it covers every sibling that the read returned. */
+  /** The current position. Used as a context, it covers every sibling that a read returns now. */
   #here(): Position<'causal'> {
     return this.#place.of(this.#broadcast.delivered);
   }
@@ -255,13 +258,13 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
   #events(now: Micros, sender: number, { events, more }: MessageOf<'events'>): void {
     const before = this.#broadcast.delivered;
     for (const event of events) {
-      // After the cut nobody has anything new; what claims otherwise is not of a correct member.
+      // Ignore events in this member's name, and events beyond the end-of-epoch cut, which no correct member sends.
       if (event.author === this.#self || event.counter > this.#end.limits[event.author]!) continue;
       const lie = equivocation(this.#broadcast.find(event.author, event.counter), event, this.#members);
       if (lie !== null) this.#output.evidence(lie);
       for (const delivered of this.#broadcast.receive(event)) this.#apply(delivered);
     }
-    // Only progress asks for more: a message that comes twice must not start a second exchange beside the first.
+    // Request the next batch only after progress, so that a duplicated message cannot start a second exchange.
     if (more && this.#broadcast.delivered !== before) this.#sendDigest(sender, true);
     if (this.#broadcast.pendingCount === 0) this.#timer.gapClosed();
     else this.#timer.gapSeen(now, sender);
@@ -273,7 +276,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     const theirs = matrix[sender]!;
     const { events, complete } = this.#broadcast.missing(theirs, this.#config.maxBatchBytes);
     if (events.length > 0) this.#send(this.#members[sender]!, { type: 'events', events, more: !complete }, 'bulk');
-    // Also who lacks nothing answers, if the asker does not know so: that is how events become stable.
+    // Reply even when up to date if the sender does not know that yet. This is how events become stable.
     const isNews = !equalVectors(matrix[this.#self]!, this.#broadcast.delivered) || this.#end.cut.isAheadOf(cut);
     if (!answered && (isNews || !covers(this.#broadcast.delivered, theirs))) this.#sendDigest(sender, true);
   }
@@ -287,7 +290,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     this.#send(to === 'all' ? 'all' : this.#members[to]!, { type: 'digest', matrix, cut: this.#end.cut, answered });
   }
 
-  // The end of the epoch
+  // End of the epoch
 
   #stop(input: Stop): void {
     if (!this.#end.stop(this.#output, input, this.#broadcast.delivered)) return;
@@ -295,14 +298,17 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     this.#sendDigest('all', false);
   }
 
-  /** What came too early from members who are lost is too late now; of others it comes again by repair. */
+  /**
+   * Stops accepting puts and persists the cut. If members are declared lost, the causal buffer is emptied: their
+   * buffered events must not be delivered, and repair resends those of the others.
+   */
   #freeze(): void {
     for (const { request } of this.#waiting.takePuts()) this.#output.reject(request.ticket, 'sealed');
     this.#disk.cut(this.#end.cut);
     if (this.#end.cut.lost.length > 0) this.#broadcast.dropPending();
   }
 
-  // Time
+  // Timers
 
   #settle(now: Micros): void {
     this.#resume(now);
@@ -318,7 +324,9 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     }
   }
 
-  /** A put may make another request possible, so until nothing moves any more. */
+  /**
+   * Serves the waiting requests that are ready, repeatedly because one put can unblock another. Rejects expired ones.
+   */
   #resume(now: Micros): void {
     for (;;) {
       const ready = this.#waiting.takeReady(this.#broadcast.delivered);
@@ -338,7 +346,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     this.#disk.clock(this.#broadcast, this.#handed);
   }
 
-  /** Members not known to have what this node has; while an epoch ends, all. */
+  /** Returns the peers not known to be up to date, or all peers while the epoch is ending. */
   #laggards(): readonly number[] {
     if (this.#end.frozen && !this.#end.sealed) return this.#peers;
     const { matrix, delivered } = this.#broadcast;
@@ -369,7 +377,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     };
   }
 
-  /** For observers: what this node has, and what it takes everybody to have. */
+  /** The delivered and stable events, for inspection. */
   get events(): Pick<CausalBroadcast, 'delivered' | 'stable' | 'find'> {
     return this.#broadcast;
   }

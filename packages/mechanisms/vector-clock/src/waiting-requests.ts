@@ -4,7 +4,7 @@ import type { Input, Micros } from '@hypersync/interface';
 export type Propose = Extract<Input<'causal'>, { t: 'propose' }>;
 export type Read = Extract<Input<'causal'>, { t: 'read' }>;
 
-/** A put or a read whose client has seen more than this node. */
+/** A put or read that depends on events that this node has not delivered yet. */
 export interface WaitingRequest {
   readonly request: Propose | Read;
   readonly needs: Vector;
@@ -12,10 +12,13 @@ export interface WaitingRequest {
 }
 
 const MAX_WAITING = 1_024;
-/** Values of waiting puts, all together. */
+/** Maximum total size of the values of waiting puts. */
 const MAX_BYTES = 16 * 1024 * 1024;
 
-/** Requests that wait until what their clients have seen is here too: a put served before would come before its causes, a read would go back. */
+/**
+ * Requests that wait for their causal dependencies. Serving one early would order a put before its causes or break
+ * monotonic reads.
+ */
 export class WaitingRequests {
   #waiting: readonly WaitingRequest[] = [];
 
@@ -23,7 +26,7 @@ export class WaitingRequests {
     return this.#waiting.length;
   }
 
-  /** False when there are too many already, or too large ones. */
+  /** Adds a request. Returns false if the count or size limit is reached. */
   add(waiting: WaitingRequest): boolean {
     const bytes = this.#waiting.reduce((sum, { request }) => sum + valueBytes(request), valueBytes(waiting.request));
     if (this.#waiting.length >= MAX_WAITING || bytes > MAX_BYTES) return false;
@@ -31,12 +34,12 @@ export class WaitingRequests {
     return true;
   }
 
-  /** Takes out those that need no more than is delivered by now, oldest first. */
+  /** Removes and returns the requests whose dependencies are delivered, oldest first. */
   takeReady(delivered: Vector): readonly WaitingRequest[] {
     return this.#take(({ needs }) => covers(delivered, needs));
   }
 
-  /** Takes out whose time is up. */
+  /** Removes and returns the requests whose deadline has passed. */
   takeLate(now: Micros): readonly WaitingRequest[] {
     return this.#take(({ deadline }) => now >= deadline);
   }

@@ -8,9 +8,10 @@ const DIGEST = 2;
 const MAX_EVENTS = 65_536;
 
 /**
- * `events`: puts, causes first; `more` asks the receiver to come back for the rest.
- * `digest`: who has what, as far as the sender knows (its own row is durable), and who has frozen. With `answered` the
- * sender only wants to be given what it lacks; without, both sides repair each other.
+ * A message between members.
+ * - `events`: puts in causal order. `more` asks the receiver to request the next batch.
+ * - `digest`: the sender's matrix clock, whose own row is durable, and the end-of-epoch cut. If `answered` is true, the
+ *   receiver sends the missing events but no digest in return. Otherwise both sides repair each other.
  */
 export type Message =
   | { readonly type: 'events'; readonly events: readonly CausalEvent[]; readonly more: boolean }
@@ -32,7 +33,7 @@ export function encodeMessage(epoch: Epoch, message: Message): Uint8Array {
   return writer.finish();
 }
 
-/** Null for anything that is not a message of this epoch and this cluster. */
+/** Decodes a message. Returns null if it is malformed or belongs to another epoch or cluster size. */
 export function decodeMessage(bytes: Uint8Array, epoch: Epoch, members: number): Message | null {
   const reader = new ByteReader(bytes);
   if (reader.u8() !== VERSION || reader.varint() !== epoch) return null;
@@ -52,7 +53,7 @@ function readBody(reader: ByteReader, members: number): Message {
   return { type: 'digest', answered: flag, matrix, cut: FrontierCut.read(reader, members) };
 }
 
-/** Knows no cluster, so it tells only what stands before the vectors. */
+/** Describes a message for traces. Decodes only the header, because the vectors depend on the cluster size. */
 export function describeMessage(bytes: Uint8Array): string {
   const reader = new ByteReader(bytes);
   const version = reader.u8();
