@@ -3,7 +3,7 @@ import type { CausalOp, NodeId, RejectReason, VersionVector } from '@hypersync/i
 import { VALUE_BYTES } from './event.ts';
 
 /** Returns the reason to reject a put outright, or null if it is acceptable. */
-export function refusalOf(
+export function rejectionOf(
   op: CausalOp,
   after: VersionVector | undefined,
   members: readonly NodeId[],

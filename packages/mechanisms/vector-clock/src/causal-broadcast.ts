@@ -7,7 +7,7 @@ import {
   raised,
   zeroVector,
 } from '@hypersync/consensus-kit';
-import { batchShare, eventBytes, eventVector, writeEvent, type CausalEvent } from './event.ts';
+import { batchCost, eventBytes, eventVector, writeEvent, type CausalEvent } from './event.ts';
 
 export interface BroadcastLimits {
   readonly maxPendingEvents: number;
@@ -39,8 +39,8 @@ export class CausalBroadcast {
   #ownUnstableBytes = 0;
   #dropped = 0;
   /** Whether the matrix has changed since the last `prune`. Together with `#applied`, this skips needless passes. */
-  #learned = false;
-  #handed: Vector | null = null;
+  #matrixChanged = false;
+  #applied: Vector | null = null;
 
   constructor(self: number, members: number, limits: BroadcastLimits) {
     this.#self = self;
@@ -104,7 +104,7 @@ export class CausalBroadcast {
   }
 
   /** Status counters. `dropped` counts events that did not fit in the causal buffer; repair resends them. */
-  get figures(): Readonly<Record<string, number>> {
+  get counters(): Readonly<Record<string, number>> {
     return {
       delivered: this.#delivered.reduce((sum, counter) => sum + counter, 0),
       stable: this.#stable.reduce((sum, counter) => sum + counter, 0),
@@ -156,7 +156,7 @@ export class CausalBroadcast {
   #advance(event: CausalEvent): void {
     this.#delivered = raised(this.#delivered, event.author, event.counter);
     this.#matrix[this.#self] = this.#delivered;
-    this.#learned = true;
+    this.#matrixChanged = true;
     this.#keep(event);
   }
 
@@ -189,19 +189,19 @@ export class CausalBroadcast {
   acknowledge(k: number, vector: Vector): void {
     if (k === this.#self || covers(this.#matrix[k]!, vector)) return;
     this.#matrix[k] = joinVectors(this.#matrix[k]!, vector);
-    this.#learned = true;
+    this.#matrixChanged = true;
   }
 
   /**
    * Discards the events that all members have and that the application has received (`applied`). Returns the old and
    * new stable vectors, or null if nothing changed.
    */
-  prune(handed: Vector): { readonly before: Vector; readonly after: Vector } | null {
-    if (!this.#learned && handed === this.#handed) return null;
-    this.#learned = false;
-    this.#handed = handed;
+  prune(applied: Vector): { readonly before: Vector; readonly after: Vector } | null {
+    if (!this.#matrixChanged && applied === this.#applied) return null;
+    this.#matrixChanged = false;
+    this.#applied = applied;
     const before = this.#stable;
-    const after = meetVectors([...this.#matrix, handed]);
+    const after = meetVectors([...this.#matrix, applied]);
     if (covers(before, after)) return null;
     for (const [author, log] of this.#unstable.entries()) {
       for (const event of log.splice(0, after[author]! - before[author]!)) {
@@ -224,7 +224,7 @@ export class CausalBroadcast {
     for (;;) {
       const next = this.#nextAfter(reached, signed);
       if (next === null) return { events, complete: true };
-      bytes += batchShare(next);
+      bytes += batchCost(next);
       if (bytes > maxBytes && events.length > 0) return { events, complete: false };
       events.push(next);
       reached = raised(reached, next.author, next.counter);
@@ -252,8 +252,8 @@ export class CausalBroadcast {
     copy.#pendingBytes = this.#pendingBytes;
     copy.#ownUnstableBytes = this.#ownUnstableBytes;
     copy.#dropped = this.#dropped;
-    copy.#learned = this.#learned;
-    copy.#handed = this.#handed;
+    copy.#matrixChanged = this.#matrixChanged;
+    copy.#applied = this.#applied;
     return copy;
   }
 

@@ -73,7 +73,7 @@ export function eventBytes(event: CausalEvent): number {
 const VERIFICATION = 2_048;
 
 /** Returns the bytes of batch budget that an event uses, including the cost of verifying it. */
-export function batchShare(event: CausalEvent): number {
+export function batchCost(event: CausalEvent): number {
   return eventBytes(event) + (event.signature.length === 0 ? 0 : VERIFICATION);
 }
 
@@ -87,13 +87,13 @@ export function* batchesOf(events: readonly CausalEvent[], budget: number): Gene
   let batch: CausalEvent[] = [];
   let bytes = 0;
   for (const event of events) {
-    if (batch.length > 0 && bytes + batchShare(event) > budget) {
+    if (batch.length > 0 && bytes + batchCost(event) > budget) {
       yield batch;
       batch = [];
       bytes = 0;
     }
     batch.push(event);
-    bytes += batchShare(event);
+    bytes += batchCost(event);
   }
   if (batch.length > 0) yield batch;
 }

@@ -16,8 +16,8 @@ export class ImageWriter {
     this.#output.put(image.META, image.encodeMeta(epoch, members));
   }
 
-  clock({ delivered, stable }: { readonly delivered: Vector; readonly stable: Vector }, handed: Vector): void {
-    this.#output.put(image.CLOCK, image.encodeClock(delivered, stable, handed));
+  clock({ delivered, stable }: { readonly delivered: Vector; readonly stable: Vector }, applied: Vector): void {
+    this.#output.put(image.CLOCK, image.encodeClock(delivered, stable, applied));
   }
 
   siblings(key: string, siblings: readonly Sibling[]): void {

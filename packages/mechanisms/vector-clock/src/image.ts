@@ -35,7 +35,7 @@ export const sessionKey = (session: number): string => `s/${session}`;
 export interface Restored {
   readonly delivered: Vector;
   readonly stable: Vector;
-  readonly handed: Vector;
+  readonly applied: Vector;
   readonly events: readonly CausalEvent[];
   readonly siblings: readonly (readonly [string, readonly Sibling[]])[];
   readonly sessions: SessionTable;
@@ -50,9 +50,9 @@ export function encodeMeta(epoch: Epoch, members: readonly NodeId[]): Uint8Array
     .finish();
 }
 
-export function encodeClock(delivered: Vector, stable: Vector, handed: Vector): Uint8Array {
+export function encodeClock(delivered: Vector, stable: Vector, applied: Vector): Uint8Array {
   const writer = new ByteWriter();
-  for (const vector of [delivered, stable, handed]) writeVector(writer, vector);
+  for (const vector of [delivered, stable, applied]) writeVector(writer, vector);
   return writer.finish();
 }
 
@@ -77,7 +77,7 @@ export function readImage(image: DurableImage, epoch: Epoch, members: readonly N
   const clock = new ByteReader(require(image, CLOCK));
   const delivered = readVector(clock, members.length);
   const stable = readVector(clock, members.length);
-  const handed = readVector(clock, members.length);
+  const applied = readVector(clock, members.length);
   if (!clock.done()) throw damaged(CLOCK);
   const events: CausalEvent[] = [];
   const siblings: (readonly [string, readonly Sibling[]])[] = [];
@@ -87,7 +87,7 @@ export function readImage(image: DurableImage, epoch: Epoch, members: readonly N
     else if (key.startsWith('k/')) siblings.push([key.slice(2), decodeSiblings(bytes, members.length) ?? fail(key)]);
     else if (key.startsWith('s/') && !sessions.restore(Number(key.slice(2)), bytes)) throw damaged(key);
   }
-  return { delivered, stable, handed, events, siblings, sessions, cut: readCut(image, members.length) };
+  return { delivered, stable, applied, events, siblings, sessions, cut: readCut(image, members.length) };
 }
 
 function decodeEvent(key: string, bytes: Uint8Array, members: number): CausalEvent {

@@ -2,7 +2,7 @@
 import type { MechanismPlugin } from '@hypersync/interface';
 import { validateConfig } from './config.ts';
 import { DESCRIPTOR } from './descriptor.ts';
-import { heritage } from './sealed-state.ts';
+import { heritage } from './state-transfer.ts';
 import { VectorClock } from './vector-clock.ts';
 import { describeMessage } from './wire.ts';
 

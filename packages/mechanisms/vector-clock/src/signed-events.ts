@@ -10,7 +10,7 @@ import type { Message } from './wire.ts';
  */
 
 /** Returns the signatures to verify, skipping the events that this member already has. */
-export function unproven(
+export function signaturesToVerify(
   events: readonly CausalEvent[],
   broadcast: CausalBroadcast,
   members: readonly NodeId[],
@@ -45,7 +45,7 @@ export function equivocation(
 type Digest = Extract<Message, { type: 'digest' }>;
 
 /** Strips a digest of its unverifiable claims about third members. Keeps the sender's and the receiver's rows. */
-export function ownWords({ matrix, cut, ...rest }: Digest, sender: number, self: number): Digest {
+export function withoutThirdPartyClaims({ matrix, cut, ...rest }: Digest, sender: number, self: number): Digest {
   const nothing = zeroVector(matrix.length);
   const believed = matrix.map((row, k) => (k === sender || k === self ? row : nothing));
   return { ...rest, matrix: believed, cut: cut.only(sender) };

@@ -14,7 +14,7 @@ import type {
   Send,
   Status,
 } from '@hypersync/interface';
-import { contextOf, refusalOf } from './admission.ts';
+import { contextOf, rejectionOf } from './admission.ts';
 import { CausalBroadcast } from './causal-broadcast.ts';
 import { readConfig, type VectorClockConfig } from './config.ts';
 import { DESCRIPTOR } from './descriptor.ts';
@@ -22,9 +22,9 @@ import { DottedStore } from './dotted-store.ts';
 import { batchesOf, statementOf, type CausalEvent } from './event.ts';
 import { readImage } from './image.ts';
 import { ImageWriter } from './image-writer.ts';
-import { encodeReceipt, Place } from './place.ts';
-import { finalState } from './sealed-state.ts';
-import { equivocation, ownWords, unproven } from './signed-events.ts';
+import { encodeReceipt, Positions } from './positions.ts';
+import { finalState } from './state-transfer.ts';
+import { equivocation, withoutThirdPartyClaims, signaturesToVerify } from './signed-events.ts';
 import { WaitingRequests, type Propose, type Read } from './waiting-requests.ts';
 import { decodeMessage, encodeMessage, type Message } from './wire.ts';
 
@@ -53,28 +53,28 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
   /** Local events to broadcast at the end of this step. Empty between steps. */
   readonly #outgoing: CausalEvent[] = [];
   /** The decisions that the application is known to have received, in this run or an earlier one. */
-  #handed: Vector;
+  #applied: Vector;
   #fresh = true;
   #timer: AntiEntropyTimer;
   #malformed = 0;
-  readonly #place: Place;
+  readonly #positions: Positions;
 
   private constructor(init: MechanismInit) {
     this.#init = init;
     this.#members = init.members.map((member) => member.id);
     this.#self = this.#members.indexOf(init.self);
     this.#peers = this.#members.map((_, i) => i).filter((i) => i !== this.#self);
-    this.#place = new Place(init.epoch, this.#members, this.#self);
+    this.#positions = new Positions(init.epoch, this.#members, this.#self);
     this.#config = readConfig(init.config);
     this.#prng = new Prng(init.seed);
     this.#broadcast = new CausalBroadcast(this.#self, this.#members.length, this.#config);
     const { self, epoch } = init;
     const { signs } = this.#config;
     this.#authorship = new Authorship({ self, members: this.#members, epoch, domain: 'hypersync vector-clock', signs });
-    this.#handed = zeroVector(this.#members.length);
+    this.#applied = zeroVector(this.#members.length);
     this.#end = new EpochEnd(init.epoch, this.#members, this.#self, new FrontierCut(this.#members.length));
     this.#timer = new AntiEntropyTimer(init.now, this.#config);
-    this.#output = new StableOutput(this.#here());
+    this.#output = new StableOutput(this.#position());
   }
 
   /**
@@ -87,10 +87,10 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     if (restored === null) return node;
     node.#fresh = false;
     node.#broadcast.restore(restored.delivered, restored.stable, restored.events);
-    node.#output = new StableOutput(node.#here());
-    node.#handed = restored.handed;
+    node.#output = new StableOutput(node.#position());
+    node.#applied = restored.applied;
     // A crash can lose a decision between the disk and the application, so redeliver all that are unconfirmed.
-    for (const event of node.#broadcast.since(restored.handed)) node.#output.deliver(node.#place.decision(event));
+    for (const event of node.#broadcast.since(restored.applied)) node.#output.deliver(node.#positions.decision(event));
     for (const event of node.#broadcast.unsigned) node.#authorship.make(node.#output, event, statementOf);
     for (const [key, siblings] of restored.siblings) node.#store.restore(key, siblings);
     node.#sessions = restored.sessions;
@@ -105,9 +105,9 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     for (const events of batchesOf(this.#outgoing.splice(0), this.#config.maxBatchBytes)) {
       this.#send('all', { type: 'events', events, more: false });
     }
-    const effects = this.#output.take(this.#here());
+    const effects = this.#output.take(this.#position());
     for (const { position, proposer } of effects.deliver) {
-      this.#handed = raised(this.#handed, this.#members.indexOf(proposer), position.dot.counter);
+      this.#applied = raised(this.#applied, this.#members.indexOf(proposer), position.dot.counter);
     }
     return effects;
   }
@@ -115,7 +115,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
   #begin(): void {
     this.#fresh = false;
     this.#disk.meta(this.#init.epoch, this.#members);
-    this.#disk.clock(this.#broadcast, this.#handed);
+    this.#disk.clock(this.#broadcast, this.#applied);
   }
 
   get #disk(): ImageWriter {
@@ -158,7 +158,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
   #propose(now: Micros, propose: Propose): void {
     if (this.#isAnswered(propose)) return;
     const { ticket, op, after } = propose;
-    const refused = refusalOf(op, after, this.#members, this.#end.frozen);
+    const refused = rejectionOf(op, after, this.#members, this.#end.frozen);
     if (refused !== null) return this.#output.reject(ticket, refused);
     const context = contextOf(this.#members, op);
     const seen = after === undefined ? null : fromRecord(this.#members, after);
@@ -177,7 +177,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     const earlier = this.#sessions.find(session, sequence);
     if (earlier === 'new') return false;
     if (earlier === 'forgotten') this.#output.resolve(ticket, { kind: 'unknown' });
-    else this.#output.resolve(ticket, { kind: 'committed', position: this.#place.fromReceipt(earlier) });
+    else this.#output.resolve(ticket, { kind: 'committed', position: this.#positions.fromReceipt(earlier) });
     return true;
   }
 
@@ -196,7 +196,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     const dot = { author: this.#self, counter: past[this.#self]! + 1 };
     const event = { ...dot, past, context, session, sequence, key, value, signature: NOTHING };
     for (const delivered of this.#broadcast.receive(event)) this.#apply(delivered);
-    this.#output.resolve(ticket, { kind: 'committed', position: this.#place.at(event) });
+    this.#output.resolve(ticket, { kind: 'committed', position: this.#positions.at(event) });
     this.#spread(this.#authorship.make(this.#output, event, statementOf));
   }
 
@@ -213,9 +213,9 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
   #apply(event: CausalEvent): void {
     this.#disk.siblings(event.key, this.#store.apply(event));
     this.#disk.event(event);
-    this.#disk.clock(this.#broadcast, this.#handed);
+    this.#disk.clock(this.#broadcast, this.#applied);
     if (event.session !== 0) this.#disk.session(this.#sessions, event, encodeReceipt(event));
-    this.#output.deliver(this.#place.decision(event));
+    this.#output.deliver(this.#positions.decision(event));
   }
 
   // Reads
@@ -225,18 +225,18 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     if (!this.descriptor.reads.includes(level)) return this.#output.reject(ticket, 'unsupported');
     const needs = after === undefined ? null : fromRecord(this.#members, after);
     if (after !== undefined && needs === null) return this.#output.reject(ticket, 'invalid');
-    if (needs === null || covers(this.#broadcast.delivered, needs)) return this.#show(read);
+    if (needs === null || covers(this.#broadcast.delivered, needs)) return this.#serveRead(read);
     this.#wait(now, read, needs);
   }
 
-  #show({ ticket, key }: Read): void {
+  #serveRead({ ticket, key }: Read): void {
     const values = this.#store.read(key).map((sibling) => sibling.value);
-    this.#output.resolve(ticket, { kind: 'values', position: this.#here(), values });
+    this.#output.resolve(ticket, { kind: 'values', position: this.#position(), values });
   }
 
   /** The current position. Used as a context, it covers every sibling that a read returns now. */
-  #here(): Position<'causal'> {
-    return this.#place.of(this.#broadcast.delivered);
+  #position(): Position<'causal'> {
+    return this.#positions.of(this.#broadcast.delivered);
   }
 
   // Messages
@@ -249,8 +249,10 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
       return;
     }
     const { signs } = this.#config;
-    if (message.type === 'digest') return this.#digest(sender, signs ? ownWords(message, sender, this.#self) : message);
-    const statementsIn = ({ events }: MessageOf<'events'>) => unproven(events, this.#broadcast, this.#members);
+    if (message.type === 'digest')
+      return this.#digest(sender, signs ? withoutThirdPartyClaims(message, sender, this.#self) : message);
+    const statementsIn = ({ events }: MessageOf<'events'>) =>
+      signaturesToVerify(events, this.#broadcast, this.#members);
     if (this.#authorship.admit(this.#output, from, message, bytes.length, statementsIn))
       this.#events(now, sender, message);
   }
@@ -260,8 +262,8 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     for (const event of events) {
       // Ignore events in this member's name, and events beyond the end-of-epoch cut, which no correct member sends.
       if (event.author === this.#self || event.counter > this.#end.limits[event.author]!) continue;
-      const lie = equivocation(this.#broadcast.find(event.author, event.counter), event, this.#members);
-      if (lie !== null) this.#output.evidence(lie);
+      const evidence = equivocation(this.#broadcast.find(event.author, event.counter), event, this.#members);
+      if (evidence !== null) this.#output.evidence(evidence);
       for (const delivered of this.#broadcast.receive(event)) this.#apply(delivered);
     }
     // Request the next batch only after progress, so that a duplicated message cannot start a second exchange.
@@ -277,8 +279,8 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     const { events, complete } = this.#broadcast.missing(theirs, this.#config.maxBatchBytes);
     if (events.length > 0) this.#send(this.#members[sender]!, { type: 'events', events, more: !complete }, 'bulk');
     // Reply even when up to date if the sender does not know that yet. This is how events become stable.
-    const isNews = !equalVectors(matrix[this.#self]!, this.#broadcast.delivered) || this.#end.cut.isAheadOf(cut);
-    if (!answered && (isNews || !covers(this.#broadcast.delivered, theirs))) this.#sendDigest(sender, true);
+    const isPeerStale = !equalVectors(matrix[this.#self]!, this.#broadcast.delivered) || this.#end.cut.isAheadOf(cut);
+    if (!answered && (isPeerStale || !covers(this.#broadcast.delivered, theirs))) this.#sendDigest(sender, true);
   }
 
   #send(to: Send['to'], message: Message, lane: 'control' | 'bulk' = 'control'): void {
@@ -332,18 +334,18 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
       const ready = this.#waiting.takeReady(this.#broadcast.delivered);
       if (ready.length === 0) break;
       for (const { request } of ready) {
-        if (request.t === 'read') this.#show(request);
+        if (request.t === 'read') this.#serveRead(request);
         else if (!this.#isAnswered(request)) this.#put(request, contextOf(this.#members, request.op));
       }
     }
-    for (const { request } of this.#waiting.takeLate(now)) this.#output.reject(request.ticket, 'overloaded');
+    for (const { request } of this.#waiting.takeExpired(now)) this.#output.reject(request.ticket, 'overloaded');
   }
 
   #prune(): void {
-    const pruned = this.#broadcast.prune(this.#handed);
+    const pruned = this.#broadcast.prune(this.#applied);
     if (pruned === null) return;
     this.#disk.forget(pruned);
-    this.#disk.clock(this.#broadcast, this.#handed);
+    this.#disk.clock(this.#broadcast, this.#applied);
   }
 
   /** Returns the peers not known to be up to date, or all peers while the epoch is ending. */
@@ -367,8 +369,8 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
       position: this.#output.position,
       ready: !this.#end.frozen,
       detail: {
-        ...this.#broadcast.figures,
-        handed: this.#handed.reduce((sum, counter) => sum + counter, 0),
+        ...this.#broadcast.counters,
+        handed: this.#applied.reduce((sum, counter) => sum + counter, 0),
         waiting: this.#waiting.count,
         keys: this.#store.size,
         malformed: this.#malformed,
@@ -386,7 +388,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     const state = new StateWriter();
     const parts = [this.#output, this.#broadcast, this.#store, this.#sessions, this.#end, this.#timer];
     for (const part of [...parts, this.#waiting, this.#authorship]) part.writeTo(state);
-    return state.data([this.#prng.state(), this.#handed, this.#fresh, this.#malformed]).digest();
+    return state.data([this.#prng.state(), this.#applied, this.#fresh, this.#malformed]).digest();
   }
 
   clone(): VectorClock {
@@ -400,7 +402,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     copy.#waiting = this.#waiting.clone();
     copy.#authorship = this.#authorship.clone();
     copy.#timer = this.#timer.clone();
-    [copy.#handed, copy.#fresh, copy.#malformed] = [this.#handed, this.#fresh, this.#malformed];
+    [copy.#applied, copy.#fresh, copy.#malformed] = [this.#applied, this.#fresh, this.#malformed];
     return copy;
   }
 }

@@ -40,7 +40,7 @@ export class WaitingRequests {
   }
 
   /** Removes and returns the requests whose deadline has passed. */
-  takeLate(now: Micros): readonly WaitingRequest[] {
+  takeExpired(now: Micros): readonly WaitingRequest[] {
     return this.#take(({ deadline }) => now >= deadline);
   }
 

@@ -98,7 +98,7 @@ describe('causal broadcast', () => {
     const events = Array.from({ length: 6 }, () => emit(nodes, 0));
     for (const event of events.slice(1)) expect(nodes[1]!.receive(event)).toEqual([]);
     expect(nodes[1]!.pendingCount).toBe(3);
-    expect(nodes[1]!.figures['dropped']).toBe(2);
+    expect(nodes[1]!.counters['dropped']).toBe(2);
     expect(nodes[1]!.receive(events[0]!)).toEqual(events.slice(0, 4));
     const { events: rest, complete } = nodes[0]!.missing(nodes[1]!.delivered, 10_000);
     expect([rest, complete]).toEqual([events.slice(4), true]);
@@ -112,7 +112,7 @@ describe('causal broadcast', () => {
     nodes[0]!.acknowledge(2, eventVector(event));
     expect(nodes[0]!.prune([0, 0, 0])).toBeNull();
     expect(nodes[0]!.prune(nodes[0]!.delivered)).toEqual({ before: [0, 0, 0], after: [1, 0, 0] });
-    expect(nodes[0]!.figures['unstable']).toBe(0);
+    expect(nodes[0]!.counters['unstable']).toBe(0);
   });
 
   it('does not take a member for informed because others are', () => {

@@ -21,13 +21,13 @@
     delivered.
 - id: pruned-before-stable
   file: src/causal-broadcast.ts
-  anchor: "const after = meetVectors([...this.#matrix, handed]);"
-  replacement: "const after = meetVectors([this.#delivered, handed]);"
+  anchor: "const after = meetVectors([...this.#matrix, applied]);"
+  replacement: "const after = meetVectors([this.#delivered, applied]);"
   story: >-
     An event is pruned before all members have it, so a member that missed it cannot be repaired.
 - id: pruned-before-handed-over
   file: src/causal-broadcast.ts
-  anchor: "const after = meetVectors([...this.#matrix, handed]);"
+  anchor: "const after = meetVectors([...this.#matrix, applied]);"
   replacement: "const after = meetVectors(this.#matrix);"
   story: >-
     An event is pruned before the application has received it, so a crash in between loses it.
@@ -53,7 +53,7 @@
     A put replaces all local siblings instead of those that its client had read, so concurrent values are lost.
 - id: dot-used-twice
   file: src/vector-clock.ts
-  anchor: "    this.#disk.clock(this.#broadcast, this.#handed);\n    if (event.session !== 0)"
+  anchor: "    this.#disk.clock(this.#broadcast, this.#applied);\n    if (event.session !== 0)"
   replacement: "    if (event.session !== 0)"
   story: >-
     The local counter is not persisted with the event. After a restart, a dot is reused and replicas diverge.
@@ -65,8 +65,8 @@
     A node accepts a put before it has delivered the put's context, so the put precedes its causes.
 - id: read-before-its-session
   file: src/vector-clock.ts
-  anchor: "if (needs === null || covers(this.#broadcast.delivered, needs)) return this.#show(read);"
-  replacement: "if (needs === null || needs !== null) return this.#show(read);"
+  anchor: "if (needs === null || covers(this.#broadcast.delivered, needs)) return this.#serveRead(read);"
+  replacement: "if (needs === null || needs !== null) return this.#serveRead(read);"
   story: >-
     Terry et al. 1994. A client that moves to another node loses read-your-writes and monotonic reads.
 - id: put-before-its-session
@@ -91,7 +91,7 @@
     An event is sent before it is durable. After a crash, its author reuses the dot.
 - id: swallowed-by-a-restart
   file: src/vector-clock.ts
-  anchor: "for (const event of node.#broadcast.since(restored.handed)) node.#output.deliver(node.#place.decision(event));"
+  anchor: "for (const event of node.#broadcast.since(restored.applied)) node.#output.deliver(node.#positions.decision(event));"
   replacement: ""
   story: >-
     Events that were durable but had not reached the application are not redelivered after a crash.

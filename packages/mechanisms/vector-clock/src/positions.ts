@@ -12,7 +12,7 @@ export function encodeReceipt({ author, counter, past }: CausalEvent): Uint8Arra
 }
 
 /** Converts events and vectors to the interface's positions and decisions. */
-export class Place {
+export class Positions {
   readonly #epoch: Epoch;
   readonly #members: readonly NodeId[];
   readonly #self: number;
