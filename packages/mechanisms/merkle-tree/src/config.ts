@@ -6,49 +6,50 @@ export const SETTINGS = {
     min: 10,
     max: 60_000,
     default: 100,
-    reason: 'below 10 ms digests outweigh the writes, above a minute lost writes stay lost for too long',
+    reason:
+      'digests are sent at this interval; a shorter one costs more than the writes, and a longer one delays repair',
   },
   idleIntervalMs: {
     min: 100,
     max: 600_000,
     default: 2_000,
-    reason: 'the pause between digests while every member is known to have everything; must not be a busy loop',
+    reason: 'digests are sent at this interval while all members are known to be up to date',
   },
   repairDelayMs: {
     min: 1,
     max: 10_000,
     default: 40,
-    reason: 'how long a reordered write may be late before its loss is assumed; zero would ask for everything twice',
+    reason: 'a missing write is assumed lost after this delay; without one, every reordered write would be sent twice',
   },
   collectIntervalMs: {
     min: 100,
     max: 86_400_000,
     default: 5_000,
-    reason: 'how long tombstones that may go wait to be collected together; each collection is a write of its own',
+    reason: 'collectable tombstones are batched for this long, because each collection is a replicated write',
   },
   maxEarlyRows: {
     min: 1,
     max: 65_536,
     default: 1_024,
-    reason: "rows held back until the author's rows before them arrive; more are dropped and come again by repair",
+    reason: 'this many out-of-order rows are buffered; further rows are dropped and repaired later',
   },
   maxPartBytes: {
     min: 4_096,
     max: 2_097_152,
     default: 262_144,
-    reason: 'bytes of one answer of repair; with one value of 1 MiB more it must fit a message of 4 MiB',
+    reason: 'this limits one repair reply, which must fit in a 4 MiB message together with one more 1 MiB value',
   },
   maxTransferBytes: {
     min: 2_097_152,
     max: 1_073_741_824,
     default: 134_217_728,
-    reason: 'bytes that one repair may hold in memory before it is applied; must exceed a whole state',
+    reason: 'a repair buffers up to this many bytes before it is applied, so the whole state must fit',
   },
   maxStateBytes: {
     min: 1_048_576,
     max: 536_870_912,
     default: 67_108_864,
-    reason: 'bytes of rows; beyond it puts are refused as overloaded',
+    reason: 'puts are rejected as "overloaded" when the rows exceed this size',
   },
 } as const satisfies Readonly<Record<string, IntegerSetting>>;
 
@@ -56,12 +57,12 @@ export const CHOICES = {
   authentication: {
     allowed: ['channel', 'signatures'],
     reason:
-      'with signatures nobody who passes on rows can invent or change one; each costs its author a signature and every other member a verification',
+      'signatures keep relays from forging or altering rows, at the cost of one signature and n - 1 verifications each',
   },
 } as const;
 
 export type MerkleTreeConfig = { readonly [K in keyof typeof SETTINGS]: number } & {
-  /** Authors sign their rows. */
+  /** Whether authors sign their rows. */
   readonly signs: boolean;
 };
 
@@ -69,12 +70,12 @@ export function validateConfig(config: Readonly<Record<string, unknown>>, _nodes
   const problems = settingProblems({ integers: SETTINGS, numbers: {}, choices: CHOICES }, config);
   if (problems.length > 0) return problems;
   const { maxTransferBytes, maxStateBytes } = readConfig(config);
-  // Every member may put up to the limit at the same time before it hears of the others.
+  // Concurrent writes can push the merged state above `maxStateBytes`.
   if (maxTransferBytes < 2 * maxStateBytes) {
     problems.push({
       key: 'maxTransferBytes',
       allowed: `at least twice maxStateBytes (${2 * maxStateBytes})`,
-      reason: 'a state that cannot be repaired as a whole would leave a member behind for ever',
+      reason: 'a lagging member can never catch up if the whole state does not fit in one repair',
     });
   }
   return problems;

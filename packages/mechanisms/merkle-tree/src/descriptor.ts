@@ -7,7 +7,7 @@ export const DESCRIPTOR: Descriptor<'convergent'> = {
   guarantee: 'convergent',
   operations: ['put', 'delete'],
   reads: ['eventual'],
-  // Any number of crashed or separated members leaves the rest safe and available.
+  // The remaining members stay safe and available under any number of crashes and partitions.
   faults: {
     model: 'crash',
     safety: { numerator: 1, denominator: 1 },
@@ -23,7 +23,7 @@ export const DESCRIPTOR: Descriptor<'convergent'> = {
     leases: false,
     learners: false,
     weights: false,
-    evidence: true, // where authors sign
+    evidence: true, // only with `authentication: signatures`
     membership: 'none',
     snapshot: 'state',
     stop: 'frontier',

@@ -2,10 +2,10 @@ import type { StateWriter } from '@hypersync/consensus-kit';
 import type { KeyedSet } from './keyed-set.ts';
 import { rowBytes, writeRow, type Row } from './row.ts';
 
-/** Bytes of early rows, all together. */
+/** Maximum total size of the buffered rows. */
 const MAX_BYTES = 16 * 1024 * 1024;
 
-/** Rows whose author's earlier rows have not arrived: kept for a while, because reordering is more frequent than loss. */
+/** Buffers rows that arrive before earlier rows of their author, because reordering is more common than loss. */
 export class EarlyRows {
   readonly #max: number;
   #rows: readonly Row[] = [];
@@ -19,7 +19,7 @@ export class EarlyRows {
     return this.#rows.length;
   }
 
-  /** For observers. `dropped`: rows that found no room; they come again by repair. */
+  /** Status counters. `dropped` counts rows that did not fit in the buffer; repair fetches them later. */
   get figures(): { readonly early: number; readonly dropped: number } {
     return { early: this.#rows.length, dropped: this.#dropped };
   }
@@ -31,7 +31,7 @@ export class EarlyRows {
     else this.#rows = [...this.#rows, row];
   }
 
-  /** Takes out a row that is its author's next; forgets those that the set includes by now. */
+  /** Removes and returns a row that is its author's next, if any. Discards rows that the set already includes. */
   takeNext(set: KeyedSet): Row | null {
     this.#rows = this.#rows.filter((row) => !set.includes(row));
     const next = this.#rows.find((row) => set.isNext(row)) ?? null;

@@ -4,7 +4,7 @@ import * as image from './image.ts';
 import type { Change, KeyedSet } from './keyed-set.ts';
 import type { Row } from './row.ts';
 
-/** Writes the durable image as the state in memory changes. */
+/** Persists changes to the in-memory state. See `image.ts` for the records. */
 export class ImageWriter {
   readonly #output: StableOutput<'convergent'>;
 

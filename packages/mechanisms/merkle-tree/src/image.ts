@@ -13,12 +13,12 @@ import type { KeyedSet } from './keyed-set.ts';
 import { readRow, writeRow, type Row } from './row.ts';
 
 /*
- * The durable image:
- *   meta         format, epoch, names of the members
- *   clock        the version vector and the Lamport clock
- *   cut          who has frozen
- *   k/<key>      rows
- *   s/<session>  what was applied for the session
+ * Format version of the durable state, which has these records:
+ * - `meta`: format version, epoch and member IDs
+ * - `clock`: the version vector and the Lamport clock
+ * - `cut`: the members that have frozen for the end of the epoch
+ * - `k/<key>`: a row
+ * - `s/<session>`: the deduplication record of a client session
  */
 const FORMAT = 1;
 export const META = 'meta';
@@ -62,14 +62,17 @@ export function encodeCut(cut: FrontierCut): Uint8Array {
   return writer.finish();
 }
 
-/** Null for an empty image. Throws when it is not what this mechanism wrote for this epoch and these members. */
+/**
+ * Decodes the durable state. Returns null if it is empty.
+ * @throws RangeError if it is corrupt or was written for another epoch, membership or format.
+ */
 export function readImage(image: DurableImage, epoch: Epoch, members: readonly NodeId[]): Restored | null {
   if (image.size === 0) return null;
   const expected = encodeMeta(epoch, members);
   const meta = image.get(META);
   if (meta === undefined || !sameBytes(meta, expected)) {
     throw new RangeError(
-      `merkle-tree: the durable image was written for another epoch, other members or another format than epoch ${epoch} of ${members.join(', ')}.`,
+      `merkle-tree: the durable state has another epoch, membership or format; expected epoch ${epoch} with members ${members.join(', ')}.`,
     );
   }
   const { vector, clock } = readRecord(image, CLOCK, (reader) => ({
@@ -99,5 +102,5 @@ function readRecord<T>(image: DurableImage, key: string, read: (reader: ByteRead
 }
 
 function damaged(key: string): RangeError {
-  return new RangeError(`merkle-tree: record ${key} of the durable image is missing or damaged.`);
+  return new RangeError(`merkle-tree: record "${key}" of the durable state is missing or corrupt.`);
 }

@@ -1,4 +1,4 @@
-/** @file A keyed set that repairs itself by comparing Merkle search trees, as a plugin. */
+/** @file The merkle-tree plugin: a replicated key-value set that is repaired by comparing Merkle search trees. */
 import type { MechanismPlugin } from '@hypersync/interface';
 import { validateConfig } from './config.ts';
 import { DESCRIPTOR } from './descriptor.ts';

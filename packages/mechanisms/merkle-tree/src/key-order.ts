@@ -4,13 +4,16 @@ export interface Keyed {
   readonly key: string;
 }
 
-/** Fewer than these are compared. */
+/** Groups smaller than this use a comparison sort. */
 const FEW = 16;
 const MANY = 4096;
-/** Units that are searched for a difference at once: without a bound, keys can be chosen so that each pass reads all of them to the end. */
+/**
+ * Maximum number of code units scanned for a common prefix per pass. Without a limit, adversarial keys could force
+ * every pass to read all keys to the end.
+ */
 const LOOK_AHEAD = 8;
 
-/** In order of their keys' UTF-16 units; the same array where they are so already. */
+/** Sorts rows by the UTF-16 code units of their keys. Returns the same array if it is already sorted. */
 export function inOrder<R extends Keyed>(rows: readonly R[]): readonly R[] {
   if (rows.every((row, i) => i === 0 || rows[i - 1]!.key < row.key)) return rows;
   const sorted: R[] = [];
@@ -18,20 +21,23 @@ export function inOrder<R extends Keyed>(rows: readonly R[]): readonly R[] {
   return sorted;
 }
 
-/** Most significant unit first: comparing texts that lie all over the heap takes longer than hashing them. The keys agree before `from`. */
+/**
+ * MSD radix sort of keys that are equal before index `from`. A comparison sort of strings scattered over the heap would
+ * take longer than hashing them.
+ */
 function radixSort<R extends Keyed>(rows: readonly R[], from: number, sorted: R[]): void {
   const at = rows.length < FEW || from > KEY_BYTES ? null : endOfCommon(rows, from);
   if (at === null) {
     for (const row of rows.toSorted((a, b) => (a.key < b.key ? -1 : 1))) sorted.push(row);
     return;
   }
-  // Each pass over many rows waits for memory; few of them would each get a group to itself.
+  // Large inputs are memory-bound, so they take three code units per pass. Small ones would split into singletons.
   const units = rows.length < MANY ? 1 : 3;
   const groups = Map.groupBy(rows, ({ key }) => digitOf(key, at, units));
   for (const digit of Float64Array.from(groups.keys()).sort()) radixSort(groups.get(digit)!, at + units, sorted);
 }
 
-/** So many units as one number, in their order. A key that has ended comes before all that go on. */
+/** Packs `units` code units into one order-preserving number. A key sorts before its extensions. */
 function digitOf(key: string, from: number, units: number): number {
   let digit = 0;
   for (let at = from; at < from + units; at++)
@@ -39,7 +45,7 @@ function digitOf(key: string, from: number, units: number): number {
   return digit;
 }
 
-/** Up to here, at least, all keys agree. */
+/** Returns an index before which all keys are equal. */
 function endOfCommon(rows: readonly Keyed[], from: number): number {
   const first = rows[0]!.key;
   let end = Math.min(first.length, from + LOOK_AHEAD);

@@ -13,24 +13,24 @@ import { toHex } from './hex.ts';
 import { compareVersions, MOST_FOLLOWED, rowBytes, type Row } from './row.ts';
 import { find, put, remove, rootHash, rowsOf, treeOf, type Tree } from './search-tree.ts';
 
-/** What a join did to the tree, so that disk and listeners can follow. */
+/** The effect of a join on the tree, to be persisted and delivered. */
 export interface Change {
   readonly written: readonly Row[];
   readonly erased: readonly string[];
 }
 
 /**
- * The set of one member: for each key the latest write among those that the vector counts. It is a function of the vector
- * alone, whatever way the writes came, so equal vectors mean equal roots.
+ * One replica's state: for each key, the latest of the writes that the version vector covers. The state depends only on
+ * the vector, not on the order of arrival, so equal vectors imply equal roots.
  *
- * Tombstones are rows like any other until a collect row (see tombstones.ts) says that those up to its horizon are gone.
+ * Tombstones are ordinary rows until a collect row removes those up to its horizon (see `tombstones.ts`).
  */
 export class KeyedSet {
   readonly #members: readonly NodeId[];
   #tree: Tree = null;
   #vector: Vector;
   #horizon: Vector;
-  /** Highest counter seen (Lamport 1978), as far as others are followed. */
+  /** Lamport clock: the highest counter seen, capped at `MAX_CLOCK`. */
   #clock = 0;
   #tombstones = new Map<string, Row>();
   #size = 0;
@@ -54,12 +54,12 @@ export class KeyedSet {
     return this.#clock;
   }
 
-  /** Tombstones up to here are collected. */
+  /** The vector up to which tombstones have been collected. */
   get horizon(): Vector {
     return this.#horizon;
   }
 
-  /** For observers. `level`: of the top page; each below it is one more round of a repair. */
+  /** Status counters. `level` is the level of the root page; a repair takes about one round per level. */
   get figures(): Readonly<Record<string, number>> {
     return {
       clock: this.#clock,
@@ -72,12 +72,12 @@ export class KeyedSet {
     };
   }
 
-  /** About what the rows take encoded. */
+  /** Approximate encoded size of all rows. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** Those that go once everybody has them. */
+  /** The tombstones that can be collected once they are stable. */
   get tombstones(): Iterable<Row> {
     return this.#tombstones.values().filter(isCollectable);
   }
@@ -94,15 +94,15 @@ export class KeyedSet {
     return find(this.#tree, key);
   }
 
-  /** A write of this member that has seen everything here. */
+  /** Builds the next local write, with a version later than the clock and the key's current row. */
   next(self: number, key: string, kind: Row['kind'], value: Uint8Array): Row {
     const sequence = this.#vector[self]! + 1;
-    // Beyond where clocks follow, each key counts on by itself.
+    // Above `MAX_CLOCK`, each key counts on its own.
     const latest = Math.max(this.#clock, this.find(key)?.counter ?? 0);
     return { key, counter: latest + 1, author: this.#members[self]!, sequence, kind, value };
   }
 
-  /** True when the row is the author's next: then taking it in alone keeps vector and rows in step. */
+  /** Whether the row is its author's next, so that it can be applied alone without a gap in the vector. */
   isNext(row: Row): boolean {
     return row.sequence === this.#vector[this.#members.indexOf(row.author)]! + 1;
   }
@@ -111,7 +111,7 @@ export class KeyedSet {
     return row.sequence === 0 || row.sequence <= this.#vector[this.#members.indexOf(row.author)]!;
   }
 
-  /** The join with a set that has `vector` and, of the rows that differ from here, `rows`. */
+  /** Merges another replica, given its vector and those of its rows that differ from the local ones. */
   join(rows: Iterable<Row>, vector: Vector): Change {
     const written = new Map<string, Row>();
     const erased = new Set<string>();
@@ -119,7 +119,7 @@ export class KeyedSet {
     for (const row of rows) {
       this.#see(row);
       const current = find(this.#tree, row.key);
-      // One that was here and is no more has been replaced or deleted since; the other side may tell of an older tree.
+      // A row that the vector covers but the tree lacks was deleted and collected. The peer's tree may be older.
       const isOld =
         current === undefined ? this.includes(row) : compareVersions(current, row) >= 0 || row.sequence === 0;
       if (isOld) continue;
@@ -128,7 +128,7 @@ export class KeyedSet {
       if (row.kind === 'collect') this.#horizon = joinVectors(this.#horizon, readHorizon(row, this.#members.length));
     }
     if (!covers(this.#vector, vector)) this.#vector = joinVectors(this.#vector, vector);
-    // A horizon that moved concerns every tombstone, else only those that have just come.
+    // If the horizon advanced, check all tombstones; otherwise only the new ones.
     const candidates = covers(before, this.#horizon) ? written.values() : this.#tombstones.values();
     for (const row of Array.from(candidates)) {
       if (row.kind !== 'tombstone' || !this.#isCollected(row)) continue;
@@ -139,7 +139,7 @@ export class KeyedSet {
     return { written: [...written.values()], erased: [...erased] };
   }
 
-  /** The row with its signature takes the place of the one without. False when that has been replaced. */
+  /** Replaces a row with its signed version. Returns false if the row has been overwritten. */
   sign(row: Row): boolean {
     const current = find(this.#tree, row.key);
     if (current?.author !== row.author || current.sequence !== row.sequence) return false;
@@ -170,7 +170,7 @@ export class KeyedSet {
     this.#bytes -= rowBytes(row);
   }
 
-  /** From a durable image: rows as they were written, each key once, and none of them collected. */
+  /** Loads the durable state. `rows` must have unique keys and contain no collected tombstone. */
   restore(rows: readonly Row[], vector: Vector, clock: number): void {
     this.#tree = treeOf(rows);
     this.#vector = vector;
@@ -196,13 +196,13 @@ export class KeyedSet {
     return copy;
   }
 
-  /** Rows in order of keys. */
+  /** Returns the rows in key order. */
   rows(): Iterable<Row> {
     return rowsOf(this.#tree);
   }
 }
 
-/** What comes after a tombstone must be later than it also where it has gone: so its version must have moved the clocks. */
+/** A tombstone can be collected only if it advanced the clocks, so that later writes still get later versions. */
 function isCollectable({ counter }: Row): boolean {
   return counter <= MOST_FOLLOWED;
 }
@@ -213,7 +213,7 @@ export function encodeHorizon(horizon: Vector): Uint8Array {
   return writer.finish();
 }
 
-/** A collect row of a correct member is readable; one that is not collects nothing. */
+/** Decodes the horizon of a collect row. A malformed row collects nothing. */
 function readHorizon(row: Row, members: number): Vector {
   const reader = new ByteReader(row.value);
   const horizon = readVector(reader, members);

@@ -39,7 +39,7 @@ const MICROS_PER_MS = 1_000;
 const NOTHING = new Uint8Array(0);
 const NOBODY: Origin = { session: 0, sequence: 0 };
 
-/** One replica of the keyed set: writes go to everybody at once, what gets lost is found by comparing trees. */
+/** One replica. Broadcasts writes immediately and repairs losses by comparing Merkle search trees. */
 export class MerkleTree implements ConsensusMechanism<G> {
   readonly descriptor = DESCRIPTOR;
   readonly #init: MechanismInit;
@@ -58,7 +58,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
   #authorship: Authorship<Row, Delivery>;
   #end: EpochEnd<G>;
   #timer: AntiEntropyTimer;
-  /** Row k: what member k is known to have made durable. Row `self` is kept at the set's vector. */
+  /** Matrix clock: row k is the latest known durable vector of member k. Row `self` equals the set's vector. */
   #matrix: Vector[];
   #fresh = true;
   #malformed = 0;
@@ -84,7 +84,10 @@ export class MerkleTree implements ConsensusMechanism<G> {
     this.#output = new StableOutput(this.#here());
   }
 
-  /** Continues from `durable`; throws when it belongs to another epoch or membership, or is damaged. */
+  /**
+   * Creates a replica from its durable state.
+   * @throws RangeError if the state is corrupt or belongs to another epoch or membership.
+   */
   static create(init: MechanismInit, durable: DurableImage): MerkleTree {
     const node = new MerkleTree(init);
     const restored = readImage(durable, init.epoch, node.#members);
@@ -134,7 +137,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
         if (examined === null) return;
         return this.#examined(now, this.#members.indexOf(examined.from), examined.message, examined.isGenuine);
       }
-      case 'time': // the others are for other capabilities
+      case 'time': // timers run at the end of the step; the inputs below are not used
       case 'transfer':
       case 'reconfigure':
       case 'suspicion':
@@ -162,7 +165,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
     this.#spread(this.#authorship.make(this.#output, row, statementOf));
   }
 
-  /** Own rows that may leave now; a signature stays with its row, for whoever has to be given it later. */
+  /** Queues local rows that are ready to send. Stores each signature, so that the row can be served later. */
   #spread(made: readonly Made<Row>[]): void {
     for (const { item, signature } of made) {
       const row = signature.length === 0 ? item : { ...item, signature };
@@ -182,7 +185,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
     return this.#place.of(this.#set);
   }
 
-  /** Memory and disk together; the output holds everything else back until the disk has it. */
+  /** Merges and persists rows. `StableOutput` holds back all later effects until the write is durable. */
   #take(rows: Iterable<Row>, vector: Vector, origin: Origin = NOBODY): void {
     const change = this.#set.join(rows, vector);
     this.#matrix[this.#self] = this.#set.vector;
@@ -190,7 +193,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
     for (const row of change.written) if (row.kind !== 'collect') this.#notes.changed(row, origin);
   }
 
-  /** Everybody who waits for what this step did, with one position. */
+  /** Emits the decisions, replies and broadcasts of this step, all with one position. */
   #tell(): void {
     if (this.#notes.isEmpty) return;
     const { changes, writes, rows } = this.#notes.take();
@@ -227,7 +230,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
     }
   }
 
-  /** Genuine: all rows are of whom they name. Who answers with others is asked no more for this tree. */
+  /** Handles rows after signature verification. An answer with a forged row aborts the repair. */
   #examined(now: Micros, sender: number, message: Delivery, isGenuine: boolean): void {
     for (const lie of isGenuine ? liesIn(message, this.#set) : []) this.#output.evidence(lie);
     if (!isGenuine && message.type === 'answer') this.#repair.gone(sender, message.root);
@@ -239,17 +242,17 @@ export class MerkleTree implements ConsensusMechanism<G> {
     const author = this.#members[sender];
     for (const row of rows) {
       if (row.author !== author) {
-        this.#malformed++; // only an author spreads its rows; others repair
+        this.#malformed++; // only the author broadcasts a row; other members serve it through repair
         continue;
       }
       this.#acknowledge(sender, raised(zeroVector(this.#members.length), sender, row.sequence));
-      // After the cut nobody has anything new; what claims otherwise is not of a correct member.
+      // Ignore rows beyond the end-of-epoch cut, which no correct member sends.
       if (row.sequence <= this.#end.limits[sender]! && !this.#set.includes(row)) this.#takeNext(row);
     }
     if (this.#early.count > 0) this.#timer.gapSeen(now, sender);
   }
 
-  /** The row if it is its author's next, and what has waited for it; else it has to wait itself. */
+  /** Applies a row and any buffered rows that it unblocks, or buffers it if it is out of order. */
   #takeNext(row = this.#early.takeNext(this.#set)): void {
     if (row !== null && !this.#set.isNext(row)) return this.#early.hold(row);
     for (let next = row; next !== null; next = this.#early.takeNext(this.#set)) {
@@ -262,16 +265,16 @@ export class MerkleTree implements ConsensusMechanism<G> {
     if (this.#end.learn(sender, cut, this.#set.vector)) this.#freeze();
     const theirs = matrix[sender]!;
     if (!covers(this.#set.vector, theirs)) this.#catchUp(now, sender, root, theirs);
-    // Also who lacks nothing answers, if the asker does not know so: that is how tombstones become collectable.
+    // Reply even when up to date if the sender does not know that yet. This is how tombstones become stable.
     const isNews = !equalVectors(matrix[this.#self]!, this.#set.vector) || this.#end.cut.isAheadOf(cut);
     if (!answered && (isNews || !covers(theirs, this.#set.vector))) this.#sendDigest(sender, true);
   }
 
-  /** Equal roots: the same set, so their vector counts here too. Else their tree is read where it differs. */
+  /** Adopts the peer's vector if the roots are equal, and otherwise starts a repair from the peer's tree. */
   #catchUp(now: Micros, peer: number, root: Uint8Array, vector: Vector): void {
     const [own, claimed] = [this.#set.vector[this.#self]!, vector[this.#self]!];
     if (!this.#end.admits(vector) || (this.#end.frozen && claimed > own)) return;
-    // Who counts writes that this member never made overlooks as many of its next ones, so it goes on after them.
+    // A peer that overcounts this member's writes would ignore the next ones, so skip those sequence numbers.
     if (claimed > own) this.#take([], raised(this.#set.vector, this.#self, claimed));
     if (sameBytes(root, rootHash(this.#set.tree))) return this.#take([], vector);
     const ask = this.#repair.begin(now, peer, root, vector);
@@ -306,14 +309,17 @@ export class MerkleTree implements ConsensusMechanism<G> {
     this.#sendDigest('all', false);
   }
 
-  /** What came too early from members who are lost is too late now; of others it comes again by repair. */
+  /**
+   * Persists the cut. If members are declared lost, the out-of-order buffer is emptied: their buffered rows must not be
+   * applied, and repair fetches those of the others.
+   */
   #freeze(): void {
     this.#disk.cut(this.#end.cut);
     if (this.#end.cut.lost.length > 0) this.#early = new EarlyRows(this.#config.maxEarlyRows);
   }
 
   #settle(now: Micros): void {
-    this.#takeNext(); // a repair may have brought what it waited for
+    this.#takeNext(); // a repair may have unblocked buffered rows
     if (this.#early.count === 0) this.#timer.gapClosed();
     this.#collect(now);
     const final = () => ({ position: this.#here(), state: encodeSealedState(this.#set) });
@@ -330,12 +336,14 @@ export class MerkleTree implements ConsensusMechanism<G> {
     }
   }
 
-  /** It writes nothing more in this epoch: it has frozen, or somebody has lied that it had made all the writes that there can be. */
+  /**
+   * Whether writing has stopped for this epoch: the member has frozen, or a false claim used up its sequence numbers.
+   */
   get #isClosed(): boolean {
     return this.#end.frozen || this.#set.vector[this.#self] === MOST_COUNTED;
   }
 
-  /** Collecting is a write, too: of a key of its own, which a lie can have used up. */
+  /** Collection writes to a reserved key, whose versions a Byzantine member may have used up. */
   get #mayCollect(): boolean {
     return !this.#isClosed && this.#set.find(RESERVED + this.#init.self)?.counter !== MOST_COUNTED;
   }
@@ -366,7 +374,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
     };
   }
 
-  /** For observers: the set, whose pages never change, and what was last asked of a peer's. */
+  /** The immutable tree and the last repair request, for inspection. */
   get observed(): { readonly tree: Tree; readonly asked: TreeRepair['asked'] } {
     return { tree: this.#set.tree, asked: this.#repair.asked };
   }

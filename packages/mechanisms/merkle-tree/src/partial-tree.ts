@@ -4,18 +4,18 @@ import { headerHash, headerOf, readHeader, writeHeader, type Header } from './ro
 import { pageHash, pageOf, type Bound, type Leaf, type Page, type Tree } from './search-tree.ts';
 
 /**
- * A tree of which some pages are shown with the headers of their rows, and of the others the hashes only: it has the root of
- * the whole tree, and as long as only what is shown is looked at, everything that works on trees works on it.
+ * A tree in which some pages are revealed, with row headers, and the others are replaced by their hashes. It has the
+ * same root as the full tree, and tree operations work on it as long as they touch only revealed pages.
  */
 export type PartialTree = Tree<Header>;
 
 const TAG = { none: 0, closed: 1, shown: 2 } as const;
-/** As many as a hash has digits. */
+/** The number of hex digits in a hash. */
 const MAX_LEVEL = 64;
 const MAX_LEAVES = 65_536;
 const CLOSED = -1;
 
-/** Somebody looked into a page that is not shown. */
+/** Thrown on access to the contents of a page of which only the hash is known. */
 export class NotShown extends Error {}
 
 export function isClosed(page: Page<Header>): boolean {
@@ -32,7 +32,7 @@ function closedPage(hash: Uint8Array): Page<Header> {
   });
 }
 
-/** Shows each page for which `isShown` is true of the keys around it; null is unbounded. */
+/** Encodes a tree, revealing each page whose key bounds satisfy `isShown`. A null bound is unbounded. */
 export function encodePartial(tree: Tree, isShown: (low: Bound, high: Bound) => boolean): Uint8Array {
   const writer = new ByteWriter(8192);
   const write = (page: Tree, low: Bound, high: Bound): void => {
@@ -49,7 +49,7 @@ export function encodePartial(tree: Tree, isShown: (low: Bound, high: Bound) => 
   return writer.finish();
 }
 
-/** Undefined on anything that is not a tree: keys out of order, levels that do not fall, bytes too many. */
+/** Decodes a partial tree. Returns undefined for unsorted keys, levels that do not decrease, or trailing bytes. */
 export function decodePartial(bytes: Uint8Array): PartialTree | undefined {
   if (bytes.length > LIMITS.messageBytes) return undefined;
   const reader = new ByteReader(bytes);
@@ -57,7 +57,7 @@ export function decodePartial(bytes: Uint8Array): PartialTree | undefined {
   return reader.done() ? tree : undefined;
 }
 
-/** `last` is the key read before: all that follow are above it. Levels fall, so the depth is bounded. */
+/** Reads a subtree whose keys must exceed `last.key`. Levels must decrease, which bounds the recursion. */
 function readTree(reader: ByteReader, above: number, last: { key: Bound }): PartialTree {
   const tag = reader.u8();
   if (tag === TAG.closed) return closedPage(reader.raw(32));

@@ -3,7 +3,7 @@ import type { Epoch, NodeId, Position } from '@hypersync/interface';
 import type { KeyedSet } from './keyed-set.ts';
 import type { Tree } from './search-tree.ts';
 
-/** Where a set stands, as the one object as long as it stands there: most steps change nothing. */
+/** Converts the state of a set to the interface's position. Cached, because most steps change nothing. */
 export class Place {
   readonly #epoch: Epoch;
   readonly #members: readonly NodeId[];

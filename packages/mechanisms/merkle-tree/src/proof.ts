@@ -3,7 +3,7 @@ import { toHex } from './hex.ts';
 import { leafHash, type Row } from './row.ts';
 import { find, hashOfPage, pageHash, placeOf, type Page, type Tree } from './search-tree.ts';
 
-/** One page on the way up. `at` is the place of the row (lowest page) or of the page below it. */
+/** One page on the path to the root. `at` is the index of the row in the first step, and of the child in the others. */
 interface Step {
   readonly level: number;
   readonly at: number;
@@ -11,14 +11,14 @@ interface Step {
   readonly children: readonly (Uint8Array | null)[];
 }
 
-/** That a tree holds a row: the pages from the row up to the root, by their hashes. */
+/** Proof that a tree contains a row: the hashes in each page from the row up to the root. */
 export type InclusionProof = readonly Step[];
 
 const MAX_STEPS = 64;
 const MAX_LEAVES = 65_536;
 const ROOT_HEX = /^[0-9a-f]{64}$/;
 
-/** Null when the tree has no such key. */
+/** Returns an inclusion proof for the row with this key, or null if the tree has no such row. */
 export function proveInclusion(tree: Tree, key: string): InclusionProof | null {
   const steps: Step[] = [];
   let page = tree;
@@ -41,15 +41,15 @@ function stepOf(page: Page, at: number): Step {
 }
 
 /**
- * True when the tree with this root (64 hex digits, as in a position) holds exactly this row. Needs nothing but the root
- * from a trusted source. Never throws.
+ * Checks that the tree with this root contains exactly this row. Never throws.
+ * @param root The root hash from a trusted source, as 64 hex digits (the format of a position's `root`).
  */
 export function verifyInclusion(root: string, row: Row, proof: InclusionProof): boolean {
   if (!ROOT_HEX.test(root) || proof.length === 0 || proof.length > MAX_STEPS) return false;
   let hash = leafHash(row);
   for (const [i, { level, at, leaves, children }] of proof.entries()) {
     if (level < 0 || level > 255 || children.length !== leaves.length + 1) return false;
-    // What is being proven takes its place, so a proof that shows something else there hashes to another root.
+    // Substitute the computed hash at index `at`, so that a proof for anything else yields a different root.
     const size = i === 0 ? leaves.length : children.length;
     if (!Number.isInteger(at) || at < 0 || at >= size) return false;
     const proven = hash;
@@ -63,12 +63,13 @@ export function verifyInclusion(root: string, row: Row, proof: InclusionProof): 
   return toHex(hash) === root;
 }
 
-/** The encoded proof that the tree holds exactly this row; empty where another row of its key is in it. */
+/** Returns the encoded inclusion proof of a row, or no bytes if the row has been overwritten. */
 export function certificateOf(tree: Tree, row: Row): Uint8Array {
   const proof = find(tree, row.key) === row ? proveInclusion(tree, row.key) : null;
   return proof === null ? new Uint8Array(0) : encodeProof(proof);
 }
 
+/** Encodes an inclusion proof in the format of a decision's certificate. */
 export function encodeProof(proof: InclusionProof): Uint8Array {
   const writer = new ByteWriter(1024);
   writer.list(proof, (inner, { level, at, leaves, children }) => {
@@ -84,7 +85,7 @@ export function encodeProof(proof: InclusionProof): Uint8Array {
   return writer.finish();
 }
 
-/** Null on anything that `encodeProof` does not write. */
+/** Decodes the output of `encodeProof`, such as a decision's certificate. Returns null if it is malformed. */
 export function decodeProof(bytes: Uint8Array): InclusionProof | null {
   const reader = new ByteReader(bytes);
   const proof = reader.list(MAX_STEPS, () => {

@@ -1,4 +1,4 @@
-/** @file `@hypersync/mechanism-merkle-tree/proofs`: what a set holds and lacks, proven to whoever has its root. */
+/** @file `@hypersync/mechanism-merkle-tree/proofs`: inclusion, absence, range and consistency proofs. */
 export { decodeProof, encodeProof, proveInclusion, verifyInclusion, type InclusionProof } from './proof.ts';
 export {
   proveAbsence,

@@ -5,22 +5,22 @@ import { compareAnswer, isWellFormed, type Answer, type Range, type Summary, typ
 import { compareVersions, leafHash, rowBytes, writeRow, type Row } from './row.ts';
 import { findLeaf } from './search-tree.ts';
 
-/** Ranges and keys of one request. Both go together, so that there are about as many rounds as the tree has levels. */
+/** Maximum ranges and keys per request. One request carries both, so a repair takes about one round per level. */
 const RANGES_PER_ASK = 256;
 const KEYS_PER_ASK = 256;
-/** A peer that has not answered for so many pauses has crashed, or forgotten the tree. */
+/** Retry intervals without a reply after which the peer is presumed to have crashed or dropped the tree. */
 const MAX_SILENCE = 20;
-/** A request is repeated after one pause, then after twice as many each time, up to these: links may be slow. */
+/** Cap of the exponential backoff, in retry intervals. The backoff accommodates slow links. */
 const LONGEST_WAIT = 8;
 
 export interface Ask {
-  /** Counts the session's requests; the answer repeats it, so that an answer that comes twice counts once. */
+  /** Sequence number of the request. The answer echoes it, so that duplicates are ignored. */
   readonly number: number;
   readonly ranges: readonly Range[];
   readonly keys: readonly string[];
 }
 
-/** The same with what must come back. */
+/** A request together with the hashes that its answer must match. */
 export interface Asked {
   readonly number: number;
   readonly ranges: readonly Wanted[];
@@ -28,10 +28,9 @@ export interface Asked {
 }
 
 /**
- * Fetches from one peer what its tree has and this one lacks, by ordered range diff. The peer's tree is one fixed tree (its
- * root says which), so that in the end this member has everything that the peer's vector counted; until then nothing is
- * applied, since rows without their vector would be a state that no history has. Each page and each row is held against the
- * hash that was promised for it, from the root down, so that what is applied in the end is what that root stands for.
+ * Fetches the rows that a peer has and this member is missing, by ordered range diff against one snapshot of the peer's
+ * tree. Every page and row is verified against its parent's hash, starting from the offered root. Rows are staged and
+ * applied together with the peer's vector at the end, because a partial result would match no vector.
  */
 export class PullSession {
   readonly peer: number;
@@ -44,7 +43,7 @@ export class PullSession {
   #staged = new Map<string, Row>();
   #bytes = 0;
   #heard: Micros;
-  /** When the last request was sent, and after how many pauses it is repeated. */
+  /** When the last request was sent. It is repeated after `#wait` retry intervals. */
   #askedAt: Micros;
   #wait = 1;
 
@@ -58,7 +57,7 @@ export class PullSession {
     this.#ranges = [{ low: null, high: null, mode: 'page', hash: root, begun: null }];
   }
 
-  /** The deepest ranges first, so that what is pending stays small. Call again after every answer. */
+  /** Builds the next request; call it after every answer. Takes the deepest ranges first to keep the backlog small. */
   nextAsk(): Ask {
     const keys = this.#keys.slice(0, KEYS_PER_ASK);
     const ranges = this.#ranges.slice(-RANGES_PER_ASK);
@@ -68,7 +67,7 @@ export class PullSession {
     return this.lastAsk();
   }
 
-  /** The last request once more: under its number, since the answer may be on its way. */
+  /** Returns the last request for a retry. It keeps its number, because the answer may still be in flight. */
   lastAsk(): Ask {
     const { number, ranges, keys } = this.#asked;
     return {
@@ -78,19 +77,19 @@ export class PullSession {
     };
   }
 
-  /** The last request, for observers. */
+  /** The last request, for inspection. */
   get asked(): Asked {
     return this.#asked;
   }
 
-  /** True for the request that is waited for. */
+  /** Whether `number` identifies the outstanding request. */
   awaits(number: number): boolean {
     return number === this.#asked.number;
   }
 
   /**
-   * Takes in what belongs to the last request; the rest of it is asked again. False to give up: not what a correct peer with
-   * this root would say, nothing at all, or too much.
+   * Processes the answer to the last request and requeues what it leaves open. Returns false if the repair must be
+   * aborted: the answer fails verification, makes no progress or exceeds the size limit.
    */
   receive(now: Micros, set: KeyedSet, answers: readonly Answer[], rows: readonly Row[]): boolean {
     const { number, ranges, keys } = this.#asked;
@@ -132,7 +131,7 @@ export class PullSession {
     this.#staged.set(row.key, row);
   }
 
-  /** True once everything has been looked into. */
+  /** Whether all differing ranges and keys have been fetched. */
   get complete(): boolean {
     const { ranges, keys } = this.#asked;
     return this.#ranges.length + this.#keys.length + ranges.length + keys.length === 0;
@@ -142,7 +141,7 @@ export class PullSession {
     return this.#staged.values();
   }
 
-  /** 'ask' to repeat the last request, 'dead' when the peer should be given up. */
+  /** Returns 'ask' if the last request should be retried, 'dead' if the peer has timed out, and otherwise null. */
   overdue(now: Micros, pause: Micros): 'ask' | 'dead' | null {
     if (now < this.deadline(pause)) return null;
     if (now >= this.#heard + MAX_SILENCE * pause) return 'dead';

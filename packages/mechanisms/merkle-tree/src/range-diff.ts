@@ -12,22 +12,22 @@ import {
   type Tree,
 } from './search-tree.ts';
 
-/** Keys strictly between two bounds. `rows` asks for the rows themselves, `page` for their top page to compare. */
+/** The keys strictly between two bounds. Mode `rows` requests all their rows, and `page` their top page. */
 export interface Range {
   readonly low: Bound;
   readonly high: Bound;
   readonly mode: 'page' | 'rows';
 }
 
-/** A row without its value; `hash` is that of its leaf, which the row has to match when it comes. */
+/** A row's key and version, with the leaf hash that the row must match when it is fetched. */
 export interface Summary extends Version {
   readonly key: string;
   readonly hash: Uint8Array;
 }
 
 /**
- * What lies in a range, from its low end up to `upTo` (exclusive; null: all of it). Child i is the hash of the page between
- * summary i - 1 and summary i, null where there is nothing.
+ * The contents of a range. `upTo` is the key at which the answer was truncated, or null if it is complete. Child i is
+ * the hash of the page between summaries i - 1 and i, or null if there is none.
  */
 export type Answer =
   | {
@@ -47,7 +47,7 @@ export type Answer =
       readonly upTo: Bound;
     };
 
-/** At least one row or summary, and not much more than `budget` bytes. */
+/** Answers a range request with about `budget` bytes at most, but at least one row or summary. */
 export function answerRange(tree: Tree, range: Range, budget: number): Answer {
   const part = slice(tree, range.low, range.high);
   return range.mode === 'rows' ? answerRows(part, range, budget) : answerPage(part, range, budget);
@@ -88,7 +88,7 @@ function answerPage(part: Tree, { low, high }: Range, budget: number): Answer {
   };
 }
 
-/** Upper bound of the encoded size, with the child before it. */
+/** Upper bound of the encoded size of a summary and the child hash before it. */
 function summaryBytes({ key, author }: Summary): number {
   return 80 + 3 * key.length + author.length;
 }
@@ -99,8 +99,8 @@ export function answerBytes(answer: Answer): number {
 }
 
 /**
- * False for an answer that no correct member gives: keys out of order or out of range, or nothing where more is promised.
- * Ranges that follow from a well-formed answer are smaller than the one that was asked, so a session ends.
+ * Checks that the keys are sorted and in range, and that a truncated answer is not empty. The follow-up ranges of a
+ * well-formed answer are strictly smaller than the requested one, so a repair terminates.
  */
 export function isWellFormed(answer: Answer): boolean {
   const keys = answer.mode === 'rows' ? answer.rows.map((row) => row.key) : answer.summaries.map(({ key }) => key);
@@ -114,7 +114,7 @@ export function isWellFormed(answer: Answer): boolean {
   return answer.children.length === keys.length + (whole ? 1 : 0) && (keys.length > 0 || answer.children[0] === null);
 }
 
-/** A range with the hash that its tree has there, and what has come of it so far where one message could not hold it all. */
+/** A range to fetch, with its expected hash and the parts received so far if the answer spans several messages. */
 export interface Wanted extends Range {
   readonly hash: Uint8Array;
   readonly begun: Begun | null;
@@ -143,16 +143,16 @@ function hashOfWhole(
   );
 }
 
-/** What has to be asked next, given what the other side answered and what is here. */
+/** The ranges and keys to request next. */
 export interface Differences {
   readonly ranges: readonly Wanted[];
-  /** Rows to fetch: missing here, or older here. */
+  /** Rows that are missing or older locally. */
   readonly keys: readonly Summary[];
 }
 
 /**
- * Compares row by row and child by child: only what differs is looked into, and only rows that are newer there move. Null where
- * the answer, once it is whole, is not what the hash promised, or says that one version of a key is two different rows.
+ * Compares an answer with the local tree and returns the differing children and the rows that are newer at the peer.
+ * Returns null if the complete answer does not match its hash, or if it has a different row for a known version.
  */
 export function compareAnswer(
   tree: Tree,
@@ -164,7 +164,7 @@ export function compareAnswer(
   const begun = wanted.begun ?? NOTHING_YET;
   if (answer.mode === 'rows') {
     const rows = [...begun.rows, ...answer.rows];
-    // A truncated answer ends before the first row that is not part of it.
+    // Continue a truncated answer after its last row.
     if (answer.upTo !== null)
       return { ranges: [{ ...wanted, low: answer.rows.at(-1)!.key, begun: { ...begun, rows } }], keys: [] };
     return sameBytes(rootHash(treeOf(rows)), hash) ? { ranges: [], keys: [] } : null;
@@ -184,7 +184,7 @@ export function compareAnswer(
     if (newer > 0) keys.push(summary);
   }
   for (const [i, child] of answer.children.entries()) {
-    if (child === null) continue; // a row that is only here is none of ours to fetch
+    if (child === null) continue; // the peer has nothing in this range
     const from = i === 0 ? low : summaries[i - 1]!.key;
     const to = summaries[i]?.key ?? high;
     const own = slice(tree, from, to);

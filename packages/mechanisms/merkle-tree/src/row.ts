@@ -3,27 +3,26 @@ import { LIMITS } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 
 export const VALUE_BYTES = LIMITS.proposalBytes;
-/** Nothing beyond is read: far beyond any use, and exact. */
+/** Largest counter or sequence number that is decoded. It is exact as a double and unreachable in normal use. */
 export const MOST_COUNTED = 2 ** 52;
-/** No clock goes further because of what others write: one row could use up the versions that there are. */
+/** Largest value to which a received row advances the Lamport clock, so that one row cannot exhaust all versions. */
 export const MOST_FOLLOWED = 2 ** 51;
-/** Keys of collect rows: no client's key begins so. */
+/** Key prefix of collect rows. Client keys must not start with it. */
 export const RESERVED = '\u0000';
 
 /**
- * The last write of a key. Versions order writes by (counter, author): counters are Lamport clocks, so a write that has
- * seen another is later. `sequence` numbers the author's operations from 1 without gaps;
- * 0: written before this epoch, which began with it everywhere.
+ * The latest write of a key. Versions are ordered by (`counter`, `author`), where `counter` is a Lamport timestamp.
+ * `sequence` numbers the author's writes from 1 without gaps; 0 marks a row transferred from the previous epoch.
  */
 export interface Row {
   readonly key: string;
   readonly counter: number;
   readonly author: NodeId;
   readonly sequence: number;
-  /** `collect` is the mechanism's own: see tombstones.ts. */
+  /** A `collect` row is internal. It records that tombstones were garbage-collected. */
   readonly kind: RowKind;
   readonly value: Uint8Array;
-  /** The author's, where authors sign. No part of the leaf's hash: several may be good. */
+  /** The author's signature, if enabled. Excluded from the leaf hash, because several signatures can be valid. */
   readonly signature?: Uint8Array;
 }
 
@@ -36,7 +35,7 @@ export interface Version {
   readonly author: NodeId;
 }
 
-/** Positive when `a` is the later version. */
+/** Compares two versions. The result is positive if `a` is later. */
 export function compareVersions(a: Version, b: Version): number {
   if (a.counter !== b.counter) return a.counter - b.counter;
   return a.author < b.author ? -1 : a.author > b.author ? 1 : 0;
@@ -70,22 +69,22 @@ export function rowBytes(row: Row): number {
   return 32 + 3 * row.key.length + row.author.length + row.value.length + (row.signature?.length ?? 0);
 }
 
-/** A signature to be verified holds the receiver up like so many bytes more. */
+/** Cost of verifying one signature, expressed in bytes of message budget. */
 const VERIFICATION = 2_048;
 
-/** What it takes of the room in a message. */
+/** Returns the bytes of message budget that a row uses, including the cost of verifying it. */
 export function messageShare(row: Row): number {
   return rowBytes(row) + (row.signature === undefined ? 0 : VERIFICATION);
 }
 
-/** A row as proofs show it: without its value where that is longer than its hash. */
+/** A row as it appears in proofs, with a long value replaced by its hash. */
 export interface Header extends Version {
   readonly key: string;
   readonly sequence: number;
   readonly kind: RowKind;
-  /** Bytes of the value. */
+  /** Size of the value in bytes. */
   readonly size: number;
-  /** The value where it has at most 32 bytes, else its SHA-256. */
+  /** The value if it has at most 32 bytes; otherwise its SHA-256 hash. */
   readonly content: Uint8Array;
 }
 
@@ -103,7 +102,7 @@ export function writeHeader(writer: ByteWriter, { key, counter, author, sequence
   writer.string(key).varint(counter).string(author).varint(sequence).u8(KINDS.indexOf(kind)).varint(size).raw(content);
 }
 
-/** What the author signs. */
+/** Returns the bytes that the author signs. */
 export function statementOf(row: Row): Uint8Array {
   const writer = new ByteWriter();
   writeHeader(writer, headerOf(row));
@@ -123,9 +122,8 @@ export function readHeader(reader: ByteReader): Header {
 }
 
 /*
- * Domain separation (RFC 9162, section 2.1): no row can be passed off as a page, nor the other way round.
- *   leaf  = SHA-256(0x00 || header)               page  = SHA-256(0x01 || ...), see search-tree.ts
- *                                                 empty = SHA-256(0x03)
+ * Returns SHA-256(0x00 || header). Pages use the prefix 0x01 and the empty tree 0x03. This domain separation (RFC 9162,
+ * section 2.1) keeps a row from being passed off as a page, or the reverse.
  */
 export function leafHash(row: Row): Uint8Array {
   return headerHash(headerOf(row));
@@ -138,9 +136,12 @@ export function headerHash(header: Header): Uint8Array {
 }
 
 /**
- * Leading zero digits, base 16, of a hash of the key: a page holds 16 rows on average (Auvolat and Taiani 2019, section 3). Only
- * the shape follows from it, and nobody is to be convinced of that, so it need not be a slow one: FNV-1a over UTF-16 units (with a
- * start of our own, under which the keys of small tests already make several levels), then the finalizer of MurmurHash3. (One in sixteen keys has a level, with any hash: who wants keys of one level finds them.)
+ * Returns the level of a key: the number of leading zero hex digits of its hash, which gives pages 16 rows on average
+ * (Auvolat and Taiani 2019, section 3).
+ *
+ * The hash is FNV-1a over UTF-16 code units, followed by the MurmurHash3 finalizer. Its offset basis is chosen so that
+ * the keys of small tests span several levels. A cryptographic hash would not help: levels affect only the tree's
+ * shape, and with any hash an attacker can find keys of one level by trial.
  */
 export function levelOf(key: string): number {
   let hash = 387;

@@ -5,8 +5,8 @@ import type { KeyedSet } from './keyed-set.ts';
 import { readRow, RESERVED, rowBytes, writeRow, type Row } from './row.ts';
 
 /**
- * What an epoch leaves are its values, in order of their keys. Tombstones stay behind: no older write can come into the next epoch. So
- * versions begin anew there, and what was inherited is nobody's to send (`sequence` 0).
+ * The state transferred between epochs: the values in key order. Tombstones are dropped, because no older write can
+ * enter the next epoch. Versions restart there, and transferred rows have `sequence` 0 and are never sent.
  */
 const estate: Estate<readonly Row[]> = {
   label: 'merkle-tree 1',
@@ -30,7 +30,7 @@ const estate: Estate<readonly Row[]> = {
     const names = members.map(({ id }) => id);
     const image = new Map([
       [META, encodeMeta(epoch, names)],
-      [CLOCK, encodeClock({ vector: zeroVector(names.length), clock: 0 })], // rows move the clock
+      [CLOCK, encodeClock({ vector: zeroVector(names.length), clock: 0 })], // loading the rows advances the clock
     ]);
     for (const row of rows) image.set(rowKey(row.key), encodeRow(row));
     return image;
@@ -39,7 +39,7 @@ const estate: Estate<readonly Row[]> = {
 
 export const heritage = heritageOf(estate);
 
-/** The same bytes on every member. */
+/** Encodes the final state of the epoch. All members produce the same bytes. */
 export function encodeSealedState(set: KeyedSet): Uint8Array {
   const values = [...set.rows()].filter(({ kind }) => kind === 'value');
   return stateOf(

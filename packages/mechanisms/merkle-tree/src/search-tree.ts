@@ -2,41 +2,42 @@ import { ByteWriter, sha256 } from '@hypersync/consensus-kit';
 import { inOrder, type Keyed } from './key-order.ts';
 import { leafHash, levelOf, type Row } from './row.ts';
 
-/** A row in the tree, with what is derived from it. Trees of proofs have headers instead of rows. */
+/** A row and its hash. Partial trees in proofs hold headers instead of rows. */
 export interface Leaf<R extends Keyed = Row> {
   readonly row: R;
   readonly hash: Uint8Array;
 }
 
 /**
- * One page: rows of one level in order of keys, and between them the pages of the keys that lie there. Pages never change,
- * so trees share them and an old root stays readable.
+ * A node of the tree: rows of one level in key order, with child pages for the keys between them. Pages are immutable,
+ * so trees share them and old roots stay readable.
  */
 export interface Page<R extends Keyed = Row> {
   readonly level: number;
   readonly leaves: readonly Leaf<R>[];
-  /** One more than leaves: child i holds the keys between leaf i - 1 and leaf i. */
+  /** One more than the number of leaves. Child i holds the keys between leaves i - 1 and i. */
   readonly children: readonly Tree<R>[];
-  /** A memo, filled by `pageHash`. */
+  /** The cached hash, set by `pageHash`. */
   hash: Uint8Array | null;
 }
 
+/** An immutable Merkle search tree; null is the empty tree. */
 export type Tree<R extends Keyed = Row> = Page<R> | null;
 
-/** A bound is exclusive; null is unbounded. */
+/** An exclusive key bound; null is unbounded. */
 export type Bound = string | null;
 
 const EMPTY_ROOT = sha256(new Uint8Array([0x03]));
 
 /**
- * Merkle search tree (Auvolat, Taiani, SRDS 2019): a search tree whose shape follows from its keys alone, because a key's
- * level is a hash of it. Equal sets have equal roots, whatever was written or removed in which order.
+ * Returns the root hash of a Merkle search tree (Auvolat and Taiani, SRDS 2019). A key's level is derived from its
+ * hash, so equal sets have equal roots regardless of the order of writes and removals.
  */
 export function rootHash<R extends Keyed>(tree: Tree<R>): Uint8Array {
   return tree === null ? EMPTY_ROOT : pageHash(tree);
 }
 
-/** See `hashOfPage`. */
+/** Returns the hash of a page and caches it. See `hashOfPage` for the format. */
 export function pageHash<R extends Keyed>(page: Page<R>): Uint8Array {
   if (page.hash !== null) return page.hash;
   const { level, leaves, children } = page;
@@ -50,8 +51,8 @@ export function pageHash<R extends Keyed>(page: Page<R>): Uint8Array {
 }
 
 /**
- * SHA-256(0x01 || level || number of rows || which children there are || child? || (leaf || child?)*): level in one byte, number
- * as LEB128, one bit per child from the lowest on.
+ * Returns SHA-256(0x01 || level || row count || child bitmap || child? || (leaf || child?)*). The level is one byte,
+ * the count is LEB128, and the bitmap has one bit per child, least significant first.
  */
 export function hashOfPage(
   level: number,
@@ -77,7 +78,9 @@ export function leafOf(row: Row): Leaf {
   return new RowLeaf(row);
 }
 
-/** Keeps its hash only once it was asked for: that takes more memory than the row, and most pages that are read from a disk never change. */
+/**
+ * A leaf that caches its hash on first use. A hash takes more memory than a row, and most loaded pages never change.
+ */
 class RowLeaf implements Leaf {
   readonly row: Row;
   #hash: Uint8Array | null = null;
@@ -91,16 +94,16 @@ class RowLeaf implements Leaf {
   }
 }
 
-/** A page that may still grow at its right end; what follows its last row comes when it is closed. */
+/** A page under construction. Its last child is appended when it is closed. */
 interface OpenPage {
   readonly level: number;
   readonly leaves: Leaf[];
   readonly children: Tree[];
 }
 
-/** The tree of many rows at once, each key once; a single pass where they come in order of keys, as from a disk. */
+/** Builds a tree from rows with unique keys. Takes a single pass if they are sorted by key. */
 export function treeOf(rows: Iterable<Row>): Tree {
-  /** Levels falling. */
+  /** The pages under construction, in decreasing level. */
   const open: OpenPage[] = [];
   for (const row of inOrder(Array.isArray(rows) ? (rows as readonly Row[]) : Array.from(rows))) {
     const level = levelOf(row.key);
@@ -149,7 +152,7 @@ export function findLeaf<R extends Keyed>(tree: Tree<R>, key: string): Leaf<R> |
   return undefined;
 }
 
-/** The tree with this row, in place of any other of its key. */
+/** Returns a new tree that contains `row` in place of any row with the same key. `tree` is unchanged. */
 export function put(tree: Tree, row: Row): Page {
   return putLeaf(tree, leafOf(row));
 }
@@ -158,7 +161,7 @@ export function putLeaf<R extends Keyed>(tree: Tree<R>, leaf: Leaf<R>): Page<R> 
   return replaceLeaf(tree, leaf) ?? insert(tree, leaf, levelOf(leaf.row.key));
 }
 
-/** A key that is there keeps its place, so its level need not be computed again; null when it is not there. */
+/** Replaces an existing key in place, without computing its level. Returns null if the key is absent. */
 function replaceLeaf<R extends Keyed>(page: Tree<R>, leaf: Leaf<R>): Page<R> | null {
   if (page === null) return null;
   const at = placeOf(page, leaf.row.key);
@@ -181,7 +184,7 @@ function insert<R extends Keyed>(page: Tree<R>, leaf: Leaf<R>, level: number): P
   return pageOf(page.level, page.leaves.toSpliced(at, 0, leaf), children);
 }
 
-/** The tree without this key. */
+/** Returns the tree without this key. */
 export function remove<R extends Keyed>(page: Tree<R>, key: string): Tree<R> {
   if (page === null) return null;
   const at = placeOf(page, key);
@@ -194,7 +197,7 @@ export function remove<R extends Keyed>(page: Tree<R>, key: string): Tree<R> {
   return make(page.level, page.leaves.toSpliced(at, 1), page.children.toSpliced(at, 2, joined));
 }
 
-/** The tree of the keys strictly between the bounds: the same pages as if nothing else had ever existed. */
+/** Returns the tree of the keys strictly between the bounds. It equals a tree built from those keys alone. */
 export function slice<R extends Keyed>(tree: Tree<R>, low: Bound, high: Bound): Tree<R> {
   const upper = low === null ? tree : above(tree, low);
   return high === null ? upper : below(upper, high);
@@ -217,7 +220,7 @@ function above<R extends Keyed>(page: Tree<R>, key: string): Tree<R> {
   return make(page.level, page.leaves.slice(at), [above(page.children[at]!, key), ...page.children.slice(at + 1)]);
 }
 
-/** All keys of `a` are below all keys of `b`. */
+/** Joins two trees. All keys of `a` must be less than all keys of `b`. */
 function concatenate<R extends Keyed>(a: Tree<R>, b: Tree<R>): Tree<R> {
   if (a === null || b === null) return a ?? b;
   if (a.level > b.level) return replaceChild(a, a.leaves.length, concatenate(a.children.at(-1)!, b));
@@ -239,12 +242,12 @@ export function pageOf<R extends Keyed>(
   return { level, leaves, children, hash: null };
 }
 
-/** A page without rows is no page: its only child stands for it. */
+/** Builds a page, or returns its only child if it has no rows. */
 function make<R extends Keyed>(level: number, leaves: readonly Leaf<R>[], children: readonly Tree<R>[]): Tree<R> {
   return leaves.length === 0 ? children[0]! : pageOf(level, leaves, children);
 }
 
-/** Index of the first leaf whose key is not below `key`. */
+/** Returns the index of the first leaf whose key is not less than `key`. */
 export function placeOf<R extends Keyed>(page: Page<R>, key: string): number {
   let low = 0;
   let high = page.leaves.length;
@@ -256,7 +259,7 @@ export function placeOf<R extends Keyed>(page: Page<R>, key: string): number {
   return low;
 }
 
-/** Rows in order of keys. */
+/** Yields the rows in key order. */
 export function* rowsOf<R extends Keyed>(tree: Tree<R>): Generator<R> {
   if (tree === null) return;
   for (const [i, leaf] of tree.leaves.entries()) {

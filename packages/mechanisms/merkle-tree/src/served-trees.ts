@@ -2,9 +2,12 @@ import { sameBytes } from '@hypersync/consensus-kit';
 import type { StateWriter } from '@hypersync/consensus-kit';
 import { rootHash, type Tree } from './search-tree.ts';
 
-/** Trees on offer per peer: the first request for one comes a round trip later. A tree costs only what has changed since, but not nothing. */
+/**
+ * Snapshots retained per peer, because the first request arrives a round trip after the offer. Each costs only the
+ * pages that have changed since.
+ */
 const TREES_PER_PEER = 16;
-/** After so many without a request nobody reads any more: a tree that was kept for good would be a second copy of the state. */
+/** Offers without a request after which the last-read snapshot is released, lest it grow into a full second copy. */
 const OFFERS_UNREAD = 256;
 
 interface Served {
@@ -13,20 +16,20 @@ interface Served {
 }
 
 interface Offers {
-  /** The tree that the peer read last: it stays, however many are offered meanwhile. */
+  /** The snapshot that the peer read last. It does not count against `TREES_PER_PEER`. */
   readonly read: Served | null;
-  /** Offers since then. */
+  /** Number of offers since that read. */
   readonly since: number;
   readonly offered: readonly Served[];
 }
 
 const NOTHING: Offers = { read: null, since: 0, offered: [] };
 
-/** The trees that peers were told of, so that a peer that is reading one can go on reading it while writes continue. */
+/** Snapshots of the trees announced in digests, so that a peer can finish a repair while writes continue. */
 export class ServedTrees {
   #byPeer = new Map<number, Offers>();
 
-  /** Offers the tree to the peer; of too many the one offered first goes. */
+  /** Retains a snapshot for the peer, evicting the oldest if there are too many. */
   offer(peer: number, tree: Tree): void {
     const root = rootHash(tree);
     const { read, since, offered } = this.#byPeer.get(peer) ?? NOTHING;
@@ -38,7 +41,7 @@ export class ServedTrees {
     });
   }
 
-  /** Undefined when the tree was never offered or had to go. */
+  /** Returns the snapshot with this root, or undefined if it was never offered or has been evicted. */
   find(peer: number, root: Uint8Array): Tree | undefined {
     const { read, offered } = this.#byPeer.get(peer) ?? NOTHING;
     const found = [read, ...offered].find((served) => served !== null && sameBytes(served.root, root));

@@ -16,23 +16,26 @@ import {
   type Tree,
 } from './search-tree.ts';
 
-/** Roots are 64 hex digits, as in a position. */
+/** A root is 64 hex digits, as in a position. */
 const ROOT_HEX = /^[0-9a-f]{64}$/;
 
-/** What becomes of a key; null: it is gone. */
+/** The new row of a key, or null if the key was removed. */
 export interface RowChange {
   readonly key: string;
   readonly row: Row | null;
 }
 
-/** Proves which rows have keys in [from, to]: all of them, and no others. About (rows + depth) pages of 16 rows' headers. */
+/**
+ * Returns a proof of exactly which rows have keys in [from, to]. It holds the row headers of the pages that overlap the
+ * range, 16 per page on average.
+ */
 export function proveRange(tree: Tree, from: string, to: string): Uint8Array {
   return encodePartial(tree, (low, high) => meets(low, high, from, to));
 }
 
 /**
- * True when the tree with this root holds exactly these rows, in order of their keys, and nothing else with keys in [from, to].
- * Needs nothing but the root from a trusted source. Never throws.
+ * Checks that `rows`, sorted by key, are all the rows with keys in [from, to]. Never throws.
+ * @param root The root hash from a trusted source, as 64 hex digits.
  */
 export function verifyRange(root: string, from: string, to: string, rows: readonly Row[], proof: Uint8Array): boolean {
   const tree = treeOfRoot(root, proof);
@@ -41,26 +44,29 @@ export function verifyRange(root: string, from: string, to: string, rows: readon
   return collect(tree, null, null, from, to, shown) && isSame(shown, rows);
 }
 
-/** Proves that a tree has no row of this key; null when it has one (a tombstone is one: prove its inclusion). */
+/**
+ * Returns a proof that the tree has no row with this key, or null if it has one. A tombstone counts as a row; prove its
+ * inclusion instead.
+ */
 export function proveAbsence(tree: Tree, key: string): Uint8Array | null {
   return find(tree, key) === undefined ? proveRange(tree, key, key) : null;
 }
 
-/** True when the tree with this root has no row of this key. Never throws. */
+/** Checks that the tree with this root has no row with this key. Never throws. */
 export function verifyAbsence(root: string, key: string, proof: Uint8Array): boolean {
   return verifyRange(root, key, key, [], proof);
 }
 
 /**
- * Proves that one set has come out of another by nothing but these changes, in order of their keys; to be verified against both
- * roots. O(changes x depth) pages.
+ * Returns the changes from `before` to `after` in key order, and a proof that there are no others. The proof has
+ * O(changes × depth) pages.
  */
 export function proveConsistency(
   before: Tree,
   after: Tree,
 ): { readonly changes: readonly RowChange[]; readonly proof: Uint8Array } {
   const changes = changesBetween(before, after);
-  // Also the pages that end at a changed key: they may grow together when it goes.
+  // Also reveal the pages adjacent to a changed key, because removing the key merges them.
   const touches = (low: Bound, high: Bound): boolean => {
     const at = lowerBound(changes, low);
     return at < changes.length && (high === null || changes[at]!.key <= high);
@@ -69,8 +75,8 @@ export function proveConsistency(
 }
 
 /**
- * True when the set with root `after` is the one with root `before` but for these changes, and they lose nothing: a row only
- * gives way to a later version of itself, and only tombstones go. Needs nothing but the two roots. Never throws.
+ * Checks that applying `changes` to the set with root `before` yields the root `after`, that each row is replaced only
+ * by a later version, and that only tombstones are removed. Needs only the two trusted roots. Never throws.
  */
 export function verifyConsistency(
   before: string,
@@ -99,7 +105,7 @@ export function verifyConsistency(
   }
 }
 
-/** What turns one set into the other, in order of keys. Looks only into pages that differ. */
+/** Returns the changes from `before` to `after` in key order. Visits only the pages that differ. */
 export function changesBetween(before: Tree, after: Tree): RowChange[] {
   if (after === null) return [...rowsOf(before)].map(({ key }) => ({ key, row: null }));
   if (before === null) return [...rowsOf(after)].map((row) => ({ key: row.key, row }));
@@ -117,13 +123,13 @@ export function changesBetween(before: Tree, after: Tree): RowChange[] {
   return changes;
 }
 
-/** Undefined unless the bytes are a tree with this root. */
+/** Decodes a partial tree. Returns undefined if it is malformed or has another root. */
 function treeOfRoot(root: string, proof: Uint8Array): PartialTree | undefined {
   const tree = ROOT_HEX.test(root) ? decodePartial(proof) : undefined;
   return tree !== undefined && toHex(rootHash(tree)) === root ? tree : undefined;
 }
 
-/** The hashes of all leaves in [from, to]; false where something that may lie there is not shown. */
+/** Appends the hashes of all leaves in [from, to]. Returns false if a page that overlaps the range is not revealed. */
 function collect(page: PartialTree, low: Bound, high: Bound, from: string, to: string, hashes: Uint8Array[]): boolean {
   if (page === null || !meets(low, high, from, to)) return true;
   if (isClosed(page)) return false;
@@ -141,12 +147,12 @@ function isSame(hashes: readonly Uint8Array[], rows: readonly Row[]): boolean {
   return hashes.length === rows.length && hashes.every((hash, i) => sameBytes(hash, leafHash(rows[i]!)));
 }
 
-/** Whether keys strictly between the bounds may lie in [from, to]. */
+/** Whether the open interval (low, high) may overlap [from, to]. */
 function meets(low: Bound, high: Bound, from: string, to: string): boolean {
   return (high === null || high > from) && (low === null || low < to);
 }
 
-/** Index of the first change whose key is not below `low`. */
+/** Returns the index of the first change whose key is not less than `low`. */
 function lowerBound(changes: readonly RowChange[], low: Bound): number {
   let [from, to] = [0, changes.length];
   if (low === null) return 0;

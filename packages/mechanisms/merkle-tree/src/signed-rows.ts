@@ -5,8 +5,8 @@ import { compareVersions, leafHash, statementOf, writeRow, type Row } from './ro
 import type { MessageOf } from './wire.ts';
 
 /*
- * With `authentication: signatures` a row carries its author's signature wherever it goes, and each member looks at it before the row
- * counts: whoever passes on rows can withhold them, but neither invent nor change one.
+ * A message that carries rows. With `authentication: signatures`, each row carries its author's signature, which every
+ * member verifies before accepting it. A relay can withhold rows but cannot forge or alter them.
  */
 
 export type Delivery = MessageOf<'write' | 'answer'>;
@@ -16,12 +16,15 @@ export function rowsIn(message: Delivery): readonly Row[] {
   return [...message.rows, ...message.answers.flatMap((answer) => (answer.mode === 'rows' ? answer.rows : []))];
 }
 
-/** What an epoch began with needs no proof: everybody has it, and takes it from nobody. */
+/**
+ * Whether a row may be sent when signatures are required. Transferred rows need none: every member starts with them and
+ * never accepts them from a peer.
+ */
 export function isPresentable(row: Row): boolean {
   return row.sequence === 0 || row.signature !== undefined;
 }
 
-/** What has to be verified of a message's rows: not what is here already. */
+/** Returns the signatures to verify, skipping the rows that this member already has. */
 export function unproven(message: Delivery, set: KeyedSet): readonly Signed[] {
   const isNew = (row: Row): boolean => {
     const known = set.find(row.key);
@@ -32,12 +35,12 @@ export function unproven(message: Delivery, set: KeyedSet): readonly Signed[] {
     .map((row) => ({ signer: row.author, payload: statementOf(row), signature: row.signature ?? new Uint8Array(0) }));
 }
 
-/** Equal but for the signature, of which there may be several good ones. */
+/** Compares two rows without their signatures, because one statement can have several valid signatures. */
 function isSame(a: Row, b: Row): boolean {
   return compareVersions(a, b) === 0 && sameBytes(leafHash(a), leafHash(b));
 }
 
-/** Two rows of one version, both signed, are proof for everybody that their author lies. */
+/** Returns a proof of equivocation for each row whose author also signed a different row with the same version. */
 export function liesIn(message: Delivery, set: KeyedSet): readonly Misbehaviour[] {
   return rowsIn(message).flatMap((row) => {
     const known = row.signature === undefined ? undefined : set.find(row.key);
@@ -47,7 +50,7 @@ export function liesIn(message: Delivery, set: KeyedSet): readonly Misbehaviour[
   });
 }
 
-/** What the sender says of itself, and what it takes this member to have: of others it may say what it likes. */
+/** Strips a digest of its unverifiable claims about third members. Keeps the sender's and the receiver's vectors. */
 export function ownWords(digest: MessageOf<'digest'>, sender: number, self: number): MessageOf<'digest'> {
   const { matrix, cut } = digest;
   const nothing = zeroVector(matrix.length);

@@ -3,7 +3,7 @@ import { certificateOf } from './proof.ts';
 import { messageShare, type Row } from './row.ts';
 import type { Tree } from './search-tree.ts';
 
-/** Where an operation came from; session 0 is none. */
+/** The client session and sequence number of an operation. Session 0 means none. */
 export interface Origin {
   readonly session: number;
   readonly sequence: number;
@@ -14,10 +14,10 @@ interface RowChange {
   readonly origin: Origin;
 }
 
-/** Beyond so many changes in one step their proofs would outweigh them. */
+/** A step with more changes than this attaches no inclusion proofs, because they would outweigh the changes. */
 const MOST_PROOFS = 64;
 
-/** All of one step, with the position that it led to. */
+/** Builds the decisions of one step, all with the step's final position. */
 export function decisionsOf(
   changes: readonly RowChange[],
   tree: Tree,
@@ -35,8 +35,8 @@ export interface OwnWrite extends Origin {
 }
 
 /**
- * What happens within one step, to be told at its end with one position: computing a root is what a write costs most, so a
- * batch pays for it once. Empty between steps.
+ * Collects the changes of one step, so that they are emitted together with one position. Computing the root is the main
+ * cost of a write, and a batch pays it once. Empty between steps.
  */
 export class StepNotes {
   #changes: RowChange[] = [];
@@ -51,17 +51,17 @@ export class StepNotes {
     this.#changes.push({ row, origin });
   }
 
-  /** A client's write, to be answered. */
+  /** Records a client write that needs a reply. */
   wrote(write: OwnWrite): void {
     this.#writes.push(write);
   }
 
-  /** A row of this member, to be sent to all. */
+  /** Records a local row to broadcast. */
   spread(row: Row): void {
     this.#rows.push(row);
   }
 
-  /** True when this step has written it already. */
+  /** Whether this step has already applied the operation. */
   hasWritten({ session, sequence }: Origin): boolean {
     return session !== 0 && this.#writes.some((write) => write.session === session && write.sequence === sequence);
   }
@@ -75,7 +75,7 @@ export class StepNotes {
   }
 }
 
-/** Groups of at most `budget` bytes, or of one row where that is larger. */
+/** Splits rows into batches of at most `budget` bytes. A larger row gets a batch of its own. */
 export function* batches(rows: readonly Row[], budget: number): Generator<readonly Row[]> {
   let batch: Row[] = [];
   let bytes = 0;

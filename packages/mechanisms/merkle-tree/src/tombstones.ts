@@ -2,32 +2,33 @@ import { type StateWriter, type Vector, covers, meetVectors } from '@hypersync/c
 import type { Micros } from '@hypersync/interface';
 import type { KeyedSet } from './keyed-set.ts';
 
-/** Two facts at one moment: what everybody had, and how many operations each member had made by then. */
+/** A collection in progress: the stable vector at its start, and each member's own write count at that time. */
 interface Stage {
   readonly horizon: Vector;
   readonly barrier: Vector;
 }
 
 /**
- * When a tombstone may go. Everybody having it is not enough: a write older than it may still be on its way, and would bring
- * the key back to life at whoever takes it in after the tombstone went. So there are two stages. Once everybody has the
- * tombstones up to `horizon`, every operation that a member makes from then on has a later version than they; those it
- * made before are counted in `barrier`. Once everybody has `barrier` too, nothing older can arrive any more.
+ * Decides when tombstones can be garbage-collected. Stability alone is not enough, because an older write may still be
+ * in flight and would resurrect the key. Collection therefore has two phases:
+ * 1. Wait until all members have the tombstones up to `horizon`. All their later writes have later versions. `barrier`
+ *    counts their earlier writes.
+ * 2. Wait until all members have `barrier` too. No older write can arrive after that.
  *
- * That they went is then written as a row of its own (a collect row), so that the set stays a function of its vector.
- * The member with the least index does it; the others only if it does not.
+ * The collection is replicated as a collect row, so that the set still depends only on its vector. The member with the
+ * lowest index writes it, and the others take over after longer delays.
  */
 export class TombstoneCollector {
   readonly #delay: Micros;
   #stage: Stage | null = null;
   #due: Micros | null = null;
 
-  /** `delay` is how long collectable tombstones wait, longer for members that come later in the list. */
+  /** @param delay How long to wait before collecting. It increases with the member's index. */
   constructor(delay: Micros) {
     this.#delay = delay;
   }
 
-  /** The horizon to collect up to, when this member should do it now. Row k of `matrix` is what member k has. */
+  /** Returns the horizon if this member should collect now. Row k of `matrix` is the vector of member k. */
   settle(now: Micros, set: KeyedSet, members: readonly string[], matrix: readonly Vector[]): Vector | null {
     if (set.tombstoneCount === 0) {
       this.#stage = null;
@@ -40,7 +41,7 @@ export class TombstoneCollector {
       return false;
     };
     if (this.#stage !== null && !isCollectable(this.#stage.horizon)) {
-      this.#stage = null; // somebody else did it
+      this.#stage = null; // another member collected them
       this.#due = null;
     }
     if (this.#stage === null) {

@@ -13,19 +13,19 @@ import type { Message, MessageOf } from './wire.ts';
 export interface RepairLimits {
   readonly maxPartBytes: number;
   readonly maxTransferBytes: number;
-  /** How long to wait for an answer before asking again. */
+  /** Time before an unanswered request is first retried. */
   readonly patience: Micros;
-  /** Rows leave only with their author's signature. */
+  /** If true, a row is served only with its author's signature. */
   readonly signs: boolean;
 }
 
-/** What an answer led to. */
+/** The result of processing an answer. */
 export type Progress =
   | { readonly kind: 'ask'; readonly message: Message }
   | { readonly kind: 'done'; readonly rows: Iterable<Row>; readonly vector: Vector }
   | { readonly kind: 'failed' };
 
-/** Both sides of comparing trees: one session as the one who lacks something, any number as the one who has it. */
+/** Both sides of tree repair. A member pulls from one peer at a time and serves any number of peers. */
 export class TreeRepair {
   readonly #limits: RepairLimits;
   #served = new ServedTrees();
@@ -36,22 +36,22 @@ export class TreeRepair {
     this.#limits = limits;
   }
 
-  /** For observers. `repairs`: trees read to the end. */
+  /** Status counters. `repairs` counts the completed repairs. */
   get figures(): { readonly repairs: number; readonly repairing: boolean } {
     return { repairs: this.#finished, repairing: this.#pull !== null };
   }
 
-  /** The last request for a peer's tree, for observers; null while none is being read. */
+  /** The last repair request, for inspection; null if no repair is running. */
   get asked(): Asked | null {
     return this.#pull?.asked ?? null;
   }
 
-  /** The peer is being told of this tree and may come to read it. */
+  /** Retains the tree announced in a digest, so that the peer can repair from it. */
   offer(peer: number, tree: Tree): void {
     this.#served.offer(peer, tree);
   }
 
-  /** As much as fits one message, and at least one item. */
+  /** Answers as much of a request as fits in one message, and at least one item. */
   answer(peer: number, { root, ask }: MessageOf<'ask'>): Message {
     const tree = this.#served.find(peer, root);
     if (tree === undefined) return { type: 'gone', root };
@@ -71,18 +71,18 @@ export class TreeRepair {
       budget -= answerBytes(answer);
     }
     const answer = { type: 'answer', root, number: ask.number, answers, rows } as const;
-    // A row of this member still waits for its signature: by the next digest the same tree will have it.
+    // A local row is not signed yet. Abort, so that the peer retries after the next digest.
     return this.#limits.signs && !rowsIn(answer).every(isPresentable) ? { type: 'gone', root } : answer;
   }
 
-  /** Starts to read the peer's tree; null while another is being read. */
+  /** Starts a repair from the peer's tree and returns the first request. Returns null if one is already running. */
   begin(now: Micros, peer: number, root: Uint8Array, vector: Vector): Message | null {
     if (this.#pull !== null) return null;
     this.#pull = new PullSession(now, peer, root, vector, this.#limits.maxTransferBytes);
     return { type: 'ask', root, ask: this.#pull.nextAsk() };
   }
 
-  /** Null for an answer that nobody waits for. */
+  /** Processes an answer. Returns null if it does not match the outstanding request. */
   answered(now: Micros, peer: number, set: KeyedSet, answer: MessageOf<'answer'>): Progress | null {
     const pull = this.#pull;
     if (pull === null || pull.peer !== peer || !sameBytes(pull.root, answer.root) || !pull.awaits(answer.number))
@@ -97,12 +97,12 @@ export class TreeRepair {
     return { kind: 'done', rows: pull.rows, vector: pull.vector };
   }
 
-  /** The peer has the tree no more; the next digest starts anew. */
+  /** Aborts the repair from this tree. The next digest starts a new one. */
   gone(peer: number, root: Uint8Array): void {
     if (this.#pull?.peer === peer && sameBytes(this.#pull.root, root)) this.#pull = null;
   }
 
-  /** What to ask again, and whom. Gives up a peer that stays silent. */
+  /** Returns the request to retry, if one is due. Aborts the repair if the peer has timed out. */
   overdue(now: Micros): { readonly peer: number; readonly message: Message } | null {
     const pull = this.#pull;
     const verdict = pull?.overdue(now, this.#limits.patience) ?? null;

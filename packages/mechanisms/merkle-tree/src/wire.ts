@@ -14,8 +14,12 @@ const NAMES = [undefined, 'write', 'digest', 'ask', 'answer', 'gone'];
 const MAX_ITEMS = 65_536;
 
 /**
- * `write`: new rows, from their author. `digest`: who has what, the root of the sender's tree, who has frozen; with
- * `answered` no digest is wanted back. `ask`, `answer`: range diff within the tree of that root; `gone`: it is not at hand.
+ * A message between members.
+ * - `write`: new rows, sent by their author.
+ * - `digest`: the sender's matrix clock, its root and the end-of-epoch cut. If `answered` is true, the receiver sends
+ *   no digest in return.
+ * - `ask`, `answer`: a range diff request and its reply, against the tree with this root.
+ * - `gone`: the tree with this root cannot be served.
  */
 export type Message =
   | { readonly type: 'write'; readonly rows: readonly Row[] }
@@ -62,7 +66,7 @@ export function encodeMessage(epoch: Epoch, message: Message): Uint8Array {
   return writer.finish();
 }
 
-/** Null for anything that is not a message of this epoch and this cluster. */
+/** Decodes a message. Returns null if it is malformed or belongs to another epoch or cluster. */
 export function decodeMessage(bytes: Uint8Array, epoch: Epoch, members: readonly NodeId[]): Message | null {
   const reader = new ByteReader(bytes);
   if (reader.u8() !== VERSION || reader.varint() !== epoch || bytes.length > LIMITS.messageBytes) return null;
@@ -160,7 +164,7 @@ function readSummary(reader: ByteReader): Summary {
   return { key: reader.string(KEY_BYTES), counter: reader.varint(), author: reader.string(64), hash: reader.raw(32) };
 }
 
-/** Knows no cluster, so it tells only what stands before vectors and rows. */
+/** Describes a message for traces. Decodes only the header, because the rest depends on the membership. */
 export function describeMessage(bytes: Uint8Array): string {
   const reader = new ByteReader(bytes);
   const version = reader.u8();
