@@ -20,7 +20,7 @@ export class EarlyRows {
   }
 
   /** Status counters. `dropped` counts rows that did not fit in the buffer; repair fetches them later. */
-  get figures(): { readonly early: number; readonly dropped: number } {
+  get counters(): { readonly early: number; readonly dropped: number } {
     return { early: this.#rows.length, dropped: this.#dropped };
   }
 

@@ -10,7 +10,7 @@ import {
 } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import { toHex } from './hex.ts';
-import { compareVersions, MOST_FOLLOWED, rowBytes, type Row } from './row.ts';
+import { compareVersions, MAX_CLOCK, rowBytes, type Row } from './row.ts';
 import { find, put, remove, rootHash, rowsOf, treeOf, type Tree } from './search-tree.ts';
 
 /** The effect of a join on the tree, to be persisted and delivered. */
@@ -60,7 +60,7 @@ export class KeyedSet {
   }
 
   /** Status counters. `level` is the level of the root page; a repair takes about one round per level. */
-  get figures(): Readonly<Record<string, number>> {
+  get counters(): Readonly<Record<string, number>> {
     return {
       clock: this.#clock,
       writes: this.#vector.reduce((sum, counter) => sum + counter, 0),
@@ -148,7 +148,7 @@ export class KeyedSet {
   }
 
   #see({ counter }: Row): void {
-    this.#clock = Math.max(this.#clock, Math.min(counter, MOST_FOLLOWED));
+    this.#clock = Math.max(this.#clock, Math.min(counter, MAX_CLOCK));
   }
 
   #isCollected(row: Row): boolean {
@@ -204,7 +204,7 @@ export class KeyedSet {
 
 /** A tombstone can be collected only if it advanced the clocks, so that later writes still get later versions. */
 function isCollectable({ counter }: Row): boolean {
-  return counter <= MOST_FOLLOWED;
+  return counter <= MAX_CLOCK;
 }
 
 export function encodeHorizon(horizon: Vector): Uint8Array {

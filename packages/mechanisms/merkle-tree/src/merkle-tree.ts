@@ -15,19 +15,25 @@ import type {
   Send,
   Status,
 } from '@hypersync/interface';
-import { refusalOf } from './admission.ts';
+import { rejectionOf } from './admission.ts';
 import { readConfig, type MerkleTreeConfig } from './config.ts';
 import { DESCRIPTOR } from './descriptor.ts';
 import { EarlyRows } from './early-rows.ts';
 import { readImage } from './image.ts';
 import { ImageWriter } from './image-writer.ts';
 import { encodeHorizon, KeyedSet } from './keyed-set.ts';
-import { Place } from './place.ts';
-import { MOST_COUNTED, RESERVED, statementOf, writeRow, type Row } from './row.ts';
-import { encodeSealedState } from './sealed-state.ts';
+import { Positions } from './positions.ts';
+import { MAX_COUNTER, RESERVED, statementOf, writeRow, type Row } from './row.ts';
+import { encodeSealedState } from './state-transfer.ts';
 import { rootHash, type Tree } from './search-tree.ts';
-import { isPresentable, liesIn, ownWords, unproven, type Delivery } from './signed-rows.ts';
-import { batches, decisionsOf, StepNotes, type Origin } from './step-notes.ts';
+import {
+  isServable,
+  equivocationsIn,
+  withoutThirdPartyClaims,
+  signaturesToVerify,
+  type Delivery,
+} from './signed-rows.ts';
+import { batches, decisionsOf, StepBatch, type Origin } from './step-batch.ts';
 import { TombstoneCollector } from './tombstones.ts';
 import { TreeRepair } from './tree-repair.ts';
 import { decodeMessage, encodeMessage, type Message, type MessageOf } from './wire.ts';
@@ -37,7 +43,7 @@ type InputOf<T extends Input<G>['t']> = Extract<Input<G>, { t: T }>;
 
 const MICROS_PER_MS = 1_000;
 const NOTHING = new Uint8Array(0);
-const NOBODY: Origin = { session: 0, sequence: 0 };
+const NO_SESSION: Origin = { session: 0, sequence: 0 };
 
 /** One replica. Broadcasts writes immediately and repairs losses by comparing Merkle search trees. */
 export class MerkleTree implements ConsensusMechanism<G> {
@@ -54,7 +60,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
   #collector: TombstoneCollector;
   #repair: TreeRepair;
   #sessions = new SessionTable();
-  readonly #notes = new StepNotes();
+  readonly #batch = new StepBatch();
   #authorship: Authorship<Row, Delivery>;
   #end: EpochEnd<G>;
   #timer: AntiEntropyTimer;
@@ -62,26 +68,29 @@ export class MerkleTree implements ConsensusMechanism<G> {
   #matrix: Vector[];
   #fresh = true;
   #malformed = 0;
-  readonly #place: Place;
+  readonly #positions: Positions;
 
   private constructor(init: MechanismInit) {
     this.#init = init;
     this.#members = init.members.map((member) => member.id);
     const count = this.#members.length;
     this.#self = this.#members.indexOf(init.self);
-    this.#place = new Place(init.epoch, this.#members);
+    this.#positions = new Positions(init.epoch, this.#members);
     this.#peers = this.#members.map((_, i) => i).filter((i) => i !== this.#self);
     this.#config = readConfig(init.config);
     this.#prng = new Prng(init.seed);
     this.#set = new KeyedSet(this.#members);
     this.#early = new EarlyRows(this.#config.maxEarlyRows);
-    this.#repair = new TreeRepair({ ...this.#config, patience: this.#config.antiEntropyIntervalMs * MICROS_PER_MS });
+    this.#repair = new TreeRepair({
+      ...this.#config,
+      retryInterval: this.#config.antiEntropyIntervalMs * MICROS_PER_MS,
+    });
     this.#authorship = new Authorship({ ...init, ...this.#config, members: this.#members, domain: 'hypersync rows' });
     this.#collector = new TombstoneCollector(this.#config.collectIntervalMs * MICROS_PER_MS * (1 + this.#self));
     this.#end = new EpochEnd(init.epoch, this.#members, this.#self, new FrontierCut(count));
     this.#timer = new AntiEntropyTimer(init.now, this.#config);
     this.#matrix = Array.from({ length: count }, () => zeroVector(count));
-    this.#output = new StableOutput(this.#here());
+    this.#output = new StableOutput(this.#position());
   }
 
   /**
@@ -97,8 +106,8 @@ export class MerkleTree implements ConsensusMechanism<G> {
     node.#matrix[node.#self] = restored.vector;
     node.#sessions = restored.sessions;
     node.#end = new EpochEnd(init.epoch, node.#members, node.#self, restored.cut);
-    node.#output = new StableOutput(node.#here());
-    for (const row of restored.rows) if (!isPresentable(row)) node.#authorship.make(node.#output, row, statementOf);
+    node.#output = new StableOutput(node.#position());
+    for (const row of restored.rows) if (!isServable(row)) node.#authorship.make(node.#output, row, statementOf);
     return node;
   }
 
@@ -107,8 +116,8 @@ export class MerkleTree implements ConsensusMechanism<G> {
     this.#fresh = false;
     for (const input of inputs) this.#handle(now, input);
     this.#settle(now);
-    this.#tell();
-    return this.#output.take(this.#here());
+    this.#flush();
+    return this.#output.take(this.#position());
   }
 
   get #disk(): ImageWriter {
@@ -135,7 +144,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
       case 'verified': {
         const examined = this.#authorship.verified(input.token, input.valid);
         if (examined === null) return;
-        return this.#examined(now, this.#members.indexOf(examined.from), examined.message, examined.isGenuine);
+        return this.#verified(now, this.#members.indexOf(examined.from), examined.message, examined.isGenuine);
       }
       case 'time': // timers run at the end of the step; the inputs below are not used
       case 'transfer':
@@ -148,16 +157,16 @@ export class MerkleTree implements ConsensusMechanism<G> {
 
   #propose({ ticket, op, session, sequence }: InputOf<'propose'>): void {
     if (op.kind !== 'put' && op.kind !== 'delete') return this.#output.reject(ticket, 'unsupported');
-    if (this.#notes.hasWritten({ session, sequence })) return this.#notes.wrote({ ticket, session, sequence });
+    if (this.#batch.hasWritten({ session, sequence })) return this.#batch.wrote({ ticket, session, sequence });
     const earlier = this.#sessions.find(session, sequence);
     if (earlier === 'forgotten') return this.#output.resolve(ticket, { kind: 'unknown' });
     if (earlier !== 'new')
-      return this.#output.resolve(ticket, { kind: 'committed', position: this.#place.fromReceipt(earlier) });
-    const refused = refusalOf(op, this.#isClosed, this.#set, this.#config.maxStateBytes);
+      return this.#output.resolve(ticket, { kind: 'committed', position: this.#positions.fromReceipt(earlier) });
+    const refused = rejectionOf(op, this.#isClosed, this.#set, this.#config.maxStateBytes);
     if (refused !== null) return this.#output.reject(ticket, refused);
     const [kind, value] = op.kind === 'put' ? (['value', op.value] as const) : (['tombstone', NOTHING] as const);
     this.#write(this.#set.next(this.#self, op.key, kind, value), { session, sequence });
-    this.#notes.wrote({ ticket, session, sequence });
+    this.#batch.wrote({ ticket, session, sequence });
   }
 
   #write(row: Row, origin: Origin): void {
@@ -170,7 +179,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
     for (const { item, signature } of made) {
       const row = signature.length === 0 ? item : { ...item, signature };
       if (row !== item && this.#set.sign(row)) this.#disk.row(row);
-      this.#notes.spread(row);
+      this.#batch.spread(row);
     }
   }
 
@@ -178,26 +187,26 @@ export class MerkleTree implements ConsensusMechanism<G> {
     if (!this.descriptor.reads.includes(level)) return this.#output.reject(ticket, 'unsupported');
     const row = this.#set.find(key);
     const values = row?.kind === 'value' ? [row.value] : [];
-    this.#output.resolve(ticket, { kind: 'values', position: this.#here(), values });
+    this.#output.resolve(ticket, { kind: 'values', position: this.#position(), values });
   }
 
-  #here(): Position<G> {
-    return this.#place.of(this.#set);
+  #position(): Position<G> {
+    return this.#positions.of(this.#set);
   }
 
   /** Merges and persists rows. `StableOutput` holds back all later effects until the write is durable. */
-  #take(rows: Iterable<Row>, vector: Vector, origin: Origin = NOBODY): void {
+  #take(rows: Iterable<Row>, vector: Vector, origin: Origin = NO_SESSION): void {
     const change = this.#set.join(rows, vector);
     this.#matrix[this.#self] = this.#set.vector;
     this.#disk.change(change, this.#set);
-    for (const row of change.written) if (row.kind !== 'collect') this.#notes.changed(row, origin);
+    for (const row of change.written) if (row.kind !== 'collect') this.#batch.changed(row, origin);
   }
 
   /** Emits the decisions, replies and broadcasts of this step, all with one position. */
-  #tell(): void {
-    if (this.#notes.isEmpty) return;
-    const { changes, writes, rows } = this.#notes.take();
-    const position = this.#here();
+  #flush(): void {
+    if (this.#batch.isEmpty) return;
+    const { changes, writes, rows } = this.#batch.take();
+    const position = this.#position();
     for (const decision of decisionsOf(changes, this.#set.tree, position)) this.#output.deliver(decision);
     const receipt = encodeReceipt(this.#set.vector, position.root);
     for (const { ticket, session, sequence } of writes) {
@@ -217,12 +226,16 @@ export class MerkleTree implements ConsensusMechanism<G> {
     switch (message.type) {
       case 'write':
       case 'answer': {
-        const statementsIn = (delivery: Delivery) => unproven(delivery, this.#set);
+        const statementsIn = (delivery: Delivery) => signaturesToVerify(delivery, this.#set);
         const isGenuine = this.#authorship.admit(this.#output, from, message, bytes.length, statementsIn);
-        return isGenuine === null ? undefined : this.#examined(now, sender, message, isGenuine);
+        return isGenuine === null ? undefined : this.#verified(now, sender, message, isGenuine);
       }
       case 'digest':
-        return this.#digest(now, sender, this.#config.signs ? ownWords(message, sender, this.#self) : message);
+        return this.#digest(
+          now,
+          sender,
+          this.#config.signs ? withoutThirdPartyClaims(message, sender, this.#self) : message,
+        );
       case 'ask':
         return this.#send(from, this.#repair.answer(sender, message), 'bulk');
       case 'gone':
@@ -231,8 +244,8 @@ export class MerkleTree implements ConsensusMechanism<G> {
   }
 
   /** Handles rows after signature verification. An answer with a forged row aborts the repair. */
-  #examined(now: Micros, sender: number, message: Delivery, isGenuine: boolean): void {
-    for (const lie of isGenuine ? liesIn(message, this.#set) : []) this.#output.evidence(lie);
+  #verified(now: Micros, sender: number, message: Delivery, isGenuine: boolean): void {
+    for (const evidence of isGenuine ? equivocationsIn(message, this.#set) : []) this.#output.evidence(evidence);
     if (!isGenuine && message.type === 'answer') this.#repair.gone(sender, message.root);
     else if (message.type === 'answer') this.#answered(now, sender, message);
     else if (isGenuine) this.#written(now, sender, message.rows);
@@ -266,8 +279,8 @@ export class MerkleTree implements ConsensusMechanism<G> {
     const theirs = matrix[sender]!;
     if (!covers(this.#set.vector, theirs)) this.#catchUp(now, sender, root, theirs);
     // Reply even when up to date if the sender does not know that yet. This is how tombstones become stable.
-    const isNews = !equalVectors(matrix[this.#self]!, this.#set.vector) || this.#end.cut.isAheadOf(cut);
-    if (!answered && (isNews || !covers(theirs, this.#set.vector))) this.#sendDigest(sender, true);
+    const isPeerStale = !equalVectors(matrix[this.#self]!, this.#set.vector) || this.#end.cut.isAheadOf(cut);
+    if (!answered && (isPeerStale || !covers(theirs, this.#set.vector))) this.#sendDigest(sender, true);
   }
 
   /** Adopts the peer's vector if the roots are equal, and otherwise starts a repair from the peer's tree. */
@@ -322,15 +335,15 @@ export class MerkleTree implements ConsensusMechanism<G> {
     this.#takeNext(); // a repair may have unblocked buffered rows
     if (this.#early.count === 0) this.#timer.gapClosed();
     this.#collect(now);
-    const final = () => ({ position: this.#here(), state: encodeSealedState(this.#set) });
+    const final = () => ({ position: this.#position(), state: encodeSealedState(this.#set) });
     if (this.#end.settle(this.#output, this.#set.vector, final)) this.#disk.cut(this.#end.cut);
     if (this.#peers.length === 0) return;
     const overdue = this.#repair.overdue(now);
     if (overdue !== null) this.#send(this.#members[overdue.peer]!, overdue.message);
     const asked = this.#timer.gapDue(now, this.#prng.pick(this.#peers), this.#prng);
     if (asked !== null) this.#sendDigest(asked, false);
-    const isInformed = (k: number): boolean => equalVectors(this.#matrix[k]!, this.#set.vector);
-    const lagging = this.#end.frozen && !this.#end.sealed ? this.#peers : this.#peers.filter((k) => !isInformed(k));
+    const isUpToDate = (k: number): boolean => equalVectors(this.#matrix[k]!, this.#set.vector);
+    const lagging = this.#end.frozen && !this.#end.sealed ? this.#peers : this.#peers.filter((k) => !isUpToDate(k));
     if (this.#timer.digestDue(now, lagging.length > 0, this.#prng)) {
       this.#sendDigest(this.#prng.pick(lagging.length > 0 ? lagging : this.#peers), false);
     }
@@ -340,19 +353,19 @@ export class MerkleTree implements ConsensusMechanism<G> {
    * Whether writing has stopped for this epoch: the member has frozen, or a false claim used up its sequence numbers.
    */
   get #isClosed(): boolean {
-    return this.#end.frozen || this.#set.vector[this.#self] === MOST_COUNTED;
+    return this.#end.frozen || this.#set.vector[this.#self] === MAX_COUNTER;
   }
 
   /** Collection writes to a reserved key, whose versions a Byzantine member may have used up. */
   get #mayCollect(): boolean {
-    return !this.#isClosed && this.#set.find(RESERVED + this.#init.self)?.counter !== MOST_COUNTED;
+    return !this.#isClosed && this.#set.find(RESERVED + this.#init.self)?.counter !== MAX_COUNTER;
   }
 
   #collect(now: Micros): void {
     if (!this.#mayCollect) return;
     const horizon = this.#collector.settle(now, this.#set, this.#members, this.#matrix);
     if (horizon === null) return;
-    this.#write(this.#set.next(this.#self, RESERVED + this.#init.self, 'collect', encodeHorizon(horizon)), NOBODY);
+    this.#write(this.#set.next(this.#self, RESERVED + this.#init.self, 'collect', encodeHorizon(horizon)), NO_SESSION);
   }
 
   nextDeadline(): Micros | null {
@@ -370,7 +383,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
       term: 0,
       position: this.#output.position,
       ready: !this.#end.frozen,
-      detail: { ...this.#set.figures, ...this.#repair.figures, ...this.#early.figures, ...dropped },
+      detail: { ...this.#set.counters, ...this.#repair.counters, ...this.#early.counters, ...dropped },
     };
   }
 

@@ -1,7 +1,7 @@
 import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
 import { toHex } from './hex.ts';
 import { leafHash, type Row } from './row.ts';
-import { find, hashOfPage, pageHash, placeOf, type Page, type Tree } from './search-tree.ts';
+import { find, hashOfPage, pageHash, indexOfKey, type Page, type Tree } from './search-tree.ts';
 
 /** One page on the path to the root. `at` is the index of the row in the first step, and of the child in the others. */
 interface Step {
@@ -23,7 +23,7 @@ export function proveInclusion(tree: Tree, key: string): InclusionProof | null {
   const steps: Step[] = [];
   let page = tree;
   while (page !== null) {
-    const place = placeOf(page, key);
+    const place = indexOfKey(page, key);
     steps.unshift(stepOf(page, place));
     if (page.leaves[place]?.row.key === key) return steps;
     page = page.children[place]!;

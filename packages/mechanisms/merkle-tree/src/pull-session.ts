@@ -142,16 +142,16 @@ export class PullSession {
   }
 
   /** Returns 'ask' if the last request should be retried, 'dead' if the peer has timed out, and otherwise null. */
-  overdue(now: Micros, pause: Micros): 'ask' | 'dead' | null {
-    if (now < this.deadline(pause)) return null;
-    if (now >= this.#heard + MAX_SILENCE * pause) return 'dead';
+  overdue(now: Micros, retryInterval: Micros): 'ask' | 'dead' | null {
+    if (now < this.deadline(retryInterval)) return null;
+    if (now >= this.#heard + MAX_SILENCE * retryInterval) return 'dead';
     this.#askedAt = now;
     this.#wait = Math.min(2 * this.#wait, LONGEST_WAIT);
     return 'ask';
   }
 
-  deadline(pause: Micros): Micros {
-    return Math.min(this.#askedAt + this.#wait * pause, this.#heard + MAX_SILENCE * pause);
+  deadline(retryInterval: Micros): Micros {
+    return Math.min(this.#askedAt + this.#wait * retryInterval, this.#heard + MAX_SILENCE * retryInterval);
   }
 
   clone(): PullSession {

@@ -1,5 +1,5 @@
 import { sameBytes } from '@hypersync/consensus-kit';
-import { compareVersions, messageShare, type Row, type Version } from './row.ts';
+import { compareVersions, messageCost, type Row, type Version } from './row.ts';
 import {
   hashOfPage,
   pageHash,
@@ -57,7 +57,7 @@ function answerRows(part: Tree, { low, high }: Range, budget: number): Answer {
   const rows: Row[] = [];
   let bytes = 0;
   for (const row of rowsOf(part)) {
-    bytes += messageShare(row);
+    bytes += messageCost(row);
     if (bytes > budget && rows.length > 0) return { mode: 'rows', low, high, rows, upTo: row.key };
     rows.push(row);
   }
@@ -95,7 +95,7 @@ function summaryBytes({ key, author }: Summary): number {
 
 export function answerBytes(answer: Answer): number {
   if (answer.mode === 'page') return answer.summaries.reduce((sum, summary) => sum + summaryBytes(summary), 64);
-  return answer.rows.reduce((sum, row) => sum + messageShare(row), 64);
+  return answer.rows.reduce((sum, row) => sum + messageCost(row), 64);
 }
 
 /**
@@ -117,17 +117,17 @@ export function isWellFormed(answer: Answer): boolean {
 /** A range to fetch, with its expected hash and the parts received so far if the answer spans several messages. */
 export interface Wanted extends Range {
   readonly hash: Uint8Array;
-  readonly begun: Begun | null;
+  readonly begun: PartialAnswer | null;
 }
 
-interface Begun {
+interface PartialAnswer {
   readonly level: number;
   readonly leaves: readonly Uint8Array[];
   readonly children: readonly (Uint8Array | null)[];
   readonly rows: readonly Row[];
 }
 
-const NOTHING_YET: Begun = { level: 0, leaves: [], children: [], rows: [] };
+const NO_PARTS: PartialAnswer = { level: 0, leaves: [], children: [], rows: [] };
 
 function hashOfWhole(
   level: number,
@@ -161,7 +161,7 @@ export function compareAnswer(
   find: (key: string) => Leaf | undefined,
 ): Differences | null {
   const { low, high, hash } = wanted;
-  const begun = wanted.begun ?? NOTHING_YET;
+  const begun = wanted.begun ?? NO_PARTS;
   if (answer.mode === 'rows') {
     const rows = [...begun.rows, ...answer.rows];
     // Continue a truncated answer after its last row.

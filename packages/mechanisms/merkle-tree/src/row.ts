@@ -4,9 +4,9 @@ import type { NodeId } from '@hypersync/interface';
 
 export const VALUE_BYTES = LIMITS.proposalBytes;
 /** Largest counter or sequence number that is decoded. It is exact as a double and unreachable in normal use. */
-export const MOST_COUNTED = 2 ** 52;
+export const MAX_COUNTER = 2 ** 52;
 /** Largest value to which a received row advances the Lamport clock, so that one row cannot exhaust all versions. */
-export const MOST_FOLLOWED = 2 ** 51;
+export const MAX_CLOCK = 2 ** 51;
 /** Key prefix of collect rows. Client keys must not start with it. */
 export const RESERVED = '\u0000';
 
@@ -51,9 +51,9 @@ export function writeRow(writer: ByteWriter, row: Row): void {
 
 export function readRow(reader: ByteReader): Row {
   const key = reader.string(KEY_BYTES);
-  const counter = reader.varint(MOST_COUNTED);
+  const counter = reader.varint(MAX_COUNTER);
   const author = reader.string(64);
-  const sequence = reader.varint(MOST_COUNTED);
+  const sequence = reader.varint(MAX_COUNTER);
   const kind = KINDS[reader.u8()];
   if (kind === undefined || counter < 1 || (sequence < 1 && kind !== 'value') || !key.isWellFormed()) reader.fail();
   if (kind === 'collect' ? key !== RESERVED + author : key.startsWith(RESERVED)) reader.fail();
@@ -73,7 +73,7 @@ export function rowBytes(row: Row): number {
 const VERIFICATION = 2_048;
 
 /** Returns the bytes of message budget that a row uses, including the cost of verifying it. */
-export function messageShare(row: Row): number {
+export function messageCost(row: Row): number {
   return rowBytes(row) + (row.signature === undefined ? 0 : VERIFICATION);
 }
 

@@ -145,7 +145,7 @@ export function find<R extends Keyed>(tree: Tree<R>, key: string): R | undefined
 export function findLeaf<R extends Keyed>(tree: Tree<R>, key: string): Leaf<R> | undefined {
   let page = tree;
   while (page !== null) {
-    const at = placeOf(page, key);
+    const at = indexOfKey(page, key);
     if (page.leaves[at]?.row.key === key) return page.leaves[at];
     page = page.children[at]!;
   }
@@ -164,7 +164,7 @@ export function putLeaf<R extends Keyed>(tree: Tree<R>, leaf: Leaf<R>): Page<R> 
 /** Replaces an existing key in place, without computing its level. Returns null if the key is absent. */
 function replaceLeaf<R extends Keyed>(page: Tree<R>, leaf: Leaf<R>): Page<R> | null {
   if (page === null) return null;
-  const at = placeOf(page, leaf.row.key);
+  const at = indexOfKey(page, leaf.row.key);
   if (page.leaves[at]?.row.key === leaf.row.key) {
     return pageOf(page.level, page.leaves.with(at, leaf), page.children);
   }
@@ -177,7 +177,7 @@ function insert<R extends Keyed>(page: Tree<R>, leaf: Leaf<R>, level: number): P
   if (page === null || page.level < level) {
     return pageOf(level, [leaf], [below(page, key), above(page, key)]);
   }
-  const at = placeOf(page, key);
+  const at = indexOfKey(page, key);
   if (page.level > level) return replaceChild(page, at, insert(page.children[at]!, leaf, level));
   const child = page.children[at]!;
   const children = page.children.toSpliced(at, 1, below(child, key), above(child, key));
@@ -187,7 +187,7 @@ function insert<R extends Keyed>(page: Tree<R>, leaf: Leaf<R>, level: number): P
 /** Returns the tree without this key. */
 export function remove<R extends Keyed>(page: Tree<R>, key: string): Tree<R> {
   if (page === null) return null;
-  const at = placeOf(page, key);
+  const at = indexOfKey(page, key);
   if (page.leaves[at]?.row.key !== key) {
     const child = page.children[at]!;
     const smaller = remove(child, key);
@@ -205,14 +205,14 @@ export function slice<R extends Keyed>(tree: Tree<R>, low: Bound, high: Bound): 
 
 function below<R extends Keyed>(page: Tree<R>, key: string): Tree<R> {
   if (page === null) return null;
-  const at = placeOf(page, key);
+  const at = indexOfKey(page, key);
   if (at === page.leaves.length && page.children[at] === null) return page;
   return make(page.level, page.leaves.slice(0, at), [...page.children.slice(0, at), below(page.children[at]!, key)]);
 }
 
 function above<R extends Keyed>(page: Tree<R>, key: string): Tree<R> {
   if (page === null) return null;
-  const at = placeOf(page, key);
+  const at = indexOfKey(page, key);
   if (page.leaves[at]?.row.key === key) {
     return make(page.level, page.leaves.slice(at + 1), page.children.slice(at + 1));
   }
@@ -248,7 +248,7 @@ function make<R extends Keyed>(level: number, leaves: readonly Leaf<R>[], childr
 }
 
 /** Returns the index of the first leaf whose key is not less than `key`. */
-export function placeOf<R extends Keyed>(page: Page<R>, key: string): number {
+export function indexOfKey<R extends Keyed>(page: Page<R>, key: string): number {
   let low = 0;
   let high = page.leaves.length;
   while (low < high) {

@@ -6,7 +6,7 @@ import {
   find,
   findLeaf,
   pageHash,
-  placeOf,
+  indexOfKey,
   putLeaf,
   remove,
   rootHash,
@@ -134,7 +134,7 @@ function collect(page: PartialTree, low: Bound, high: Bound, from: string, to: s
   if (page === null || !meets(low, high, from, to)) return true;
   if (isClosed(page)) return false;
   const { leaves, children } = page;
-  for (let i = placeOf(page, from); i < children.length; i++) {
+  for (let i = indexOfKey(page, from); i < children.length; i++) {
     const [left, right] = [leaves[i - 1]?.row.key ?? low, leaves[i]];
     if (!collect(children[i]!, left, right?.row.key ?? high, from, to, hashes)) return false;
     if (right === undefined || right.row.key > to) break;

@@ -20,12 +20,12 @@ export function rowsIn(message: Delivery): readonly Row[] {
  * Whether a row may be sent when signatures are required. Transferred rows need none: every member starts with them and
  * never accepts them from a peer.
  */
-export function isPresentable(row: Row): boolean {
+export function isServable(row: Row): boolean {
   return row.sequence === 0 || row.signature !== undefined;
 }
 
 /** Returns the signatures to verify, skipping the rows that this member already has. */
-export function unproven(message: Delivery, set: KeyedSet): readonly Signed[] {
+export function signaturesToVerify(message: Delivery, set: KeyedSet): readonly Signed[] {
   const isNew = (row: Row): boolean => {
     const known = set.find(row.key);
     return row.sequence > 0 && (known === undefined || !isSame(known, row));
@@ -41,7 +41,7 @@ function isSame(a: Row, b: Row): boolean {
 }
 
 /** Returns a proof of equivocation for each row whose author also signed a different row with the same version. */
-export function liesIn(message: Delivery, set: KeyedSet): readonly Misbehaviour[] {
+export function equivocationsIn(message: Delivery, set: KeyedSet): readonly Misbehaviour[] {
   return rowsIn(message).flatMap((row) => {
     const known = row.signature === undefined ? undefined : set.find(row.key);
     if (known?.signature === undefined || compareVersions(known, row) !== 0 || isSame(known, row)) return [];
@@ -51,7 +51,11 @@ export function liesIn(message: Delivery, set: KeyedSet): readonly Misbehaviour[
 }
 
 /** Strips a digest of its unverifiable claims about third members. Keeps the sender's and the receiver's vectors. */
-export function ownWords(digest: MessageOf<'digest'>, sender: number, self: number): MessageOf<'digest'> {
+export function withoutThirdPartyClaims(
+  digest: MessageOf<'digest'>,
+  sender: number,
+  self: number,
+): MessageOf<'digest'> {
   const { matrix, cut } = digest;
   const nothing = zeroVector(matrix.length);
   return {

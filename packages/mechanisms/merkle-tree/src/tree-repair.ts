@@ -4,8 +4,8 @@ import type { Micros } from '@hypersync/interface';
 import type { KeyedSet } from './keyed-set.ts';
 import { PullSession, type Asked } from './pull-session.ts';
 import { answerBytes, answerRange, type Answer } from './range-diff.ts';
-import { messageShare, type Row } from './row.ts';
-import { isPresentable, rowsIn } from './signed-rows.ts';
+import { messageCost, type Row } from './row.ts';
+import { isServable, rowsIn } from './signed-rows.ts';
 import { find, type Tree } from './search-tree.ts';
 import { ServedTrees } from './served-trees.ts';
 import type { Message, MessageOf } from './wire.ts';
@@ -14,7 +14,7 @@ export interface RepairLimits {
   readonly maxPartBytes: number;
   readonly maxTransferBytes: number;
   /** Time before an unanswered request is first retried. */
-  readonly patience: Micros;
+  readonly retryInterval: Micros;
   /** If true, a row is served only with its author's signature. */
   readonly signs: boolean;
 }
@@ -37,7 +37,7 @@ export class TreeRepair {
   }
 
   /** Status counters. `repairs` counts the completed repairs. */
-  get figures(): { readonly repairs: number; readonly repairing: boolean } {
+  get counters(): { readonly repairs: number; readonly repairing: boolean } {
     return { repairs: this.#finished, repairing: this.#pull !== null };
   }
 
@@ -62,7 +62,7 @@ export class TreeRepair {
       const row = budget > 0 ? find(tree, key) : undefined;
       if (row === undefined) continue;
       rows.push(row);
-      budget -= messageShare(row);
+      budget -= messageCost(row);
     }
     for (const range of ask.ranges) {
       if (budget <= 0) break;
@@ -72,7 +72,7 @@ export class TreeRepair {
     }
     const answer = { type: 'answer', root, number: ask.number, answers, rows } as const;
     // A local row is not signed yet. Abort, so that the peer retries after the next digest.
-    return this.#limits.signs && !rowsIn(answer).every(isPresentable) ? { type: 'gone', root } : answer;
+    return this.#limits.signs && !rowsIn(answer).every(isServable) ? { type: 'gone', root } : answer;
   }
 
   /** Starts a repair from the peer's tree and returns the first request. Returns null if one is already running. */
@@ -105,14 +105,14 @@ export class TreeRepair {
   /** Returns the request to retry, if one is due. Aborts the repair if the peer has timed out. */
   overdue(now: Micros): { readonly peer: number; readonly message: Message } | null {
     const pull = this.#pull;
-    const verdict = pull?.overdue(now, this.#limits.patience) ?? null;
+    const verdict = pull?.overdue(now, this.#limits.retryInterval) ?? null;
     if (verdict === 'dead') this.#pull = null;
     if (pull === null || verdict !== 'ask') return null;
     return { peer: pull.peer, message: { type: 'ask', root: pull.root, ask: pull.lastAsk() } };
   }
 
   get deadline(): Micros {
-    return this.#pull?.deadline(this.#limits.patience) ?? Number.POSITIVE_INFINITY;
+    return this.#pull?.deadline(this.#limits.retryInterval) ?? Number.POSITIVE_INFINITY;
   }
 
   clone(): TreeRepair {

@@ -5,7 +5,7 @@ import type { Epoch, NodeId } from '@hypersync/interface';
 import { toHex } from './hex.ts';
 import type { Ask } from './pull-session.ts';
 import type { Answer, Range, Summary } from './range-diff.ts';
-import { MOST_COUNTED, readRow, writeRow, type Row } from './row.ts';
+import { MAX_COUNTER, readRow, writeRow, type Row } from './row.ts';
 import type { Bound } from './search-tree.ts';
 
 const VERSION = 1;
@@ -88,7 +88,7 @@ function readBody(reader: ByteReader, members: readonly NodeId[]): Message | nul
       const root = reader.raw(32);
       const matrix: Vector[] = [];
       for (let i = 0; i < members.length && reader.ok; i++) matrix.push(readVector(reader, members.length));
-      if (matrix.some((row) => row.some((counter) => counter > MOST_COUNTED))) reader.fail();
+      if (matrix.some((row) => row.some((counter) => counter > MAX_COUNTER))) reader.fail();
       return { type: 'digest', answered, root, matrix, cut: FrontierCut.read(reader, members.length) };
     }
     case TAG.ask: {

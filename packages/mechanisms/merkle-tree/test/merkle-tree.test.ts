@@ -4,7 +4,7 @@ import type { ConvergentOp, Outcome } from '@hypersync/interface';
 import plugin, { decodeProof, verifyInclusion } from '../src/index.ts';
 import type { Row } from '../src/row.ts';
 import { rootHash } from '../src/search-tree.ts';
-import { batches } from '../src/step-notes.ts';
+import { batches } from '../src/step-batch.ts';
 import { encodeMessage } from '../src/wire.ts';
 import { Cluster } from '@hypersync/testkit/replica-cluster';
 

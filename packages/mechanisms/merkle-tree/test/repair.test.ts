@@ -190,7 +190,7 @@ describe('repair by range diff', () => {
 
 describe('both sides of a repair', () => {
   it('end it when the tree is not at hand any more, and take nothing over', () => {
-    const limits = { maxPartBytes: 1_000, maxTransferBytes: 10_000, patience: 100, signs: false };
+    const limits = { maxPartBytes: 1_000, maxTransferBytes: 10_000, retryInterval: 100, signs: false };
     const [reader, server] = [new TreeRepair(limits), new TreeRepair(limits)];
     const set = new KeyedSet(MEMBERS);
     set.join([set.next(0, 'k', 'value', new Uint8Array(1))], [1, 0]);
@@ -201,9 +201,9 @@ describe('both sides of a repair', () => {
     expect(server.answer(1, ask)).toEqual({ type: 'gone', root });
     expect(reader.begin(0, 0, root, set.vector)).toBeNull(); // one at a time
     reader.gone(1, root);
-    expect(reader.figures.repairing).toBe(true); // somebody else's tree
+    expect(reader.counters.repairing).toBe(true); // somebody else's tree
     reader.gone(0, root);
-    expect(reader.figures.repairing).toBe(false);
+    expect(reader.counters.repairing).toBe(false);
     const empty = { type: 'answer' as const, root, number: 1, answers: [], rows: [] };
     expect(reader.answered(0, 0, new KeyedSet(MEMBERS), empty)).toBeNull();
   });
@@ -234,7 +234,7 @@ describe('the keyed set', () => {
         for (const { row } of order) other.join([row], other.vector);
         other.join([], vector);
         expect(other.root()).toBe(one.root());
-        expect(other.figures).toEqual(one.figures);
+        expect(other.counters).toEqual(one.counters);
       }),
       { numRuns: 100 },
     );

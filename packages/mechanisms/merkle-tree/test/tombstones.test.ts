@@ -62,7 +62,7 @@ describe('a tombstone', () => {
     const row = set.next(0, '\u0000a', 'collect', encodeHorizon([1, 0, 0]));
     const change = set.join([row], [2, 0, 0]);
     expect(change.erased).toEqual(['k']);
-    expect(set.figures).toMatchObject({ tombstones: 0, rows: 1 });
+    expect(set.counters).toMatchObject({ tombstones: 0, rows: 1 });
     const late = {
       key: 'k',
       counter: 1,
@@ -72,7 +72,7 @@ describe('a tombstone', () => {
       value: new Uint8Array(0),
     };
     set.join([late], [2, 0, 0]); // a member that has not collected yet still has it
-    expect(set.figures).toMatchObject({ tombstones: 0, rows: 1 });
+    expect(set.counters).toMatchObject({ tombstones: 0, rows: 1 });
     const collector = new TombstoneCollector(0);
     expect(
       collector.settle(0, set, MEMBERS, [

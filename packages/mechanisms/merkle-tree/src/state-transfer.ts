@@ -8,14 +8,14 @@ import { readRow, RESERVED, rowBytes, writeRow, type Row } from './row.ts';
  * The state transferred between epochs: the values in key order. Tombstones are dropped, because no older write can
  * enter the next epoch. Versions restart there, and transferred rows have `sequence` 0 and are never sent.
  */
-const estate: Estate<readonly Row[]> = {
+const stateFormat: Estate<readonly Row[]> = {
   label: 'merkle-tree 1',
   write: (writer, rows) => writer.list(rows, writeRow),
   read(reader) {
     const rows = reader.list(reader.remaining, readRow);
-    const isInherited = ({ key, sequence }: Row, i: number): boolean =>
+    const isTransferred = ({ key, sequence }: Row, i: number): boolean =>
       sequence === 0 && !key.startsWith(RESERVED) && (i === 0 || rows[i - 1]!.key < key);
-    if (!rows.every(isInherited)) reader.fail();
+    if (!rows.every(isTransferred)) reader.fail();
     return rows;
   },
   entries: (rows) => rows.map(({ key, value }) => ({ key, values: [value] })),
@@ -37,13 +37,13 @@ const estate: Estate<readonly Row[]> = {
   },
 };
 
-export const heritage = heritageOf(estate);
+export const heritage = heritageOf(stateFormat);
 
 /** Encodes the final state of the epoch. All members produce the same bytes. */
 export function encodeSealedState(set: KeyedSet): Uint8Array {
   const values = [...set.rows()].filter(({ kind }) => kind === 'value');
   return stateOf(
-    estate,
+    stateFormat,
     values.map((row) => ({ ...row, counter: 1, sequence: 0 })),
   );
 }

@@ -1,6 +1,6 @@
 import type { Decision, Position, Ticket } from '@hypersync/interface';
 import { certificateOf } from './proof.ts';
-import { messageShare, type Row } from './row.ts';
+import { messageCost, type Row } from './row.ts';
 import type { Tree } from './search-tree.ts';
 
 /** The client session and sequence number of an operation. Session 0 means none. */
@@ -15,7 +15,7 @@ interface RowChange {
 }
 
 /** A step with more changes than this attaches no inclusion proofs, because they would outweigh the changes. */
-const MOST_PROOFS = 64;
+const MAX_PROOFS = 64;
 
 /** Builds the decisions of one step, all with the step's final position. */
 export function decisionsOf(
@@ -25,7 +25,7 @@ export function decisionsOf(
 ): readonly Decision<'convergent'>[] {
   return changes.map(({ row, origin }) => {
     const { author: proposer, key, value } = row;
-    const certificate = changes.length <= MOST_PROOFS ? certificateOf(tree, row) : new Uint8Array(0);
+    const certificate = changes.length <= MAX_PROOFS ? certificateOf(tree, row) : new Uint8Array(0);
     return { position, proposer, ...origin, key, value, certificate };
   });
 }
@@ -38,7 +38,7 @@ export interface OwnWrite extends Origin {
  * Collects the changes of one step, so that they are emitted together with one position. Computing the root is the main
  * cost of a write, and a batch pays it once. Empty between steps.
  */
-export class StepNotes {
+export class StepBatch {
   #changes: RowChange[] = [];
   #writes: OwnWrite[] = [];
   #rows: Row[] = [];
@@ -80,13 +80,13 @@ export function* batches(rows: readonly Row[], budget: number): Generator<readon
   let batch: Row[] = [];
   let bytes = 0;
   for (const row of rows) {
-    if (batch.length > 0 && bytes + messageShare(row) > budget) {
+    if (batch.length > 0 && bytes + messageCost(row) > budget) {
       yield batch;
       batch = [];
       bytes = 0;
     }
     batch.push(row);
-    bytes += messageShare(row);
+    bytes += messageCost(row);
   }
   if (batch.length > 0) yield batch;
 }

@@ -4,7 +4,7 @@ import type { KeyedSet } from './keyed-set.ts';
 import type { Tree } from './search-tree.ts';
 
 /** Converts the state of a set to the interface's position. Cached, because most steps change nothing. */
-export class Place {
+export class Positions {
   readonly #epoch: Epoch;
   readonly #members: readonly NodeId[];
   #last: { readonly vector: Vector; readonly tree: Tree; readonly position: Position<'convergent'> } | null = null;
