@@ -105,7 +105,7 @@ export function readImage(image: DurableImage, epoch: Epoch, members: readonly N
   const meta = image.get(META);
   if (meta?.length !== expected.length || !meta.every((byte, i) => byte === expected[i])) {
     throw new RangeError(
-      `gossip: the durable state has another epoch, membership or format; expected epoch ${epoch} with members ${members.join(', ')}.`,
+      `gossip: the durable state belongs to another epoch, other members or another format; expected epoch ${epoch} with members ${members.join(', ')}.`,
     );
   }
   const [frontier, delivered] = readRecord(image, CLOCK, (reader) => [

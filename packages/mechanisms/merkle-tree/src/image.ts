@@ -72,7 +72,7 @@ export function readImage(image: DurableImage, epoch: Epoch, members: readonly N
   const meta = image.get(META);
   if (meta === undefined || !sameBytes(meta, expected)) {
     throw new RangeError(
-      `merkle-tree: the durable state has another epoch, membership or format; expected epoch ${epoch} with members ${members.join(', ')}.`,
+      `merkle-tree: the durable state belongs to another epoch, other members or another format; expected epoch ${epoch} with members ${members.join(', ')}.`,
     );
   }
   const { vector, clock } = readRecord(image, CLOCK, (reader) => ({

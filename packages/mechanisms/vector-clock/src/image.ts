@@ -71,7 +71,7 @@ export function readImage(image: DurableImage, epoch: Epoch, members: readonly N
   const meta = image.get(META);
   if (meta === undefined || !sameBytes(meta, encodeMeta(epoch, members))) {
     throw new RangeError(
-      `vector-clock: the durable state has another epoch, membership or format; expected epoch ${epoch} with members ${members.join(', ')}.`,
+      `vector-clock: the durable state belongs to another epoch, other members or another format; expected epoch ${epoch} with members ${members.join(', ')}.`,
     );
   }
   const clock = new ByteReader(require(image, CLOCK));
