@@ -7,13 +7,13 @@ import type { ReplicaState } from './replica-state.ts';
 
 export interface Circumstances {
   readonly self: number;
-  /** Wall clock, microseconds since 1970; 0 where nobody tells it. */
+  /** Wall clock in microseconds since 1970, or 0 if the driver provides none. */
   readonly wall: number;
-  /** Live entries may take so many bytes before nothing is added any more. */
+  /** State size in bytes above which mutations that add data are rejected. */
   readonly maxBytes: number;
 }
 
-/** The delta that the operation makes of this state, or why it cannot be taken. */
+/** Returns the delta for a mutation, or the reason to reject it. */
 export function admit(
   state: ReplicaState,
   op: Extract<ConvergentOp, { kind: 'mutate' }>,

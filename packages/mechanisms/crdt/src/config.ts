@@ -6,49 +6,50 @@ export const SETTINGS = {
     min: 10,
     max: 60_000,
     default: 100,
-    reason: 'below 10 ms digests outweigh the deltas, above a minute lost deltas stay lost for too long',
+    reason:
+      'digests are sent at this interval; a shorter one costs more than the deltas, and a longer one delays repair',
   },
   idleIntervalMs: {
     min: 100,
     max: 600_000,
     default: 2_000,
-    reason: 'the pause between digests while every member is known to have everything; must not be a busy loop',
+    reason: 'digests are sent at this interval while all members are known to be up to date',
   },
   repairDelayMs: {
     min: 1,
     max: 10_000,
     default: 40,
-    reason: 'how long a reordered delta may be late before its loss is assumed; zero would ask for everything twice',
+    reason: 'a missing delta is assumed lost after this delay; without one, every reordered delta would be sent twice',
   },
   maxEarlyDeltas: {
     min: 1,
     max: 65_536,
     default: 256,
-    reason: 'deltas held back until their base arrives; more are dropped and come again by repair',
+    reason: 'this many out-of-order deltas are buffered; further deltas are dropped and repaired later',
   },
   maxLogDots: {
     min: 16,
     max: 10_000_000,
     default: 65_536,
-    reason: 'dots in the delta log; a member further behind than that is given the whole state',
+    reason: 'the delta log holds this many dots; a member that is further behind receives the full state',
   },
   maxPartBytes: {
     min: 4_096,
     max: 2_097_152,
     default: 262_144,
-    reason: 'bytes of one message of repair; larger answers come in parts, and a part must fit a message of 4 MiB',
+    reason: 'a larger repair reply is split into parts of this size, each of which must fit in a 4 MiB message',
   },
   maxTransferBytes: {
     min: 2_097_152,
     max: 1_073_741_824,
     default: 134_217_728,
-    reason: 'bytes of one answer in parts, kept in memory by both sides; must exceed what maxStateBytes encodes to',
+    reason: 'both sides buffer a multi-part reply of up to this size, so the whole encoded state must fit',
   },
   maxStateBytes: {
     min: 1_048_576,
     max: 536_870_912,
     default: 67_108_864,
-    reason: 'bytes of live entries; beyond it mutations that add are refused as overloaded',
+    reason: 'mutations that add data are rejected as "overloaded" when the state exceeds this size',
   },
 } as const satisfies Readonly<Record<string, IntegerSetting>>;
 
@@ -58,12 +59,12 @@ export function validateConfig(config: Readonly<Record<string, unknown>>, _nodes
   const problems = integerProblems(SETTINGS, config);
   if (problems.length > 0) return problems;
   const { maxTransferBytes, maxStateBytes } = readConfig(config);
-  // Every member may add up to the limit at the same time before it hears of the others.
+  // Concurrent mutations can push the merged state above `maxStateBytes`.
   if (maxTransferBytes < 2 * maxStateBytes) {
     problems.push({
       key: 'maxTransferBytes',
       allowed: `at least twice maxStateBytes (${2 * maxStateBytes})`,
-      reason: 'a whole state that cannot be transferred would leave a member behind for ever',
+      reason: 'a lagging member can never catch up if the whole state does not fit in one transfer',
     });
   }
   return problems;

@@ -61,13 +61,13 @@ export class Crdt implements ConsensusMechanism<G> {
   #sessions = new SessionTable();
   #end: EpochEnd<G>;
   #timer: AntiEntropyTimer;
-  /** Row k: what member k is known to have made durable. Row `self` is kept at the state's vector. */
+  /** Matrix clock: row k is the latest known durable vector of member k. Row `self` equals the state's vector. */
   #matrix: Vector[];
   #wall: Micros = 0;
-  /** Deltas of this step, told to all at its end; empty between steps. */
+  /** Local deltas to broadcast at the end of this step. Empty between steps. */
   readonly #outgoing: Uint8Array[] = [];
   #fresh = true;
-  /** Messages that said nothing or what is not theirs to say; whole states and parts that were given. */
+  /** Status counters: malformed and forged messages received, and full states and parts sent. */
   #counts = { malformed: 0, forged: 0, wholes: 0, parts: 0 };
 
   private constructor(init: MechanismInit) {
@@ -89,7 +89,10 @@ export class Crdt implements ConsensusMechanism<G> {
     this.#matrix = Array.from({ length: count }, () => zeroVector(count));
   }
 
-  /** Continues from `durable`; throws when it belongs to another epoch or membership, or is damaged. */
+  /**
+   * Creates a replica from its durable state.
+   * @throws RangeError if the state is corrupt or belongs to another epoch or membership.
+   */
   static create(init: MechanismInit, durable: DurableImage): Crdt {
     const node = new Crdt(init);
     const restored = readImage(durable, init.epoch, node.#members);
@@ -131,15 +134,15 @@ export class Crdt implements ConsensusMechanism<G> {
       case 'durable':
         return this.#output.durable(input.token);
       case 'clock':
-        this.#wall = Math.max(0, Math.floor((input.earliest + input.latest) / 2)); // also back: errors are mended
+        this.#wall = Math.max(0, Math.floor((input.earliest + input.latest) / 2)); // may move backwards
         return;
       case 'time':
-      case 'transfer': // for other capabilities
+      case 'transfer': // this input and those below are not used
       case 'reconfigure':
       case 'suspicion':
       case 'compact':
       case 'signed':
-      case 'verified': // nothing here depends on them
+      case 'verified': // timers run at the end of the step
     }
   }
 
@@ -179,7 +182,7 @@ export class Crdt implements ConsensusMechanism<G> {
     return new ImageWriter(this.#output);
   }
 
-  /** Memory and disk together; the output holds everything else back until the disk has it. */
+  /** Logs, persists and delivers a change. `StableOutput` holds back all later effects until the write is durable. */
   #join(change: Change, origin: Origin): void {
     this.#matrix[this.#self] = this.#state.vector;
     this.#log.record(change, this.#state.vector);
@@ -215,7 +218,7 @@ export class Crdt implements ConsensusMechanism<G> {
     }
   }
 
-  /** `own`: the sender says that these are its own mutations, so the dots must be its own, too. */
+  /** Handles a received delta. With `own`, it is a broadcast and must contain only the sender's dots. */
   #delta(now: Micros, sender: number, bytes: Uint8Array, whose: 'own' | 'any'): void {
     const delta = decodeDelta(bytes, this.#members.length);
     if (delta === null) {
@@ -227,10 +230,10 @@ export class Crdt implements ConsensusMechanism<G> {
       return;
     }
     this.#acknowledge(sender, delta.upTo);
-    // After the cut nobody has anything new; what claims otherwise is not of a correct member.
+    // Ignore deltas that add nothing, and those beyond the end-of-epoch cut, which no correct member sends.
     if (covers(this.#state.vector, delta.upTo) || !this.#end.admits(delta.upTo)) return;
     if (delta.upTo[this.#self]! > this.#state.vector[this.#self]!) {
-      this.#counts.forged++; // claims an event of this member that it never made
+      this.#counts.forged++; // covers a dot that this member never issued
       return;
     }
     if (this.#state.accepts(delta)) this.#joinFrom(sender, delta);
@@ -253,7 +256,7 @@ export class Crdt implements ConsensusMechanism<G> {
     if (this.#end.learn(sender, cut, this.#state.vector)) this.#freeze();
     const theirs = matrix[sender]!;
     if (!covers(theirs, this.#state.vector)) this.#answer(now, sender, theirs);
-    // Also who lacks nothing answers, if the asker does not know so: that is how logs become short.
+    // Reply even when up to date if the sender does not know that yet. This lets it prune its delta log.
     const isNews = !equalVectors(matrix[this.#self]!, this.#state.vector) || this.#end.cut.isAheadOf(cut);
     if (!answered && (isNews || !covers(this.#state.vector, theirs))) this.#ask(now, sender);
   }
@@ -277,7 +280,7 @@ export class Crdt implements ConsensusMechanism<G> {
     this.#log.prune(meetVectors(this.#matrix));
   }
 
-  /** Only wants to be given something, so not while something large is coming in. */
+  /** Requests the missing deltas, unless a multi-part transfer is in progress. */
   #ask(now: Micros, to: number): void {
     if (!this.#transfers.isReceiving(now)) this.#sendTo(to, this.#digestMessage(true));
   }
@@ -294,7 +297,7 @@ export class Crdt implements ConsensusMechanism<G> {
     if (this.#members.length > 1) this.#output.send(to, encodeMessage(this.#init.epoch, message), lane);
   }
 
-  // The end of the epoch
+  // End of the epoch
 
   #stop(input: Stop): void {
     if (!this.#end.stop(this.#output, input, this.#state.vector)) return;
@@ -302,13 +305,16 @@ export class Crdt implements ConsensusMechanism<G> {
     this.#send('all', this.#digestMessage(false));
   }
 
-  /** What came too early from members who are lost is too late now; of others it comes again by repair. */
+  /**
+   * Persists the cut. If members are declared lost, the out-of-order buffer is emptied: their buffered deltas must not
+   * be applied, and repair resends those of the others.
+   */
   #freeze(): void {
     this.#disk.cut(this.#end.cut);
     if (this.#end.cut.lost.length > 0) this.#early = new EarlyDeltas(this.#config.maxEarlyDeltas);
   }
 
-  // Time
+  // Timers
 
   #settle(now: Micros): void {
     const final = () => ({ position: this.#here(), state: encodeSealedState(this.#state) });
@@ -327,7 +333,7 @@ export class Crdt implements ConsensusMechanism<G> {
       this.#sendTo(this.#prng.pick(lagging.length > 0 ? lagging : peers), this.#digestMessage(false));
   }
 
-  /** Deleted elements go when all have what was known of them; then the disk follows in what has changed in sequences. */
+  /** Collects causally stable tombstones, then persists the runs that changed in this step. */
   #collectGarbage(): void {
     if (this.#state.hasGarbage) this.#state.collectGarbage(meetVectors(this.#matrix), this.#matrix.reduce(joinVectors));
     this.#disk.runs(this.#state);
@@ -338,7 +344,7 @@ export class Crdt implements ConsensusMechanism<G> {
     return Math.min(this.#timer.deadline, this.#transfers.deadline);
   }
 
-  /** What is in memory under a name, for observers: it may not be durable yet. */
+  /** Returns the in-memory values of an object, for inspection. They may not be durable yet. */
   peek(name: string): readonly CrdtValue[] {
     return valuesOf(this.#state.node(name));
   }

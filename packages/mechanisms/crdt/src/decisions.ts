@@ -3,14 +3,14 @@ import { valuesOf } from './objects.ts';
 import type { Change, ReplicaState } from './replica-state.ts';
 import { encodeValue } from './value.ts';
 
-/** Who brought a change: the client's session here, or a peer. */
+/** The source of a change: a local client session, or a peer (session 0). */
 export interface Origin {
   readonly proposer: NodeId;
   readonly session: number;
   readonly sequence: number;
 }
 
-/** One decision per name under which something changed, with its new value. */
+/** Returns one decision per changed object, with its new value. */
 export function decisionsOf(
   state: ReplicaState,
   { names }: Change,
@@ -21,10 +21,10 @@ export function decisionsOf(
   return [...names].map((key) => ({ ...origin, position, key, value: toldValue(state, key), certificate }));
 }
 
-/** What weighs more (see ObjectNode: about 64 entries, 64 KiB or 1,000 elements) is not told on every change, but left to be read. */
+/** Largest `ObjectNode.weight` for which a decision includes the value: about 64 entries, 64 KiB or 1,000 elements. */
 const TOLD_WEIGHT = 65 * 1_024 - 1;
 
-/** The object's value as its listeners are told of it: empty where it is gone, of several types, or large. */
+/** Encodes an object's value for a decision. Empty if the object was removed, has several types or is too large. */
 function toldValue(state: ReplicaState, name: string): Uint8Array {
   const node = state.node(name);
   const values = node === null || node.weight > TOLD_WEIGHT ? [] : valuesOf(node);

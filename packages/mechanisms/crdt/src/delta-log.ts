@@ -3,7 +3,7 @@ import { rangeOfDot, type Delta } from './delta.ts';
 import { normalised, type DotRange } from './dots.ts';
 import type { Change, ReplicaState } from './replica-state.ts';
 
-/** One join: which dots came to life and which died by it, and the vector after it. */
+/** One join: the dots that it added and removed, and the resulting vector. */
 interface Step {
   readonly after: Vector;
   readonly added: readonly DotRange[];
@@ -11,9 +11,9 @@ interface Step {
 }
 
 /**
- * What changed lately, so that a peer that is a little behind gets a little: the delta-interval buffer of the paper's
- * algorithm 2, without payloads (they are in the state). It is volatile and bounded; whoever is behind its beginning gets
- * the whole state instead.
+ * The delta-interval buffer of algorithm 2 (Almeida, Shoker, Baquero 2018): recent changes, so that a slightly lagging
+ * peer gets a small delta. It holds only dots, because the payloads are in the state. It is volatile and bounded, and a
+ * peer that is behind its start gets the full state.
  */
 export class DeltaLog {
   readonly #maxDots: number;
@@ -21,13 +21,13 @@ export class DeltaLog {
   #steps: Step[] = [];
   #dots = 0;
 
-  /** `start` is the vector of the state right now. */
+  /** @param start The current vector of the state. */
   constructor(start: Vector, maxDots: number) {
     this.#start = start;
     this.#maxDots = maxDots;
   }
 
-  /** Ranges count as one. */
+  /** Size of the log. A range of dots counts as one. */
   get dots(): number {
     return this.#dots;
   }
@@ -41,7 +41,7 @@ export class DeltaLog {
     while (this.#dots > this.#maxDots) this.#forgetOldest();
   }
 
-  /** Forgets what everybody is known to have: `known` is included in every member's vector. */
+  /** Drops the steps covered by `known`, a vector that all members have reached. */
   prune(known: Vector): void {
     while (this.#steps.length > 0 && covers(known, this.#steps[0]!.after)) this.#forgetOldest();
   }
@@ -53,8 +53,8 @@ export class DeltaLog {
   }
 
   /**
-   * What a replica with vector `theirs` lacks. `whole` says that the log did not reach back. Payloads travel only for what
-   * the replica has not seen.
+   * Returns the delta for a replica with vector `theirs`. `whole` is true if the log is too short and the delta
+   * describes the full state. Either way, it has payloads only for dots that the replica has not seen.
    */
   missing(state: ReplicaState, theirs: Vector): { readonly delta: Delta; readonly whole: boolean } {
     const upTo = state.vector;
@@ -74,7 +74,7 @@ export class DeltaLog {
     return { delta: { since, base, upTo, entries, parts, kept, removed }, whole: false };
   }
 
-  /** Index of the first step that `base` does not include; vectors only grow along the log. */
+  /** Binary search for the first step that `base` does not cover. Vectors increase along the log. */
   #firstBeyond(base: Vector): number {
     let low = 0;
     let high = this.#steps.length;
@@ -103,10 +103,10 @@ export class DeltaLog {
   }
 }
 
-/** An empty step still costs its vector. */
+/** The extra 1 accounts for the step's vector. */
 const sizeOf = (step: Step): number => 1 + step.added.length + step.removed.length;
 
-/** The dots beyond `from` up to `to`. */
+/** Returns the dots in (`from`, `to`]. */
 function rangesBetween(from: Vector, to: Vector): DotRange[] {
   const ranges: DotRange[] = [];
   for (let author = 0; author < to.length; author++) {
@@ -116,7 +116,7 @@ function rangesBetween(from: Vector, to: Vector): DotRange[] {
   return ranges;
 }
 
-/** The parts of ranges beyond `from` and up to `to`. */
+/** Clips ranges to (`from`, `to`]. */
 function within(ranges: readonly DotRange[], from: Vector, to: Vector): DotRange[] {
   const parts: DotRange[] = [];
   for (const { author, counter, length } of ranges) {

@@ -17,17 +17,14 @@ import type { SequencePart } from './sequence/placement.ts';
 import { readRuns, writeRuns } from './sequence/run.ts';
 
 /**
- * What turns a state that includes `base` into one that includes `upTo`:
+ * A delta interval, which takes a state that covers `base` to one that covers `upTo`. Only a state that covers `base`
+ * may join it: the causal delta-merging condition (Almeida, Shoker, Baquero 2018, definition 5).
+ * - `entries`: the live entries above `base`.
+ * - `parts`: the sequence elements above `base`, including tombstones that may still be parents.
+ * - `kept`: the live dots in (`since`, `base`], without payloads, which the receiver has. Unlisted dots were removed.
+ * - `removed`: the dots up to `since` that were removed after `since`.
  *
- * - `entries`: the live entries beyond `base`.
- * - `parts`: the elements of sequences beyond `base`, the deleted ones too as long as something may hang on them.
- * - `kept`: the dots in (`since`, `base`] that live. The receiver has seen them, so their payload need not travel; one that
- *   is not listed died.
- * - `removed`: the dots within `since` that died after `since`.
- *
- * A delta right after one mutation has `since` = `base`. A whole state has `since` zero: then `kept` speaks for every dot.
- * Causal delta-merging condition (Almeida, Shoker, Baquero 2018, definition 5): only a state that includes `base` may
- * take the delta in.
+ * The delta of a single mutation has `since` equal to `base`. A full state has `since` zero, so `kept` covers all dots.
  */
 export interface Delta {
   readonly since: Vector;
@@ -41,11 +38,11 @@ export interface Delta {
 
 const MAX_ITEMS = 0xffff_ffff;
 
-/** Of an interval; and right after mutations of one member, of which little has to be told. */
+/** Encodings: a general interval, and a compact form for consecutive mutations of one member. */
 const INTERVAL = 0;
 const FRESH = 1;
 
-/** The one member whose dots the delta brings right after its base; null for any other delta. */
+/** Returns the author if the delta has `since` equal to `base` and advances exactly one member; otherwise null. */
 export function authorOf({ since, base, upTo }: Delta): number | null {
   let author: number | null = null;
   for (let i = 0; i < base.length; i++) {
@@ -82,7 +79,7 @@ export function encodeDelta(delta: Delta): Uint8Array {
   return writer.finish();
 }
 
-/** Null on anything that no correct replica writes. */
+/** Decodes a delta. Returns null if no correct replica could have written it. */
 export function decodeDelta(bytes: Uint8Array, members: number): Delta | null {
   const reader = new ByteReader(bytes);
   const delta = readDelta(reader, members);
@@ -100,7 +97,7 @@ function readDelta(reader: ByteReader, members: number): Delta {
   const kept = reader.list(MAX_ITEMS, () => readRange(reader, members));
   const removed = reader.list(MAX_ITEMS, () => readRange(reader, members));
   const delta = { since, base, upTo, entries, parts, kept, removed };
-  if (kind === INTERVAL && authorOf(delta) !== null) reader.fail(); // one encoding per delta
+  if (kind === INTERVAL && authorOf(delta) !== null) reader.fail(); // not canonical
   return delta;
 }
 
@@ -120,7 +117,7 @@ function readPart(reader: ByteReader, members: number): SequencePart {
   return { place, runs };
 }
 
-/** Every dot where it belongs, none twice, in the one order. */
+/** Checks that every dot is in the right interval, occurs once and is in canonical order. */
 function isSound(delta: Delta): boolean {
   const { since, base, upTo, entries, parts, kept, removed } = delta;
   if (!covers(upTo, base) || !covers(base, since)) return false;
@@ -139,14 +136,14 @@ function isAscending(dots: readonly Dot[]): boolean {
   return dots.every((dot, i) => i === 0 || compareDots(dots[i - 1]!, dot) < 0);
 }
 
-/** As `normalised` gives them. */
+/** Whether the ranges are sorted, disjoint and not adjacent, as `normalised` returns them. */
 function isNormal(ranges: readonly DotRange[]): boolean {
   const apart = (a: DotRange, b: DotRange): boolean =>
     a.author === b.author ? a.counter + a.length < b.counter : a.author < b.author;
   return ranges.every((range, i) => i === 0 || apart(ranges[i - 1]!, range));
 }
 
-/** The dots that the delta brings anew, in ranges. */
+/** Returns the dots that the delta adds. */
 export function dotsOf({ entries, parts }: Delta): DotRange[] {
   const ranges: DotRange[] = entries.map(rangeOfDot);
   for (const { runs } of parts) {
@@ -159,7 +156,7 @@ export function rangeOfDot({ author, counter }: Dot): DotRange {
   return { author, counter, length: 1 };
 }
 
-/** Groups of encoded deltas of at most `budget` bytes, or of one where that is larger. */
+/** Splits encoded deltas into batches of at most `budget` bytes. A larger delta gets a batch of its own. */
 export function* batchesOf(deltas: readonly Uint8Array[], budget: number): Generator<readonly Uint8Array[]> {
   let batch: Uint8Array[] = [];
   let bytes = 0;

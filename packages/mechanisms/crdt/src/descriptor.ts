@@ -7,7 +7,7 @@ export const DESCRIPTOR: Descriptor<'convergent'> = {
   guarantee: 'convergent',
   operations: ['mutate'],
   reads: ['causal', 'eventual'],
-  // Any number of crashed or separated members leaves the rest safe and available.
+  // The remaining members stay safe and available under any number of crashes and partitions.
   faults: {
     model: 'crash',
     safety: { numerator: 1, denominator: 1 },

@@ -6,13 +6,14 @@ import { deltaOf, usedOtherwise, valuesOf } from './objects.ts';
 import { ReplicaState } from './replica-state.ts';
 import type { CrdtValue } from './value.ts';
 
-/** How many dots of what changed lately are remembered, so that `missing` can be short. */
+/** Size of the delta log in dots. The log lets `missing` return a small delta. */
 const LOG_DOTS = 65_536;
 
 /**
- * The objects of one member without a cluster around them: bytes in, bytes out. For programs that bring their own transport
- * and storage, and to measure the types by themselves. One member is one author: two documents that act as the same member at the
- * same time give out the same dots and never agree again.
+ * A standalone replica of a set of CRDTs, for programs that provide their own transport and storage.
+ *
+ * Each replica needs its own member index. Two documents that write under the same index issue the same dots and
+ * diverge permanently.
  */
 export class CrdtDocument {
   readonly #self: number;
@@ -20,7 +21,10 @@ export class CrdtDocument {
   #state: ReplicaState;
   #log: DeltaLog;
 
-  /** `self` is this member's number, below `members`. */
+  /**
+   * @param self This replica's index, from 0 to `members - 1`.
+   * @param members The number of replicas.
+   */
   constructor(self: number, members: number) {
     this.#self = self;
     this.#members = members;
@@ -28,7 +32,7 @@ export class CrdtDocument {
     this.#log = new DeltaLog(this.#state.vector, LOG_DOTS);
   }
 
-  /** From what `save` gave; null on anything else. */
+  /** Restores a document from the output of `save`. Returns null if the bytes are malformed. */
   static load(bytes: Uint8Array, self: number, members: number): CrdtDocument | null {
     const whole = decodeDelta(bytes, members);
     const document = new CrdtDocument(self, members);
@@ -38,22 +42,32 @@ export class CrdtDocument {
     return document;
   }
 
-  /** What this document includes. */
+  /** The version vector of the mutations that this document includes. */
   get vector(): Vector {
     return this.#state.vector;
   }
 
-  /** Does it here and returns the delta for the others. Throws RangeError where the mutation is impossible in this state. */
+  /**
+   * Applies a mutation and returns the delta to send to the other replicas.
+   * @param wall Wall clock in microseconds since 1970, for last-writer-wins timestamps; 0 if there is none.
+   * @throws RangeError if the object has another type, an index or number is out of range, or maps nest too deeply.
+   */
   mutate(name: string, mutation: Mutation, wall: number = 0): Uint8Array {
     const isOther = usedOtherwise(this.#state, name, mutation);
     const delta = isOther ? null : deltaOf(this.#state, name, mutation, this.#self, wall);
     if (delta === null)
-      throw new RangeError(`${mutation.type} ${mutation.action} is impossible in the state of '${name}'`);
+      throw new RangeError(
+        `Cannot apply ${mutation.type} "${mutation.action}" to object "${name}": type mismatch, value out of range or nesting too deep.`,
+      );
     this.#log.record(this.#state.join(delta)!, this.#state.vector);
     return encodeDelta(delta);
   }
 
-  /** Joins a delta. `early`: not before this document includes what the delta builds on; `bad`: no correct member wrote it. */
+  /**
+   * Joins a delta from another replica.
+   * @returns `joined` on success, `early` if the delta depends on others that must be applied first, or `bad` if it is
+   * malformed.
+   */
   apply(bytes: Uint8Array): 'joined' | 'early' | 'bad' {
     const delta = decodeDelta(bytes, this.#members);
     if (delta === null) return 'bad';
@@ -64,28 +78,31 @@ export class CrdtDocument {
     return 'joined';
   }
 
-  /** What a document with that vector lacks, as one delta. */
+  /** Returns one delta with everything that a replica with vector `theirs` is missing. */
   missing(theirs: Vector): Uint8Array {
     return encodeDelta(this.#log.missing(this.#state, theirs).delta);
   }
 
-  /** One value per type that stands under the name. */
+  /**
+   * Returns the value of an object: none if the name is unused, and several if it was given several types concurrently.
+   */
   read(name: string): CrdtValue[] {
     return valuesOf(this.#state.node(name));
   }
 
+  /** Returns the names of all nonempty objects. */
   names(): string[] {
     return this.#state.names();
   }
 
-  /** Digest of what is to be seen and of the vector: equal documents, equal roots. */
+  /** Returns a hex digest of the visible state and the vector. Equal documents have equal roots. */
   root(): string {
     return this.#state.root();
   }
 
   /**
-   * Forgets deleted elements and the log as far as causal stability allows: `vectors` is what each member is known to have made
-   * durable, in the order of the members.
+   * Discards the tombstones and log entries that are causally stable.
+   * @param vectors The latest known durable vector of each member, by member index.
    */
   compact(vectors: readonly Vector[]): void {
     const known = meetVectors(vectors);
@@ -93,7 +110,7 @@ export class CrdtDocument {
     this.#log.prune(known);
   }
 
-  /** Everything, for `load`. Once compacted, in proportion to what is to be seen. */
+  /** Serializes the document for `load`. After compaction, the size is proportional to the visible state. */
   save(): Uint8Array {
     return encodeDelta(this.#state.whole());
   }

@@ -1,12 +1,12 @@
 import { type ByteReader, type ByteWriter, type Vector } from '@hypersync/consensus-kit';
 
-/** An event: the counter-th of a member. A mutation takes one, an insertion into a sequence one per element. */
+/** The ID of an event: a member index and a counter. A mutation uses one dot; a sequence insertion, one per element. */
 export interface Dot {
   readonly author: number;
   readonly counter: number;
 }
 
-/** Dots of one author, from `counter` on. */
+/** `length` consecutive dots of one author, starting at `counter`. */
 export interface DotRange extends Dot {
   readonly length: number;
 }
@@ -24,7 +24,7 @@ export function lastOf({ author, counter, length }: DotRange): Dot {
   return { author, counter: counter + length - 1 };
 }
 
-/** The same dots in order, in as few ranges as possible; null when one occurs twice. */
+/** Sorts ranges and merges adjacent ones. Returns null if they overlap. */
 export function normalised(ranges: readonly DotRange[]): DotRange[] | null {
   const merged: DotRange[] = [];
   for (const range of ranges.toSorted(compareDots)) {
@@ -38,7 +38,7 @@ export function normalised(ranges: readonly DotRange[]): DotRange[] | null {
   return merged;
 }
 
-/** Of the dots of `author` in [from, to], those that no range of `covered` (normalised) has. */
+/** Yields the dots of `author` in [from, to] that are not in `covered`, which must be normalised. */
 export function* gaps(covered: readonly DotRange[], author: number, from: number, to: number): Generator<DotRange> {
   let next = from;
   for (const range of covered) {
@@ -73,7 +73,7 @@ export function readRange(reader: ByteReader, members: number): DotRange {
   return { author, counter, length };
 }
 
-/** A vector of which most entries may be zero: one member of many writes little. */
+/** Writes only the nonzero entries of a vector, because few members of a large cluster write. */
 export function writeSparse(writer: ByteWriter, vector: Vector): void {
   let count = 0;
   for (const counter of vector) if (counter > 0) count++;

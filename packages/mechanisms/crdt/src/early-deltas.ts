@@ -2,7 +2,7 @@ import { type StateWriter, covers } from '@hypersync/consensus-kit';
 import { encodeDelta, writeDelta, type Delta } from './delta.ts';
 import type { ReplicaState } from './replica-state.ts';
 
-/** Bytes of early deltas, all together. */
+/** Maximum total size of the buffered deltas. */
 const MAX_BYTES = 16 * 1024 * 1024;
 
 interface Early {
@@ -10,7 +10,7 @@ interface Early {
   readonly bytes: number;
 }
 
-/** Deltas whose base has not arrived: kept for a while, bounded, because reordering is far more frequent than loss. */
+/** A bounded buffer for deltas that arrive before their base, because reordering is far more common than loss. */
 export class EarlyDeltas {
   readonly #max: number;
   #held: readonly Early[] = [];
@@ -24,7 +24,7 @@ export class EarlyDeltas {
     return this.#held.length;
   }
 
-  /** Deltas that found no room; they come again by repair. */
+  /** Number of deltas that did not fit in the buffer. Repair resends them. */
   get dropped(): number {
     return this.#dropped;
   }
@@ -36,7 +36,7 @@ export class EarlyDeltas {
     else this.#held = [...this.#held, { delta, bytes }];
   }
 
-  /** Takes one out that may be joined now; forgets those that bring nothing any more. */
+  /** Removes and returns a delta that can be joined now, if any. Discards deltas that the state already covers. */
   takeReady(state: ReplicaState): Delta | null {
     this.#held = this.#held.filter(({ delta }) => !covers(state.vector, delta.upTo));
     const ready = this.#held.find(({ delta }) => state.accepts(delta));

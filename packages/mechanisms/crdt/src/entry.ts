@@ -4,12 +4,12 @@ import { readDot, writeDot, type Dot } from './dots.ts';
 import { FIELD_BYTES, readPlace, TYPES, writePlace, type LeafTag, type Place } from './place.ts';
 
 export const PAYLOAD_BYTES = LIMITS.proposalBytes;
-/** A last-writer-wins register has its stamp beside its value. */
+/** Space for the timestamp in the payload of a last-writer-wins register. */
 const STAMP_BYTES = 8;
 
 /**
- * One live contribution to one object that is no sequence. The dot never changes its place or payload, so "both sides have
- * it" needs no merge of values. `field` is the element of a set, else ''.
+ * One live dot of a counter, register or set. A dot's object and payload are immutable, so a join never has to merge
+ * payloads. `field` is the element for a set, and otherwise empty.
  */
 export interface Entry extends Dot, Place {
   readonly field: string;
@@ -31,7 +31,7 @@ export function readEntry(reader: ByteReader, members: number): Entry {
   return { author, counter, type, name, path, field, payload };
 }
 
-/** Whether the type writes such a payload: what is taken in is read and counted with later, where nothing can be refused. */
+/** Validates a payload on receipt, because the code that reads it later cannot reject it. */
 function isPayloadOf(type: LeafTag, payload: Uint8Array): boolean {
   const reader = new ByteReader(payload);
   switch (TYPES[type]) {
@@ -50,7 +50,7 @@ function isPayloadOf(type: LeafTag, payload: Uint8Array): boolean {
       return true;
     case 'text':
     case 'list':
-      return false; // what is in a sequence is a run
+      return false; // sequences consist of runs, not entries
   }
 }
 
@@ -61,7 +61,7 @@ export function entryBytes(entry: Entry): number {
   return 40 + 3 * units + entry.payload.length;
 }
 
-/** SHA-256 as a number, for sums. */
+/** Returns the SHA-256 hash as an integer, for additive hashing. */
 export function digestNumber(bytes: Uint8Array): bigint {
   let number = 0n;
   for (const byte of sha256(bytes)) number = (number << 8n) | BigInt(byte);

@@ -3,32 +3,36 @@ import type { DotRange } from './dots.ts';
 
 interface Batch {
   readonly ranges: readonly DotRange[];
-  /** What every member must be known to have. */
+  /** The vector that all members must reach before the batch moves on. */
   readonly until: Vector;
 }
 
 /**
- * Deleted elements that still hold a place, until causal stability (Baquero, Almeida, Shoker 2014) lets them go. In two
- * steps: first every member has to know of the deletion; from then on nobody inserts beside the deleted. Then every member
- * has to have everything that anybody had by then: so whatever was inserted beside it is everywhere.
+ * Decides when sequence tombstones are causally stable (Baquero, Almeida, Shoker 2014), in two phases:
+ * 1. Wait until all members have seen the deletion. No new insertion can refer to the element after that.
+ * 2. Wait until all members have everything that any member had at that point, including all such insertions.
  */
 export class Garbage {
-  /** Deletions that not everybody is known to know of; vectors only grow, so the first is ripe first. */
+  /** Batches in phase 1; `#known` holds those in phase 2. Vectors only increase, so each list completes in order. */
   #fresh: Batch[] = [];
   #known: Batch[] = [];
 
-  /** Deleted in a state with that vector. */
+  /** Records elements that were deleted in a state with this vector. */
   bury(ranges: readonly DotRange[], vector: Vector): void {
     if (ranges.length > 0) this.#fresh.push({ ranges, until: vector });
   }
 
-  /** What may go: `known` is what every member is known to have, `heard` what any member is known to have. */
+  /**
+   * Removes and returns the tombstones that can be collected.
+   * @param known The vector that all members are known to have reached.
+   * @param heard The join of all members' known vectors.
+   */
   ripe(known: Vector, heard: Vector): readonly DotRange[] {
     for (const { ranges } of takeCovered(this.#fresh, known)) this.#known.push({ ranges, until: heard });
     return takeCovered(this.#known, known).flatMap(({ ranges }) => ranges);
   }
 
-  /** How many batches wait. */
+  /** Number of waiting batches. */
   get waiting(): number {
     return this.#fresh.length + this.#known.length;
   }
@@ -49,7 +53,7 @@ export class Garbage {
   }
 }
 
-/** Those at the beginning that wait no longer. */
+/** Removes and returns the leading batches whose vectors `known` covers. */
 function takeCovered(batches: Batch[], known: Vector): Batch[] {
   if (batches.length === 0 || !covers(known, batches[0]!.until)) return [];
   const rest = batches.findIndex(({ until }) => !covers(known, until));

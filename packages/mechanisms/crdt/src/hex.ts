@@ -1,6 +1,6 @@
 const DIGITS = '0123456789abcdef';
 
-/** Lower-case. Written here because the shared one comes with a TextEncoder, which a confined plugin does not have. */
+/** Encodes bytes as lowercase hex. The shared helper's module needs `TextEncoder`, which the sandbox lacks. */
 export function toHex(bytes: Uint8Array): string {
   let text = '';
   for (const byte of bytes) text += DIGITS[byte >> 4]! + DIGITS[byte & 15]!;

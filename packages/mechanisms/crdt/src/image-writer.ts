@@ -3,7 +3,7 @@ import type { Epoch, NodeId } from '@hypersync/interface';
 import * as image from './image.ts';
 import type { Change, ReplicaState } from './replica-state.ts';
 
-/** Writes the durable image as the state in memory changes. */
+/** Persists changes to the in-memory state. See `image.ts` for the records. */
 export class ImageWriter {
   readonly #output: StableOutput<'convergent'>;
 
@@ -22,7 +22,7 @@ export class ImageWriter {
     this.#output.put(image.CLOCK, image.encodeClock(vector));
   }
 
-  /** What has become of sequences since the last time. */
+  /** Persists the sequence runs that changed since the last call. */
   runs(state: ReplicaState): void {
     const { touched, gone } = state.takeRunChanges();
     for (const dot of gone) this.#output.delete(image.runKey(dot));

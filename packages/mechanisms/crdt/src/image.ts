@@ -15,13 +15,13 @@ import type { SequencePart } from './sequence/placement.ts';
 import { readRuns, writeRuns, type RunRecord } from './sequence/run.ts';
 
 /*
- * The durable image:
- *   meta                  format, epoch, names of the members
- *   clock                 the version vector
- *   cut                   who has frozen
- *   d/<author>/<counter>  live entries
- *   r/<author>/<counter>  runs of sequences, by their first dot
- *   s/<session>           what was applied for the session
+ * Format version of the durable state, which has these records:
+ * - `meta`: format version, epoch and member IDs
+ * - `clock`: the version vector
+ * - `cut`: the members that have frozen for the end of the epoch
+ * - `d/<author>/<counter>`: a live entry
+ * - `r/<author>/<counter>`: a sequence run, keyed by its first dot
+ * - `s/<session>`: the deduplication record of a client session
  */
 const FORMAT = 2;
 export const META = 'meta';
@@ -35,7 +35,7 @@ export const sessionKey = (session: number): string => `s/${session}`;
 export interface Restored {
   readonly vector: Vector;
   readonly entries: readonly Entry[];
-  /** One run each, as it was written. */
+  /** The stored runs, grouped by sequence. */
   readonly parts: readonly SequencePart[];
   readonly sessions: SessionTable;
   readonly cut: FrontierCut;
@@ -74,14 +74,17 @@ export function encodeCut(cut: FrontierCut): Uint8Array {
   return writer.finish();
 }
 
-/** Null for an empty image. Throws when it is not what this mechanism wrote for this epoch and these members. */
+/**
+ * Decodes the durable state. Returns null if it is empty.
+ * @throws RangeError if it is corrupt or was written for another epoch, membership or format.
+ */
 export function readImage(image: DurableImage, epoch: Epoch, members: readonly NodeId[]): Restored | null {
   if (image.size === 0) return null;
   const expected = encodeMeta(epoch, members);
   const meta = image.get(META);
   if (meta?.length !== expected.length || !meta.every((byte, i) => byte === expected[i])) {
     throw new RangeError(
-      `crdt: the durable image was written for another epoch, other members or another format than epoch ${epoch} of ${members.join(', ')}.`,
+      `crdt: the durable state belongs to another epoch, other members or another format; expected epoch ${epoch} with members ${members.join(', ')}.`,
     );
   }
   const vector = readRecord(image, CLOCK, (reader) => readVector(reader, members.length));
@@ -127,5 +130,5 @@ function readRecord<T>(image: DurableImage, key: string, read: (reader: ByteRead
 }
 
 export function damaged(key: string): RangeError {
-  return new RangeError(`crdt: record ${key} of the durable image is missing or damaged.`);
+  return new RangeError(`crdt: record "${key}" of the durable state is missing or corrupt.`);
 }

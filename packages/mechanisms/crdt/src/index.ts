@@ -1,4 +1,4 @@
-/** @file Delta-state CRDTs as a plugin, and the encodings of their mutations and values for clients. */
+/** @file The crdt plugin: delta-state CRDTs. Also exports the mutation and value encodings for clients. */
 import type { MechanismPlugin } from '@hypersync/interface';
 import { validateConfig } from './config.ts';
 import { Crdt } from './crdt.ts';

@@ -11,9 +11,9 @@ interface Mutations {
     | { readonly type: 'or-set'; readonly action: 'add' | 'remove'; readonly element: string }
     | { readonly type: 'or-set'; readonly action: 'clear' };
   'or-map':
-    /** Short for an update with the `set` of a multi-value register. */
+    /** Shorthand for an `update` that sets a multi-value register. */
     | { readonly type: 'or-map'; readonly action: 'put'; readonly field: string; readonly value: Uint8Array }
-    /** Something is done to the object in a field, which may be a map again. */
+    /** Applies a mutation to the object in a field, which may itself be a map. */
     | { readonly type: 'or-map'; readonly action: 'update'; readonly field: string; readonly mutation: Mutation }
     | { readonly type: 'or-map'; readonly action: 'remove'; readonly field: string }
     | { readonly type: 'or-map'; readonly action: 'clear' };
@@ -38,16 +38,17 @@ type SequenceCut<T> =
   | { readonly type: T; readonly action: 'delete'; readonly index: number; readonly length: number }
   | { readonly type: T; readonly action: 'clear' };
 
+/** The mutations of one CRDT type. */
 export type MutationOf<T extends TypeName> = Mutations[T];
 
 /**
- * What a client asks for. Elements of sets and fields are any strings of at most 1,024 encoded bytes. Indexes and lengths of a
- * text count UTF-16 units.
+ * An operation on a CRDT. Set elements and map fields are strings of at most 1,024 encoded bytes. Text indexes and
+ * lengths count UTF-16 code units.
  */
 export type Mutation = MutationOf<TypeName>;
 
 /*
- * The encoding: type tag (u8), action (u8), arguments. Numbers are LEB128 varints, strings and bytes carry their length.
+ * Encoding: type tag (u8), action (u8), arguments. Numbers are LEB128 varints, strings and bytes are length-prefixed.
  *
  *   1 pn-counter    1 add     negative (u8 0 or 1), amount
  *   2 lww-register  1 set     value           3 clear
@@ -64,7 +65,10 @@ const CLEAR = 3;
 const UPDATE = 4;
 const MAX_VALUES = 0xffff_ffff;
 
-/** Throws RangeError on a number that is not a safe integer, or negative where it may not be. */
+/**
+ * Encodes a mutation for `client.mutate`.
+ * @throws RangeError if a number is not a safe integer, or is negative where that is not allowed.
+ */
 export function encodeMutation(mutation: Mutation): Uint8Array {
   const writer = new ByteWriter();
   writeMutation(writer, mutation);
@@ -105,7 +109,7 @@ function writeMutation(writer: ByteWriter, mutation: Mutation): void {
   }
 }
 
-/** Null on anything that `encodeMutation` does not write; on insertions and deletions of nothing; on maps too deep. */
+/** Decodes a mutation. Returns null if it is malformed, inserts or deletes nothing, or nests maps too deeply. */
 export function decodeMutation(bytes: Uint8Array): Mutation | null {
   const reader = new ByteReader(bytes);
   const mutation = readMutation(reader, 0);
@@ -147,7 +151,7 @@ function readMapMutation(reader: ByteReader, action: number, depth: number): Mut
   if (action === REMOVE) return { type, action: 'remove', field };
   if (action === ADD) return { type, action: 'put', field, value: reader.bytes(PAYLOAD_BYTES) };
   const mutation = readMutation(reader, depth + 1);
-  // A put is the one encoding of what it is short for.
+  // The canonical encoding of this update is a `put`.
   const isPut = mutation?.type === 'mv-register' && mutation.action === 'set';
   return mutation === null || isPut ? null : { type, action: 'update', field, mutation };
 }

@@ -9,11 +9,11 @@ export type SetView = ReadonlyMap<string, readonly Entry[]>;
 const NOTHING: readonly Entry[] = [];
 const NO_ELEMENTS: SetView = new Map();
 
-/** What an entry weighs apart from its payload, and an element of a sequence. */
+/** Weight of an entry and of a sequence element, in addition to the payload. */
 const ENTRY_WEIGHT = 1_024;
 const ELEMENT_WEIGHT = 64;
 
-/** A name, or a field of a map: the objects of each type that stand there, and the fields below. */
+/** A top-level name or a map field. Holds one object per type, and the nested fields. */
 export class ObjectNode {
   readonly #parent: ObjectNode | null;
   readonly #field: string;
@@ -29,19 +29,19 @@ export class ObjectNode {
     this.#field = field;
   }
 
-  /** Bytes, about, of telling what is here and below; zero where there is nothing. */
+  /** Approximate cost in bytes of encoding this node and its descendants; 0 if they are empty. */
   get weight(): number {
     return this.#weight;
   }
 
-  /** Whether an object of that type is here. */
+  /** Whether this node holds an object of the type. */
   has(type: TypeTag): boolean {
     if (type === MAP) return !this.fields().next().done;
     if (type === SET) return this.#elements !== null;
     return this.entries(type).length > 0 || (this.sequence(type)?.length ?? 0) > 0;
   }
 
-  /** In order of dots. */
+  /** Returns the entries of a counter or register, sorted by dot. */
   entries(type: TypeTag): readonly Entry[] {
     return this.#registers.get(type as LeafTag) ?? NOTHING;
   }
@@ -54,7 +54,7 @@ export class ObjectNode {
     return this.#sequences?.get(type as LeafTag) ?? null;
   }
 
-  /** Fields with something in them. */
+  /** Yields the nonempty fields. */
   *fields(): Generator<readonly [string, ObjectNode]> {
     for (const pair of this.#children ?? []) if (pair[1].#live > 0) yield pair;
   }
@@ -63,7 +63,7 @@ export class ObjectNode {
     return this.#children?.get(field) ?? null;
   }
 
-  /** Made where it is missing. */
+  /** Returns the child for a field, creating it if necessary. */
   childFor(field: string): ObjectNode {
     this.#children ??= new Map();
     let child = this.#children.get(field);
@@ -101,14 +101,14 @@ export class ObjectNode {
     this.#sequences.set(type, sequence);
   }
 
-  /** Of a sequence that has nothing left. */
+  /** Removes a sequence that has neither elements nor tombstones. */
   drop(type: LeafTag): void {
     this.#sequences?.delete(type);
     if (this.#sequences?.size === 0) this.#sequences = null;
     this.#prune();
   }
 
-  /** So many visible elements of a sequence, and bytes, more or fewer. */
+  /** Accounts for a change in a sequence's visible elements and bytes. Both may be negative. */
   lengthen(elements: number, bytes: number): void {
     this.grow(elements, elements * ELEMENT_WEIGHT + bytes);
   }
@@ -131,7 +131,7 @@ export class ObjectNode {
     return this.#registers.size === 0 && this.#elements === null && this.#sequences === null && this.#children === null;
   }
 
-  /** Everything that lives here and below: entries, and sequences with something to see. */
+  /** Yields all entries and nonempty sequences of this node and its descendants. */
   *everything(): Generator<Entry | Sequence> {
     for (const entries of this.#registers.values()) yield* entries;
     for (const entries of this.#elements?.values() ?? []) yield* entries;
@@ -139,17 +139,17 @@ export class ObjectNode {
     for (const child of this.#children?.values() ?? []) yield* child.everything();
   }
 
-  /** The types of the objects that stand here. */
+  /** Returns the types of the objects in this node. */
   types(): TypeTag[] {
     return TAGS.filter((tag) => this.has(tag));
   }
 }
 
-/** The objects by name. */
+/** The index of all objects, by name and field path. */
 export class ObjectTree {
   readonly #root = new ObjectNode(null, '');
 
-  /** Null where nothing was ever, or is any more. */
+  /** Returns the node at a path, or null if there is none. */
   find(name: string, path: readonly string[] = []): ObjectNode | null {
     let node = this.#root.child(name);
     for (const field of path) node = node?.child(field) ?? null;

@@ -12,7 +12,7 @@ import { lwwRegisterValue, mvRegisterValue, planLwwRegister, planMvRegister } fr
 import { planSequence, sequenceValue } from './types/sequences.ts';
 import { encodeValue, type CrdtValue } from './value.ts';
 
-/** A mutation of the object at the end of a path of maps. */
+/** A mutation of a nested object, with the path of map fields that leads to it. */
 interface Target {
   readonly path: readonly string[];
   readonly mutation: Mutation;
@@ -29,7 +29,7 @@ function targetOf(mutation: Mutation): Target {
   return { path: [...path, inner.field], mutation: { type: 'mv-register', action: 'set', value: inner.value } };
 }
 
-/** The delta of a mutation by member `self`; null when a number would leave its range, or maps would go too deep. */
+/** Returns the delta of a mutation by member `self`, or null if a number is out of range or maps nest too deeply. */
 export function deltaOf(
   state: ReplicaState,
   name: string,
@@ -43,7 +43,7 @@ export function deltaOf(
   if (plan === null) return null;
   const base = state.vector;
   const counter = base[self]! + 1;
-  const type = tagOf(target.mutation.type) as LeafTag; // a map itself adds nothing
+  const type = tagOf(target.mutation.type) as LeafTag; // map mutations only remove
   const place = { name, path: target.path, type };
   const entries = plan.add === undefined ? [] : [{ author: self, counter, ...place, ...plan.add }];
   const parts = plan.insert === undefined ? [] : [{ place, runs: [runOf(self, counter, plan.insert)] }];
@@ -86,7 +86,7 @@ function planOf(node: ObjectNode | null, mutation: Mutation, self: number, wall:
   }
 }
 
-/** Whether some name or field on the way is in use here for another type; a mutation of a second one is refused. */
+/** Whether the target, or a map on the path to it, already holds an object of another type. */
 export function usedOtherwise(state: ReplicaState, name: string, mutation: Mutation): boolean {
   const { path, mutation: inner } = targetOf(mutation);
   const isOther = (node: ObjectNode | null, wanted: TypeTag): boolean =>
@@ -95,12 +95,12 @@ export function usedOtherwise(state: ReplicaState, name: string, mutation: Mutat
   return onTheWay.some((node) => isOther(node, MAP)) || isOther(state.node(name, path), tagOf(inner.type));
 }
 
-/** One value, or none where the name is unused; several if members gave the name several types at the same time. */
+/** Returns the encoded value of an object: none if the name is unused, several if it was given concurrent types. */
 export function readObject(state: ReplicaState, name: string): Uint8Array[] {
   return valuesOf(state.node(name)).map(encodeValue);
 }
 
-/** One value per type that stands there. */
+/** Returns one value per type in the node. */
 export function valuesOf(node: ObjectNode | null): CrdtValue[] {
   return node === null ? [] : node.types().map((type) => valueOf(node, type));
 }

@@ -1,10 +1,10 @@
 import { type ByteReader, type ByteWriter, KEY_BYTES } from '@hypersync/consensus-kit';
 
-/** Encoded bytes of an object's name. */
+/** Maximum encoded size of an object name. */
 export const NAME_BYTES = KEY_BYTES;
-/** Encoded bytes of a set's element or a map's field. */
+/** Maximum encoded size of a set element or map field. */
 export const FIELD_BYTES = 1_024;
-/** Maps in maps: so deep, and no deeper. */
+/** Maximum nesting depth of maps. */
 export const MAX_DEPTH = 16;
 
 /** The types, by the tag of their encodings. */
@@ -19,8 +19,9 @@ export const TYPES = {
   8: 'list',
 } as const;
 export type TypeTag = keyof typeof TYPES;
+/** The name of a CRDT type. */
 export type TypeName = (typeof TYPES)[TypeTag];
-/** A map holds nothing itself: it is the objects below its fields. */
+/** Any type except a map. A map has no state of its own, only the objects in its fields. */
 export type LeafTag = Exclude<TypeTag, 5>;
 
 export const MAP: TypeTag = 5;
@@ -34,12 +35,15 @@ export function tagOf(type: TypeName): TypeTag {
   return TAGS.find((tag) => TYPES[tag] === type)!;
 }
 
-/** Grow-only and positive-negative. */
+/** The tags of `pn-counter` and `g-counter`. */
 export const COUNTERS: readonly TypeTag[] = [1, 6];
 
 export const isSequence = (type: TypeTag): boolean => type === TEXT || type === LIST;
 
-/** Which object: a name, the fields of the maps on the way down, and the type, since one field may be given two types at once. */
+/**
+ * Identifies an object by name, field path and type. The type is needed because concurrent mutations can give one field
+ * several types.
+ */
 export interface Place {
   readonly name: string;
   readonly path: readonly string[];

@@ -19,25 +19,26 @@ import { placementOf, type Placement, type SequencePart } from './sequence/place
 import type { Run } from './sequence/run.ts';
 import { SequenceShelf } from './sequence/shelf.ts';
 
-/** What a join did, so that disk, log and listeners can follow: the irredundant part of the delta (Enes et al. 2019). */
+/**
+ * The effect of a join, to be persisted, logged and delivered: the irredundant part of the delta (Enes et al. 2019).
+ */
 export interface Change {
   readonly added: readonly Entry[];
   readonly removed: readonly Entry[];
-  /** Elements of sequences that came, the deleted ones too. */
+  /** New sequence elements, including those that arrived as tombstones. */
   readonly inserted: readonly DotRange[];
-  /** Elements of sequences that were visible here. */
+  /** Sequence elements that were visible before the join and are now deleted. */
   readonly deleted: readonly DotRange[];
-  /** Objects that look different now. */
+  /** Names of the objects that changed. */
   readonly names: ReadonlySet<string>;
 }
 
 const MODULUS = 1n << 256n;
 
 /**
- * The state of one replica: live entries, sequences and a version vector as causal context (Almeida, Shoker, Baquero 2018,
- * section 7). A dot in the context without an entry was removed; so removal leaves nothing behind, but for elements of
- * sequences that others may still refer to. Every mutation, also a removal, takes a dot: what is to be seen is then a function
- * of the vector alone.
+ * The state of one replica: live entries, sequences, and a version vector as causal context (Almeida, Shoker, Baquero
+ * 2018, section 7). A dot that the context covers but that has no entry was removed, so only sequences need tombstones.
+ * Every mutation, including a removal, uses a dot, so the visible state depends only on the vector.
  */
 export class ReplicaState {
   #vector: Vector;
@@ -48,13 +49,13 @@ export class ReplicaState {
   #garbage = new Garbage();
   #size = 0;
   #bytes = 0;
-  /** Sum of the entries' digests modulo 2^256 (AdHash, Bellare and Micciancio 1997): order-free, and cheap to update. */
+  /** Sum of the entry digests modulo 2^256 (AdHash, Bellare and Micciancio 1997): order-independent and incremental. */
   #sum = 0n;
-  /** Changes that the sum does not yet know. */
+  /** Changes not yet included in `#sum`. */
   #unsummed = { added: new Set<Entry>(), removed: [] as Entry[] };
   #root: string | null = null;
 
-  /** With a journal, changed runs are remembered until `takeRunChanges`. */
+  /** @param journal Whether to record changed runs for `takeRunChanges`. */
   constructor(members: number, journal: 'journal' | 'no journal' = 'no journal') {
     this.#vector = zeroVector(members);
     this.#shelf = new SequenceShelf(this.#tree, journal === 'journal');
@@ -64,24 +65,24 @@ export class ReplicaState {
     return this.#vector;
   }
 
-  /** Live entries and visible elements. */
+  /** Number of live entries and visible elements. */
   get size(): number {
     return this.#size + this.#shelf.elements;
   }
 
-  /** Runs of sequences, the deleted ones too. */
+  /** Number of sequence runs, including tombstones. */
   get runs(): number {
     return this.#shelf.runs;
   }
 
-  /** About what the live entries and the runs take encoded. */
+  /** Approximate encoded size of the entries and runs. */
   get bytes(): number {
     return this.#bytes + this.#shelf.bytes;
   }
 
   /**
-   * For observers: live entries with visible elements, these alone, runs of sequences, those of deleted elements that still hold a
-   * place, those that have gone since this replica started, and bytes.
+   * Status counters. `entries` includes the visible sequence elements. `runs` includes the `tombstones`, and
+   * `collected` counts the tombstone runs collected since startup.
    */
   figures(): Readonly<Record<string, number>> {
     const { elements, collected } = this.#shelf;
@@ -95,12 +96,12 @@ export class ReplicaState {
     };
   }
 
-  /** Runs of deleted elements that still hold a place. */
+  /** Number of tombstone runs. */
   get tombstones(): number {
     return this.#shelf.tombstones;
   }
 
-  /** Whether the dot is that of a live entry or of a visible element. */
+  /** Whether the dot is a live entry or a visible element. */
   has(dot: Dot): boolean {
     return this.get(dot) !== undefined || this.#shelf.isVisible(dot);
   }
@@ -109,7 +110,7 @@ export class ReplicaState {
     return this.#live.get(dot.author)?.get(dot.counter);
   }
 
-  /** What stands under a name, or in a field below it; null for nothing. */
+  /** Returns the node at a name and field path, or null if there is none. */
   node(name: string, path: readonly string[] = []): ObjectNode | null {
     return this.#tree.find(name, path);
   }
@@ -118,13 +119,15 @@ export class ReplicaState {
     return this.#tree.names();
   }
 
-  /** In order of dots. */
+  /** Returns all live entries, sorted by dot. */
   entries(): Entry[] {
     const authors = [...this.#live.keys()].sort((a, b) => a - b);
     return authors.flatMap((author) => [...this.#live.get(author)!.values()].sort(compareDots));
   }
 
-  /** Of these dots, live entries and visible elements (`alive`), and all that is told of them to who has not seen them. */
+  /**
+   * Looks up dot ranges. Returns their live dots (`alive`), and the entries and runs to send to a replica without them.
+   */
   tell(ranges: readonly DotRange[]): { alive: DotRange[]; entries: Entry[]; parts: SequencePart[] } {
     const entries: Entry[] = [];
     for (const { author, counter, length } of ranges) {
@@ -140,9 +143,9 @@ export class ReplicaState {
   }
 
   /**
-   * The join of causal contexts and dot stores: a dot lives if both sides have it, or one has it and the other has not
-   * seen it. Commutative, associative, idempotent; never call it when `accepts` says no. Null, and nothing done, when an
-   * element hangs on one that is not here.
+   * Joins a delta: a dot survives if both sides have it, or if one has it and the other has not seen it. The join is
+   * commutative, associative and idempotent. The caller must check `accepts` first.
+   * @returns The change, or null, with the state untouched, if the parent of an element is missing.
    */
   join(delta: Delta): Change | null {
     const placement = placementOf(delta.parts, this.#vector, this.#shelf.index, (place) => this.#shelf.find(place));
@@ -169,7 +172,7 @@ export class ReplicaState {
     });
   }
 
-  /** Live entries and ranges of dots that the delta has seen and does not hold. */
+  /** Returns the dots that the delta has seen but does not hold, and the local entries among them. */
   #removedBy(delta: Delta): { readonly removed: Entry[]; readonly hidden: DotRange[] } {
     const { since, upTo, entries, parts, kept } = delta;
     const hidden: DotRange[] = [...delta.removed];
@@ -209,29 +212,29 @@ export class ReplicaState {
     return entry;
   }
 
-  /** Lets deleted elements go that are causally stable; see `Garbage`. Runs that went or moved are in the journal. */
+  /** Collects the causally stable tombstones (see `TombstoneTracker`). Affected runs are recorded in the journal. */
   collectGarbage(known: Vector, heard: Vector): void {
     const ripe = this.#garbage.ripe(known, heard);
     if (ripe.length > 0) this.#shelf.collect(ripe);
   }
 
-  /** Whether deleted elements wait for causal stability. */
+  /** Whether any tombstones are waiting for causal stability. */
   get hasGarbage(): boolean {
     return this.#garbage.waiting > 0;
   }
 
-  /** Runs that are new or changed, and first dots of runs that are gone, since the last call. */
+  /** Returns the runs added or changed since the last call, and the first dots of those removed. */
   takeRunChanges(): { readonly touched: readonly Run[]; readonly gone: readonly Dot[] } {
     return this.#shelf.takeChanges();
   }
 
-  /** From a durable image. False when a run hangs on one that is not there. */
+  /** Loads a saved state. Returns false if the parent of a run is missing. */
   restore(vector: Vector, entries: readonly Entry[], parts: readonly SequencePart[]): boolean {
     const placement = placementOf(parts, this.#vector, this.#shelf.index, (place) => this.#shelf.find(place));
     if (placement === null) return false;
     this.#root = null;
     for (const entry of entries) this.#add(entry);
-    this.#place(placement, new Set(), false); // each run has its own record on disk
+    this.#place(placement, new Set(), false); // do not merge runs: each has its own record on disk
     this.#vector = vector;
     const dead = placement.filter(({ record }) => record.content === null).map(({ record }) => dotsOfRun(record));
     this.#garbage.bury(dead, vector);
@@ -239,7 +242,7 @@ export class ReplicaState {
     return true;
   }
 
-  /** Digest of what is to be seen and of the vector, hex: equal states, equal roots. */
+  /** Returns a hex digest of the visible state and the vector. Equal states have equal roots. */
   root(): string {
     this.#root ??= this.#computeRoot();
     return this.#root;
@@ -255,12 +258,12 @@ export class ReplicaState {
     return toHex(sha256(writer.finish()));
   }
 
-  /** The whole state as a delta, with the places of deleted elements. */
+  /** Returns the full state as a delta, including tombstones. */
   whole(): Delta {
     return { ...this.#nothing(), entries: this.entries(), parts: this.#shelf.wholes() };
   }
 
-  /** What is to be seen as a delta, one form for all: sequences are flat, and deleted elements hold no place. */
+  /** Returns the visible state as a canonical delta, with flat sequences and no tombstones. */
   canonical(): Delta {
     return { ...this.#nothing(), entries: this.entries(), parts: this.#shelf.canonicals() };
   }
@@ -270,7 +273,7 @@ export class ReplicaState {
     return { since: zero, base: zero, upTo: this.#vector, entries: [], parts: [], kept: [], removed: [] };
   }
 
-  /** What of the state its contents do not tell. */
+  /** Writes the garbage collection state, which `whole` does not cover. */
   writeTo(state: StateWriter): void {
     this.#garbage.writeTo(state);
     state.data(this.#shelf.collectable().map(({ author, counter, length }) => [author, counter, length]));
@@ -303,7 +306,7 @@ function entryDigest(entry: Entry): bigint {
   return digestNumber(writer.finish());
 }
 
-/** Entries with a counter in (from, to], by whichever way is shorter. */
+/** Yields the entries with a counter in (from, to]. Scans the range or the map, whichever is smaller. */
 function* inRange(live: ReadonlyMap<number, Entry> | undefined, from: number, to: number): Generator<Entry> {
   if (live === undefined) return;
   if (to - from < live.size) {

@@ -16,8 +16,8 @@ const REGISTER = tagOf('lww-register') as LeafTag;
 const NOTHING: Delta = deltaOf([], []);
 
 /**
- * What an epoch leaves is all that is to be seen, told as if one member had made it: the first of the next epoch, whoever that is.
- * There its dots count on from here, and everybody's vector includes it from the start.
+ * The state transferred between epochs: the visible state, renumbered as if the first member of the next epoch had
+ * written it all. Every vector covers it from the start, and that member's dots continue after it.
  */
 const estate: Estate<Delta> = {
   label: 'crdt 1',
@@ -55,13 +55,13 @@ const estate: Estate<Delta> = {
 
 export const heritage = heritageOf(estate);
 
-/** The state that an ended epoch hands over, the same bytes on every member. */
+/** Encodes the final state of the epoch. All members produce the same bytes. */
 export function encodeSealedState(state: ReplicaState): Uint8Array {
   const { entries, parts } = state.canonical();
   return stateOf(estate, deltaOf(entries, parts));
 }
 
-/** Numbered anew in the order of the old dots, which decides between concurrent registers; a counter's shares become one. */
+/** Renumbers the dots, keeping their order because it breaks ties in registers. Merges each counter's shares. */
 function deltaOf(entries: readonly Entry[], parts: readonly SequencePart[]): Delta {
   let counter = 0;
   const renumbered = withJoinedCounters(entries).map((entry) => ({ ...entry, author: 0, counter: ++counter }));
@@ -101,7 +101,7 @@ function stateFrom({ upTo, entries, parts }: Delta): ReplicaState | null {
   return state.restore(upTo, entries, parts) ? state : null;
 }
 
-/** What a register holds is a value anywhere; the others are told in the encoding of reads. */
+/** Exports a value for another mechanism: registers as plain values, and other types in their read encoding. */
 function plainValues(value: CrdtValue): readonly Uint8Array[] {
   if (value.type === 'mv-register') return value.values;
   if (value.type === 'lww-register') return value.value === null ? [] : [value.value];

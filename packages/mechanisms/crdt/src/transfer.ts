@@ -1,15 +1,15 @@
 import type { StateWriter } from '@hypersync/consensus-kit';
 import type { Micros } from '@hypersync/interface';
 
-/** After so many pauses without a word the other side has crashed, or forgotten. */
+/** Retry intervals without a message after which the peer is presumed to have crashed or dropped the transfer. */
 const MAX_SILENCE = 20;
-/** A piece that is late is asked for again after one pause, then after twice as many each time, up to these: links may be slow. */
+/** Cap of the exponential backoff, in retry intervals. The backoff accommodates slow links. */
 const LONGEST_WAIT = 8;
 const NOTHING = new Uint8Array(0);
 
 /**
- * One piece of an answer that is too large for one message. `id` is the sender's own number for the answer. A count of zero: the
- * sender has that answer no more.
+ * One part of a reply that is too large for one message. `id` is the sender's transfer ID. A `count` of 0 means that
+ * the sender no longer has the transfer.
  */
 export interface Part {
   readonly id: number;
@@ -21,9 +21,9 @@ export interface Part {
 export interface TransferOptions {
   readonly partBytes: number;
   readonly maxBytes: number;
-  /** How long to wait for a piece before asking again. */
+  /** Time before a missing part is first requested again. */
   readonly pause: Micros;
-  /** Another one in each life, so that no answer is finished with pieces of another. */
+  /** First transfer ID. It must differ after a restart, so that parts of different transfers are never mixed. */
   readonly firstId: number;
 }
 
@@ -40,15 +40,15 @@ interface Incoming {
   readonly count: number;
   readonly parts: readonly Uint8Array[];
   readonly size: number;
-  /** When the next piece is asked for again, and how long that is after the last time. */
+  /** When to request the next part again. `wait` is the current backoff. */
   readonly askAt: Micros;
   readonly wait: Micros;
   readonly expires: Micros;
 }
 
 /**
- * Large answers, one piece per request: one answer out and one in at a time, both bounded and both given up when they
- * rest. A delta is joined whole or not at all, since half of one would break the delta-merging condition.
+ * Transfers large deltas, one part per request. At most one transfer runs in each direction, and it expires when idle.
+ * A delta is joined only when it is complete, because a part of one would violate the delta-merging condition.
  */
 export class Transfers {
   readonly #options: TransferOptions;
@@ -61,28 +61,30 @@ export class Transfers {
     this.#nextId = options.firstId;
   }
 
-  /** First part of a new answer; null while another member is being served (it will ask again). */
+  /**
+   * Starts a transfer and returns its first part. Returns null while another member is served; the requester retries.
+   */
   begin(now: Micros, to: number, bytes: Uint8Array): Part | null {
     if (this.#outgoing !== null && this.#outgoing.to !== to && now < this.#outgoing.expires) return null;
     this.#outgoing = { id: this.#nextId++, to, bytes, expires: now };
     return this.part(now, to, this.#outgoing.id, 0);
   }
 
-  /** Null for a piece behind the last one: the other side wants no more. */
+  /** Returns the requested part, or null for an index past the end, with which the receiver cancels the transfer. */
   part(now: Micros, to: number, id: number, index: number): Part | null {
     const outgoing = this.#outgoing;
     if (outgoing === null || outgoing.id !== id || outgoing.to !== to) return { id, index, count: 0, bytes: NOTHING };
     const { partBytes, pause } = this.#options;
     const count = Math.max(1, Math.ceil(outgoing.bytes.length / partBytes));
-    // After the last part the answer stays at hand, in case that part is lost, but may be replaced.
+    // After the last part, keep the data in case that part is lost, but let another transfer replace it.
     this.#outgoing = { ...outgoing, expires: index >= count - 1 ? now : now + MAX_SILENCE * pause };
     if (index >= count) return null;
     return { id, index, count, bytes: outgoing.bytes.slice(index * partBytes, (index + 1) * partBytes) };
   }
 
   /**
-   * Takes a part in: the whole answer when it was the last, else the index to ask for next, else null. Another member's
-   * answer is refused while one is under way: with an index behind its last part.
+   * Accepts a part. Returns the complete delta after the last part, otherwise the index to request next, or null if the
+   * part is ignored. A competing transfer from another member is cancelled by requesting an index past its end.
    */
   receive(now: Micros, from: number, { id, index, count, bytes }: Part): Uint8Array | number | null {
     if (count === 0) {
@@ -105,12 +107,12 @@ export class Transfers {
     return done ? join(parts) : parts.length;
   }
 
-  /** True while an answer is coming in: whoever is asked for something now would begin anew. */
+  /** Whether a transfer is being received. A new request for missing deltas would restart it. */
   isReceiving(now: Micros): boolean {
     return this.#incoming !== null && now < this.#incoming.expires;
   }
 
-  /** The part to ask for again, when it is late. */
+  /** Returns the part to request again, if one is overdue. */
   overdue(now: Micros): { readonly from: number; readonly id: number; readonly index: number } | null {
     if (this.#incoming !== null && now >= this.#incoming.expires) this.#incoming = null;
     const incoming = this.#incoming;
@@ -120,7 +122,7 @@ export class Transfers {
     return { from: incoming.from, id: incoming.id, index: incoming.parts.length };
   }
 
-  /** When `overdue` may next say something; Infinity for never. */
+  /** The time of the next retry, or Infinity if no transfer is being received. */
   get deadline(): Micros {
     return this.#incoming?.askAt ?? Number.POSITIVE_INFINITY;
   }

@@ -3,8 +3,8 @@ import { PAYLOAD_BYTES } from './entry.ts';
 import { FIELD_BYTES, MAX_DEPTH, tagOf, TYPES } from './place.ts';
 
 /**
- * What a read finds. Registers of several values hold concurrent writes, in order of their dots. A field of a map holds one
- * value, or one per type where members gave it several at the same time, in the order of the types' tags.
+ * The value of a CRDT, as a read returns it. An `mv-register` holds all concurrent writes, sorted by dot. A map field
+ * normally holds one value. If it was given several types concurrently, it holds one per type, sorted by type tag.
  */
 export type CrdtValue =
   | { readonly type: 'pn-counter'; readonly total: number }
@@ -19,13 +19,13 @@ export type CrdtValue =
 const MAX_ITEMS = 0xffff_ffff;
 
 /*
- * The encoding: type tag (u8), then
+ * Encodes a value as its type tag (u8), followed by:
  *
  *   1 pn-counter    negative (u8 0 or 1), absolute total (varint)
  *   2 lww-register  present (u8 0 or 1), if so the value
  *   3 mv-register   values
  *   4 or-set        elements, in UTF-16 order
- *   5 or-map        (field, values) pairs, fields in UTF-16 order; values are encoded as here
+ *   5 or-map        (field, values) pairs, fields in UTF-16 order; values are encoded recursively
  *   6 g-counter     total (varint)
  *   7 text          string
  *   8 list          values
@@ -64,7 +64,7 @@ function writeValue(writer: ByteWriter, value: CrdtValue): void {
   }
 }
 
-/** Null on anything that `encodeValue` does not write. */
+/** Decodes a value from a read or a decision. Returns null if the bytes are malformed. */
 export function decodeValue(bytes: Uint8Array): CrdtValue | null {
   const reader = new ByteReader(bytes);
   const value = readValue(reader, 0);

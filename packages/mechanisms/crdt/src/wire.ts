@@ -12,9 +12,12 @@ const REPAIR = 5;
 const MAX_DELTAS = 65_536;
 
 /**
- * `deltas`: encoded deltas of the sender's own mutations, in order, that fit one message. `repair`: a delta that answers a digest,
- * with anybody's mutations. `digest`: which vectors the sender knows (its own is durable), and who
- * has frozen; with `answered` it only wants to be given what it lacks. `part`, `want`: a larger delta, piece by piece.
+ * A message between members.
+ * - `deltas`: the sender's own mutations, in order.
+ * - `repair`: the reply to a digest, with mutations of any member.
+ * - `digest`: the sender's matrix clock, whose own row is durable, and the end-of-epoch cut. If `answered` is true, the
+ *   receiver sends the missing deltas but no digest in return.
+ * - `part`, `want`: one part of a large delta, and the request for it.
  */
 export type Message =
   | { readonly type: 'deltas'; readonly deltas: readonly Uint8Array[] }
@@ -52,7 +55,7 @@ export function encodeMessage(epoch: Epoch, message: Message): Uint8Array {
   }
 }
 
-/** Null for anything that is not a message of this epoch and this cluster. A delta's own bytes are judged later. */
+/** Decodes a message, leaving its deltas encoded. Returns null if it is malformed or from another epoch or cluster. */
 export function decodeMessage(bytes: Uint8Array, epoch: Epoch, members: number): Message | null {
   const reader = new ByteReader(bytes);
   if (reader.u8() !== VERSION || reader.varint() !== epoch) return null;
@@ -83,7 +86,7 @@ function readBody(reader: ByteReader, members: number): Message | null {
   }
 }
 
-/** Knows no cluster, so it tells only what stands before the vectors. */
+/** Describes a message for traces. Decodes only the header, because the vectors depend on the cluster size. */
 export function describeMessage(bytes: Uint8Array): string {
   const reader = new ByteReader(bytes);
   const version = reader.u8();

@@ -1,19 +1,19 @@
 import type { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
 import { PAYLOAD_BYTES } from '../entry.ts';
 
-/** Elements of a text (UTF-16 units) or of a list (values). */
+/** The elements of a text (UTF-16 code units) or of a list (values). */
 export type Content = string | readonly Uint8Array[];
 
 export function sliceOf(content: Content, from: number, to?: number): Content {
   return content.slice(from, to);
 }
 
-/** Both of one kind. */
+/** Concatenates two contents of the same kind. */
 export function joinContents(a: Content, b: Content): Content {
   return typeof a === 'string' ? a + String(b) : [...a, ...(b as readonly Uint8Array[])];
 }
 
-/** About what it takes encoded. */
+/** Returns the approximate encoded size. */
 export function contentBytes(content: Content): number {
   if (typeof content === 'string') return content.length;
   let bytes = 0;

@@ -1,10 +1,10 @@
 import { sha256, type ByteWriter } from '@hypersync/consensus-kit';
 import type { Content } from './content.ts';
 
-/** Four numbers that tell sequences apart. */
+/** Four hash seeds that are specific to one sequence. */
 export type Seeds = readonly [number, number, number, number];
 
-/** The element before, or none: author -1. */
+/** The preceding visible element. At the start of a sequence, `author` is -1. */
 export interface Predecessor {
   readonly author: number;
   readonly counter: number;
@@ -13,9 +13,9 @@ export interface Predecessor {
 const TWO_32 = 0x1_0000_0000;
 
 /**
- * Sum over all visible elements of all sequences of a 128-bit hash of (sequence, dot, value, dot of the visible element before):
- * it covers what is in a sequence and in which order, and follows a change without a look at the rest. Additive, as
- * AdHash (Bellare and Micciancio 1997), but over a mixing function, not a cryptographic one: it finds accidents.
+ * An incremental digest of all sequences: the sum, over all visible elements, of a 128-bit hash of (sequence, dot,
+ * value, dot of the preceding visible element). It covers both content and order. It is additive like AdHash (Bellare
+ * and Micciancio 1997), but its hash is not cryptographic, so it detects only accidental divergence.
  */
 export class ElementSum {
   #a = 0;
@@ -23,7 +23,7 @@ export class ElementSum {
   #c = 0;
   #d = 0;
 
-  /** Adds (`sign` 1) or takes away (-1) the elements of a run, the first of which comes after `before`. */
+  /** Adds (`sign` 1) or subtracts (-1) the elements of a run whose first element follows `before`. */
   run(sign: 1 | -1, seeds: Seeds, author: number, start: number, content: Content, before: Predecessor): void {
     for (let i = 0; i < content.length; i++) {
       const [byAuthor, byCounter] = i === 0 ? [before.author, before.counter] : [author, start + i - 1];
@@ -31,7 +31,7 @@ export class ElementSum {
     }
   }
 
-  /** The same of one element. */
+  /** Adds or subtracts one element. */
   element(
     sign: 1 | -1,
     seeds: Seeds,
@@ -54,7 +54,7 @@ export class ElementSum {
     beforeAuthor: number,
     beforeCounter: number,
   ): void {
-    // Hashes are of 32 bits; the high bits of counters go with the link.
+    // The mixer takes 32-bit words, so fold the high bits of both counters into `link`.
     const high = (Math.floor(counter / TWO_32) << 11) ^ Math.floor(beforeCounter / TWO_32);
     const link = Math.imul(beforeAuthor + 1, 0x85eb_ca6b) ^ high;
     const lane = (seed: number): number => {
@@ -81,7 +81,7 @@ export class ElementSum {
   }
 }
 
-/** From the encoding of a sequence's place. */
+/** Derives the seeds from the encoded address of a sequence. */
 export function seedsOf(place: Uint8Array): Seeds {
   const digest = sha256(place);
   const word = (i: number): number =>
@@ -89,7 +89,7 @@ export function seedsOf(place: Uint8Array): Seeds {
   return [word(0), word(4), word(8), word(12)];
 }
 
-/** After the rounds of murmur3 (Appleby 2011). */
+/** One round of MurmurHash3 (Appleby 2011). */
 function mix(hash: number, word: number): number {
   let w = Math.imul(word, 0xcc9e_2d51);
   w = (w << 15) | (w >>> 17);

@@ -11,7 +11,7 @@ export interface SequencePart {
   readonly runs: readonly RunRecord[];
 }
 
-/** What to insert where, parents first. */
+/** A run to insert and its sequence. */
 export interface Placement {
   readonly place: Place;
   readonly record: RunRecord;
@@ -22,7 +22,7 @@ interface Pending extends Placement {
   readonly children: Pending[];
 }
 
-/** The part of a record that a replica with that vector has not seen; null for none. */
+/** Returns the suffix of a record that `vector` does not cover, or null if it covers all of it. */
 function unseen(record: RunRecord, vector: Vector): RunRecord | null {
   const { author, start, length, content } = record;
   const skip = vector[author]! + 1 - start;
@@ -34,8 +34,8 @@ function unseen(record: RunRecord, vector: Vector): RunRecord | null {
 }
 
 /**
- * The records that are new to a replica, in an order in which each finds its parent. Null when one does not, which no correct
- * member causes: who sends an insertion sends what it hangs on, unless the receiver must have that.
+ * Returns the new records, parents before children, or null if a parent is missing. A correct member always sends the
+ * parents that the receiver may be missing.
  */
 export function placementOf(
   parts: readonly SequencePart[],
@@ -66,7 +66,7 @@ export function placementOf(
     else return null;
   }
   for (let i = 0; i < ready.length; i++) ready.push(...ready[i]!.children);
-  return ready.length === pending.length ? ready : null; // fewer: some hang on each other
+  return ready.length === pending.length ? ready : null; // otherwise the parents form a cycle
 }
 
 function holderOf(sorted: readonly Pending[], dot: Dot): Pending | null {

@@ -1,11 +1,11 @@
 import type { Run } from './run.ts';
 
-/** Runs of all sequences by dot: per author in the order of their counters. */
+/** Indexes the runs of all sequences by dot, in one sorted array per author. */
 export class RunIndex {
   readonly #byAuthor = new Map<number, Run[]>();
   #size = 0;
 
-  /** Runs. */
+  /** Number of runs. */
   get size(): number {
     return this.#size;
   }
@@ -31,7 +31,7 @@ export class RunIndex {
     if (runs.length === 0) this.#byAuthor.delete(run.author);
   }
 
-  /** Runs that have a dot of `author` in [from, to]. */
+  /** Returns the runs that contain a dot of `author` in [from, to]. */
   within(author: number, from: number, to: number): Run[] {
     const runs = this.#byAuthor.get(author);
     if (runs === undefined || runs.at(-1)!.end <= from) return [];
@@ -46,7 +46,7 @@ export class RunIndex {
   }
 }
 
-/** How many runs start before `counter`. */
+/** Returns the number of runs that start before `counter`. */
 function positionOf(runs: readonly Run[], counter: number): number {
   let low = 0;
   let high = runs.length;

@@ -17,7 +17,7 @@ interface Branch {
 
 const isLeaf = (node: Leaf | Branch): node is Leaf => 'runs' in node;
 
-/** Runs in their order, with the number of visible elements below each node (a counted B+ tree): every step is O(log n). */
+/** The runs of a sequence in document order, as a B+ tree that counts visible elements. Operations take O(log n). */
 export class RunList {
   #root: Leaf | Branch;
 
@@ -27,7 +27,7 @@ export class RunList {
     this.#root = leaf;
   }
 
-  /** Visible elements. */
+  /** Number of visible elements. */
   get visible(): number {
     return this.#root.visible;
   }
@@ -58,7 +58,7 @@ export class RunList {
     this.#hang(leaf, right);
   }
 
-  /** `right`, split off `node`, becomes its neighbour; the tree grows at the root. */
+  /** Inserts `right`, which was split off `node`, as its next sibling. Splits ancestors as needed. */
   #hang(node: Leaf | Branch, right: Leaf | Branch): void {
     const parent = node.parent;
     if (parent === null) {
@@ -80,7 +80,7 @@ export class RunList {
     this.#hang(parent, sibling);
   }
 
-  /** The run's visible length has changed. */
+  /** Updates the counts after the visible length of a run has changed. */
   adjust(run: Run, difference: number): void {
     count(run.leaf!, difference);
   }
@@ -104,7 +104,7 @@ export class RunList {
     }
   }
 
-  /** The run that holds visible element `index`, and where in it; `index` is less than `visible`. */
+  /** Returns the run and offset of visible element `index`, which must be less than `visible`. */
   find(index: number): { readonly run: Run; readonly offset: number } {
     let node = this.#root;
     let rest = index;
@@ -118,7 +118,7 @@ export class RunList {
     return { run: node.runs[i]!, offset: rest };
   }
 
-  /** The nearest visible run before. */
+  /** Returns the previous visible run. */
   before(run: Run): Run | null {
     const { runs } = run.leaf!;
     for (let i = runs.indexOf(run) - 1; i >= 0; i--) if (runs[i]!.content !== null) return runs[i]!;
@@ -131,7 +131,7 @@ export class RunList {
     return null;
   }
 
-  /** The nearest visible run after. */
+  /** Returns the next visible run. */
   after(run: Run): Run | null {
     const { runs } = run.leaf!;
     for (let i = runs.indexOf(run) + 1; i < runs.length; i++) if (runs[i]!.content !== null) return runs[i]!;
@@ -144,7 +144,7 @@ export class RunList {
     return null;
   }
 
-  /** In order, deleted ones too. */
+  /** Yields all runs in order, including tombstones. */
   *runs(): Generator<Run> {
     const path: { readonly node: Leaf | Branch; next: number }[] = [{ node: this.#root, next: 0 }];
     for (let top = path.at(-1); top !== undefined; top = path.at(-1)) {
@@ -163,7 +163,7 @@ function count(leaf: Leaf, difference: number): void {
   for (let up = leaf.parent; up !== null; up = up.parent) up.visible += difference;
 }
 
-/** The last (or first) visible run below a node that has one. */
+/** Returns the last or first visible run under a node, which must have one. */
 function outermost(from: Leaf | Branch, last: boolean): Run {
   let node = from;
   while (!isLeaf(node)) {

@@ -5,9 +5,10 @@ import type { Leaf } from './run-list.ts';
 import type { Sequence } from './sequence.ts';
 
 /**
- * Elements of one author with consecutive dots, each but the first the right child of the one before. `parent` is the element
- * that the first one hangs on, null for the beginning of the sequence; on its left or right. Siblings stand in the order of
- * their keys: the first dot, unless the run has taken the place of a collected one. `content` null: deleted.
+ * The serialized form of a run: elements of one author with consecutive dots, each the right child of the previous one.
+ * - `parent` and `left` give the parent of the first element and its side. A null parent is the start of the sequence.
+ * - `key` orders siblings. It is null, meaning the first dot, unless the run has replaced a collected tombstone.
+ * - `content` is null for a tombstone.
  */
 export interface RunRecord {
   readonly author: number;
@@ -30,12 +31,12 @@ export class Run {
   readonly sequence: Sequence;
   parent: Run | null = null;
   left = false;
-  /** Null: the first dot. */
+  /** Sort key among siblings. Null means the first dot. */
   key: Dot | null = null;
   lefts: readonly Run[] = NONE;
   rights: readonly Run[] = NONE;
   leaf: Leaf | null = null;
-  /** Deleted, and everybody knows, and everybody has all that may ever hang on it. */
+  /** Whether this is a causally stable tombstone, which can get no new children. */
   collectable = false;
 
   constructor(sequence: Sequence, author: number, start: number, length: number, content: Content | null) {
@@ -50,12 +51,12 @@ export class Run {
     return this.content === null ? 0 : this.length;
   }
 
-  /** The counter after the last one. */
+  /** One past the last counter. */
   get end(): number {
     return this.start + this.length;
   }
 
-  /** What it is told as, from element `skip` on. */
+  /** Returns the record of this run, without its first `skip` elements. */
   record(skip = 0): RunRecord {
     const { author, start, length, content, key } = this;
     if (skip > 0) {
@@ -72,7 +73,7 @@ export class Run {
     return { author: parent.author, counter: this.left ? parent.start : parent.end - 1 };
   }
 
-  /** Its place among siblings. */
+  /** Whether this run sorts before a sibling with the given key. */
   precedes(author: number, counter: number): boolean {
     const by = this.key?.author ?? this.author;
     return by < author || (by === author && (this.key?.counter ?? this.start) < counter);
@@ -86,7 +87,7 @@ export class Run {
     else this.rights = grown;
   }
 
-  /** How many siblings stand before `child`, which need not be among them. */
+  /** Returns the number of siblings that sort before `child`, which need not have been added yet. */
   rankOf(child: Run): number {
     const siblings = child.left ? this.lefts : this.rights;
     const [author, counter] = [child.key?.author ?? child.author, child.key?.counter ?? child.start];
@@ -105,16 +106,16 @@ const LEFT = 1;
 const DELETED = 2;
 const KEYED = 4;
 const AT_START = 8;
-/** The parent is the element with the dot before. */
+/** The parent is the author's previous dot. */
 const CHAINED = 16;
-/** The parent is the last element of the record before in the list. */
+/** The parent is the last element of the previous record. */
 const FOLLOWS = 32;
-/** The author is that of the record before in the list. */
+/** The author is the same as in the previous record. */
 const SAME_AUTHOR = 64;
-/** One unit of a text. */
+/** The content is a single UTF-16 code unit. */
 const SINGLE = 128;
 
-/** What need not be written, being seen from the record itself or from the one before. */
+/** Returns the flags of a record, which mark the fields that the encoding can omit. */
 function flagsOf(record: RunRecord, before: RunRecord | null): number {
   const { author, start, parent, left, key, content } = record;
   const isRight = !left && parent !== null;
@@ -156,7 +157,7 @@ export function writeRuns(writer: ByteWriter, runs: readonly RunRecord[]): void 
 
 const MAX_RUNS = 0xffff_ffff;
 
-/** One encoding per list; runs have elements. */
+/** Decodes a list of runs. Fails the reader on an empty run or a noncanonical encoding. */
 export function readRuns(reader: ByteReader, members: number, isText: boolean): RunRecord[] {
   let before: RunRecord | null = null;
   return reader.list(MAX_RUNS, () => {

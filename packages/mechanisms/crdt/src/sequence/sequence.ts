@@ -7,11 +7,11 @@ import { RunList } from './run-list.ts';
 import { Run, type RunRecord } from './run.ts';
 import type { RunIndex } from './run-index.ts';
 
-/** Typed on, a run grows so far and no further: with every change its record is written anew. */
+/** Limits to which a run grows by appending, because every change rewrites its whole record. */
 const MOST_ELEMENTS = 512;
 const MOST_BYTES = 4_096;
 
-/** A run of visible elements as runs that have not grown further than they may. */
+/** Splits a visible run into runs within the size limits. */
 export function* pieces(run: RunRecord): Generator<RunRecord> {
   const content = run.content!;
   for (let from = 0, to = 0; from < run.length; from = to) {
@@ -23,21 +23,21 @@ export function* pieces(run: RunRecord): Generator<RunRecord> {
   }
 }
 
-/** What the sequences of a replica share. */
+/** The index, digest and change callbacks that all sequences of a replica share. */
 export interface Ground {
   readonly index: RunIndex;
   readonly sum: ElementSum;
-  /** A run is new or has changed. */
+  /** Called when a run is added or changed. */
   touched(run: Run): void;
-  /** A run is no more. */
+  /** Called when a run is collected. */
   gone(run: Run): void;
-  /** So many runs of deleted elements more or fewer. */
+  /** Called when the number of tombstone runs changes. */
   buried(runs: 1 | -1): void;
-  /** Visible elements and their bytes have come or gone. */
+  /** Called when visible elements are added or, with negative arguments, deleted. */
   grown(sequence: Sequence, elements: number, bytes: number): void;
 }
 
-/** Where an insertion goes: to the left or right of an element, null for the beginning. */
+/** An insertion point: the left or right side of a parent element. A null parent is the start of the sequence. */
 export interface Spot {
   readonly parent: Dot | null;
   readonly left: boolean;
@@ -46,10 +46,13 @@ export interface Spot {
 const START: Dot = { author: -1, counter: 0 };
 
 /**
- * A sequence as a tree in which every element hangs left or right of the one beside which it was inserted, read in order
- * (Fugue, Weidner and Kleppmann 2023; the tree is RGA's, the two sides are YATA's two origins). An insertion hangs on a
- * *visible* neighbour only. So nobody who knows of a deletion ever refers to what was deleted, and once all know, it may go:
- * a leaf just so, and an inner node with one child by giving that its place and key.
+ * A sequence CRDT. Each element is a left or right child of the neighbor next to which it was inserted, and the
+ * in-order traversal gives the sequence (Fugue, Weidner and Kleppmann 2023; the tree comes from RGA, and the two sides
+ * correspond to YATA's two origins).
+ *
+ * The parent of an insertion is always a visible element, so a replica that has seen a deletion never refers to the
+ * tombstone. A stable tombstone can therefore be collected if it is a leaf, or if it has one child, which inherits its
+ * position and key.
  */
 export class Sequence {
   readonly place: Place;
@@ -70,17 +73,17 @@ export class Sequence {
     this.#list = new RunList(this.#root);
   }
 
-  /** Visible elements. */
+  /** Number of visible elements. */
   get length(): number {
     return this.#list.visible;
   }
 
-  /** True when not even something deleted is left. */
+  /** Whether the sequence has neither elements nor tombstones. */
   get isBare(): boolean {
     return this.#root.rights.length === 0;
   }
 
-  /** Where something goes that is to be element `index`. */
+  /** Returns the insertion point for a new element at `index`. */
   spotAt(index: number): Spot {
     if (index === 0) {
       const first = this.#list.after(this.#root);
@@ -93,7 +96,7 @@ export class Sequence {
     return { parent: dotAt(run, offset), left: false };
   }
 
-  /** The dots of `length` visible elements from `index` on. */
+  /** Returns the dots of `length` visible elements, starting at `index`. */
   dotsAt(index: number, length: number): DotRange[] {
     const ranges: DotRange[] = [];
     const first = this.#list.find(index);
@@ -108,7 +111,7 @@ export class Sequence {
     return ranges;
   }
 
-  /** Takes in a run that is new here and whose parent is here; `grow`: the run that it goes on may take it up. */
+  /** Inserts a new run whose parent is present. If `grow` is true, it may be merged into the run that it continues. */
   insert(record: RunRecord, grow: boolean): void {
     const parent = this.#parentOf(record);
     if (grow && this.#grows(parent, record)) return this.#extend(parent, record.content!);
@@ -128,7 +131,7 @@ export class Sequence {
     else this.#show(run, content);
   }
 
-  /** The run that the record hangs on, cut so that the element is at its end. */
+  /** Returns the parent run of a record, split so that the parent element is at the edge where the record attaches. */
   #parentOf({ parent, left }: RunRecord): Run {
     if (parent === null) return this.#root;
     const run = this.#ground.index.find(parent.author, parent.counter)!;
@@ -196,7 +199,7 @@ export class Sequence {
     sum.element(1, this.#seeds, run.author, run.start, run.content!, 0, now);
   }
 
-  /** Cuts before element `offset`; returns the second part, the first one's right child. */
+  /** Splits a run before element `offset`. Returns the second part, which becomes the right child of the first. */
   #split(run: Run, offset: number): Run {
     const { content, rights } = run;
     const rest = content === null ? null : sliceOf(content, offset);
@@ -217,20 +220,20 @@ export class Sequence {
     return second;
   }
 
-  /** Just the elements of `run` in [from, to], cut out. */
+  /** Splits `run` as needed and returns the part with counters in [from, to]. */
   cutOut(run: Run, from: number, to: number): Run {
     const part = run.start < from ? this.#split(run, from - run.start) : run;
     if (part.end > to + 1) this.#split(part, to + 1 - part.start);
     return part;
   }
 
-  /** Takes the visible elements of `run` in [from, to] away; their places stay. */
+  /** Turns the elements of `run` with counters in [from, to] into tombstones. */
   delete(run: Run, from: number, to: number): void {
     const part = this.cutOut(run, from, to);
     if (part.content !== null) this.#hide(part, part.content);
   }
 
-  /** Forgets a collectable run, and what becomes free by that. */
+  /** Removes a collectable run that has at most one child, and then any ancestors that become removable. */
   collect(start: Run): void {
     let run = start;
     while (run.collectable && run.leaf !== null) {
@@ -260,7 +263,7 @@ export class Sequence {
     return this.isText ? parts.join('') : (parts as (readonly Uint8Array[])[]).flat();
   }
 
-  /** Every run, parents before their children. */
+  /** Yields all runs, parents before children. */
   *records(): Generator<RunRecord> {
     const pending = [...this.#root.rights].reverse();
     for (let run = pending.pop(); run !== undefined; run = pending.pop()) {
@@ -269,7 +272,9 @@ export class Sequence {
     }
   }
 
-  /** Visible elements in order, as few runs as possible, each the right child of the one before: what all agree on. */
+  /**
+   * Returns the visible elements as a minimal chain of right children. Replicas with equal states return equal chains.
+   */
   canonical(): RunRecord[] {
     const records: RunRecord[] = [];
     for (const { author, start, length, content } of this.#list.runs()) {
@@ -291,7 +296,7 @@ function dotAt(run: Run, offset: number): Dot {
   return { author: run.author, counter: run.start + offset };
 }
 
-/** True when `next`, the visible run after `run`, is in the subtree on the right of `run`: between them all is deleted. */
+/** Whether `next`, the visible run after `run`, is in the right subtree of `run`. */
 function isRightOf(next: Run, run: Run): boolean {
   for (let child = next; ;) {
     const parent = child.parent;

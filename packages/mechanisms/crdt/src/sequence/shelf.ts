@@ -7,7 +7,7 @@ import type { Run, RunRecord } from './run.ts';
 import type { SequencePart } from './placement.ts';
 import { Sequence, type Ground } from './sequence.ts';
 
-/** What a run takes apart from its content. */
+/** Approximate size of a run in bytes, excluding its content. */
 const RUN_BYTES = 40;
 
 /** All sequences of a replica. */
@@ -19,7 +19,7 @@ export class SequenceShelf implements Ground {
   readonly #all = new Set<Sequence>();
   readonly #touched = new Set<Run>();
   readonly #gone: Dot[] = [];
-  /** Runs of deleted elements that have gone. */
+  /** Number of tombstone runs collected. */
   collected = 0;
   #elements = 0;
   #tombstones = 0;
@@ -30,7 +30,7 @@ export class SequenceShelf implements Ground {
     this.hasJournal = hasJournal;
   }
 
-  /** Visible ones. */
+  /** Number of visible elements. */
   get elements(): number {
     return this.#elements;
   }
@@ -43,7 +43,7 @@ export class SequenceShelf implements Ground {
     return this.#contentBytes + RUN_BYTES * this.index.size;
   }
 
-  /** Runs of deleted elements. */
+  /** Number of tombstone runs. */
   get tombstones(): number {
     return this.#tombstones;
   }
@@ -52,7 +52,7 @@ export class SequenceShelf implements Ground {
     return this.#tree.find(name, path)?.sequence(type) ?? null;
   }
 
-  /** Made where it is missing. */
+  /** Returns the sequence at an address, creating it if necessary. */
   at(place: Place): Sequence {
     const node = this.#tree.nodeFor(place);
     const found = node.sequence(place.type);
@@ -94,7 +94,7 @@ export class SequenceShelf implements Ground {
     return (this.index.find(author, counter)?.content ?? null) !== null;
   }
 
-  /** Takes away what of these dots is visible; returns just that. */
+  /** Deletes the visible elements in `ranges` and returns their dots. Adds the affected objects to `names`. */
   hide(ranges: readonly DotRange[], names: Set<string>): DotRange[] {
     const hidden: DotRange[] = [];
     for (const { author, counter, length } of ranges) {
@@ -117,7 +117,7 @@ export class SequenceShelf implements Ground {
     });
   }
 
-  /** The runs that have these dots, from the first of them on, the deleted ones too. */
+  /** Returns the runs, including tombstones, that overlap `ranges`, each trimmed to start within its range. */
   parts(ranges: readonly DotRange[]): SequencePart[] {
     const bySequence = new Map<Sequence, Map<Run, RunRecord>>();
     for (const { author, counter, length } of ranges) {
@@ -143,7 +143,7 @@ export class SequenceShelf implements Ground {
     return [...this.#all].sort((a, b) => comparePlaces(a.place, b.place));
   }
 
-  /** Marks what nobody refers to any more, and forgets of it what no longer holds the rest together. */
+  /** Marks stable tombstones as collectable and removes those that the tree structure does not need. */
   collect(ranges: readonly DotRange[]): void {
     const marked = this.markCollectable(ranges);
     for (const run of marked) run.sequence.collect(run);

@@ -9,8 +9,8 @@ import type { Plan } from './plan.ts';
 const NOTHING = new Uint8Array(0);
 
 /**
- * Observed-remove set without tombstones (Bieniusa et al. 2012): an element is in it while any of its adds lives; a remove
- * takes away exactly the adds it had seen, so a concurrent add wins.
+ * Plans a mutation of an observed-remove set without tombstones (Bieniusa et al. 2012). An element is present while any
+ * of its adds is live. A remove deletes only the adds that it has observed, so a concurrent add wins.
  */
 export function planSet(elements: SetView, mutation: MutationOf<'or-set'>): Plan {
   if (mutation.action === 'clear') return { remove: [...elements.values()].flat().map(rangeOfDot) };
@@ -22,7 +22,7 @@ export function setValue(elements: SetView): CrdtValue {
   return { type: 'or-set', elements: [...elements.keys()].sort(byUtf16) };
 }
 
-/** Everything that has been observed in a map or below a field of it goes, at every depth; what is added meanwhile stays. */
+/** Plans the removal of everything observed in these map fields, at any depth. Concurrent additions survive. */
 export function planRemoval(nodes: Iterable<ObjectNode>): Plan {
   const remove: DotRange[] = [];
   for (const node of nodes) {

@@ -4,8 +4,8 @@ import type { Entry } from '../entry.ts';
 import type { Plan } from './plan.ts';
 
 /**
- * Grow-only and positive-negative counter: per member one live entry with everything it ever added, and subtracted. Only the
- * member itself replaces its entry, so nothing is counted twice and nothing is lost, however often deltas arrive.
+ * Plans an update of a G-Counter or PN-Counter. Each member has one entry, its share, with the totals of its increments
+ * and decrements. Only that member replaces it, so duplicate deltas are harmless.
  */
 export function planCounter(entries: readonly Entry[], amount: number, self: number): Plan | null {
   const own = entries.filter((entry) => entry.author === self);
@@ -17,7 +17,7 @@ export function planCounter(entries: readonly Entry[], amount: number, self: num
   return { add: { field: '', payload }, remove: own.map(rangeOfDot) };
 }
 
-/** Beyond 2^53 the total saturates: shares are exact, their sum may not fit a number. */
+/** Returns the sum of all shares, saturating at ±(2^53 - 1). */
 export function counterTotal(entries: readonly Entry[]): number {
   let total = 0n;
   for (const entry of entries) {
@@ -28,7 +28,7 @@ export function counterTotal(entries: readonly Entry[]): number {
   return Number(total > most ? most : total < -most ? -most : total);
 }
 
-/** One share with the total of all: for when members and their shares end. */
+/** Merges all shares into one, for the transfer to the next epoch. */
 export function joinedShares(entries: readonly Entry[]): Uint8Array {
   const total = counterTotal(entries);
   return new ByteWriter().varint(Math.max(total, 0)).varint(Math.max(-total, 0)).finish();

@@ -2,7 +2,7 @@ import type { DotRange } from '../dots.ts';
 import type { Content } from '../sequence/content.ts';
 import type { Spot } from '../sequence/sequence.ts';
 
-/** What one mutation does to the state: at most one new entry or one new run, and the observed dots it removes. */
+/** The effect of one mutation: at most one new entry or run, and the observed dots to remove. */
 export interface Plan {
   readonly add?: { readonly field: string; readonly payload: Uint8Array };
   readonly insert?: { readonly spot: Spot; readonly content: Content };

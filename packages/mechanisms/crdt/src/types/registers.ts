@@ -7,7 +7,7 @@ import type { Plan } from './plan.ts';
 
 type RegisterMutation = MutationOf<'lww-register' | 'mv-register'>;
 
-/** Multi-value register: a write replaces what its replica had seen; concurrent writes stay side by side. */
+/** Plans a write to a multi-value register. It replaces the observed values, and concurrent writes are all kept. */
 export function planMvRegister(entries: readonly Entry[], mutation: RegisterMutation): Plan {
   const remove = entries.map(rangeOfDot);
   return mutation.action === 'clear' ? { remove } : { add: { field: '', payload: mutation.value }, remove };
@@ -17,15 +17,18 @@ export function mvRegisterValue(entries: readonly Entry[]): CrdtValue {
   return { type: 'mv-register', values: entries.map((entry) => entry.payload) };
 }
 
-/** Microseconds. A clock that is further ahead than this is taken for wrong: more than any time zone. */
+/** One day in microseconds, more than any time zone error. A timestamp further ahead is treated as a faulty clock's. */
 const MOST_AHEAD = 86_400_000_000;
 
 /**
- * Last-writer-wins register: as above, but a read shows one of the concurrent writes, that with the latest stamp (ties: the
- * later dot). Stamps are those of a hybrid clock (Kulkarni et al. 2014), one per register: the wall clock where the driver tells
- * it (`wall`, microseconds since 1970, else 0), and beyond every stamp that the write replaces. So a write beats what these had
- * beaten, though its clock was set back or is late. A stamp from far ahead is not followed: its write still wins over those that had
- * not heard of it, but the next one brings the register back to the true time.
+ * Plans a write to a last-writer-wins register. It is stored like a multi-value register, but a read returns only the
+ * write with the latest timestamp, with ties broken by dot.
+ *
+ * Timestamps come from a hybrid logical clock per register (Kulkarni et al. 2014): at least `wall`, and greater than
+ * those of the replaced writes. A write therefore beats everything that they beat, even if the local clock is behind.
+ * Timestamps more than `MAX_CLOCK_SKEW` ahead are ignored here. Such a write still beats concurrent ones, but the next
+ * write returns the register to real time.
+ * @param wall Wall clock in microseconds since 1970, or 0 if there is none.
  */
 export function planLwwRegister(entries: readonly Entry[], mutation: RegisterMutation, wall: number): Plan {
   const remove = entries.map(rangeOfDot);

@@ -5,7 +5,7 @@ import type { Plan } from './plan.ts';
 
 type SequenceMutation = MutationOf<'text'> | MutationOf<'list'>;
 
-/** Null where the index is beyond the end. Indexes are those of this member's state. */
+/** Plans a mutation of a text or list. Indexes refer to the local state. Returns null if one is out of range. */
 export function planSequence(sequence: Sequence | null, mutation: SequenceMutation): Plan | null {
   const length = sequence?.length ?? 0;
   if (mutation.action === 'clear') return { remove: length === 0 ? [] : sequence!.dotsAt(0, length) };
