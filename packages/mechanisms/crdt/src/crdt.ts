@@ -33,7 +33,7 @@ import { ImageWriter } from './image-writer.ts';
 import { decisionsOf, type Origin } from './decisions.ts';
 import { readObject, valuesOf } from './objects.ts';
 import { ReplicaState, type Change } from './replica-state.ts';
-import { encodeSealedState } from './sealed-state.ts';
+import { encodeSealedState } from './state-transfer.ts';
 import { Transfers } from './transfer.ts';
 import type { CrdtValue } from './value.ts';
 import { decodeMessage, encodeMessage, type Message } from './wire.ts';
@@ -81,11 +81,11 @@ export class Crdt implements ConsensusMechanism<G> {
     this.#log = new DeltaLog(zeroVector(count), this.#config.maxLogDots);
     this.#early = new EarlyDeltas(this.#config.maxEarlyDeltas);
     const { maxPartBytes: partBytes, maxTransferBytes: maxBytes, antiEntropyIntervalMs } = this.#config;
-    const pause = antiEntropyIntervalMs * MICROS_PER_MS;
-    this.#transfers = new Transfers({ partBytes, maxBytes, pause, firstId: init.seed });
+    const retryInterval = antiEntropyIntervalMs * MICROS_PER_MS;
+    this.#transfers = new Transfers({ partBytes, maxBytes, retryInterval, firstId: init.seed });
     this.#end = new EpochEnd(init.epoch, this.#members, this.#self, new FrontierCut(count));
     this.#timer = new AntiEntropyTimer(init.now, this.#config);
-    this.#output = new StableOutput(this.#here());
+    this.#output = new StableOutput(this.#position());
     this.#matrix = Array.from({ length: count }, () => zeroVector(count));
   }
 
@@ -100,7 +100,7 @@ export class Crdt implements ConsensusMechanism<G> {
     node.#fresh = false;
     if (!node.#state.restore(restored.vector, restored.entries, restored.parts)) throw damaged('r/...');
     node.#matrix[node.#self] = restored.vector;
-    node.#output = new StableOutput(node.#here());
+    node.#output = new StableOutput(node.#position());
     node.#log = new DeltaLog(restored.vector, node.#config.maxLogDots);
     node.#sessions = restored.sessions;
     node.#end = new EpochEnd(init.epoch, node.#members, node.#self, restored.cut);
@@ -115,7 +115,7 @@ export class Crdt implements ConsensusMechanism<G> {
     for (const deltas of batchesOf(this.#outgoing.splice(0), this.#config.maxPartBytes)) {
       this.#send('all', { type: 'deltas', deltas });
     }
-    return this.#output.take(this.#here());
+    return this.#output.take(this.#position());
   }
 
   #handle(now: Micros, input: Input<G>): void {
@@ -160,7 +160,7 @@ export class Crdt implements ConsensusMechanism<G> {
     const delta = admit(this.#state, op, { self: this.#self, wall: this.#wall, maxBytes: this.#config.maxStateBytes });
     if (typeof delta === 'string') return this.#output.reject(ticket, delta);
     this.#join(this.#state.join(delta)!, { proposer: this.#init.self, session, sequence });
-    const position = this.#here();
+    const position = this.#position();
     const receipt = encodeReceipt(this.#state.vector, position.root);
     if (session !== 0) this.#disk.session(this.#sessions, session, sequence, receipt);
     this.#output.resolve(ticket, { kind: 'committed', position });
@@ -170,10 +170,10 @@ export class Crdt implements ConsensusMechanism<G> {
   #read({ ticket, level, key }: Read): void {
     if (!this.descriptor.reads.includes(level)) return this.#output.reject(ticket, 'unsupported');
     const values = readObject(this.#state, key);
-    this.#output.resolve(ticket, { kind: 'values', position: this.#here(), values });
+    this.#output.resolve(ticket, { kind: 'values', position: this.#position(), values });
   }
 
-  #here(): Position<G> {
+  #position(): Position<G> {
     const frontier = toRecord(this.#members, this.#state.vector);
     return { class: 'convergent', epoch: this.#init.epoch, root: this.#state.root(), frontier };
   }
@@ -188,7 +188,7 @@ export class Crdt implements ConsensusMechanism<G> {
     this.#log.record(change, this.#state.vector);
     this.#disk.change(change, this.#state.vector);
     if (change.names.size === 0) return;
-    for (const decision of decisionsOf(this.#state, change, origin, this.#here())) this.#output.deliver(decision);
+    for (const decision of decisionsOf(this.#state, change, origin, this.#position())) this.#output.deliver(decision);
   }
 
   // Messages
@@ -257,8 +257,8 @@ export class Crdt implements ConsensusMechanism<G> {
     const theirs = matrix[sender]!;
     if (!covers(theirs, this.#state.vector)) this.#answer(now, sender, theirs);
     // Reply even when up to date if the sender does not know that yet. This lets it prune its delta log.
-    const isNews = !equalVectors(matrix[this.#self]!, this.#state.vector) || this.#end.cut.isAheadOf(cut);
-    if (!answered && (isNews || !covers(this.#state.vector, theirs))) this.#ask(now, sender);
+    const isPeerStale = !equalVectors(matrix[this.#self]!, this.#state.vector) || this.#end.cut.isAheadOf(cut);
+    if (!answered && (isPeerStale || !covers(this.#state.vector, theirs))) this.#ask(now, sender);
   }
 
   #answer(now: Micros, to: number, theirs: Vector): void {
@@ -317,7 +317,7 @@ export class Crdt implements ConsensusMechanism<G> {
   // Timers
 
   #settle(now: Micros): void {
-    const final = () => ({ position: this.#here(), state: encodeSealedState(this.#state) });
+    const final = () => ({ position: this.#position(), state: encodeSealedState(this.#state) });
     if (this.#end.settle(this.#output, this.#state.vector, final)) this.#disk.cut(this.#end.cut);
     this.#collectGarbage();
     const peers = this.#members.map((_, i) => i).filter((i) => i !== this.#self);
@@ -326,8 +326,8 @@ export class Crdt implements ConsensusMechanism<G> {
     if (overdue !== null) this.#sendTo(overdue.from, { type: 'want', id: overdue.id, index: overdue.index });
     const asked = this.#timer.gapDue(now, this.#prng.pick(peers), this.#prng);
     if (asked !== null) this.#ask(now, asked);
-    const isInformed = (k: number): boolean => equalVectors(this.#matrix[k]!, this.#state.vector);
-    const lagging = this.#end.frozen && !this.#end.sealed ? peers : peers.filter((k) => !isInformed(k));
+    const isUpToDate = (k: number): boolean => equalVectors(this.#matrix[k]!, this.#state.vector);
+    const lagging = this.#end.frozen && !this.#end.sealed ? peers : peers.filter((k) => !isUpToDate(k));
     const isDue = this.#timer.digestDue(now, lagging.length > 0, this.#prng);
     if (isDue && !this.#transfers.isReceiving(now))
       this.#sendTo(this.#prng.pick(lagging.length > 0 ? lagging : peers), this.#digestMessage(false));
@@ -358,7 +358,7 @@ export class Crdt implements ConsensusMechanism<G> {
       ready: !this.#end.frozen,
       detail: {
         mutations: this.#state.vector.reduce((sum, counter) => sum + counter, 0),
-        ...this.#state.figures(),
+        ...this.#state.counters(),
         logDots: this.#log.dots,
         early: this.#early.count,
         dropped: this.#early.dropped,

@@ -18,15 +18,15 @@ export function decisionsOf(
   position: Position<'convergent'>,
 ): Decision<'convergent'>[] {
   const certificate = new Uint8Array(0);
-  return [...names].map((key) => ({ ...origin, position, key, value: toldValue(state, key), certificate }));
+  return [...names].map((key) => ({ ...origin, position, key, value: decisionValue(state, key), certificate }));
 }
 
 /** Largest `ObjectNode.weight` for which a decision includes the value: about 64 entries, 64 KiB or 1,000 elements. */
-const TOLD_WEIGHT = 65 * 1_024 - 1;
+const MAX_DECISION_WEIGHT = 65 * 1_024 - 1;
 
 /** Encodes an object's value for a decision. Empty if the object was removed, has several types or is too large. */
-function toldValue(state: ReplicaState, name: string): Uint8Array {
+function decisionValue(state: ReplicaState, name: string): Uint8Array {
   const node = state.node(name);
-  const values = node === null || node.weight > TOLD_WEIGHT ? [] : valuesOf(node);
+  const values = node === null || node.weight > MAX_DECISION_WEIGHT ? [] : valuesOf(node);
   return values.length === 1 ? encodeValue(values[0]!) : new Uint8Array(0);
 }

@@ -59,17 +59,17 @@ export class DeltaLog {
   missing(state: ReplicaState, theirs: Vector): { readonly delta: Delta; readonly whole: boolean } {
     const upTo = state.vector;
     const base = upTo.map((counter, i) => Math.min(counter, theirs[i]!));
-    const { entries, parts } = state.tell(rangesBetween(base, upTo));
+    const { entries, parts } = state.lookUp(rangesBetween(base, upTo));
     const zero = upTo.map(() => 0);
     if (!covers(base, this.#start)) {
-      const kept = normalised(state.tell(rangesBetween(zero, base)).alive)!;
+      const kept = normalised(state.lookUp(rangesBetween(zero, base)).alive)!;
       return { delta: { since: zero, base, upTo, entries, parts, kept, removed: [] }, whole: true };
     }
     const first = this.#firstBeyond(base);
     const since = first === 0 ? this.#start : this.#steps[first - 1]!.after;
     const steps = this.#steps.slice(first);
     const seen = steps.flatMap((step) => within(step.added, since, base));
-    const kept = normalised(state.tell(seen).alive)!;
+    const kept = normalised(state.lookUp(seen).alive)!;
     const removed = normalised(steps.flatMap((step) => within(step.removed, zero, since)))!;
     return { delta: { since, base, upTo, entries, parts, kept, removed }, whole: false };
   }

@@ -12,7 +12,7 @@ import {
   type DotRange,
 } from './dots.ts';
 import { readEntry, writeEntry, type Entry } from './entry.ts';
-import { isSequence, readPlace, TEXT, writePlace } from './place.ts';
+import { isSequence, readAddress, TEXT, writeAddress } from './address.ts';
 import type { SequencePart } from './sequence/placement.ts';
 import { readRuns, writeRuns } from './sequence/run.ts';
 
@@ -68,8 +68,8 @@ export function writeDelta(writer: ByteWriter, delta: Delta): void {
   writer.list(entries, writeEntry).list(parts, writePart).list(kept, writeRange).list(removed, writeRange);
 }
 
-function writePart(writer: ByteWriter, { place, runs }: SequencePart): void {
-  writePlace(writer, place);
+function writePart(writer: ByteWriter, { address, runs }: SequencePart): void {
+  writeAddress(writer, address);
   writeRuns(writer, runs);
 }
 
@@ -83,7 +83,7 @@ export function encodeDelta(delta: Delta): Uint8Array {
 export function decodeDelta(bytes: Uint8Array, members: number): Delta | null {
   const reader = new ByteReader(bytes);
   const delta = readDelta(reader, members);
-  return reader.done() && isSound(delta) ? delta : null;
+  return reader.done() && isWellFormed(delta) ? delta : null;
 }
 
 function readDelta(reader: ByteReader, members: number): Delta {
@@ -111,14 +111,14 @@ function raisedBy(reader: ByteReader, base: Vector): Vector {
 }
 
 function readPart(reader: ByteReader, members: number): SequencePart {
-  const place = readPlace(reader);
-  if (!isSequence(place.type)) reader.fail();
-  const runs = readRuns(reader, members, place.type === TEXT);
-  return { place, runs };
+  const address = readAddress(reader);
+  if (!isSequence(address.type)) reader.fail();
+  const runs = readRuns(reader, members, address.type === TEXT);
+  return { address, runs };
 }
 
 /** Checks that every dot is in the right interval, occurs once and is in canonical order. */
-function isSound(delta: Delta): boolean {
+function isWellFormed(delta: Delta): boolean {
   const { since, base, upTo, entries, parts, kept, removed } = delta;
   if (!covers(upTo, base) || !covers(base, since)) return false;
   const brought = dotsOf(delta);

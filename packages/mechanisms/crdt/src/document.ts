@@ -2,7 +2,7 @@ import { joinVectors, meetVectors, type Vector } from '@hypersync/consensus-kit'
 import { decodeDelta, encodeDelta } from './delta.ts';
 import { DeltaLog } from './delta-log.ts';
 import type { Mutation } from './mutation.ts';
-import { deltaOf, usedOtherwise, valuesOf } from './objects.ts';
+import { deltaOf, hasTypeConflict, valuesOf } from './objects.ts';
 import { ReplicaState } from './replica-state.ts';
 import type { CrdtValue } from './value.ts';
 
@@ -53,7 +53,7 @@ export class CrdtDocument {
    * @throws RangeError if the object has another type, an index or number is out of range, or maps nest too deeply.
    */
   mutate(name: string, mutation: Mutation, wall: number = 0): Uint8Array {
-    const isOther = usedOtherwise(this.#state, name, mutation);
+    const isOther = hasTypeConflict(this.#state, name, mutation);
     const delta = isOther ? null : deltaOf(this.#state, name, mutation, this.#self, wall);
     if (delta === null)
       throw new RangeError(

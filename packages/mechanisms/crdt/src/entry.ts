@@ -1,7 +1,7 @@
 import { ByteReader, type ByteWriter, sha256 } from '@hypersync/consensus-kit';
 import { LIMITS } from '@hypersync/base';
 import { readDot, writeDot, type Dot } from './dots.ts';
-import { FIELD_BYTES, readPlace, TYPES, writePlace, type LeafTag, type Place } from './place.ts';
+import { FIELD_BYTES, readAddress, TYPES, writeAddress, type LeafTag, type Address } from './address.ts';
 
 export const PAYLOAD_BYTES = LIMITS.proposalBytes;
 /** Space for the timestamp in the payload of a last-writer-wins register. */
@@ -11,20 +11,20 @@ const STAMP_BYTES = 8;
  * One live dot of a counter, register or set. A dot's object and payload are immutable, so a join never has to merge
  * payloads. `field` is the element for a set, and otherwise empty.
  */
-export interface Entry extends Dot, Place {
+export interface Entry extends Dot, Address {
   readonly field: string;
   readonly payload: Uint8Array;
 }
 
 export function writeEntry(writer: ByteWriter, entry: Entry): void {
   writeDot(writer, entry);
-  writePlace(writer, entry);
+  writeAddress(writer, entry);
   writer.string(entry.field).bytes(entry.payload);
 }
 
 export function readEntry(reader: ByteReader, members: number): Entry {
   const { author, counter } = readDot(reader, members);
-  const { type, name, path } = readPlace(reader);
+  const { type, name, path } = readAddress(reader);
   const field = reader.string(FIELD_BYTES);
   const payload = reader.bytes(PAYLOAD_BYTES + STAMP_BYTES);
   if (!isPayloadOf(type, payload)) reader.fail();

@@ -28,7 +28,7 @@ export class ImageWriter {
     for (const dot of gone) this.#output.delete(image.runKey(dot));
     for (const run of touched) {
       const key = image.runKey({ author: run.author, counter: run.start });
-      this.#output.put(key, image.encodeRun(run.sequence.place, run.record()));
+      this.#output.put(key, image.encodeRun(run.sequence.address, run.record()));
     }
   }
 

@@ -10,7 +10,7 @@ import {
 import type { DurableImage, Epoch, NodeId } from '@hypersync/interface';
 import type { Dot } from './dots.ts';
 import { readEntry, writeEntry, type Entry } from './entry.ts';
-import { isSequence, readPlace, TEXT, writePlace, type Place } from './place.ts';
+import { isSequence, readAddress, TEXT, writeAddress, type Address } from './address.ts';
 import type { SequencePart } from './sequence/placement.ts';
 import { readRuns, writeRuns, type RunRecord } from './sequence/run.ts';
 
@@ -61,9 +61,9 @@ export function encodeEntry(entry: Entry): Uint8Array {
   return writer.finish();
 }
 
-export function encodeRun(place: Place, run: RunRecord): Uint8Array {
+export function encodeRun(address: Address, run: RunRecord): Uint8Array {
   const writer = new ByteWriter(64);
-  writePlace(writer, place);
+  writeAddress(writer, address);
   writeRuns(writer, [run]);
   return writer.finish();
 }
@@ -92,7 +92,7 @@ export function readImage(image: DurableImage, epoch: Epoch, members: readonly N
     ? readRecord(image, CUT, (reader) => FrontierCut.read(reader, members.length))
     : new FrontierCut(members.length);
   const entries: Entry[] = [];
-  const runs = new Map<string, { place: SequencePart['place']; runs: RunRecord[] }>();
+  const runs = new Map<string, { address: SequencePart['place']; runs: RunRecord[] }>();
   const sessions = new SessionTable();
   for (const [key, bytes] of image) {
     if (key.startsWith('d/')) entries.push(readRecord(image, key, (reader) => readEntry(reader, members.length)));
@@ -107,18 +107,18 @@ export function readImage(image: DurableImage, epoch: Epoch, members: readonly N
 }
 
 function readOneRun(reader: ByteReader, members: number): SequencePart {
-  const place = readPlace(reader);
-  if (!isSequence(place.type)) reader.fail();
-  return { place, runs: readRuns(reader, members, place.type === TEXT) };
+  const address = readAddress(reader);
+  if (!isSequence(address.type)) reader.fail();
+  return { address, runs: readRuns(reader, members, address.type === TEXT) };
 }
 
 function addRun(
-  all: Map<string, { place: SequencePart['place']; runs: RunRecord[] }>,
-  { place, runs }: SequencePart,
+  all: Map<string, { address: SequencePart['place']; runs: RunRecord[] }>,
+  { address, runs }: SequencePart,
 ): void {
-  const name = JSON.stringify([place.type, place.name, ...place.path]);
+  const name = JSON.stringify([address.type, address.name, ...address.path]);
   const known = all.get(name);
-  if (known === undefined) all.set(name, { place, runs: [...runs] });
+  if (known === undefined) all.set(name, { address, runs: [...runs] });
   else known.runs.push(...runs);
 }
 

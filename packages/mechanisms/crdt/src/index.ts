@@ -3,7 +3,7 @@ import type { MechanismPlugin } from '@hypersync/interface';
 import { validateConfig } from './config.ts';
 import { Crdt } from './crdt.ts';
 import { DESCRIPTOR } from './descriptor.ts';
-import { heritage } from './sealed-state.ts';
+import { heritage } from './state-transfer.ts';
 import { describeMessage } from './wire.ts';
 
 export * from './types.ts';

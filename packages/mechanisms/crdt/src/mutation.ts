@@ -1,6 +1,6 @@
 import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
 import { PAYLOAD_BYTES } from './entry.ts';
-import { FIELD_BYTES, MAX_DEPTH, tagOf, TYPES, type TypeName } from './place.ts';
+import { FIELD_BYTES, MAX_DEPTH, tagOf, TYPES, type TypeName } from './address.ts';
 
 interface Mutations {
   'g-counter': { readonly type: 'g-counter'; readonly action: 'add'; readonly amount: number };

@@ -1,6 +1,6 @@
 import { compareDots } from './dots.ts';
 import type { Entry } from './entry.ts';
-import { MAP, SET, TAGS, type LeafTag, type Place, type TypeTag } from './place.ts';
+import { MAP, SET, TAGS, type LeafTag, type Address, type TypeTag } from './address.ts';
 import type { Sequence } from './sequence/sequence.ts';
 
 /** Entries of a set by element. */
@@ -156,7 +156,7 @@ export class ObjectTree {
     return node;
   }
 
-  nodeFor({ name, path }: Place): ObjectNode {
+  nodeFor({ name, path }: Address): ObjectNode {
     let node = this.#root.childFor(name);
     for (const field of path) node = node.childFor(field);
     return node;

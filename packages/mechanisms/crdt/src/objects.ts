@@ -3,7 +3,7 @@ import type { Delta } from './delta.ts';
 import { normalised } from './dots.ts';
 import type { Mutation } from './mutation.ts';
 import type { ObjectNode } from './object-tree.ts';
-import { MAP, MAX_DEPTH, tagOf, TYPES, type LeafTag, type TypeTag } from './place.ts';
+import { MAP, MAX_DEPTH, tagOf, TYPES, type LeafTag, type TypeTag } from './address.ts';
 import type { ReplicaState } from './replica-state.ts';
 import { byUtf16, planRemoval, planSet, setValue } from './types/collections.ts';
 import { counterTotal, planCounter } from './types/counter.ts';
@@ -44,9 +44,9 @@ export function deltaOf(
   const base = state.vector;
   const counter = base[self]! + 1;
   const type = tagOf(target.mutation.type) as LeafTag; // map mutations only remove
-  const place = { name, path: target.path, type };
-  const entries = plan.add === undefined ? [] : [{ author: self, counter, ...place, ...plan.add }];
-  const parts = plan.insert === undefined ? [] : [{ place, runs: [runOf(self, counter, plan.insert)] }];
+  const address = { name, path: target.path, type };
+  const entries = plan.add === undefined ? [] : [{ author: self, counter, ...address, ...plan.add }];
+  const parts = plan.insert === undefined ? [] : [{ address, runs: [runOf(self, counter, plan.insert)] }];
   const dots = plan.insert?.content.length ?? 1;
   return {
     since: base,
@@ -59,8 +59,8 @@ export function deltaOf(
   };
 }
 
-function runOf(author: number, start: number, { spot, content }: NonNullable<Plan['insert']>) {
-  return { author, start, length: content.length, parent: spot.parent, left: spot.left, key: null, content };
+function runOf(author: number, start: number, { point, content }: NonNullable<Plan['insert']>) {
+  return { author, start, length: content.length, parent: point.parent, left: point.left, key: null, content };
 }
 
 function planOf(node: ObjectNode | null, mutation: Mutation, self: number, wall: number): Plan | null {
@@ -87,7 +87,7 @@ function planOf(node: ObjectNode | null, mutation: Mutation, self: number, wall:
 }
 
 /** Whether the target, or a map on the path to it, already holds an object of another type. */
-export function usedOtherwise(state: ReplicaState, name: string, mutation: Mutation): boolean {
+export function hasTypeConflict(state: ReplicaState, name: string, mutation: Mutation): boolean {
   const { path, mutation: inner } = targetOf(mutation);
   const isOther = (node: ObjectNode | null, wanted: TypeTag): boolean =>
     node !== null && node.types().some((type) => type !== wanted);

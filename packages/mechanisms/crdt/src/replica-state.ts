@@ -11,13 +11,13 @@ import {
 import { rangeOfDot, type Delta } from './delta.ts';
 import { compareDots, gaps, includesDot, normalised, type Dot, type DotRange } from './dots.ts';
 import { digestNumber, entryBytes, writeEntry, type Entry } from './entry.ts';
-import { Garbage } from './garbage.ts';
+import { TombstoneTracker } from './tombstone-tracker.ts';
 import { toHex } from './hex.ts';
 import { ObjectTree, type ObjectNode } from './object-tree.ts';
 
 import { placementOf, type Placement, type SequencePart } from './sequence/placement.ts';
 import type { Run } from './sequence/run.ts';
-import { SequenceShelf } from './sequence/shelf.ts';
+import { SequenceStore } from './sequence/sequence-store.ts';
 
 /**
  * The effect of a join, to be persisted, logged and delivered: the irredundant part of the delta (Enes et al. 2019).
@@ -45,8 +45,8 @@ export class ReplicaState {
   /** Live entries per author by counter. */
   #live = new Map<number, Map<number, Entry>>();
   #tree = new ObjectTree();
-  #shelf: SequenceShelf;
-  #garbage = new Garbage();
+  #sequences: SequenceStore;
+  #garbage = new TombstoneTracker();
   #size = 0;
   #bytes = 0;
   /** Sum of the entry digests modulo 2^256 (AdHash, Bellare and Micciancio 1997): order-independent and incremental. */
@@ -58,7 +58,7 @@ export class ReplicaState {
   /** @param journal Whether to record changed runs for `takeRunChanges`. */
   constructor(members: number, journal: 'journal' | 'no journal' = 'no journal') {
     this.#vector = zeroVector(members);
-    this.#shelf = new SequenceShelf(this.#tree, journal === 'journal');
+    this.#sequences = new SequenceStore(this.#tree, journal === 'journal');
   }
 
   get vector(): Vector {
@@ -67,25 +67,25 @@ export class ReplicaState {
 
   /** Number of live entries and visible elements. */
   get size(): number {
-    return this.#size + this.#shelf.elements;
+    return this.#size + this.#sequences.elements;
   }
 
   /** Number of sequence runs, including tombstones. */
   get runs(): number {
-    return this.#shelf.runs;
+    return this.#sequences.runs;
   }
 
   /** Approximate encoded size of the entries and runs. */
   get bytes(): number {
-    return this.#bytes + this.#shelf.bytes;
+    return this.#bytes + this.#sequences.bytes;
   }
 
   /**
    * Status counters. `entries` includes the visible sequence elements. `runs` includes the `tombstones`, and
    * `collected` counts the tombstone runs collected since startup.
    */
-  figures(): Readonly<Record<string, number>> {
-    const { elements, collected } = this.#shelf;
+  counters(): Readonly<Record<string, number>> {
+    const { elements, collected } = this.#sequences;
     return {
       entries: this.size,
       elements,
@@ -98,12 +98,12 @@ export class ReplicaState {
 
   /** Number of tombstone runs. */
   get tombstones(): number {
-    return this.#shelf.tombstones;
+    return this.#sequences.tombstones;
   }
 
   /** Whether the dot is a live entry or a visible element. */
   has(dot: Dot): boolean {
-    return this.get(dot) !== undefined || this.#shelf.isVisible(dot);
+    return this.get(dot) !== undefined || this.#sequences.isVisible(dot);
   }
 
   get(dot: Dot): Entry | undefined {
@@ -128,13 +128,13 @@ export class ReplicaState {
   /**
    * Looks up dot ranges. Returns their live dots (`alive`), and the entries and runs to send to a replica without them.
    */
-  tell(ranges: readonly DotRange[]): { alive: DotRange[]; entries: Entry[]; parts: SequencePart[] } {
+  lookUp(ranges: readonly DotRange[]): { alive: DotRange[]; entries: Entry[]; parts: SequencePart[] } {
     const entries: Entry[] = [];
     for (const { author, counter, length } of ranges) {
       entries.push(...inRange(this.#live.get(author), counter - 1, counter + length - 1));
     }
-    const alive = [...entries.map(rangeOfDot), ...this.#shelf.visibleWithin(ranges)];
-    return { alive, entries: entries.sort(compareDots), parts: this.#shelf.parts(ranges) };
+    const alive = [...entries.map(rangeOfDot), ...this.#sequences.visibleWithin(ranges)];
+    return { alive, entries: entries.sort(compareDots), parts: this.#sequences.parts(ranges) };
   }
 
   /** True when the delta-merging condition holds. */
@@ -148,26 +148,28 @@ export class ReplicaState {
    * @returns The change, or null, with the state untouched, if the parent of an element is missing.
    */
   join(delta: Delta): Change | null {
-    const placement = placementOf(delta.parts, this.#vector, this.#shelf.index, (place) => this.#shelf.find(place));
+    const placement = placementOf(delta.parts, this.#vector, this.#sequences.index, (address) =>
+      this.#sequences.find(address),
+    );
     if (placement === null) return null;
     const added = delta.entries.filter((entry) => !includesDot(this.#vector, entry));
     const { removed, hidden } = this.#removedBy(delta);
     const names = new Set<string>();
     for (const entry of removed) names.add(this.#remove(entry).name);
     for (const entry of added) names.add(this.#add(entry).name);
-    const inserted = this.#place(placement, names, true);
-    const deleted = this.#shelf.hide(hidden, names);
+    const inserted = this.#insertRuns(placement, names, true);
+    const deleted = this.#sequences.hide(hidden, names);
     this.#vector = joinVectors(this.#vector, delta.upTo);
     this.#root = null;
     const dead = placement.filter(({ record }) => record.content === null).map(({ record }) => dotsOfRun(record));
-    this.#garbage.bury([...deleted, ...dead], this.#vector);
+    this.#garbage.track([...deleted, ...dead], this.#vector);
     return { added, removed, inserted, deleted, names };
   }
 
-  #place(placement: readonly Placement[], names: Set<string>, grow: boolean): DotRange[] {
-    return placement.map(({ place, record }) => {
-      this.#shelf.at(place).insert(record, grow);
-      if (record.content !== null) names.add(place.name);
+  #insertRuns(placement: readonly Placement[], names: Set<string>, grow: boolean): DotRange[] {
+    return placement.map(({ address, record }) => {
+      this.#sequences.at(address).insert(record, grow);
+      if (record.content !== null) names.add(address.name);
       return dotsOfRun(record);
     });
   }
@@ -214,8 +216,8 @@ export class ReplicaState {
 
   /** Collects the causally stable tombstones (see `TombstoneTracker`). Affected runs are recorded in the journal. */
   collectGarbage(known: Vector, heard: Vector): void {
-    const ripe = this.#garbage.ripe(known, heard);
-    if (ripe.length > 0) this.#shelf.collect(ripe);
+    const takeStable = this.#garbage.takeStable(known, heard);
+    if (takeStable.length > 0) this.#sequences.collect(takeStable);
   }
 
   /** Whether any tombstones are waiting for causal stability. */
@@ -225,20 +227,22 @@ export class ReplicaState {
 
   /** Returns the runs added or changed since the last call, and the first dots of those removed. */
   takeRunChanges(): { readonly touched: readonly Run[]; readonly gone: readonly Dot[] } {
-    return this.#shelf.takeChanges();
+    return this.#sequences.takeChanges();
   }
 
   /** Loads a saved state. Returns false if the parent of a run is missing. */
   restore(vector: Vector, entries: readonly Entry[], parts: readonly SequencePart[]): boolean {
-    const placement = placementOf(parts, this.#vector, this.#shelf.index, (place) => this.#shelf.find(place));
+    const placement = placementOf(parts, this.#vector, this.#sequences.index, (address) =>
+      this.#sequences.find(address),
+    );
     if (placement === null) return false;
     this.#root = null;
     for (const entry of entries) this.#add(entry);
-    this.#place(placement, new Set(), false); // do not merge runs: each has its own record on disk
+    this.#insertRuns(placement, new Set(), false); // do not merge runs: each has its own record on disk
     this.#vector = vector;
     const dead = placement.filter(({ record }) => record.content === null).map(({ record }) => dotsOfRun(record));
-    this.#garbage.bury(dead, vector);
-    this.#shelf.takeChanges();
+    this.#garbage.track(dead, vector);
+    this.#sequences.takeChanges();
     return true;
   }
 
@@ -254,18 +258,18 @@ export class ReplicaState {
     this.#unsummed = { added: new Set(), removed: [] };
     const writer = new ByteWriter().string('hypersync/crdt/root/2');
     writeVector(writer, this.#vector);
-    this.#shelf.sum.writeTo(writer.string(this.#sum.toString(16)));
+    this.#sequences.sum.writeTo(writer.string(this.#sum.toString(16)));
     return toHex(sha256(writer.finish()));
   }
 
   /** Returns the full state as a delta, including tombstones. */
   whole(): Delta {
-    return { ...this.#nothing(), entries: this.entries(), parts: this.#shelf.wholes() };
+    return { ...this.#nothing(), entries: this.entries(), parts: this.#sequences.wholes() };
   }
 
   /** Returns the visible state as a canonical delta, with flat sequences and no tombstones. */
   canonical(): Delta {
-    return { ...this.#nothing(), entries: this.entries(), parts: this.#shelf.canonicals() };
+    return { ...this.#nothing(), entries: this.entries(), parts: this.#sequences.canonicals() };
   }
 
   #nothing(): Delta {
@@ -276,15 +280,15 @@ export class ReplicaState {
   /** Writes the garbage collection state, which `whole` does not cover. */
   writeTo(state: StateWriter): void {
     this.#garbage.writeTo(state);
-    state.data(this.#shelf.collectable().map(({ author, counter, length }) => [author, counter, length]));
+    state.data(this.#sequences.collectable().map(({ author, counter, length }) => [author, counter, length]));
   }
 
   clone(): ReplicaState {
-    const copy = new ReplicaState(this.#vector.length, this.#shelf.hasJournal ? 'journal' : 'no journal');
-    copy.restore(this.#vector, this.entries(), this.#shelf.wholes());
+    const copy = new ReplicaState(this.#vector.length, this.#sequences.hasJournal ? 'journal' : 'no journal');
+    copy.restore(this.#vector, this.entries(), this.#sequences.wholes());
     copy.#garbage = this.#garbage.clone();
-    copy.#shelf.collected = this.#shelf.collected;
-    copy.#shelf.markCollectable(this.#shelf.collectable());
+    copy.#sequences.collected = this.#sequences.collected;
+    copy.#sequences.markCollectable(this.#sequences.collectable());
     copy.#sum = this.#sum;
     copy.#unsummed = { added: new Set(this.#unsummed.added), removed: [...this.#unsummed.removed] };
     copy.#root = this.#root;

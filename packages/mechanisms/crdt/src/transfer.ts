@@ -22,7 +22,7 @@ export interface TransferOptions {
   readonly partBytes: number;
   readonly maxBytes: number;
   /** Time before a missing part is first requested again. */
-  readonly pause: Micros;
+  readonly retryInterval: Micros;
   /** First transfer ID. It must differ after a restart, so that parts of different transfers are never mixed. */
   readonly firstId: number;
 }
@@ -74,10 +74,10 @@ export class Transfers {
   part(now: Micros, to: number, id: number, index: number): Part | null {
     const outgoing = this.#outgoing;
     if (outgoing === null || outgoing.id !== id || outgoing.to !== to) return { id, index, count: 0, bytes: NOTHING };
-    const { partBytes, pause } = this.#options;
+    const { partBytes, retryInterval } = this.#options;
     const count = Math.max(1, Math.ceil(outgoing.bytes.length / partBytes));
     // After the last part, keep the data in case that part is lost, but let another transfer replace it.
-    this.#outgoing = { ...outgoing, expires: index >= count - 1 ? now : now + MAX_SILENCE * pause };
+    this.#outgoing = { ...outgoing, expires: index >= count - 1 ? now : now + MAX_SILENCE * retryInterval };
     if (index >= count) return null;
     return { id, index, count, bytes: outgoing.bytes.slice(index * partBytes, (index + 1) * partBytes) };
   }
@@ -101,7 +101,7 @@ export class Transfers {
     if (index !== incoming.parts.length || size > this.#options.maxBytes) return null;
     const parts = [...incoming.parts, bytes];
     const done = parts.length === count;
-    const { pause: wait } = this.#options;
+    const { retryInterval: wait } = this.#options;
     const expires = now + MAX_SILENCE * wait;
     this.#incoming = done ? null : { ...incoming, parts, size, askAt: now + wait, wait, expires };
     return done ? join(parts) : parts.length;
@@ -117,7 +117,7 @@ export class Transfers {
     if (this.#incoming !== null && now >= this.#incoming.expires) this.#incoming = null;
     const incoming = this.#incoming;
     if (incoming === null || now < incoming.askAt) return null;
-    const wait = Math.min(2 * incoming.wait, LONGEST_WAIT * this.#options.pause);
+    const wait = Math.min(2 * incoming.wait, LONGEST_WAIT * this.#options.retryInterval);
     this.#incoming = { ...incoming, askAt: now + wait, wait };
     return { from: incoming.from, id: incoming.id, index: incoming.parts.length };
   }

@@ -2,4 +2,4 @@
 export { decodeMutation, encodeMutation, type Mutation, type MutationOf } from './mutation.ts';
 export { CrdtDocument } from './document.ts';
 export { decodeValue, encodeValue, type CrdtValue } from './value.ts';
-export type { TypeName } from './place.ts';
+export type { TypeName } from './address.ts';

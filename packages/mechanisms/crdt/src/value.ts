@@ -1,6 +1,6 @@
 import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
 import { PAYLOAD_BYTES } from './entry.ts';
-import { FIELD_BYTES, MAX_DEPTH, tagOf, TYPES } from './place.ts';
+import { FIELD_BYTES, MAX_DEPTH, tagOf, TYPES } from './address.ts';
 
 /**
  * The value of a CRDT, as a read returns it. An `mv-register` holds all concurrent writes, sorted by dot. A map field

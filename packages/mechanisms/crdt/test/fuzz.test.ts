@@ -13,8 +13,8 @@ const noise = fc.uint8Array({ maxLength: 60 });
 const damage = fc.record({ at: fc.nat(400), byte: fc.integer({ min: -1, max: 255 }) });
 
 function damaged(bytes: Uint8Array, { at, byte }: { at: number; byte: number }): Uint8Array {
-  const place = at % Math.max(1, bytes.length);
-  return byte < 0 ? bytes.slice(0, place) : bytes.with(place, byte);
+  const address = at % Math.max(1, bytes.length);
+  return byte < 0 ? bytes.slice(0, address) : bytes.with(address, byte);
 }
 
 const aType = fc.constantFrom(...(Object.keys(DRAFTS) as TypeName[]));

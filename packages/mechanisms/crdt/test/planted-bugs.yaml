@@ -30,22 +30,22 @@
   story: >-
     A new counter share omits the total of the share that it replaces.
 - id: gone-before-all-know
-  file: src/garbage.ts
+  file: src/tombstone-tracker.ts
   anchor: takeCovered(this.#fresh, known)
   replacement: takeCovered(this.#fresh, heard)
   story: >-
     A tombstone is collected before all members have seen the deletion, so a concurrent insertion next to it has no
     parent.
 - id: gone-before-neighbours-arrive
-  file: src/garbage.ts
+  file: src/tombstone-tracker.ts
   anchor: "until: heard });"
   replacement: "until: known });"
   story: >-
     A tombstone is collected while an earlier insertion next to it is still in flight, so that insertion has no parent.
 - id: garbage-stays
   file: src/replica-state.ts
-  anchor: if (ripe.length > 0) this.#shelf.collect(ripe);
-  replacement: if (ripe.length < 0) this.#shelf.collect(ripe);
+  anchor: if (takeStable.length > 0) this.#sequences.collect(takeStable);
+  replacement: if (takeStable.length < 0) this.#sequences.collect(takeStable);
   story: >-
     yjs#741. Tombstones are never collected, so memory grows with everything ever written.
 - id: heir-without-the-key
@@ -63,7 +63,7 @@
   story: >-
     Concurrent insertions at one position are ordered by arrival, so replicas diverge.
 - id: places-of-the-deleted-untold
-  file: src/sequence/shelf.ts
+  file: src/sequence/sequence-store.ts
   anchor: if (!records.has(run)) records.set
   replacement: if (!records.has(run) && run.content !== null) records.set
   story: >-
@@ -71,9 +71,9 @@
 - id: half-a-run-on-disk
   file: src/sequence/sequence.ts
   anchor: |-
-    this.#ground.touched(run);
-        this.#ground.touched(second);
-  replacement: this.#ground.touched(second);
+    this.#context.touched(run);
+        this.#context.touched(second);
+  replacement: this.#context.touched(second);
   story: >-
     Only the second half of a split run is persisted, so its elements are duplicated after a restart.
 - id: collected-but-on-disk
@@ -119,8 +119,8 @@
   run: { nodes: 2, latency: [60000, 90000] }
 - id: whole-state-is-all-new
   file: src/delta-log.ts
-  anchor: const kept = normalised(state.tell(rangesBetween(zero, base)).alive)!;
-  replacement: const kept = normalised(state.tell(rangesBetween(base, base)).alive)!;
+  anchor: const kept = normalised(state.lookUp(rangesBetween(zero, base)).alive)!;
+  replacement: const kept = normalised(state.lookUp(rangesBetween(base, base)).alive)!;
   story: >-
     A full-state delta omits the list of kept dots, so the receiver discards its live entries.
 - id: log-reaches-back-for-ever
@@ -142,7 +142,7 @@
   story: >-
     Removing a map field also removes its sibling fields.
 - id: copies-share-their-garbage
-  file: src/garbage.ts
+  file: src/tombstone-tracker.ts
   anchor: copy.#fresh = [...this.#fresh];
   replacement: copy.#fresh = this.#fresh;
   story: >-

@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { decodeDelta, encodeDelta, type Delta } from '../src/delta.ts';
 import { DeltaLog } from '../src/delta-log.ts';
 import type { CrdtValue, Mutation, TypeName } from '../src/index.ts';
-import { deltaOf, usedOtherwise, valuesOf } from '../src/objects.ts';
+import { deltaOf, hasTypeConflict, valuesOf } from '../src/objects.ts';
 import { ReplicaState } from '../src/replica-state.ts';
 import { OpSetModel } from './op-set-model.ts';
 
@@ -60,7 +60,7 @@ export class World {
   mutate(at: number, draft: Draft): void {
     const { state, seen, log } = this.replicas[at]!;
     const mutation = settled(draft, this.value(at));
-    if (mutation === null || usedOtherwise(state, NAME, mutation)) return;
+    if (mutation === null || hasTypeConflict(state, NAME, mutation)) return;
     const delta = deltaOf(state, NAME, mutation, at, 0)!;
     const number = this.model.perform(at, seen, mutation);
     log.record(state.join(decodeDelta(encodeDelta(delta), REPLICAS)!)!, state.vector);
@@ -149,7 +149,7 @@ export function settled(draft: Draft, values: readonly CrdtValue[]): Mutation | 
 
 const element = fc.constantFrom('x', 'y', 'z');
 const value = fc.uint8Array({ maxLength: 3 });
-const place = fc.integer({ min: 0, max: 1_000 });
+const address = fc.integer({ min: 0, max: 1_000 });
 
 function register(type: 'lww-register' | 'mv-register'): fc.Arbitrary<Mutation> {
   return fc.oneof(
@@ -160,7 +160,7 @@ function register(type: 'lww-register' | 'mv-register'): fc.Arbitrary<Mutation> 
 
 function cuts(type: 'text' | 'list'): { weight: number; arbitrary: fc.Arbitrary<Mutation> }[] {
   const length = fc.integer({ min: 1, max: 5 });
-  const cut = fc.record({ type: fc.constant(type), action: fc.constant('delete' as const), index: place, length });
+  const cut = fc.record({ type: fc.constant(type), action: fc.constant('delete' as const), index: address, length });
   const clear = fc.record({ type: fc.constant(type), action: fc.constant('clear' as const) });
   return [
     { weight: 4, arbitrary: cut },
@@ -200,7 +200,7 @@ const FLAT = {
       arbitrary: fc.record({
         type: fc.constant('text' as const),
         action: fc.constant('insert' as const),
-        index: place,
+        index: address,
         text: fc.string({ minLength: 1, maxLength: 4 }),
       }),
     },
@@ -212,7 +212,7 @@ const FLAT = {
       arbitrary: fc.record({
         type: fc.constant('list' as const),
         action: fc.constant('insert' as const),
-        index: place,
+        index: address,
         values: fc.array(value, { minLength: 1, maxLength: 3 }),
       }),
     },

@@ -82,8 +82,8 @@ export class ElementSum {
 }
 
 /** Derives the seeds from the encoded address of a sequence. */
-export function seedsOf(place: Uint8Array): Seeds {
-  const digest = sha256(place);
+export function seedsOf(address: Uint8Array): Seeds {
+  const digest = sha256(address);
   const word = (i: number): number =>
     (digest[i]! << 24) | (digest[i + 1]! << 16) | (digest[i + 2]! << 8) | digest[i + 3]!;
   return [word(0), word(4), word(8), word(12)];

@@ -1,19 +1,19 @@
 import type { Vector } from '@hypersync/consensus-kit';
 import type { Dot } from '../dots.ts';
-import type { Place } from '../place.ts';
+import type { Address } from '../address.ts';
 import type { RunIndex } from './run-index.ts';
 import type { RunRecord } from './run.ts';
 import type { Sequence } from './sequence.ts';
 
 /** Runs of one sequence. */
 export interface SequencePart {
-  readonly place: Place;
+  readonly address: Address;
   readonly runs: readonly RunRecord[];
 }
 
 /** A run to insert and its sequence. */
 export interface Placement {
-  readonly place: Place;
+  readonly address: Address;
   readonly record: RunRecord;
 }
 
@@ -41,19 +41,19 @@ export function placementOf(
   parts: readonly SequencePart[],
   vector: Vector,
   index: RunIndex,
-  sequenceAt: (place: Place) => Sequence | null,
+  sequenceAt: (address: Address) => Sequence | null,
 ): readonly Placement[] | null {
   const pending: Pending[] = [];
   for (const part of parts) {
     for (const each of part.runs) {
       const record = unseen(each, vector);
-      if (record !== null) pending.push({ place: part.place, record, part, children: [] });
+      if (record !== null) pending.push({ address: part.address, record, part, children: [] });
     }
   }
   if (pending.length === 0) return pending;
-  const isHere = ({ place, record: { parent } }: Pending): boolean => {
+  const isHere = ({ address, record: { parent } }: Pending): boolean => {
     const holder = parent === null ? null : index.find(parent.author, parent.counter);
-    return parent === null || (holder !== null && holder.sequence === sequenceAt(place));
+    return parent === null || (holder !== null && holder.sequence === sequenceAt(address));
   };
   if (pending.length === 1) return isHere(pending[0]!) ? pending : null;
   const sorted = pending.toSorted((a, b) => a.record.author - b.record.author || a.record.start - b.record.start);

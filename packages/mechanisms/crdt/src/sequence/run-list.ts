@@ -55,11 +55,11 @@ export class RunList {
       right.visible += run.visible;
     }
     leaf.visible -= right.visible;
-    this.#hang(leaf, right);
+    this.#insertSibling(leaf, right);
   }
 
   /** Inserts `right`, which was split off `node`, as its next sibling. Splits ancestors as needed. */
-  #hang(node: Leaf | Branch, right: Leaf | Branch): void {
+  #insertSibling(node: Leaf | Branch, right: Leaf | Branch): void {
     const parent = node.parent;
     if (parent === null) {
       const root: Branch = { parent: null, children: [node, right], visible: node.visible + right.visible };
@@ -77,7 +77,7 @@ export class RunList {
       sibling.visible += child.visible;
     }
     parent.visible -= sibling.visible;
-    this.#hang(parent, sibling);
+    this.#insertSibling(parent, sibling);
   }
 
   /** Updates the counts after the visible length of a run has changed. */

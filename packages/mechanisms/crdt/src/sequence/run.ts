@@ -79,7 +79,7 @@ export class Run {
     return by < author || (by === author && (this.key?.counter ?? this.start) < counter);
   }
 
-  adopt(child: Run): void {
+  addChild(child: Run): void {
     child.parent = this;
     const siblings = child.left ? this.lefts : this.rights;
     const grown = siblings.length === 0 ? [child] : siblings.toSpliced(this.rankOf(child), 0, child);
@@ -96,7 +96,7 @@ export class Run {
     return rank;
   }
 
-  disown(child: Run): void {
+  removeChild(child: Run): void {
     if (child.left) this.lefts = this.lefts.filter((other) => other !== child);
     else this.rights = this.rights.filter((other) => other !== child);
   }
@@ -164,9 +164,9 @@ export function readRuns(reader: ByteReader, members: number, isText: boolean): 
     const flags = reader.u8();
     const record = readRun(reader, members, isText, flags, before);
     const { start, length } = record;
-    const isSound =
+    const isWellFormed =
       flagsOf(record, before) === flags && start > 0 && length > 0 && Number.isSafeInteger(start + length);
-    if (!isSound) reader.fail();
+    if (!isWellFormed) reader.fail();
     before = record;
     return record;
   });

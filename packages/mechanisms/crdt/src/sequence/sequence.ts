@@ -1,6 +1,6 @@
 import { ByteWriter } from '@hypersync/consensus-kit';
 import { lastOf, type Dot, type DotRange } from '../dots.ts';
-import { TEXT, writePlace, type Place } from '../place.ts';
+import { TEXT, writeAddress, type Address } from '../address.ts';
 import { joinContents, contentBytes, sliceOf, type Content } from './content.ts';
 import { seedsOf, type ElementSum, type Seeds } from './element-sum.ts';
 import { RunList } from './run-list.ts';
@@ -8,8 +8,8 @@ import { Run, type RunRecord } from './run.ts';
 import type { RunIndex } from './run-index.ts';
 
 /** Limits to which a run grows by appending, because every change rewrites its whole record. */
-const MOST_ELEMENTS = 512;
-const MOST_BYTES = 4_096;
+const MAX_RUN_ELEMENTS = 512;
+const MAX_RUN_BYTES = 4_096;
 
 /** Splits a visible run into runs within the size limits. */
 export function* pieces(run: RunRecord): Generator<RunRecord> {
@@ -17,14 +17,14 @@ export function* pieces(run: RunRecord): Generator<RunRecord> {
   for (let from = 0, to = 0; from < run.length; from = to) {
     let bytes = 0;
     do bytes += typeof content === 'string' ? 1 : content[to]!.length;
-    while (++to < run.length && to - from < MOST_ELEMENTS && bytes < MOST_BYTES);
+    while (++to < run.length && to - from < MAX_RUN_ELEMENTS && bytes < MAX_RUN_BYTES);
     const parent = from === 0 ? run.parent : { author: run.author, counter: run.start + from - 1 };
     yield { ...run, start: run.start + from, length: to - from, parent, content: sliceOf(content, from, to) };
   }
 }
 
 /** The index, digest and change callbacks that all sequences of a replica share. */
-export interface Ground {
+export interface SequenceContext {
   readonly index: RunIndex;
   readonly sum: ElementSum;
   /** Called when a run is added or changed. */
@@ -32,13 +32,13 @@ export interface Ground {
   /** Called when a run is collected. */
   gone(run: Run): void;
   /** Called when the number of tombstone runs changes. */
-  buried(runs: 1 | -1): void;
+  tombstonesChanged(runs: 1 | -1): void;
   /** Called when visible elements are added or, with negative arguments, deleted. */
   grown(sequence: Sequence, elements: number, bytes: number): void;
 }
 
 /** An insertion point: the left or right side of a parent element. A null parent is the start of the sequence. */
-export interface Spot {
+export interface InsertionPoint {
   readonly parent: Dot | null;
   readonly left: boolean;
 }
@@ -55,19 +55,19 @@ const START: Dot = { author: -1, counter: 0 };
  * position and key.
  */
 export class Sequence {
-  readonly place: Place;
+  readonly address: Address;
   readonly isText: boolean;
-  readonly #ground: Ground;
+  readonly #context: SequenceContext;
   readonly #seeds: Seeds;
   readonly #root: Run;
   readonly #list: RunList;
 
-  constructor(place: Place, ground: Ground) {
-    this.place = place;
-    this.isText = place.type === TEXT;
-    this.#ground = ground;
+  constructor(address: Address, context: SequenceContext) {
+    this.address = address;
+    this.isText = address.type === TEXT;
+    this.#context = context;
     const name = new ByteWriter();
-    writePlace(name, place);
+    writeAddress(name, address);
     this.#seeds = seedsOf(name.finish());
     this.#root = new Run(this, START.author, START.counter, 0, null);
     this.#list = new RunList(this.#root);
@@ -79,12 +79,12 @@ export class Sequence {
   }
 
   /** Whether the sequence has neither elements nor tombstones. */
-  get isBare(): boolean {
+  get isEmpty(): boolean {
     return this.#root.rights.length === 0;
   }
 
   /** Returns the insertion point for a new element at `index`. */
-  spotAt(index: number): Spot {
+  insertionPointAt(index: number): InsertionPoint {
     if (index === 0) {
       const first = this.#list.after(this.#root);
       return first === null ? { parent: null, left: false } : { parent: dotAt(first, 0), left: true };
@@ -124,17 +124,17 @@ export class Sequence {
       const next = parent.lefts[rank];
       this.#list.insertBefore(next === undefined ? parent : leftmost(next), run);
     } else this.#list.insertAfter(rank === 0 ? parent : rightmost(parent.rights[rank - 1]!), run);
-    parent.adopt(run);
-    this.#ground.index.add(run);
-    this.#ground.touched(run);
-    if (content === null) this.#ground.buried(1);
+    parent.addChild(run);
+    this.#context.index.add(run);
+    this.#context.touched(run);
+    if (content === null) this.#context.tombstonesChanged(1);
     else this.#show(run, content);
   }
 
   /** Returns the parent run of a record, split so that the parent element is at the edge where the record attaches. */
   #parentOf({ parent, left }: RunRecord): Run {
     if (parent === null) return this.#root;
-    const run = this.#ground.index.find(parent.author, parent.counter)!;
+    const run = this.#context.index.find(parent.author, parent.counter)!;
     const offset = parent.counter - run.start;
     if (left) return offset === 0 ? run : this.#split(run, offset);
     if (offset + 1 < run.length) this.#split(run, offset + 1);
@@ -150,13 +150,13 @@ export class Sequence {
       run.author === author &&
       run.end === start &&
       run.rights.length === 0 &&
-      run.length + content.length <= MOST_ELEMENTS &&
-      (this.isText || contentBytes(run.content) + contentBytes(content) <= MOST_BYTES)
+      run.length + content.length <= MAX_RUN_ELEMENTS &&
+      (this.isText || contentBytes(run.content) + contentBytes(content) <= MAX_RUN_BYTES)
     );
   }
 
   #extend(run: Run, content: Content): void {
-    const { sum } = this.#ground;
+    const { sum } = this.#context;
     const last = dotAt(run, run.length - 1);
     const next = this.#list.after(run);
     sum.run(1, this.#seeds, run.author, run.end, content, last);
@@ -164,28 +164,28 @@ export class Sequence {
     run.length += content.length;
     if (next !== null) this.#relink(next, last, dotAt(run, run.length - 1));
     this.#list.adjust(run, content.length);
-    this.#ground.touched(run);
-    this.#ground.grown(this, content.length, contentBytes(content));
+    this.#context.touched(run);
+    this.#context.grown(this, content.length, contentBytes(content));
   }
 
   #show(run: Run, content: Content): void {
     const before = this.#lastBefore(run);
     const next = this.#list.after(run);
-    this.#ground.sum.run(1, this.#seeds, run.author, run.start, content, before);
+    this.#context.sum.run(1, this.#seeds, run.author, run.start, content, before);
     if (next !== null) this.#relink(next, before, dotAt(run, run.length - 1));
-    this.#ground.grown(this, content.length, contentBytes(content));
+    this.#context.grown(this, content.length, contentBytes(content));
   }
 
   #hide(run: Run, content: Content): void {
     const before = this.#lastBefore(run);
     const next = this.#list.after(run);
-    this.#ground.sum.run(-1, this.#seeds, run.author, run.start, content, before);
+    this.#context.sum.run(-1, this.#seeds, run.author, run.start, content, before);
     if (next !== null) this.#relink(next, dotAt(run, run.length - 1), before);
     this.#list.adjust(run, -run.length);
     run.content = null;
-    this.#ground.buried(1);
-    this.#ground.touched(run);
-    this.#ground.grown(this, -content.length, -contentBytes(content));
+    this.#context.tombstonesChanged(1);
+    this.#context.touched(run);
+    this.#context.grown(this, -content.length, -contentBytes(content));
   }
 
   #lastBefore(run: Run): Dot {
@@ -194,7 +194,7 @@ export class Sequence {
   }
 
   #relink(run: Run, old: Dot, now: Dot): void {
-    const { sum } = this.#ground;
+    const { sum } = this.#context;
     sum.element(-1, this.#seeds, run.author, run.start, run.content!, 0, old);
     sum.element(1, this.#seeds, run.author, run.start, run.content!, 0, now);
   }
@@ -211,12 +211,12 @@ export class Sequence {
     run.rights = [second];
     this.#list.adjust(run, -second.visible);
     run.length = offset;
-    if (content === null) this.#ground.buried(1);
+    if (content === null) this.#context.tombstonesChanged(1);
     else run.content = sliceOf(content, 0, offset);
     this.#list.insertAfter(run, second);
-    this.#ground.index.add(second);
-    this.#ground.touched(run);
-    this.#ground.touched(second);
+    this.#context.index.add(second);
+    this.#context.touched(run);
+    this.#context.touched(second);
     return second;
   }
 
@@ -240,18 +240,18 @@ export class Sequence {
       const children = run.lefts.length + run.rights.length;
       if (children > 1) return;
       const parent = run.parent!;
-      parent.disown(run);
+      parent.removeChild(run);
       const child = run.lefts[0] ?? run.rights[0];
       if (child !== undefined) {
         child.left = run.left;
         child.key = run.key ?? dotAt(run, 0);
-        parent.adopt(child);
-        this.#ground.touched(child);
+        parent.addChild(child);
+        this.#context.touched(child);
       }
       this.#list.remove(run);
-      this.#ground.index.remove(run);
-      this.#ground.buried(-1);
-      this.#ground.gone(run);
+      this.#context.index.remove(run);
+      this.#context.tombstonesChanged(-1);
+      this.#context.gone(run);
       if (child !== undefined) return;
       run = parent;
     }

@@ -18,7 +18,7 @@ export function mvRegisterValue(entries: readonly Entry[]): CrdtValue {
 }
 
 /** One day in microseconds, more than any time zone error. A timestamp further ahead is treated as a faulty clock's. */
-const MOST_AHEAD = 86_400_000_000;
+const MAX_CLOCK_SKEW = 86_400_000_000;
 
 /**
  * Plans a write to a last-writer-wins register. It is stored like a multi-value register, but a read returns only the
@@ -33,7 +33,7 @@ const MOST_AHEAD = 86_400_000_000;
 export function planLwwRegister(entries: readonly Entry[], mutation: RegisterMutation, wall: number): Plan {
   const remove = entries.map(rangeOfDot);
   if (mutation.action === 'clear') return { remove };
-  const followed = entries.map(readStamp).filter((stamp) => wall === 0 || stamp <= wall + MOST_AHEAD);
+  const followed = entries.map(readStamp).filter((stamp) => wall === 0 || stamp <= wall + MAX_CLOCK_SKEW);
   const stamp = Math.min(Math.max(wall, ...followed.map((each) => each + 1)), Number.MAX_SAFE_INTEGER);
   return { add: { field: '', payload: registerPayload(stamp, mutation.value) }, remove };
 }

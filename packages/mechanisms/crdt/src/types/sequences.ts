@@ -14,8 +14,8 @@ export function planSequence(sequence: Sequence | null, mutation: SequenceMutati
     return { remove: sequence!.dotsAt(mutation.index, mutation.length) };
   }
   if (mutation.index > length) return null;
-  const spot = sequence?.spotAt(mutation.index) ?? { parent: null, left: false };
-  return { insert: { spot, content: mutation.type === 'text' ? mutation.text : mutation.values }, remove: [] };
+  const point = sequence?.insertionPointAt(mutation.index) ?? { parent: null, left: false };
+  return { insert: { point, content: mutation.type === 'text' ? mutation.text : mutation.values }, remove: [] };
 }
 
 export function sequenceValue(sequence: Sequence): CrdtValue {

@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest';
 import type { MechanismInit } from '@hypersync/interface';
 import { readImage } from '../src/image.ts';
 import plugin, { CrdtDocument, type TypeName } from '../src/index.ts';
-import { deltaOf, usedOtherwise, valuesOf } from '../src/objects.ts';
+import { deltaOf, hasTypeConflict, valuesOf } from '../src/objects.ts';
 import { ReplicaState } from '../src/replica-state.ts';
-import { encodeSealedState } from '../src/sealed-state.ts';
+import { encodeSealedState } from '../src/state-transfer.ts';
 import { DRAFTS, history, NAME, settled, World } from './world.ts';
 
 const TYPES = Object.keys(DRAFTS) as TypeName[];
@@ -41,7 +41,7 @@ describe('the next epoch', () => {
           const value = valuesOf(replica.node(NAME));
           expect(value).toEqual(world.value(0));
           const mutation = settled(draft, value);
-          if (mutation === null || usedOtherwise(replica, NAME, mutation)) continue;
+          if (mutation === null || hasTypeConflict(replica, NAME, mutation)) continue;
           replica.join(deltaOf(replica, NAME, mutation, 1, 0)!);
           world.mutate(0, draft);
         }

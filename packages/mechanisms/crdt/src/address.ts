@@ -44,20 +44,20 @@ export const isSequence = (type: TypeTag): boolean => type === TEXT || type === 
  * Identifies an object by name, field path and type. The type is needed because concurrent mutations can give one field
  * several types.
  */
-export interface Place {
+export interface Address {
   readonly name: string;
   readonly path: readonly string[];
   readonly type: LeafTag;
 }
 
-export function writePlace(writer: ByteWriter, { type, name, path }: Place): void {
+export function writeAddress(writer: ByteWriter, { type, name, path }: Address): void {
   writer
     .u8(type)
     .string(name)
     .list(path, (inner, field) => inner.string(field));
 }
 
-export function readPlace(reader: ByteReader): Place {
+export function readAddress(reader: ByteReader): Address {
   const tag = reader.u8();
   const isLeaf = Object.hasOwn(TYPES, tag) && tag !== MAP;
   if (!isLeaf) reader.fail();

@@ -1,17 +1,17 @@
 import type { Dot, DotRange } from '../dots.ts';
 import type { ObjectTree } from '../object-tree.ts';
-import type { Place } from '../place.ts';
+import type { Address } from '../address.ts';
 import { ElementSum } from './element-sum.ts';
 import { RunIndex } from './run-index.ts';
 import type { Run, RunRecord } from './run.ts';
 import type { SequencePart } from './placement.ts';
-import { Sequence, type Ground } from './sequence.ts';
+import { Sequence, type SequenceContext } from './sequence.ts';
 
 /** Approximate size of a run in bytes, excluding its content. */
 const RUN_BYTES = 40;
 
 /** All sequences of a replica. */
-export class SequenceShelf implements Ground {
+export class SequenceStore implements SequenceContext {
   readonly index = new RunIndex();
   readonly sum = new ElementSum();
   readonly hasJournal: boolean;
@@ -48,17 +48,17 @@ export class SequenceShelf implements Ground {
     return this.#tombstones;
   }
 
-  find({ name, path, type }: Place): Sequence | null {
+  find({ name, path, type }: Address): Sequence | null {
     return this.#tree.find(name, path)?.sequence(type) ?? null;
   }
 
   /** Returns the sequence at an address, creating it if necessary. */
-  at(place: Place): Sequence {
-    const node = this.#tree.nodeFor(place);
-    const found = node.sequence(place.type);
+  at(address: Address): Sequence {
+    const node = this.#tree.nodeFor(address);
+    const found = node.sequence(address.type);
     if (found !== null) return found;
-    const sequence = new Sequence(place, this);
-    node.hold(place.type, sequence);
+    const sequence = new Sequence(address, this);
+    node.hold(address.type, sequence);
     this.#all.add(sequence);
     return sequence;
   }
@@ -74,14 +74,14 @@ export class SequenceShelf implements Ground {
     this.#gone.push({ author: run.author, counter: run.start });
   }
 
-  buried(runs: 1 | -1): void {
+  tombstonesChanged(runs: 1 | -1): void {
     this.#tombstones += runs;
   }
 
-  grown({ place }: Sequence, elements: number, bytes: number): void {
+  grown({ address }: Sequence, elements: number, bytes: number): void {
     this.#elements += elements;
     this.#contentBytes += bytes;
-    this.#tree.nodeFor(place).lengthen(elements, bytes);
+    this.#tree.nodeFor(address).lengthen(elements, bytes);
   }
 
   takeChanges(): { readonly touched: readonly Run[]; readonly gone: readonly Dot[] } {
@@ -102,7 +102,7 @@ export class SequenceShelf implements Ground {
       for (const run of this.index.within(author, counter, to)) {
         if (run.content === null) continue;
         hidden.push(overlap(run, counter, to));
-        names.add(run.sequence.place.name);
+        names.add(run.sequence.address.name);
         run.sequence.delete(run, counter, to);
       }
     }
@@ -127,20 +127,20 @@ export class SequenceShelf implements Ground {
         if (!records.has(run)) records.set(run, run.record(Math.max(0, counter - run.start)));
       }
     }
-    return [...bySequence].map(([{ place }, records]) => ({ place, runs: [...records.values()] }));
+    return [...bySequence].map(([{ address }, records]) => ({ address, runs: [...records.values()] }));
   }
 
   wholes(): SequencePart[] {
-    return this.#inOrder().map((sequence) => ({ place: sequence.place, runs: [...sequence.records()] }));
+    return this.#inOrder().map((sequence) => ({ address: sequence.address, runs: [...sequence.records()] }));
   }
 
   canonicals(): SequencePart[] {
     const visible = this.#inOrder().filter((sequence) => sequence.length > 0);
-    return visible.map((sequence) => ({ place: sequence.place, runs: sequence.canonical() }));
+    return visible.map((sequence) => ({ address: sequence.address, runs: sequence.canonical() }));
   }
 
   #inOrder(): Sequence[] {
-    return [...this.#all].sort((a, b) => comparePlaces(a.place, b.place));
+    return [...this.#all].sort((a, b) => compareAddresses(a.address, b.address));
   }
 
   /** Marks stable tombstones as collectable and removes those that the tree structure does not need. */
@@ -148,8 +148,8 @@ export class SequenceShelf implements Ground {
     const marked = this.markCollectable(ranges);
     for (const run of marked) run.sequence.collect(run);
     for (const { sequence } of marked) {
-      if (!sequence.isBare || !this.#all.delete(sequence)) continue;
-      this.#tree.find(sequence.place.name, sequence.place.path)?.drop(sequence.place.type);
+      if (!sequence.isEmpty || !this.#all.delete(sequence)) continue;
+      this.#tree.find(sequence.address.name, sequence.address.path)?.drop(sequence.address.type);
     }
   }
 
@@ -178,8 +178,8 @@ function overlap(run: Run, from: number, to: number): DotRange {
   return { author: run.author, counter, length: Math.min(run.end, to + 1) - counter };
 }
 
-function comparePlaces(a: Place, b: Place): number {
-  const keys = (place: Place): readonly string[] => [place.name, ...place.path];
+function compareAddresses(a: Address, b: Address): number {
+  const keys = (address: Address): readonly string[] => [address.name, ...address.path];
   const [left, right] = [keys(a), keys(b)];
   for (let i = 0; i < Math.min(left.length, right.length); i++) {
     if (left[i] !== right[i]) return left[i]! < right[i]! ? -1 : 1;

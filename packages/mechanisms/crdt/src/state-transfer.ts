@@ -4,7 +4,7 @@ import { decodeDelta, encodeDelta, type Delta } from './delta.ts';
 import { entryBytes, type Entry } from './entry.ts';
 import * as image from './image.ts';
 import { valuesOf } from './objects.ts';
-import { COUNTERS, tagOf, type LeafTag } from './place.ts';
+import { COUNTERS, tagOf, type LeafTag } from './address.ts';
 import { ReplicaState } from './replica-state.ts';
 import type { SequencePart } from './sequence/placement.ts';
 import { pieces } from './sequence/sequence.ts';
@@ -19,7 +19,7 @@ const NOTHING: Delta = deltaOf([], []);
  * The state transferred between epochs: the visible state, renumbered as if the first member of the next epoch had
  * written it all. Every vector covers it from the start, and that member's dots continue after it.
  */
-const estate: Estate<Delta> = {
+const stateFormat: Estate<Delta> = {
   label: 'crdt 1',
   write: (writer, held) => writer.raw(encodeDelta(held)),
   read(reader) {
@@ -46,26 +46,26 @@ const estate: Estate<Delta> = {
       [image.CLOCK, image.encodeClock(names.map((_, i) => (i === 0 ? upTo[0]! : 0)))],
     ]);
     for (const entry of entries) begun.set(image.entryKey(entry), image.encodeEntry(entry));
-    for (const { place, runs } of parts)
+    for (const { address, runs } of parts)
       for (const piece of runs.flatMap((run) => [...pieces(run)]))
-        begun.set(image.runKey({ author: 0, counter: piece.start }), image.encodeRun(place, piece));
+        begun.set(image.runKey({ author: 0, counter: piece.start }), image.encodeRun(address, piece));
     return begun;
   },
 };
 
-export const heritage = heritageOf(estate);
+export const heritage = heritageOf(stateFormat);
 
 /** Encodes the final state of the epoch. All members produce the same bytes. */
 export function encodeSealedState(state: ReplicaState): Uint8Array {
   const { entries, parts } = state.canonical();
-  return stateOf(estate, deltaOf(entries, parts));
+  return stateOf(stateFormat, deltaOf(entries, parts));
 }
 
 /** Renumbers the dots, keeping their order because it breaks ties in registers. Merges each counter's shares. */
 function deltaOf(entries: readonly Entry[], parts: readonly SequencePart[]): Delta {
   let counter = 0;
   const renumbered = withJoinedCounters(entries).map((entry) => ({ ...entry, author: 0, counter: ++counter }));
-  const told = parts.map(({ place, runs }) => {
+  const flattened = parts.map(({ address, runs }) => {
     const contents = runs.map(({ content }) => content!);
     const content = typeof contents[0] === 'string' ? contents.join('') : (contents as Uint8Array[][]).flat();
     const run = {
@@ -78,9 +78,9 @@ function deltaOf(entries: readonly Entry[], parts: readonly SequencePart[]): Del
       content,
     };
     counter += content.length;
-    return { place, runs: [run] };
+    return { address, runs: [run] };
   });
-  return { since: [0], base: [0], upTo: [counter], entries: renumbered, parts: told, kept: [], removed: [] };
+  return { since: [0], base: [0], upTo: [counter], entries: renumbered, parts: flattened, kept: [], removed: [] };
 }
 
 function withJoinedCounters(entries: readonly Entry[]): readonly Entry[] {

@@ -12,13 +12,13 @@ interface Batch {
  * 1. Wait until all members have seen the deletion. No new insertion can refer to the element after that.
  * 2. Wait until all members have everything that any member had at that point, including all such insertions.
  */
-export class Garbage {
+export class TombstoneTracker {
   /** Batches in phase 1; `#known` holds those in phase 2. Vectors only increase, so each list completes in order. */
   #fresh: Batch[] = [];
   #known: Batch[] = [];
 
   /** Records elements that were deleted in a state with this vector. */
-  bury(ranges: readonly DotRange[], vector: Vector): void {
+  track(ranges: readonly DotRange[], vector: Vector): void {
     if (ranges.length > 0) this.#fresh.push({ ranges, until: vector });
   }
 
@@ -27,7 +27,7 @@ export class Garbage {
    * @param known The vector that all members are known to have reached.
    * @param heard The join of all members' known vectors.
    */
-  ripe(known: Vector, heard: Vector): readonly DotRange[] {
+  takeStable(known: Vector, heard: Vector): readonly DotRange[] {
     for (const { ranges } of takeCovered(this.#fresh, known)) this.#known.push({ ranges, until: heard });
     return takeCovered(this.#known, known).flatMap(({ ranges }) => ranges);
   }
@@ -37,8 +37,8 @@ export class Garbage {
     return this.#fresh.length + this.#known.length;
   }
 
-  clone(): Garbage {
-    const copy = new Garbage();
+  clone(): TombstoneTracker {
+    const copy = new TombstoneTracker();
     copy.#fresh = [...this.#fresh];
     copy.#known = [...this.#known];
     return copy;
