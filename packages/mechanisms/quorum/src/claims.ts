@@ -2,18 +2,20 @@ import { compareBytes } from '@hypersync/consensus-kit';
 import type { Micros, NodeId, StopSign } from '@hypersync/interface';
 import { send, type QuorumNode } from './node.ts';
 
-/** Retransmissions from one time that somebody is told of the end to the next, where nothing waits for it. */
+/** Factor by which end-of-epoch retransmissions slow down when no request is waiting for them. */
 export const SLOWER = 10;
 
 /**
- * `from` says that the epoch ends: this member itself when it was asked, or another. Returns the sign to freeze with, null while too few
- * say so. Where stores may lie, one word is not enough, and who was asked goes on serving. As in reliable broadcast (Bracha 1987), a
- * member joins in once more say the same than may lie, for one of them was asked; and acts once that many correct ones must be among
- * them, for then every other hears enough to join in. So all freeze, or nobody. Where nobody lies, the first word does both.
+ * Records that `from`, which may be this member, votes to end the epoch with `sign`. Returns the stop sign to freeze
+ * with, or null if it has too few votes.
+ *
+ * With `faultyStores` = f, this is Bracha's reliable broadcast (1987). A member echoes a sign that has f + 1 votes,
+ * because one of them is correct. It freezes at 2f + 1, because every correct member then sees f + 1. So all correct
+ * members freeze or none does, and until then they keep serving. With f = 0, one vote is enough.
  */
 export function hearClaim(node: QuorumNode, from: NodeId, sign: StopSign): StopSign | null {
   const before = node.claims.get(node.self);
-  // One object for one sign: they may be long, and there are as many as members.
+  // Share one object per distinct sign, because signs can be large and every member sends one.
   const heard = node.claims.values().find((claim) => compareSigns(claim, sign) === 0) ?? sign;
   node.claims.set(from, heard);
   const own = node.claims.get(node.self);
@@ -30,22 +32,22 @@ export function hearClaim(node: QuorumNode, from: NodeId, sign: StopSign): StopS
   return countBehind(node, next) > 2 * faultyStores ? next : null;
 }
 
-/** Members, whatever they weigh: so many may lie. */
+/** Counts the votes for a sign. Weights are ignored, because `faultyStores` counts members. */
 function countBehind({ claims }: QuorumNode, sign: StopSign): number {
   return [...claims.values()].filter((claim) => claim === sign).length;
 }
 
-/** By epoch, then by bytes: two stops at once must end with one sign everywhere that all are heard. */
+/** Orders stop signs by epoch, then by metadata, so that concurrent stops resolve to the same sign everywhere. */
 export function compareSigns(a: StopSign, b: StopSign): number {
   return a.nextEpoch - b.nextEpoch || compareBytes(a.metadata, b.metadata);
 }
 
-/** Whether this member says that the epoch ends, and too few others do. */
+/** Whether this member has voted to end the epoch and is waiting for more votes. */
 export function isWaiting({ claims, self, frozen }: QuorumNode): boolean {
   return frozen === null && claims.has(self);
 }
 
-/** Meanwhile it repeats what it says: somebody may not have heard. */
+/** Retransmits this member's vote while it waits for more. */
 export function driveClaim(node: QuorumNode): void {
   if (node.now < claimDeadline(node)) return;
   refuseLoneStops(node);
@@ -56,7 +58,7 @@ export function driveClaim(node: QuorumNode): void {
   send(node, 'all', { type: 'frontier', boot: node.boot, sign, after: null }, gate);
 }
 
-/** Whoever asked nobody else learns whom to ask, too. What this member was asked still counts. */
+/** Rejects timed-out stops, with a hint naming a live member that has not voted. This member's vote stands. */
 function refuseLoneStops(node: QuorumNode): void {
   const late = node.stops.filter(({ deadline }) => deadline <= node.now);
   if (late.length === 0) return;

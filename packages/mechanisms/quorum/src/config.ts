@@ -1,7 +1,9 @@
 import type { ConfigProblem, NodeId } from '@hypersync/interface';
 import type { WeightTable } from '@hypersync/consensus-kit';
 
-/** Times in microseconds; quorums as shares of the total weight, null for more than half. */
+/**
+ * The validated configuration. Times are in microseconds. Quorums are percentages of the weight; null is a majority.
+ */
 export interface Settings {
   readonly readPercent: number | null;
   readonly writePercent: number | null;
@@ -13,7 +15,7 @@ export interface Settings {
   readonly maxHints: number;
   readonly maxKeys: number;
   readonly maxBytes: number;
-  /** Members whose stores may lie; 0: none does, and nothing is signed. */
+  /** Number of Byzantine replicas to tolerate. If it is 0, values are not signed. */
   readonly faultyStores: number;
 }
 
@@ -29,107 +31,111 @@ const RANGES: Readonly<Record<string, Range>> = {
     byDefault: null,
     low: 1,
     high: 100,
-    reason: 'share of the total weight that a read asks; by default more than half, or what writePercent leaves',
+    reason: 'a read quorum is this share of the total weight; the default is a majority, or 101 minus writePercent',
   },
   writePercent: {
     byDefault: null,
     low: 1,
     high: 100,
-    reason: 'share of the total weight that must store a write; by default more than half, or what readPercent leaves',
+    reason: 'a write quorum is this share of the total weight; the default is a majority, or 101 minus readPercent',
   },
   operationTimeoutMs: {
     byDefault: 10_000,
     low: 10,
     high: 600_000,
-    reason: 'after it, an operation without a quorum is given up',
+    reason: 'an operation that reaches no quorum fails after this time',
   },
   retransmitMs: {
     byDefault: 100,
     low: 1,
     high: 10_000,
-    reason: 'members that have not answered are asked again this often; longer than a round trip and a synced write',
+    reason: 'unanswered requests are resent at this interval, which should exceed a round trip plus an fsync',
   },
   sealGraceMs: {
     byDefault: 2000,
     low: 0,
     high: 60_000,
-    reason: 'how long the end of an epoch waits for the frontiers of slow members once it has enough of them',
+    reason: 'the end of an epoch waits this long for slow members after enough members have sent their registers',
   },
   maxPending: {
     byDefault: 4096,
     low: 1,
     high: 65_536,
-    reason: 'operations that one node keeps open; more are answered overloaded',
+    reason: 'a node keeps this many operations open and rejects further ones as "overloaded"',
   },
   repairIntervalMs: {
     byDefault: 1000,
     low: 10,
     high: 600_000,
-    reason: 'members that missed a write are brought up to date this often',
+    reason: 'members that missed a write are repaired at this interval',
   },
   maxHints: {
     byDefault: 4096,
     low: 0,
     high: 1_048_576,
-    reason: 'keys remembered for members that missed a write; more wait for a read to repair them',
+    reason: 'this many keys are tracked for hinted repair; further keys are repaired only by reads',
   },
   maxKeys: {
     byDefault: 1_048_576,
     low: 1,
     high: 16_777_216,
-    reason: 'registers of one replica; beyond it, writes of new keys are answered overloaded',
+    reason: 'a replica holds this many registers; writes of further keys are rejected as "overloaded"',
   },
   maxBytes: {
     byDefault: 268_435_456,
     low: 1024,
     high: 68_719_476_736,
-    reason:
-      'keys and values that one replica holds in memory; beyond it, writes that need more are answered overloaded',
+    reason: 'a replica holds this many bytes in memory; writes that need more are rejected as "overloaded"',
   },
   faultyStores: {
     byDefault: 0,
     low: 0,
     high: 341,
-    reason: 'members whose stores may lie: values are signed, and quorums have more than so many members in common',
+    reason: 'this many Byzantine replicas are tolerated by signing values and enlarging quorums',
   },
 };
 
-/** Every key that is unknown, of the wrong type or out of range, and quorums that need not meet. */
+/** Returns a problem for each unknown, mistyped or out-of-range key, and for quorums that might not intersect. */
 export function validateConfig(config: Readonly<Record<string, unknown>>, nodes: number): readonly ConfigProblem[] {
   const problems: ConfigProblem[] = [];
   for (const key of Object.keys(config)) {
     const range = Object.hasOwn(RANGES, key) ? RANGES[key] : undefined;
     if (range === undefined)
-      problems.push({ key, allowed: Object.keys(RANGES).join(', '), reason: 'the quorum mechanism has no such key' });
+      problems.push({
+        key,
+        allowed: Object.keys(RANGES).join(', '),
+        reason: 'the quorum mechanism has no such setting',
+      });
     else if (!isWithin(config[key], range))
-      problems.push({ key, allowed: `a whole number from ${range.low} to ${range.high}`, reason: range.reason });
+      problems.push({ key, allowed: `an integer from ${range.low} to ${range.high}`, reason: range.reason });
   }
   if (!Number.isInteger(nodes) || nodes < 1)
-    problems.push({ key: 'nodes', allowed: 'at least 1', reason: 'somebody has to store the registers' });
+    problems.push({ key: 'nodes', allowed: 'at least 1', reason: 'a cluster needs at least one replica' });
   if (problems.length > 0) return problems;
   const { readPercent, writePercent, faultyStores } = readSettings(config);
   if (faultyStores > 0 && readPercent !== null)
     problems.push({
       key: 'faultyStores',
-      allowed: '0 where readPercent or writePercent is given',
-      reason: 'the shares follow from how many stores may lie',
+      allowed: '0 if readPercent or writePercent is set',
+      reason: 'faultyStores determines the quorum sizes',
     });
   if (nodes <= 3 * faultyStores)
     problems.push({
       key: 'faultyStores',
       allowed: `0 to ${Math.floor((nodes - 1) / 3)} of ${nodes} members`,
-      reason: 'without those that lie there must still be a quorum (Malkhi, Reiter 1998)',
+      reason: 'tolerating f Byzantine replicas requires at least 3f + 1 members (Malkhi and Reiter 1998)',
     });
   if (readPercent !== null && writePercent !== null && readPercent + writePercent <= 100)
     problems.push({
       key: 'readPercent',
       allowed: 'readPercent + writePercent above 100',
-      reason: 'every read quorum must meet every write quorum, or a read misses a completed write (Gifford 1979)',
+      reason:
+        'every read quorum must intersect every write quorum, or a read can miss a completed write (Gifford 1979)',
     });
   return problems;
 }
 
-/** Defaults merged in. One of the two shares given: the other is the smallest that meets it. */
+/** Applies defaults. If only one quorum share is set, the other is the smallest that guarantees intersection. */
 export function readSettings(config: Readonly<Record<string, unknown>>): Settings {
   const value = (key: string): number => (config[key] as number | undefined) ?? RANGES[key]!.byDefault!;
   const share = (key: string, other: string): number | null => {
@@ -155,15 +161,15 @@ function isWithin(value: unknown, range: Range): boolean {
   return typeof value === 'number' && Number.isInteger(value) && value >= range.low && value <= range.high;
 }
 
-/** Weighted voting (Gifford 1979): which sets of members are enough. Exact integers throughout. */
+/** Quorum predicates for weighted voting (Gifford 1979), in exact integer arithmetic. */
 export interface Quorums {
   isRead(ids: Iterable<NodeId>): boolean;
   isWrite(ids: Iterable<NodeId>): boolean;
-  /** Meets every read and every write quorum: what such a set refuses, nobody can complete. */
+  /** Whether the set intersects every read and write quorum, so that freezing it blocks all operations. */
   isSeal(ids: Iterable<NodeId>): boolean;
 }
 
-/** Whether these members can both read and write. */
+/** Whether these members form both a read and a write quorum. */
 export function canServe(quorums: Quorums, ids: readonly NodeId[]): boolean {
   return quorums.isRead(ids) && quorums.isWrite(ids);
 }
@@ -185,13 +191,13 @@ export function quorumsOf(table: WeightTable, settings: QuorumSettings): Quorums
   };
 }
 
-/** The weight of the heaviest members that may lie. */
+/** Returns the total weight of the `faultyStores` heaviest members. */
 function lyingWeight(table: WeightTable, faultyStores: number): number {
   const weights = table.ids.map((id) => table.tally([id])).sort((a, b) => b - a);
   return weights.slice(0, faultyStores).reduce((sum, weight) => sum + weight, 0);
 }
 
-/** Any two quorums have more in common than the heaviest `faultyStores` members weigh, so a correct member is among them. */
+/** Quorums that overlap by more than the faulty weight, so that any two share a correct member. */
 function disseminationQuorums(table: WeightTable, faultyStores: number): Quorums {
   const lying = lyingWeight(table, faultyStores);
   const enough = (weight: number): boolean => 2 * weight > table.total + lying;
@@ -199,7 +205,7 @@ function disseminationQuorums(table: WeightTable, faultyStores: number): Quorums
   return {
     isRead: isQuorum,
     isWrite: isQuorum,
-    // Whoever is outside completes nothing, not even with the help of those inside that lie.
+    // The other members must not form a quorum, even together with the faulty members of this set.
     isSeal: (ids) => !enough(table.total - table.tally(ids) + lying),
   };
 }

@@ -1,7 +1,7 @@
 import type { PlainData, StateWriter } from '@hypersync/consensus-kit';
 import type { QuorumNode } from './node.ts';
 
-/** An independent copy, between steps. Registers and bytes are never changed in place, so they are shared. */
+/** Clones a node between steps. Registers and byte arrays are immutable, so they are shared. */
 export function cloneNode(node: QuorumNode): QuorumNode {
   return {
     ...node,
@@ -35,7 +35,7 @@ export function cloneNode(node: QuorumNode): QuorumNode {
   };
 }
 
-/** Everything that may change what the node does next, in one canonical form. */
+/** Writes a canonical encoding of all state that can affect the node's behavior. It includes the field names. */
 export function writeNode(node: QuorumNode, state: StateWriter): void {
   const { fx, settings, signed, quorums: _q, ...rest } = node;
   fx.writeTo(state);

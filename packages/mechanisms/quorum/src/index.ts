@@ -1,4 +1,4 @@
-/** @file Quorum-replicated atomic registers as a plugin: no leader, no order, no timeouts needed for safety or progress. */
+/** @file The quorum plugin: leaderless atomic registers that need no timing assumptions for safety or liveness. */
 import type { MechanismPlugin } from '@hypersync/interface';
 import { validateConfig } from './config.ts';
 import { descriptor } from './descriptor.ts';

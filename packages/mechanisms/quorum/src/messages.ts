@@ -3,13 +3,13 @@ import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
 import { MAX_KEY, MAX_VALUE, readRegister, writeRegister, type Register } from './register.ts';
 
 /**
- * `boot` and `id` name the operation of the sender of the request, so that an answer to another operation, or to another
- * incarnation, counts for nothing.
+ * A message between members. `boot` and `id` identify the requester's incarnation and operation, so that replies to
+ * other operations or earlier incarnations are ignored.
  */
 export type Message =
-  /** `size`: bytes of the value that is to be written; 0 for a read. */
+  /** `size` is the size in bytes of the value to write, or 0 for a read. */
   | { readonly type: 'query'; readonly boot: number; readonly id: number; readonly key: string; readonly size: number }
-  /** `room`: the sender can hold as much under that key. */
+  /** `room` is whether the sender has capacity for a value of that size. */
   | {
       readonly type: 'query-reply';
       readonly boot: number;
@@ -25,10 +25,12 @@ export type Message =
       readonly register: Register;
     }
   | { readonly type: 'store-reply'; readonly boot: number; readonly id: number }
-  /** The epoch ends: who is frozen sends the registers whose keys come after the cursor (null: from the first). */
+  /**
+   * Votes to end the epoch. A frozen receiver replies with its registers after the key `after` (null: from the start).
+   */
   | { readonly type: 'frontier'; readonly boot: number; readonly sign: StopSign; readonly after: string | null }
   | FrontierPage
-  /** The sender is there. `asks`: is the other, too? */
+  /** A liveness probe. If `asks` is true, the receiver replies with one. */
   | { readonly type: 'hello'; readonly boot: number; readonly asks: boolean };
 
 export interface FrontierPage {
@@ -37,7 +39,7 @@ export interface FrontierPage {
   readonly sign: StopSign;
   readonly after: string | null;
   readonly registers: readonly { readonly key: string; readonly register: Register }[];
-  /** No more after these. */
+  /** Whether this is the last page. */
   readonly last: boolean;
 }
 
@@ -90,7 +92,7 @@ function writeBody(w: ByteWriter, m: Message): void {
   }
 }
 
-/** Null for anything but exactly one message of this epoch. Bounded by the bytes given; never throws. */
+/** Decodes a message. Returns null if it is malformed or from another epoch. Never throws. */
 export function decodeMessage(epoch: number, bytes: Uint8Array): Message | null {
   const r = new ByteReader(bytes);
   if (r.u8() !== VERSION || r.varint() !== epoch) return null;
@@ -126,7 +128,7 @@ function readBody(r: ByteReader, type: Message['type'], boot: number): Message {
   }
 }
 
-/** A key becomes part of a key of the store, so it must be a text that every store can write. */
+/** Reads a key. It must be well-formed Unicode, because it becomes part of a storage key. */
 function readKey(r: ByteReader): string {
   const key = r.string(MAX_KEY);
   if (!key.isWellFormed()) r.fail();
@@ -150,18 +152,18 @@ function readCursor(r: ByteReader): string | null {
   return r.bool() ? readKey(r) : null;
 }
 
-/** Bytes of a register within a page, more or less. */
+/** Returns the approximate size in bytes of a register in a page. */
 export function sizeOfRegister(key: string, register: Register): number {
   return 3 * key.length + register.value.length + 32;
 }
 
-/** One line for people; also for garbage and for other epochs. */
+/** Describes a message of any epoch in one line, for traces. Accepts malformed input. */
 export function describeMessage(bytes: Uint8Array): string {
   const r = new ByteReader(bytes);
   r.u8();
   const epoch = r.varint();
   const m = r.ok ? decodeMessage(epoch, bytes) : null;
-  if (m === null) return `quorum: ${bytes.length} bytes that are no message`;
+  if (m === null) return `quorum: malformed message (${bytes.length} bytes)`;
   const key = 'key' in m ? ` key=${JSON.stringify(m.key)}` : '';
   const id = 'id' in m ? ` id=${m.id}` : '';
   const tag = 'register' in m ? ` tag=${m.register.tag.ts}.${m.register.tag.writer} ${m.register.value.length}B` : '';

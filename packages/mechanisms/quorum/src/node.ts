@@ -31,7 +31,7 @@ import type { Hint } from './repair.ts';
 import type { Sealing } from './seal.ts';
 import { signedValues, type SignedValues } from './signed-values.ts';
 
-/** What must be on disk before a message may leave. A number is a token; `step` is whatever this step writes. */
+/** The write that must be durable before a message is sent: none, the boot record, this step's batch or a token. */
 export type Gate = 'none' | 'boot' | 'step' | Token;
 
 export interface QuorumNode {
@@ -45,58 +45,58 @@ export interface QuorumNode {
   readonly fx: EffectsBuilder<'register'>;
 
   now: Micros;
-  /** Those that nobody is known to have written in this epoch hold what it began with, under no tag. */
+  /** The local replica. A register not yet written in this epoch holds its transferred value, with tag 0. */
   registers: Map<string, Register>;
-  /** What the epoch began with: the same at every member, so a read that finds no write needs nobody to tell it. */
+  /** The values transferred from the previous epoch. All members have them, so they are never sent. */
   readonly inherited: ReadonlyMap<string, Uint8Array>;
-  /** What keys and values of `registers` take. */
+  /** Approximate memory used by `registers`. */
   bytes: number;
-  /** Registers whose current content is not on disk yet, with the token that will say so. */
+  /** Registers whose latest value is not durable yet, with the token of the pending write. */
   volatile: Map<string, Token>;
-  /** What those had when they were last known to be on disk. */
+  /** The last durable value of each register with a pending write. */
   settled: Map<string, Register>;
-  /** On disk: no write of this node, in any incarnation so far, has a larger `ts`. */
+  /** Persisted upper bound of every `ts` that this node has issued, in any incarnation. */
   ceiling: number;
-  /** The ceiling when this incarnation began: its writes are all above. */
+  /** The ceiling at startup. This incarnation issues only larger timestamps. */
   readonly floor: number;
 
-  /** Tag of the last write of each key that was handed to the application. */
+  /** Per key, the tag of the last write delivered to the application. */
   shown: Map<string, Tag>;
 
   nextOperation: number;
-  /** In the order of their deadlines. */
+  /** Open operations, in deadline order. */
   operations: Map<number, Operation>;
   resendAt: Micros;
 
-  /** What members lack, by key. */
+  /** Pending hinted repairs, by key. */
   hints: Map<string, Hint>;
-  /** The keys of hints by the number of their requests. */
+  /** Maps the request ID of a hint to its key. */
   hintIds: Map<number, string>;
-  /** Peers that said anything since the last repair. */
+  /** Peers that have sent a message since the last repair round. */
   heard: Set<NodeId>;
   repairAt: Micros;
 
-  /** Peers that are heard; see `notePresence`. */
+  /** Peers considered reachable; see `notePresence`. */
   present: Set<NodeId>;
-  /** Whether these and this member make a read and a write quorum. */
+  /** Whether the reachable peers and this member form a read and a write quorum. */
   hasQuorums: boolean;
-  /** When the others are asked whether they are there, while there are too few. */
+  /** When to probe the unreachable peers next, while there is no quorum. */
   helloAt: Micros;
 
   /** Set once this replica has stopped serving. */
   frozen: StopSign | null;
   sealing: Sealing | null;
-  /** Who says that the epoch ends, and how; see `hearClaim`. */
+  /** Each member's vote to end the epoch; see `recordStopVote`. */
   claims: Map<NodeId, StopSign>;
-  /** When this member says so again. */
+  /** When to retransmit this member's vote. */
   claimAt: Micros;
-  /** Peers that said anything since it did. */
+  /** Peers that have sent a message since the vote was last sent. */
   awake: Set<NodeId>;
   sealed: boolean;
-  /** In the order of their deadlines, which count while too few members say that the epoch ends. */
+  /** Pending stop requests, in deadline order. Deadlines apply only while the stop has too few votes. */
   stops: { readonly ticket: Ticket; readonly sign: StopSign; readonly deadline: Micros }[];
   dropped: number;
-  /** Writers of whose lies we have told the proof. */
+  /** Writers whose equivocation has already been reported. */
   accused: Set<NodeId>;
 
   dirty: Set<string>;
@@ -108,7 +108,7 @@ export interface QuorumNode {
   ceilingToken: Token;
   claimToken: Token;
   frozenToken: Token;
-  /** Replies and requests of this step. */
+  /** Messages of this step, sent by `flush`. */
   outbox: { readonly to: Send['to']; readonly bytes: Uint8Array; readonly lane: Lane; readonly gate: Gate }[];
 }
 
@@ -168,7 +168,7 @@ export function createNode(init: MechanismInit, image: DurableImage): QuorumNode
   };
 }
 
-/** What a crash does not take back: also a tag that may be given again must not be seen by anybody. */
+/** Returns the last durable value of a register. A later one could be lost in a crash and its tag reused. */
 export function settledOf(node: QuorumNode, key: string): Register {
   return node.settled.get(key) ?? registerOf(node, key);
 }
@@ -177,7 +177,7 @@ export function registerOf(node: QuorumNode, key: string): Register {
   return node.registers.get(key) ?? UNWRITTEN;
 }
 
-/** What a register takes beside key and value, about: its tag and its places in maps. */
+/** Approximate bytes per register for its tag and map entries. */
 const KEY_OVERHEAD = 128;
 
 export function bytesOf(registers: Iterable<readonly [string, Pick<Register, 'value'>]>): number {
@@ -186,7 +186,9 @@ export function bytesOf(registers: Iterable<readonly [string, Pick<Register, 'va
   return bytes;
 }
 
-/** May this replica be asked to hold a value of `size` bytes under the key? One that takes no more than before is always welcome. */
+/**
+ * Whether this replica has capacity for a value of `size` bytes under the key. A value that does not grow always fits.
+ */
 export function hasRoom(node: QuorumNode, key: string, size: number): boolean {
   const { maxKeys, maxBytes } = node.settings;
   const held = node.registers.get(key);
@@ -195,7 +197,7 @@ export function hasRoom(node: QuorumNode, key: string, size: number): boolean {
   return (held !== undefined || node.registers.size < maxKeys) && node.bytes + more <= maxBytes;
 }
 
-/** A replica keeps the newer register; tags never fall. */
+/** Stores a register if it is newer than the local one, so that tags never decrease. */
 export function adopt(node: QuorumNode, key: string, register: Register): void {
   const held = registerOf(node, key);
   const order = compareRegisters(register, held);
@@ -208,7 +210,7 @@ export function adopt(node: QuorumNode, key: string, register: Register): void {
   node.dirty.add(key);
 }
 
-/** Two values under one tag, both with the writer's signature: proof, told once. */
+/** Reports a writer that signed two values with one tag, once per writer. */
 function accuse(node: QuorumNode, key: string, ...registers: readonly [Register, Register]): void {
   const { writer: culprit } = registers[0].tag;
   if (node.settings.faultyStores === 0 || node.accused.has(culprit)) return;
@@ -218,7 +220,7 @@ function accuse(node: QuorumNode, key: string, ...registers: readonly [Register,
   node.fx.evidence({ culprit, kind: 'two-values-under-one-tag', provable: true, proof: proof.finish() });
 }
 
-/** The gate for a statement about this register: nobody may rely on what a crash would take back. */
+/** Returns the gate for a reply about a register, which must be durable before others rely on it. */
 export function gateOf(node: QuorumNode, key: string): Gate {
   return node.dirty.has(key) ? 'step' : (node.volatile.get(key) ?? 'none');
 }
@@ -227,7 +229,7 @@ export function send(node: QuorumNode, to: Send['to'], message: Message, gate: G
   node.outbox.push({ to, bytes: encodeMessage(node.epoch, message), lane, gate });
 }
 
-/** One atomic, synced batch with everything that changed in this step; then the messages that were waiting for it. */
+/** Persists this step's changes as one atomic batch, and sends the outbox, each message after its gate. */
 export function flush(node: QuorumNode): void {
   const writes: StoreOp[] = [];
   if (node.bootDirty) writes.push(putNumber('boot', node.boot));
@@ -266,7 +268,7 @@ export function isDurable(node: QuorumNode, key: string): boolean {
   return !node.dirty.has(key) && !node.volatile.has(key);
 }
 
-/** A new tag may be seen only once the disk knows that tags up to it are used up. */
+/** Returns the gate for sending a new tag, whose reservation must be durable first. */
 export function writeGate(node: QuorumNode): Gate {
   return node.ceilingDirty ? 'step' : Math.max(node.ceilingToken, node.bootToken);
 }

@@ -8,29 +8,29 @@ import { statementOf, type OwnWrite } from './signed-values.ts';
 import { compareRegisters, compareTags, MAX_TS, MAX_VALUE, UNWRITTEN, type Register } from './register.ts';
 
 /**
- * A client's operation in one of its two phases (figure 2 of Lynch, Shvartsman): ask a read quorum for its tags, then
- * store at a write quorum: the new value for a write, what was found for a read.
+ * A client operation (Lynch and Shvartsman, figure 2). The query phase collects tags from a read quorum. The store
+ * phase sends the new value, or for a read the value found, to a write quorum.
  */
 export interface Operation {
   readonly id: number;
   readonly ticket: Ticket;
   readonly kind: 'read' | 'write';
   readonly key: string;
-  /** What to write; empty for a read. */
+  /** The value to write; empty for a read. */
   readonly value: Uint8Array;
   readonly session: number;
   readonly sequence: number;
   readonly deadline: Micros;
   sentAt: Micros;
-  /** `sign`: the tag is chosen, the signature is being made; only where stores may lie. */
+  /** In phase `sign`, the tag is chosen and its signature is pending. Lasts beyond a step only with `faultyStores`. */
   phase: 'query' | 'sign' | 'store';
-  /** Query phase: what each member answered. */
+  /** The replies of the query phase. */
   readonly replies: Map<NodeId, Register>;
-  /** Nobody who answered is too full for what is to be written. */
+  /** Whether every member that replied has capacity for the value. */
   room: boolean;
-  /** Store phase: what is stored, and who has it (or newer) on disk. */
+  /** The register of the store phase. `stored` lists the members that have it, or a newer one, on disk. */
   chosen: Register | null;
-  /** Everybody was sent it; not so for a read that found it at a whole write quorum. */
+  /** Whether the register was sent to the other members. False for a read that skipped the write-back. */
   sent: boolean;
   readonly stored: Set<NodeId>;
 }
@@ -82,7 +82,7 @@ function refusalOf(node: QuorumNode, { key }: Wish): RejectReason | null {
   return keyRefusal(key) ?? (node.operations.size >= node.settings.maxPending ? 'overloaded' : null);
 }
 
-/** To everybody who has not answered this phase yet. */
+/** Sends the request of the current phase to all members that have not answered it. */
 function transmit(node: QuorumNode, operation: Operation): void {
   const { id, key, chosen } = operation;
   operation.sentAt = node.now;
@@ -99,7 +99,7 @@ function transmit(node: QuorumNode, operation: Operation): void {
   else for (const peer of node.peers) if (!answered.has(peer)) send(node, peer, message, gate, lane);
 }
 
-/** Retransmission makes it live although messages are lost; repeated requests and answers change nothing. */
+/** Resends unanswered requests, so that operations survive message loss. Requests and replies are idempotent. */
 export function retransmit(node: QuorumNode): void {
   if (node.operations.size === 0 || node.now < node.resendAt) return;
   node.resendAt = node.now + node.settings.retransmit;
@@ -123,7 +123,7 @@ export function onStoreReply(node: QuorumNode, from: NodeId, m: Extract<Message,
   advance(node, operation);
 }
 
-/** This replica's own disk answers too. */
+/** Counts the local replica's reply for each operation whose register is now durable. */
 export function onOwnDurable(node: QuorumNode): void {
   for (const operation of node.operations.values()) {
     if (!isDurable(node, operation.key)) continue;
@@ -141,7 +141,7 @@ function advance(node: QuorumNode, operation: Operation): void {
   if (operation.phase === 'store' && node.quorums.isWrite(operation.stored)) complete(node, operation);
 }
 
-/** The query phase of a write is over: its tag is above all that a read quorum, and this replica, know. */
+/** Ends the query phase of a write by choosing a tag above all those of the read quorum and the local replica. */
 function chooseWrite(node: QuorumNode, operation: Operation): void {
   const found = largest([registerOf(node, operation.key), ...operation.replies.values()]);
   if (found.tag.ts >= MAX_TS || !operation.room) return giveUp(node, operation, 'overloaded');
@@ -153,7 +153,7 @@ function chooseWrite(node: QuorumNode, operation: Operation): void {
   storeSigned(node, node.signed.make(node.fx, { id, key, register }, statementOf));
 }
 
-/** The second phase of writes begins, unless they were given up meanwhile. */
+/** Starts the store phase of the signed writes that are still open. */
 function storeSigned(node: QuorumNode, made: readonly Made<OwnWrite>[]): readonly Operation[] {
   return made.flatMap(({ item, signature }) => {
     const operation = node.operations.get(item.id);
@@ -170,7 +170,7 @@ function store(node: QuorumNode, operation: Operation, register: Register): void
   transmit(node, operation);
 }
 
-/** The largest number that this node is about to use for the key, though no replica has it yet. */
+/** Returns the largest `ts` of this node's writes to the key that are still waiting for a signature. */
 function beingSigned(node: QuorumNode, key: string): number {
   let largestTs = 0;
   if (node.settings.faultyStores === 0) return largestTs;
@@ -179,19 +179,19 @@ function beingSigned(node: QuorumNode, key: string): number {
   return largestTs;
 }
 
-/** The signature of a write's register is there: its second phase begins. */
+/** Starts the store phase of a write when its signature arrives. */
 export function onSigned(node: QuorumNode, token: Token, signature: Uint8Array): void {
   for (const operation of storeSigned(node, node.signed.signed(token, signature))) advance(node, operation);
 }
 
-/** The query phase of a read is over: it takes the largest tag, and sees to it that no later read finds less. */
+/** Ends the query phase of a read. Takes the newest register and writes it back, so that no later read is older. */
 function chooseRead(node: QuorumNode, operation: Operation): void {
   const found = largest(operation.replies.values());
   operation.phase = 'store';
   operation.chosen = found;
   for (const [member, register] of operation.replies)
     if (compareRegisters(register, found) >= 0) operation.stored.add(member);
-  // Write-back may be left out only when a whole write quorum is known to have it: fewer, and a later read could miss it.
+  // Skip the write-back only if a whole write quorum has the register. Otherwise a later read could miss it.
   adopt(node, operation.key, found);
   if (node.quorums.isWrite(operation.stored)) return;
   transmit(node, operation);
@@ -204,8 +204,8 @@ function largest(registers: Iterable<Register>): Register {
 }
 
 /**
- * No two writes of a node may share a tag, also not across a crash that forgets how far a write got. So numbers are
- * reserved on disk in blocks, and an incarnation starts above all blocks before it.
+ * Issues a timestamp greater than `above`. A node must never use one tag for two writes, even across a crash, so it
+ * reserves timestamps on disk in blocks, and each incarnation starts above all earlier blocks.
  */
 function issue(node: QuorumNode, above: number): number {
   const ts = Math.max(above, node.floor) + 1;
@@ -223,7 +223,7 @@ function complete(node: QuorumNode, operation: Operation): void {
   if (operation.kind === 'read') return answerRead(node, ticket, key, chosen!);
   const position = positionOf(node, key, chosen!);
   node.fx.resolve(ticket, { kind: 'committed', position });
-  // Watchers see a register move forward; a write that was overtaken by a later one of this node is no news.
+  // Decisions for a key have increasing tags, so do not deliver a write that a later one has overtaken.
   const shown = node.shown.get(key);
   if (shown !== undefined && compareTags(chosen!.tag, shown) < 0) return;
   node.shown.set(key, chosen!.tag);
@@ -242,7 +242,7 @@ function answerRead(node: QuorumNode, ticket: Ticket, key: string, register: Reg
   node.fx.resolve(ticket, { kind: 'values', position: positionOf(node, key, register), values });
 }
 
-/** A write that has begun to store may still take effect; before that, and for reads, giving up is final. */
+/** Aborts an operation. A write in its store phase may still take effect, so its outcome is `unknown`. */
 export function giveUp(node: QuorumNode, operation: Operation, reason: RejectReason): void {
   node.operations.delete(operation.id);
   if (operation.kind === 'write' && operation.phase === 'store') node.fx.resolve(operation.ticket, { kind: 'unknown' });
@@ -261,7 +261,7 @@ export function expire(node: QuorumNode): void {
 export function onQuery(node: QuorumNode, from: NodeId, m: Extract<Message, { type: 'query' }>): void {
   const { boot, id, key } = m;
   const held = registerOf(node, key);
-  const register = held.tag.ts === 0 ? UNWRITTEN : held; // what was inherited needs no telling
+  const register = held.tag.ts === 0 ? UNWRITTEN : held; // all members have the transferred values
   const lane = register.value.length > 1024 ? 'bulk' : 'control';
   const room = hasRoom(node, key, m.size);
   send(node, from, { type: 'query-reply', boot, id, register, room }, gateOf(node, key), lane);
@@ -274,7 +274,7 @@ export function onStore(node: QuorumNode, from: NodeId, m: Extract<Message, { ty
   send(node, from, { type: 'store-reply', boot, id }, gateOf(node, key));
 }
 
-/** Writers that keep to the rules ask for room first, so a replica never holds so many keys; one that lies need not ask. */
+/** Whether a new key exceeds the hard limit. Only a Byzantine writer, which can skip the capacity check, reaches it. */
 function isFlooded(node: QuorumNode, key: string): boolean {
   return !node.registers.has(key) && node.registers.size >= (node.peers.length + 1) * node.settings.maxKeys;
 }

@@ -3,8 +3,8 @@ import { canServe } from './config.ts';
 import { send, type QuorumNode } from './node.ts';
 
 /**
- * Whom this member hears. Nothing in the protocol depends on it, but whoever sends clients here wants to know before they do whether
- * the members that are here make quorums. Who does not hear enough asks the others, until it does.
+ * Records whether a peer is reachable. The protocol does not depend on this. It determines `ready` in the status, so
+ * that clients can be routed to members that reach a quorum.
  */
 export function notePresence(node: QuorumNode, peer: NodeId, isHere: boolean): void {
   if (node.present.has(peer) === isHere || !node.peers.includes(peer)) return;
@@ -25,7 +25,7 @@ export function greet(node: QuorumNode, peer: NodeId, asks: boolean): void {
   send(node, peer, { type: 'hello', boot: node.boot, asks }, 'none');
 }
 
-/** Open operations ask everybody anyway. */
+/** Returns when to probe next. Open operations already contact every peer, so they make probes unnecessary. */
 export function helloDeadline(node: QuorumNode): Micros {
   return node.hasQuorums || node.frozen !== null || node.operations.size > 0 ? Infinity : node.helloAt;
 }

@@ -33,7 +33,7 @@ import { repair } from './repair.ts';
 import { statementsIn } from './signed-values.ts';
 import { beginSealing, driveSealing, onFrontier, onFrontierPage, onStop, sealingDeadline } from './seal.ts';
 
-/** One replica and client of atomic registers (Attiya, Bar-Noy, Dolev 1995; Lynch, Shvartsman 1997). */
+/** A replica and coordinator of atomic registers (Attiya, Bar-Noy, Dolev 1995; Lynch, Shvartsman 1997). */
 export class Quorum implements ConsensusMechanism<'register'> {
   readonly descriptor = descriptor;
   readonly #node: QuorumNode;
@@ -140,7 +140,7 @@ function handle(node: QuorumNode, input: Input<'register'>): void {
       notePresence(node, input.node, input.phi < SUSPECT_PHI);
       return;
     case 'time':
-    case 'transfer': // for other capabilities
+    case 'transfer': // this input and those below are not used
     case 'reconfigure':
     case 'clock':
     case 'compact':
@@ -164,7 +164,7 @@ function onVouched(node: QuorumNode, from: NodeId, message: Message): void {
   else if (node.frozen === null) serve(node, from, message);
 }
 
-/** A frozen replica is silent here; the freeze itself, repeated until heard, tells everybody why. */
+/** Handles a register message. A frozen replica ignores these and retransmits its stop sign instead. */
 function serve(node: QuorumNode, from: NodeId, m: Exclude<Message, { type: 'frontier' | 'frontier-page' }>): void {
   switch (m.type) {
     case 'query':

@@ -11,23 +11,23 @@ export interface Tag {
 export interface Register {
   readonly tag: Tag;
   readonly value: Uint8Array;
-  /** Its writer's, over key, tag and value, where stores may lie (`faultyStores`); else empty. */
+  /** The writer's signature over key, tag and value; empty unless `faultyStores` is set. */
   readonly signature: Uint8Array;
 }
 
 export const MAX_KEY = KEY_BYTES;
 export const MAX_ID = 64;
-/** Room for every signature scheme in use; ML-DSA-87 has 4,627 bytes. */
+/** Large enough for every supported scheme. An ML-DSA-87 signature has 4,627 bytes. */
 const MAX_SIGNATURE = 8192;
-/** Far beyond any use, and far enough below 2^53 that reserving numbers stays exact. */
+/** Unreachable in normal use, and far enough below 2^53 that reservations stay exact. */
 export const MAX_TS = 2 ** 52;
 export const MAX_VALUE = LIMITS.proposalBytes;
 const PREFIX = 'r/';
-/** What the epoch began with. */
+/** Storage key prefix of the values transferred from the previous epoch. */
 export const INHERITED = 'i/';
 
-/** A register that was never written. */
 const EMPTY = new Uint8Array(0);
+/** A register that was never written. */
 export const UNWRITTEN: Register = { tag: { ts: 0, writer: '' }, value: EMPTY, signature: EMPTY };
 
 export function compareTags(a: Tag, b: Tag): number {
@@ -36,12 +36,12 @@ export function compareTags(a: Tag, b: Tag): number {
 }
 
 /**
- * Which of two registers of a key is newer. Only a writer that lies signs two values under one tag; then the larger value counts as
- * the later one, at every replica, and no reader goes back from it.
+ * Orders two registers of one key by tag. If a Byzantine writer signed two values with one tag, the larger value counts
+ * as newer, so that all replicas agree and reads stay monotonic.
  */
 export function compareRegisters(a: Register, b: Register): number {
   const order = compareTags(a.tag, b.tag);
-  // What the epoch began with has no tag, and goes without saying.
+  // Tag 0 stands for the transferred value, which messages omit, so do not compare the values.
   return order !== 0 || a.tag.ts === 0 ? order : compareBytes(a.value, b.value);
 }
 
@@ -75,16 +75,19 @@ export function putSign(key: 'claim' | 'frozen', { nextEpoch, metadata }: StopSi
 
 export interface Restored {
   readonly boot: number;
-  /** No earlier incarnation gave a write a larger `ts`. */
+  /** Upper bound of every `ts` that earlier incarnations issued. */
   readonly ceiling: number;
-  /** How this member says that the epoch ends. */
+  /** This member's vote to end the epoch. */
   readonly claim: StopSign | null;
   readonly frozen: StopSign | null;
   readonly registers: Map<string, Register>;
   readonly inherited: ReadonlyMap<string, Uint8Array>;
 }
 
-/** Reads an image back. Throws RangeError for a damaged one: a replica that forgets what it acknowledged breaks reads. */
+/**
+ * Decodes the durable state.
+ * @throws RangeError if it is corrupt, because a replica that loses acknowledged writes would break linearizability.
+ */
 export function restore(image: DurableImage): Restored {
   const registers = new Map<string, Register>();
   const inherited = new Map<string, Uint8Array>();
@@ -115,6 +118,6 @@ function parse<T>(image: DurableImage, key: string, absent: T, read: (reader: By
   if (bytes === undefined) return absent;
   const reader = new ByteReader(bytes);
   const value = read(reader);
-  if (!reader.done()) throw new RangeError(`quorum: ${key} of the durable image is damaged`);
+  if (!reader.done()) throw new RangeError(`quorum: record "${key}" of the durable state is corrupt.`);
   return value;
 }

@@ -4,23 +4,22 @@ import type { Operation } from './operations.ts';
 import type { Register } from './register.ts';
 
 /**
- * A finished operation leaves members behind that have not said that they hold its register. Safety does not need them, but
- * the fewer replicas are behind, the fewer reads must write back and the fewer failures a value survives. So who coordinated
- * keeps a hint, and brings them up to date when they are heard again (hinted hand-off without a sloppy quorum: nothing is
- * acknowledged on the strength of a hint). Hints are memory only; what a crash forgets is repaired by the next read.
+ * The members that have not acknowledged the register of a completed operation. The coordinator resends it to them,
+ * which reduces write-backs and improves durability. This is hinted handoff without sloppy quorums: a hint never counts
+ * towards a quorum. Hints are volatile, and reads repair whatever a crash loses.
  */
 export interface Hint {
-  /** Number of the request, for the answers. */
+  /** The request ID that acknowledgements carry. */
   readonly id: number;
   readonly missing: ReadonlySet<NodeId>;
 }
 
-/** Registers that a member which answers is sent at once; one that is silent is sent one, to see whether it is back. */
+/** Registers sent per round to a responsive member. A silent member gets one, as a probe. */
 const BATCH = 64;
 
 /**
- * Who was sent what this operation stored and has not said that it has it; of a read in one phase, who answered with less, and who lacked
- * something before.
+ * Records a hint for the members that did not acknowledge the register. After a read without write-back, these are the
+ * members that replied with an older register or already had a hint.
  */
 export function leaveHint(node: QuorumNode, { id, key, sent, replies, stored }: Operation): void {
   const known = node.hints.get(key);
@@ -34,7 +33,7 @@ export function leaveHint(node: QuorumNode, { id, key, sent, replies, stored }: 
   node.hintIds.set(id, key);
 }
 
-/** A member has stored what an operation that is over, or a repair, asked it to. */
+/** Handles a late acknowledgement of a completed operation, or the acknowledgement of a repair. */
 export function onRepaired(node: QuorumNode, from: NodeId, id: number): void {
   const key = node.hintIds.get(id);
   const hint = key === undefined ? undefined : node.hints.get(key);
@@ -50,7 +49,7 @@ function forget(node: QuorumNode, key: string, { id }: Hint): void {
   node.hintIds.delete(id);
 }
 
-/** Periodic: the newest that this member has, for each key somebody lacks. */
+/** Runs a repair round if one is due, sending the newest local register for each hint. */
 export function repair(node: QuorumNode): void {
   if (node.hints.size === 0 || node.now < node.repairAt) return;
   node.repairAt = node.now + node.settings.repairInterval;
@@ -70,7 +69,7 @@ function resend(node: QuorumNode, peer: NodeId, id: number, key: string, registe
   send(node, peer, { type: 'store', boot: node.boot, id, key, register }, writeGate(node), 'bulk');
 }
 
-/** The epoch is over: what members lack comes with the sealed state. */
+/** Drops all hints at the end of the epoch. The sealed state brings all members up to date. */
 export function forgetHints(node: QuorumNode): void {
   node.hints.clear();
   node.hintIds.clear();

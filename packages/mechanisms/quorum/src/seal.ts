@@ -10,19 +10,19 @@ import { SIGNED_PAGE } from './signed-values.ts';
 import { compareRegisters, compareTags, UNWRITTEN, type Register } from './register.ts';
 
 /**
- * The end of an epoch. Registers have no order in which "the last write" could be agreed, so a member freezes (durably),
- * gathers the frozen registers of so many members that they meet every quorum, and joins them: every write that was ever
- * acknowledged is in the join. Of writes that were not, different members may see different ones unless all members were
- * heard; which member's join becomes the next epoch's beginning is for the driver's control log to decide.
+ * Progress of sealing the epoch. Registers have no total order that could define a last write. Instead, a member
+ * freezes durably, collects the frozen registers of a set that intersects every quorum, and merges them. The result
+ * contains every acknowledged write. Unless all members reply, results can differ in unacknowledged writes, so the
+ * driver's control log must choose the one that starts the next epoch.
  */
 export interface Sealing {
   resendAt: Micros;
-  /** Since when enough members have been heard; null before. */
+  /** When enough members had sent all their registers; null until then. */
   enoughSince: Micros | null;
-  /** Where in each peer's keys the gathering stands. */
+  /** Paging progress for each peer. */
   readonly cursors: Map<NodeId, { readonly after: string | null; readonly done: boolean }>;
   readonly joined: Map<string, Register>;
-  /** Keys that this member knows to be written, in order; they do not change any more. */
+  /** The keys written on this replica, sorted. Fixed once it has frozen. */
   readonly keys: readonly string[];
 }
 
@@ -43,7 +43,7 @@ function heed(node: QuorumNode, from: NodeId, claim: StopSign): void {
   if (sign !== null) freeze(node, sign);
 }
 
-/** From here on this replica neither stores nor answers queries: no operation completes without it being noticed. */
+/** Freezes the replica. It no longer stores values or answers queries. Until it seals, a smaller stop sign wins. */
 function freeze(node: QuorumNode, sign: StopSign): void {
   if (node.frozen === null) {
     for (const operation of node.operations.values()) giveUp(node, operation, 'sealed');
@@ -60,7 +60,7 @@ function setSign(node: QuorumNode, sign: StopSign): void {
   node.frozenDirty = true;
 }
 
-/** Also after a restart of a frozen replica. */
+/** Starts collecting registers, after a freeze or after the restart of a frozen replica. */
 export function beginSealing(node: QuorumNode): void {
   node.sealing = {
     resendAt: node.now,
@@ -81,7 +81,7 @@ export function onFrontier(node: QuorumNode, from: NodeId, m: Extract<Message, {
   send(node, from, pageAfter(node, m.boot, m.after), frontierGate(node), 'bulk');
 }
 
-/** A frontier that a crash could take back would not be one: the freeze and every register must be on disk. */
+/** Returns the gate for a frontier page. The freeze and all registers must be durable, so that the page is final. */
 function frontierGate(node: QuorumNode): Gate {
   if (node.frozenDirty || node.dirty.size > 0) return 'step';
   let gate = node.frozenToken;
@@ -138,7 +138,7 @@ function request(node: QuorumNode, peer: NodeId): void {
   send(node, peer, { type: 'frontier', boot: node.boot, sign: node.frozen!, after }, gate);
 }
 
-/** Asks whoever has not told everything, and seals once enough have. */
+/** Requests the missing pages, and seals once enough members have sent all of theirs. */
 export function driveSealing(node: QuorumNode): void {
   const { sealing, settings } = node;
   if (sealing === null) return;
@@ -169,7 +169,7 @@ function answerStops(node: QuorumNode, position: Position<'register'>): void {
   node.stops = [];
 }
 
-/** The largest tag of all keys, which says how far the epoch went. */
+/** Returns the final position of the epoch: the largest tag of any key. */
 function sealedPosition(joined: ReadonlyMap<string, Register>, epoch: number): Position<'register'> {
   let last = { key: '', tag: UNWRITTEN.tag };
   for (const [key, { tag }] of joined) {

@@ -5,8 +5,8 @@ import { bytesOf } from './node.ts';
 import { INHERITED, type Register } from './register.ts';
 
 /**
- * What an epoch leaves is the value of each register. In the next one it stands under no tag: tags begin anew, every write is above
- * it, and no store can lie about what all members know.
+ * The state transferred between epochs: the value of each register. Tags restart in the next epoch, so every write
+ * supersedes a transferred value. All members have these values, so a Byzantine replica cannot misreport them.
  */
 const estate: Estate<readonly KeyedValues[]> = {
   label: 'quorum 1',
@@ -28,7 +28,7 @@ const estate: Estate<readonly KeyedValues[]> = {
 
 export const heritage = heritageOf(estate);
 
-/** The state that a sealed epoch hands over. */
+/** Encodes the final state of the epoch. */
 export function encodeSealedState(registers: ReadonlyMap<string, Register>): Uint8Array {
   const entries = [...registers].map(([key, { value }]) => ({ key, values: [value] }));
   return stateOf(

@@ -4,35 +4,34 @@ import type { Message } from './messages.ts';
 import type { QuorumNode } from './node.ts';
 import type { Register } from './register.ts';
 
-/** The second phase of a write, which begins with a signature. */
+/** A local write that is waiting for its signature. */
 export interface OwnWrite {
-  /** Number of the operation. */
+  /** The operation ID. */
   readonly id: number;
   readonly key: string;
   readonly register: Register;
 }
 
 /**
- * Dissemination quorums (Malkhi, Reiter 1998) for members whose stores may lie, when `faultyStores` is above 0: a register
- * carries its writer's signature over key, tag and value, so that a store can withhold it or repeat an old one, but not make
- * one up; and any two quorums have more in common than the stores that may lie.
+ * Self-verifying data for dissemination quorums (Malkhi, Reiter 1998), used if `faultyStores` is above 0. A register
+ * carries its writer's signature, so a Byzantine replica can withhold it or replay an old one, but not forge one.
  */
 export type SignedValues = Authorship<OwnWrite, Message>;
 
-/** Registers of one frontier page where they are signed: each has to be verified. */
+/** Maximum registers per frontier page when each needs a signature verification. */
 export const SIGNED_PAGE = 32;
 
 export function signedValues(self: NodeId, members: readonly NodeId[], epoch: Epoch, signs: boolean): SignedValues {
   return new Authorship({ self, members, epoch, domain: 'hypersync quorum', signs });
 }
 
-/** What a writer signs; epoch and protocol are added. */
+/** Returns the bytes that a writer signs. `Authorship` adds the epoch and the domain. */
 export function statementOf({ key, register: { tag, value } }: Pick<OwnWrite, 'key' | 'register'>): Uint8Array {
   const writer = new ByteWriter(value.length + 128);
   return writer.string(key).varint(tag.ts).string(tag.writer).bytes(value).finish();
 }
 
-/** What the registers in a message have to be proved with. */
+/** Returns the signatures to verify for the registers in a message. */
 export function statementsIn(node: QuorumNode, message: Message): readonly Signed[] {
   const written = registersIn(node, message).filter(({ register }) => register.tag.ts > 0);
   return written.map((each) => {
@@ -41,7 +40,7 @@ export function statementsIn(node: QuorumNode, message: Message): readonly Signe
   });
 }
 
-/** Each with its key; replies do not say theirs, so the operation does. */
+/** Returns the registers in a message with their keys. The key of a query reply comes from its operation. */
 function registersIn(node: QuorumNode, m: Message): readonly { readonly key: string; readonly register: Register }[] {
   switch (m.type) {
     case 'store':

@@ -55,7 +55,7 @@ describe('configuration', () => {
   test('quorums that need not meet are refused, with the reason', () => {
     const problems = plugin.validateConfig({ readPercent: 40, writePercent: 60 }, 5);
     expect(problems.map((problem) => problem.key)).toEqual(['readPercent']);
-    expect(problems[0]!.reason).toContain('meet');
+    expect(problems[0]!.reason).toContain('intersect');
     expect(plugin.validateConfig({ readPercent: 40, writePercent: 61 }, 5)).toEqual([]);
   });
 

@@ -494,6 +494,6 @@ describe('the wire and the disk', () => {
   test('a damaged image is refused', () => {
     const members = THREE.map((id) => ({ id, weight: 1 }));
     const init = { self: 'a', members, epoch: 1, seed: 1, now: 0, config: {}, applied: 0 };
-    expect(() => plugin.create(init, new Map([['r/x', new Uint8Array([5])]]))).toThrow(/damaged/);
+    expect(() => plugin.create(init, new Map([['r/x', new Uint8Array([5])]]))).toThrow(/corrupt/);
   });
 });
