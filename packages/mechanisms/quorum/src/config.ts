@@ -192,20 +192,20 @@ export function quorumsOf(table: WeightTable, settings: QuorumSettings): Quorums
 }
 
 /** Returns the total weight of the `faultyStores` heaviest members. */
-function lyingWeight(table: WeightTable, faultyStores: number): number {
+function faultyWeight(table: WeightTable, faultyStores: number): number {
   const weights = table.ids.map((id) => table.tally([id])).sort((a, b) => b - a);
   return weights.slice(0, faultyStores).reduce((sum, weight) => sum + weight, 0);
 }
 
 /** Quorums that overlap by more than the faulty weight, so that any two share a correct member. */
 function disseminationQuorums(table: WeightTable, faultyStores: number): Quorums {
-  const lying = lyingWeight(table, faultyStores);
-  const enough = (weight: number): boolean => 2 * weight > table.total + lying;
+  const faulty = faultyWeight(table, faultyStores);
+  const enough = (weight: number): boolean => 2 * weight > table.total + faulty;
   const isQuorum = (ids: Iterable<NodeId>): boolean => enough(table.tally(ids));
   return {
     isRead: isQuorum,
     isWrite: isQuorum,
     // The other members must not form a quorum, even together with the faulty members of this set.
-    isSeal: (ids) => !enough(table.total - table.tally(ids) + lying),
+    isSeal: (ids) => !enough(table.total - table.tally(ids) + faulty),
   };
 }

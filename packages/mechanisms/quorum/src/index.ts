@@ -4,7 +4,7 @@ import { validateConfig } from './config.ts';
 import { descriptor } from './descriptor.ts';
 import { describeMessage } from './messages.ts';
 import { Quorum } from './quorum.ts';
-import { heritage } from './sealed-state.ts';
+import { heritage } from './state-transfer.ts';
 
 const plugin: MechanismPlugin<'register'> = {
   descriptor,

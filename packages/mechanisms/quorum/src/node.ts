@@ -169,7 +169,7 @@ export function createNode(init: MechanismInit, image: DurableImage): QuorumNode
 }
 
 /** Returns the last durable value of a register. A later one could be lost in a crash and its tag reused. */
-export function settledOf(node: QuorumNode, key: string): Register {
+export function durableOf(node: QuorumNode, key: string): Register {
   return node.settled.get(key) ?? registerOf(node, key);
 }
 
@@ -189,7 +189,7 @@ export function bytesOf(registers: Iterable<readonly [string, Pick<Register, 'va
 /**
  * Whether this replica has capacity for a value of `size` bytes under the key. A value that does not grow always fits.
  */
-export function hasRoom(node: QuorumNode, key: string, size: number): boolean {
+export function hasCapacity(node: QuorumNode, key: string, size: number): boolean {
   const { maxKeys, maxBytes } = node.settings;
   const held = node.registers.get(key);
   if (held !== undefined && size <= held.value.length) return true;
@@ -201,7 +201,7 @@ export function hasRoom(node: QuorumNode, key: string, size: number): boolean {
 export function adopt(node: QuorumNode, key: string, register: Register): void {
   const held = registerOf(node, key);
   const order = compareRegisters(register, held);
-  if (order !== 0 && compareTags(register.tag, held.tag) === 0) accuse(node, key, register, held);
+  if (order !== 0 && compareTags(register.tag, held.tag) === 0) reportEquivocation(node, key, register, held);
   if (order <= 0) return;
   node.bytes += node.registers.has(key) ? 0 : KEY_OVERHEAD + key.length;
   node.bytes += register.value.length - registerOf(node, key).value.length;
@@ -211,7 +211,7 @@ export function adopt(node: QuorumNode, key: string, register: Register): void {
 }
 
 /** Reports a writer that signed two values with one tag, once per writer. */
-function accuse(node: QuorumNode, key: string, ...registers: readonly [Register, Register]): void {
+function reportEquivocation(node: QuorumNode, key: string, ...registers: readonly [Register, Register]): void {
   const { writer: culprit } = registers[0].tag;
   if (node.settings.faultyStores === 0 || node.accused.has(culprit)) return;
   node.accused.add(culprit);

@@ -1,7 +1,17 @@
 import type { Input, Micros, NodeId, Position, RejectReason, Ticket, Token } from '@hypersync/interface';
 import { keyRefusal, type Made } from '@hypersync/consensus-kit';
 import type { Message } from './messages.ts';
-import { adopt, gateOf, hasRoom, isDurable, registerOf, send, settledOf, writeGate, type QuorumNode } from './node.ts';
+import {
+  adopt,
+  gateOf,
+  hasCapacity,
+  isDurable,
+  registerOf,
+  send,
+  durableOf,
+  writeGate,
+  type QuorumNode,
+} from './node.ts';
 import { notePresence } from './presence.ts';
 import { leaveHint, onRepaired } from './repair.ts';
 import { statementOf, type OwnWrite } from './signed-values.ts';
@@ -48,24 +58,24 @@ export function onPropose(node: QuorumNode, input: Extract<Input<'register'>, { 
 export function onRead(node: QuorumNode, input: Extract<Input<'register'>, { t: 'read' }>): void {
   const { ticket, level, key } = input;
   node.fx.open(ticket);
-  if (level === 'eventual') return answerRead(node, ticket, key, settledOf(node, key));
+  if (level === 'eventual') return answerRead(node, ticket, key, durableOf(node, key));
   if (level !== 'linearizable') return node.fx.reject(ticket, 'unsupported');
   begin(node, { ticket, kind: 'read', key, value: new Uint8Array(0), session: 0, sequence: 0 });
 }
 
-type Wish = Pick<Operation, 'ticket' | 'kind' | 'key' | 'value' | 'session' | 'sequence'>;
+type OperationRequest = Pick<Operation, 'ticket' | 'kind' | 'key' | 'value' | 'session' | 'sequence'>;
 
-function begin(node: QuorumNode, wish: Wish): void {
-  const refusal = refusalOf(node, wish);
-  if (refusal !== null) return node.fx.reject(wish.ticket, refusal);
+function begin(node: QuorumNode, request: OperationRequest): void {
+  const refusal = refusalOf(node, request);
+  if (refusal !== null) return node.fx.reject(request.ticket, refusal);
   const operation: Operation = {
-    ...wish,
+    ...request,
     id: node.nextOperation++,
     deadline: node.now + node.settings.operationTimeout,
     sentAt: node.now,
     phase: 'query',
     replies: new Map(),
-    room: wish.kind === 'read' || hasRoom(node, wish.key, wish.value.length),
+    room: request.kind === 'read' || hasCapacity(node, request.key, request.value.length),
     chosen: null,
     sent: false,
     stored: new Set(),
@@ -73,11 +83,11 @@ function begin(node: QuorumNode, wish: Wish): void {
   if (node.operations.size === 0) node.resendAt = node.now + node.settings.retransmit;
   node.operations.set(operation.id, operation);
   transmit(node, operation);
-  if (isDurable(node, wish.key)) operation.replies.set(node.self, registerOf(node, wish.key));
+  if (isDurable(node, request.key)) operation.replies.set(node.self, registerOf(node, request.key));
   advance(node, operation);
 }
 
-function refusalOf(node: QuorumNode, { key }: Wish): RejectReason | null {
+function refusalOf(node: QuorumNode, { key }: OperationRequest): RejectReason | null {
   if (node.frozen !== null) return 'sealed';
   return keyRefusal(key) ?? (node.operations.size >= node.settings.maxPending ? 'overloaded' : null);
 }
@@ -144,7 +154,7 @@ function advance(node: QuorumNode, operation: Operation): void {
 /** Ends the query phase of a write by choosing a tag above all those of the read quorum and the local replica. */
 function chooseWrite(node: QuorumNode, operation: Operation): void {
   const found = largest([registerOf(node, operation.key), ...operation.replies.values()]);
-  if (found.tag.ts >= MAX_TS || !operation.room) return giveUp(node, operation, 'overloaded');
+  if (found.tag.ts >= MAX_TS || !operation.room) return abort(node, operation, 'overloaded');
   const above = Math.max(found.tag.ts, beingSigned(node, operation.key));
   const register = { tag: { ts: issue(node, above), writer: node.self }, value: operation.value, signature: EMPTY };
   operation.chosen = register;
@@ -243,7 +253,7 @@ function answerRead(node: QuorumNode, ticket: Ticket, key: string, register: Reg
 }
 
 /** Aborts an operation. A write in its store phase may still take effect, so its outcome is `unknown`. */
-export function giveUp(node: QuorumNode, operation: Operation, reason: RejectReason): void {
+export function abort(node: QuorumNode, operation: Operation, reason: RejectReason): void {
   node.operations.delete(operation.id);
   if (operation.kind === 'write' && operation.phase === 'store') node.fx.resolve(operation.ticket, { kind: 'unknown' });
   else node.fx.reject(operation.ticket, reason);
@@ -254,7 +264,7 @@ export function expire(node: QuorumNode): void {
     if (operation.deadline > node.now) return;
     const { replies, stored } = operation;
     for (const peer of node.peers) if (!replies.has(peer) && !stored.has(peer)) notePresence(node, peer, false);
-    giveUp(node, operation, 'no-quorum');
+    abort(node, operation, 'no-quorum');
   }
 }
 
@@ -263,7 +273,7 @@ export function onQuery(node: QuorumNode, from: NodeId, m: Extract<Message, { ty
   const held = registerOf(node, key);
   const register = held.tag.ts === 0 ? UNWRITTEN : held; // all members have the transferred values
   const lane = register.value.length > 1024 ? 'bulk' : 'control';
-  const room = hasRoom(node, key, m.size);
+  const room = hasCapacity(node, key, m.size);
   send(node, from, { type: 'query-reply', boot, id, register, room }, gateOf(node, key), lane);
 }
 

@@ -6,22 +6,22 @@ import { send, type QuorumNode } from './node.ts';
  * Records whether a peer is reachable. The protocol does not depend on this. It determines `ready` in the status, so
  * that clients can be routed to members that reach a quorum.
  */
-export function notePresence(node: QuorumNode, peer: NodeId, isHere: boolean): void {
-  if (node.present.has(peer) === isHere || !node.peers.includes(peer)) return;
-  if (isHere) node.present.add(peer);
+export function notePresence(node: QuorumNode, peer: NodeId, isReachable: boolean): void {
+  if (node.present.has(peer) === isReachable || !node.peers.includes(peer)) return;
+  if (isReachable) node.present.add(peer);
   else node.present.delete(peer);
   const hadQuorums = node.hasQuorums;
   node.hasQuorums = canServe(node.quorums, [node.self, ...node.present]);
   if (hadQuorums && !node.hasQuorums) node.helloAt = node.now + node.settings.retransmit;
 }
 
-export function lookForQuorums(node: QuorumNode): void {
+export function probePeers(node: QuorumNode): void {
   if (node.now < helloDeadline(node)) return;
   node.helloAt = node.now + node.settings.retransmit;
-  for (const peer of node.peers) if (!node.present.has(peer)) greet(node, peer, true);
+  for (const peer of node.peers) if (!node.present.has(peer)) sendHello(node, peer, true);
 }
 
-export function greet(node: QuorumNode, peer: NodeId, asks: boolean): void {
+export function sendHello(node: QuorumNode, peer: NodeId, asks: boolean): void {
   send(node, peer, { type: 'hello', boot: node.boot, asks }, 'none');
 }
 

@@ -10,7 +10,7 @@ import {
   type Status,
 } from '@hypersync/interface';
 import { StateWriter } from '@hypersync/consensus-kit';
-import { claimDeadline, driveClaim, isWaiting } from './claims.ts';
+import { stopVoteDeadline, driveStopVote, isWaiting } from './stop-votes.ts';
 import { cloneNode, writeNode } from './copy.ts';
 import { descriptor } from './descriptor.ts';
 import { decodeMessage, type Message } from './messages.ts';
@@ -27,7 +27,7 @@ import {
   onStoreReply,
   retransmit,
 } from './operations.ts';
-import { greet, helloDeadline, lookForQuorums, notePresence } from './presence.ts';
+import { sendHello, helloDeadline, probePeers, notePresence } from './presence.ts';
 import type { Tag } from './register.ts';
 import { repair } from './repair.ts';
 import { statementsIn } from './signed-values.ts';
@@ -55,8 +55,8 @@ export class Quorum implements ConsensusMechanism<'register'> {
     expire(node);
     retransmit(node);
     repair(node);
-    lookForQuorums(node);
-    driveClaim(node);
+    probePeers(node);
+    driveStopVote(node);
     driveSealing(node);
     flush(node);
     return node.fx.take();
@@ -67,7 +67,7 @@ export class Quorum implements ConsensusMechanism<'register'> {
     const first = node.operations.values().next().value;
     const work = first === undefined ? Infinity : Math.min(first.deadline, node.resendAt);
     const hints = node.hints.size === 0 ? Infinity : node.repairAt;
-    const end = Math.min(claimDeadline(node), sealingDeadline(node) ?? Infinity);
+    const end = Math.min(stopVoteDeadline(node), sealingDeadline(node) ?? Infinity);
     const due = Math.min(work, hints, helloDeadline(node), end);
     return due === Infinity ? null : due;
   }
@@ -133,7 +133,7 @@ function handle(node: QuorumNode, input: Input<'register'>): void {
       return;
     case 'verified': {
       const examined = node.signed.verified(input.token, input.valid);
-      if (examined?.isGenuine) onVouched(node, examined.from, examined.message);
+      if (examined?.isGenuine) onVerified(node, examined.from, examined.message);
       return;
     }
     case 'suspicion':
@@ -155,10 +155,10 @@ function onMessage(node: QuorumNode, from: NodeId, bytes: Uint8Array): void {
   if (message !== null) notePresence(node, from, true);
   if (message === null) node.dropped++;
   else if (node.signed.admit(node.fx, from, message, bytes.length, (m) => statementsIn(node, m)))
-    onVouched(node, from, message);
+    onVerified(node, from, message);
 }
 
-function onVouched(node: QuorumNode, from: NodeId, message: Message): void {
+function onVerified(node: QuorumNode, from: NodeId, message: Message): void {
   if (message.type === 'frontier') onFrontier(node, from, message);
   else if (message.type === 'frontier-page') onFrontierPage(node, from, message);
   else if (node.frozen === null) serve(node, from, message);
@@ -180,7 +180,7 @@ function serve(node: QuorumNode, from: NodeId, m: Exclude<Message, { type: 'fron
       onStoreReply(node, from, m);
       return;
     case 'hello':
-      if (m.asks) greet(node, from, false);
+      if (m.asks) sendHello(node, from, false);
       return;
   }
 }

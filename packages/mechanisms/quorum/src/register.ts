@@ -24,7 +24,7 @@ export const MAX_TS = 2 ** 52;
 export const MAX_VALUE = LIMITS.proposalBytes;
 const PREFIX = 'r/';
 /** Storage key prefix of the values transferred from the previous epoch. */
-export const INHERITED = 'i/';
+export const TRANSFERRED_PREFIX = 'i/';
 
 const EMPTY = new Uint8Array(0);
 /** A register that was never written. */
@@ -92,8 +92,8 @@ export function restore(image: DurableImage): Restored {
   const registers = new Map<string, Register>();
   const inherited = new Map<string, Uint8Array>();
   for (const [name, bytes] of image) {
-    if (!name.startsWith(INHERITED)) continue;
-    const key = name.slice(INHERITED.length);
+    if (!name.startsWith(TRANSFERRED_PREFIX)) continue;
+    const key = name.slice(TRANSFERRED_PREFIX.length);
     inherited.set(key, bytes);
     registers.set(key, { ...UNWRITTEN, value: bytes });
   }

@@ -1,11 +1,11 @@
 import type { Input, Micros, NodeId, Position, StopSign } from '@hypersync/interface';
-import { compareSigns, hearClaim, SLOWER } from './claims.ts';
+import { compareSigns, recordStopVote, IDLE_BACKOFF } from './stop-votes.ts';
 import { MAX_METADATA, sizeOfRegister, type FrontierPage, type Message } from './messages.ts';
 import { send, type Gate, type QuorumNode } from './node.ts';
-import { giveUp } from './operations.ts';
-import { greet } from './presence.ts';
+import { abort } from './operations.ts';
+import { sendHello } from './presence.ts';
 import { forgetHints } from './repair.ts';
-import { encodeSealedState } from './sealed-state.ts';
+import { encodeSealedState } from './state-transfer.ts';
 import { SIGNED_PAGE } from './signed-values.ts';
 import { compareRegisters, compareTags, UNWRITTEN, type Register } from './register.ts';
 
@@ -34,19 +34,19 @@ export function onStop(node: QuorumNode, input: Extract<Input<'register'>, { t: 
   if (!Number.isSafeInteger(sign.nextEpoch) || sign.nextEpoch <= node.epoch) return node.fx.reject(ticket, 'invalid');
   if (sign.metadata.length > MAX_METADATA) return node.fx.reject(ticket, 'too-large');
   node.stops.push({ ticket, sign, deadline: node.now + node.settings.operationTimeout });
-  heed(node, node.self, sign);
+  onStopVote(node, node.self, sign);
   if (node.sealed) answerStops(node, sealedPosition(node.sealing!.joined, node.epoch));
 }
 
-function heed(node: QuorumNode, from: NodeId, claim: StopSign): void {
-  const sign = node.sealed ? null : hearClaim(node, from, claim);
+function onStopVote(node: QuorumNode, from: NodeId, claim: StopSign): void {
+  const sign = node.sealed ? null : recordStopVote(node, from, claim);
   if (sign !== null) freeze(node, sign);
 }
 
 /** Freezes the replica. It no longer stores values or answers queries. Until it seals, a smaller stop sign wins. */
 function freeze(node: QuorumNode, sign: StopSign): void {
   if (node.frozen === null) {
-    for (const operation of node.operations.values()) giveUp(node, operation, 'sealed');
+    for (const operation of node.operations.values()) abort(node, operation, 'sealed');
     forgetHints(node);
     setSign(node, sign);
     beginSealing(node);
@@ -76,8 +76,8 @@ export function onFrontier(node: QuorumNode, from: NodeId, m: Extract<Message, {
     node.dropped++;
     return;
   }
-  heed(node, from, m.sign);
-  if (node.frozen === null) return greet(node, from, false);
+  onStopVote(node, from, m.sign);
+  if (node.frozen === null) return sendHello(node, from, false);
   send(node, from, pageAfter(node, m.boot, m.after), frontierGate(node), 'bulk');
 }
 
@@ -123,7 +123,7 @@ export function onFrontierPage(node: QuorumNode, from: NodeId, m: FrontierPage):
     node.dropped++;
     return;
   }
-  heed(node, from, m.sign);
+  onStopVote(node, from, m.sign);
   for (const { key, register } of m.registers) {
     const known = sealing.joined.get(key) ?? UNWRITTEN;
     if (!node.sealed && compareRegisters(register, known) > 0) sealing.joined.set(key, register);
@@ -145,7 +145,7 @@ export function driveSealing(node: QuorumNode): void {
   const silent = node.peers.filter((peer) => !sealing.cursors.get(peer)!.done);
   if (!node.sealed) trySeal(node, sealing, silent);
   if (silent.length === 0 || node.now < sealing.resendAt) return;
-  sealing.resendAt = node.now + settings.retransmit * (node.sealed ? SLOWER : 1);
+  sealing.resendAt = node.now + settings.retransmit * (node.sealed ? IDLE_BACKOFF : 1);
   for (const peer of silent) request(node, peer);
 }
 

@@ -129,7 +129,7 @@
   run: { check: clone }
 - id: eventual-read-before-disk
   file: src/operations.ts
-  anchor: answerRead(node, ticket, key, settledOf(node, key));
+  anchor: answerRead(node, ticket, key, durableOf(node, key));
   replacement: answerRead(node, ticket, key, registerOf(node, key));
   story: >-
     An eventual read returns a value whose tag is not durably reserved. After a crash, the tag is reused for another
@@ -137,7 +137,7 @@
   run: { nodes: 3, config: { faultyStores: 0 }, diskLatency: [500, 30000], workload: { clients: 8, keys: 1, think: [100, 2000] }, faults: { slow-disk: 6, crash: 14, power-cut: 2, partition-symmetric: 4 } }
 - id: majority-with-liars
   file: src/config.ts
-  anchor: "const enough = (weight: number): boolean => 2 * weight > table.total + lying;"
+  anchor: "const enough = (weight: number): boolean => 2 * weight > table.total + faulty;"
   replacement: "const enough = (weight: number): boolean => 2 * weight > table.total;"
   story: >-
     Majority quorums are used with Byzantine replicas, so two quorums may share only a faulty one (Malkhi and Reiter

@@ -2,13 +2,13 @@ import { type Estate, heritageOf, readEntries, stateOf, writeEntries } from '@hy
 import type { KeyedValues } from '@hypersync/interface';
 import { readSettings } from './config.ts';
 import { bytesOf } from './node.ts';
-import { INHERITED, type Register } from './register.ts';
+import { TRANSFERRED_PREFIX, type Register } from './register.ts';
 
 /**
  * The state transferred between epochs: the value of each register. Tags restart in the next epoch, so every write
  * supersedes a transferred value. All members have these values, so a Byzantine replica cannot misreport them.
  */
-const estate: Estate<readonly KeyedValues[]> = {
+const stateFormat: Estate<readonly KeyedValues[]> = {
   label: 'quorum 1',
   write: writeEntries,
   read(reader) {
@@ -23,16 +23,16 @@ const estate: Estate<readonly KeyedValues[]> = {
     const bytes = bytesOf(held.map(({ key, values }) => [key, { value: values[0]! }]));
     return held.length > maxKeys || bytes > maxBytes ? null : held;
   },
-  image: (held) => new Map(held.map(({ key, values }) => [INHERITED + key, values[0]!])),
+  image: (held) => new Map(held.map(({ key, values }) => [TRANSFERRED_PREFIX + key, values[0]!])),
 };
 
-export const heritage = heritageOf(estate);
+export const heritage = heritageOf(stateFormat);
 
 /** Encodes the final state of the epoch. */
 export function encodeSealedState(registers: ReadonlyMap<string, Register>): Uint8Array {
   const entries = [...registers].map(([key, { value }]) => ({ key, values: [value] }));
   return stateOf(
-    estate,
+    stateFormat,
     entries.sort((a, b) => (a.key < b.key ? -1 : 1)),
   );
 }

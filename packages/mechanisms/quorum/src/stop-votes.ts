@@ -3,7 +3,7 @@ import type { Micros, NodeId, StopSign } from '@hypersync/interface';
 import { send, type QuorumNode } from './node.ts';
 
 /** Factor by which end-of-epoch retransmissions slow down when no request is waiting for them. */
-export const SLOWER = 10;
+export const IDLE_BACKOFF = 10;
 
 /**
  * Records that `from`, which may be this member, votes to end the epoch with `sign`. Returns the stop sign to freeze
@@ -13,14 +13,14 @@ export const SLOWER = 10;
  * because one of them is correct. It freezes at 2f + 1, because every correct member then sees f + 1. So all correct
  * members freeze or none does, and until then they keep serving. With f = 0, one vote is enough.
  */
-export function hearClaim(node: QuorumNode, from: NodeId, sign: StopSign): StopSign | null {
+export function recordStopVote(node: QuorumNode, from: NodeId, sign: StopSign): StopSign | null {
   const before = node.claims.get(node.self);
   // Share one object per distinct sign, because signs can be large and every member sends one.
   const heard = node.claims.values().find((claim) => compareSigns(claim, sign) === 0) ?? sign;
   node.claims.set(from, heard);
   const own = node.claims.get(node.self);
   const { faultyStores } = node.settings;
-  const isShared = (claim: StopSign): boolean => countBehind(node, claim) > faultyStores;
+  const isShared = (claim: StopSign): boolean => countVotes(node, claim) > faultyStores;
   const isWanted = own === undefined || !isShared(own) || compareSigns(heard, own) < 0;
   const next = isWanted && isShared(heard) ? heard : own;
   if (next === undefined) return null;
@@ -29,11 +29,11 @@ export function hearClaim(node: QuorumNode, from: NodeId, sign: StopSign): StopS
     node.claimDirty = true;
     node.claimAt = node.now;
   }
-  return countBehind(node, next) > 2 * faultyStores ? next : null;
+  return countVotes(node, next) > 2 * faultyStores ? next : null;
 }
 
 /** Counts the votes for a sign. Weights are ignored, because `faultyStores` counts members. */
-function countBehind({ claims }: QuorumNode, sign: StopSign): number {
+function countVotes({ claims }: QuorumNode, sign: StopSign): number {
   return [...claims.values()].filter((claim) => claim === sign).length;
 }
 
@@ -48,18 +48,18 @@ export function isWaiting({ claims, self, frozen }: QuorumNode): boolean {
 }
 
 /** Retransmits this member's vote while it waits for more. */
-export function driveClaim(node: QuorumNode): void {
-  if (node.now < claimDeadline(node)) return;
-  refuseLoneStops(node);
+export function driveStopVote(node: QuorumNode): void {
+  if (node.now < stopVoteDeadline(node)) return;
+  rejectExpiredStops(node);
   const sign = node.claims.get(node.self)!;
   node.awake.clear();
-  node.claimAt = node.now + SLOWER * node.settings.retransmit;
+  node.claimAt = node.now + IDLE_BACKOFF * node.settings.retransmit;
   const gate = node.claimDirty ? 'step' : Math.max(node.claimToken, node.bootToken);
   send(node, 'all', { type: 'frontier', boot: node.boot, sign, after: null }, gate);
 }
 
 /** Rejects timed-out stops, with a hint naming a live member that has not voted. This member's vote stands. */
-function refuseLoneStops(node: QuorumNode): void {
+function rejectExpiredStops(node: QuorumNode): void {
   const late = node.stops.filter(({ deadline }) => deadline <= node.now);
   if (late.length === 0) return;
   const hint = node.peers.find((peer) => node.awake.has(peer) && !node.claims.has(peer)) ?? null;
@@ -67,6 +67,6 @@ function refuseLoneStops(node: QuorumNode): void {
   node.stops = node.stops.filter((stop) => !late.includes(stop));
 }
 
-export function claimDeadline(node: QuorumNode): Micros {
+export function stopVoteDeadline(node: QuorumNode): Micros {
   return isWaiting(node) ? node.claimAt : Infinity;
 }
