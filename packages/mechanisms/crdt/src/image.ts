@@ -92,7 +92,7 @@ export function readImage(image: DurableImage, epoch: Epoch, members: readonly N
     ? readRecord(image, CUT, (reader) => FrontierCut.read(reader, members.length))
     : new FrontierCut(members.length);
   const entries: Entry[] = [];
-  const runs = new Map<string, { address: SequencePart['place']; runs: RunRecord[] }>();
+  const runs = new Map<string, { address: Address; runs: RunRecord[] }>();
   const sessions = new SessionTable();
   for (const [key, bytes] of image) {
     if (key.startsWith('d/')) entries.push(readRecord(image, key, (reader) => readEntry(reader, members.length)));
@@ -112,10 +112,7 @@ function readOneRun(reader: ByteReader, members: number): SequencePart {
   return { address, runs: readRuns(reader, members, address.type === TEXT) };
 }
 
-function addRun(
-  all: Map<string, { address: SequencePart['place']; runs: RunRecord[] }>,
-  { address, runs }: SequencePart,
-): void {
+function addRun(all: Map<string, { address: Address; runs: RunRecord[] }>, { address, runs }: SequencePart): void {
   const name = JSON.stringify([address.type, address.name, ...address.path]);
   const known = all.get(name);
   if (known === undefined) all.set(name, { address, runs: [...runs] });

@@ -133,7 +133,8 @@ describe('the canonical form', () => {
 
 describe('a transfer in parts', () => {
   const whole = Uint8Array.from({ length: 25 }, (_, i) => i);
-  const transfers = (maxBytes: number, firstId = 1) => new Transfers({ partBytes: 10, maxBytes, pause: 100, firstId });
+  const transfers = (maxBytes: number, firstId = 1) =>
+    new Transfers({ partBytes: 10, maxBytes, retryInterval: 100, firstId });
 
   it('arrives whole, asked for piece by piece, also when a piece gets lost', () => {
     const [from, to] = [transfers(100), transfers(100)];
