@@ -488,7 +488,7 @@ describe('the wire and the disk', () => {
   test('messages are described in one line, garbage too', () => {
     const bytes = encodeMessage(1, { type: 'store', boot: 2, id: 3, key: 'x', register });
     expect(describeMessage(bytes)).toBe('quorum store epoch=1 boot=2 id=3 key="x" tag=5.b 1B');
-    expect(describeMessage(new Uint8Array(3))).toContain('no message');
+    expect(describeMessage(new Uint8Array(3))).toContain('malformed message');
   });
 
   test('a damaged image is refused', () => {
