@@ -3,38 +3,49 @@ import type { ConfigProblem } from '@hypersync/interface';
 import { sweepLength, sweepsFor, type Validity } from './contraction.ts';
 import { Grid, MAX_UNITS } from './grid.ts';
 
-/** Beyond, the safe area takes too long: it looks at every d of n points. */
+/** With more members, the safe area is too slow to compute, because it examines every subset of d points. */
 export const MAX_NODES = 13;
 
 const SETTINGS = {
   ...SERIES_SETTINGS,
   dimension: { min: 1, max: 5, default: 2, reason: 'beyond five dimensions the safe area takes too long to compute' },
-  maxRounds: { min: 1, max: 256, default: 64, reason: 'bounds what members keep and accept of one agreement' },
+  maxRounds: {
+    min: 1,
+    max: 256,
+    default: 64,
+    reason: 'this limits the rounds, and therefore the memory, of one agreement',
+  },
 } as const;
 
 const NUMBERS = {
-  epsilon: { default: 0.001, min: 1e-9, max: 1e9, reason: 'the largest distance between two correct outputs' },
+  epsilon: {
+    default: 0.001,
+    min: 1e-9,
+    max: 1e9,
+    reason: 'this is the largest allowed distance between two correct outputs',
+  },
   diameterBound: {
     default: 1000,
     min: 1e-6,
     max: 1e12,
-    reason: 'readings lie within half of it of zero in each coordinate; others are refused',
+    reason: 'each coordinate of a reading must be within half this value of zero',
   },
 } as const;
 
 const CHOICES = {
   validity: {
     allowed: ['auto', 'hull', 'box'],
-    reason: 'hull: n > (d + 2) f; box: n > 3f; auto: hull where it tolerates as many as box would, else box',
+    reason:
+      'hull requires n > (d + 2)f and box requires n > 3f; auto selects hull if it tolerates as many faults as box',
   },
 } as const;
 
-/** What a cluster of a certain size agrees by. */
+/** The validated configuration for a cluster of a given size. */
 export interface Config {
   readonly grid: Grid;
   readonly epsilon: number;
   readonly validity: Validity;
-  /** Lies tolerated. */
+  /** Number of Byzantine members tolerated. */
   readonly f: number;
   readonly maxRounds: number;
   readonly settings: SeriesSettings;
@@ -42,7 +53,7 @@ export interface Config {
 
 type Raw = Readonly<Record<string, unknown>>;
 
-/** Lies that n members withstand: Vaidya, Garg 2013 for the hull, coordinate by coordinate for the box. */
+/** Returns the number of Byzantine members tolerated: n > (d + 2)f for hull (Vaidya, Garg 2013), n > 3f for box. */
 export function faultsOf(validity: Validity, dimension: number, nodes: number): number {
   return Math.floor((nodes - 1) / (validity === 'hull' ? dimension + 2 : 3));
 }
@@ -52,7 +63,7 @@ export function checkConfig(config: Raw, nodes: number): ConfigProblem[] {
   return problems.length > 0 ? problems : relationProblems(config, nodes);
 }
 
-/** What must hold between keys, and with the size of the cluster. */
+/** Checks the constraints between settings, and those that depend on the cluster size. */
 function relationProblems(config: Raw, nodes: number): ConfigProblem[] {
   const problems: ConfigProblem[] = [];
   const { grid, validity, f, maxRounds } = mergeConfig(config, nodes);
@@ -61,31 +72,31 @@ function relationProblems(config: Raw, nodes: number): ConfigProblem[] {
     problems.push({
       key: 'nodes',
       allowed: `at most ${MAX_NODES}`,
-      reason: `${nodes} nodes: the safe area looks at every choice of d points`,
+      reason: `the safe area is too slow to compute for ${nodes} nodes, because it examines every subset of d points`,
     });
   if (validity === 'hull' && f === 0 && nodes > 3)
     problems.push({
       key: 'validity',
       allowed: `box or auto, or hull with at least ${dimension + 3} nodes`,
-      reason: `hull validity in ${dimension} dimensions withstands no fault among ${nodes}`,
+      reason: `hull validity in ${dimension} dimensions tolerates no fault with ${nodes} nodes`,
     });
   if (grid.limit > MAX_UNITS)
     problems.push({
       key: 'diameterBound',
       allowed: `at most ${MAX_UNITS * grid.spacing * 2} with this epsilon`,
-      reason: 'coordinates are whole numbers of grid units',
+      reason: 'coordinates must be exactly representable as integer multiples of the grid spacing',
     });
   const needed = 1 + sweepLength(validity, dimension) * sweepsFor(2 * grid.limit, grid.closeness);
   if (problems.length === 0 && needed > maxRounds)
     problems.push({
       key: 'maxRounds',
       allowed: `at least ${needed}`,
-      reason: 'readings as far apart as diameterBound allows need so many rounds to come within epsilon',
+      reason: 'readings that are diameterBound apart need this many rounds to converge to within epsilon',
     });
   return problems;
 }
 
-/** Defaults filled in; `config` has passed the checks of single keys. */
+/** Applies defaults and resolves `validity: auto`. Each setting in `config` must be valid on its own. */
 export function mergeConfig(config: Raw, nodes: number): Config {
   const { dimension, maxRounds, ...integers } = withDefaults(SETTINGS, config);
   const epsilon = (config['epsilon'] as number | undefined) ?? NUMBERS.epsilon.default;

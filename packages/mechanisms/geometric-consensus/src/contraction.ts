@@ -1,25 +1,25 @@
-/** @file One round of the agreement: from the values a member has to its next value, and how many rounds that takes. */
+/** @file The update rule of one round, and the number of rounds needed to converge. */
 import type { GridPoint } from './grid.ts';
 import { safeMidpoint } from './safe-area.ts';
 
-/** `hull`: within the convex hull of the correct members' readings. `box`: between them in each coordinate. */
+/** Where outputs must lie: in the convex `hull` of the correct members' readings, or in their bounding `box`. */
 export type Validity = 'hull' | 'box';
 
-/** Rounds that a sweep over all coordinates takes: in a hull round one coordinate halves, in a box round all do. */
+/** Returns the rounds needed to halve every coordinate once. A hull round halves one coordinate, a box round all. */
 export function sweepLength(validity: Validity, dimension: number): number {
   return validity === 'hull' ? dimension : 1;
 }
 
 /**
- * The member's value of round `round + 1`, from values of round `round` of which at most f are lies. In hull validity the
- * middle of the safe area along one coordinate, each in turn (Mendes, Herlihy 2013); in box validity, and on the line, the
- * middle of what is left in each coordinate without its f least and f greatest values.
+ * Returns the member's value for round `round + 1`, from values of `round` of which at most f are Byzantine. With hull
+ * validity, it is the midpoint of the safe area along one coordinate, taken in turn (Mendes, Herlihy 2013). With box
+ * validity or in one dimension, it is the midpoint of each coordinate after trimming the f least and f greatest values.
  */
 export function nextPoint(points: readonly GridPoint[], f: number, validity: Validity, round: number): GridPoint {
   const dimension = points[0]!.length;
   if (validity === 'box' || dimension === 1) return trimmedMiddle(points, f);
   const middle = safeMidpoint(points, f, round % dimension);
-  if (middle === null) throw new RangeError(`no safe area among ${points.length} points with ${f} lies`);
+  if (middle === null) throw new RangeError(`The safe area of ${points.length} points with ${f} faults is empty.`);
   return middle;
 }
 
@@ -31,9 +31,9 @@ function trimmedMiddle(points: readonly GridPoint[], f: number): GridPoint {
 }
 
 /**
- * Bounds, for every correct member, the extent of the correct members' next values in any coordinate, from what one of them
- * has: `points` out of n. Any two correct members share n - f values, so another one knows at most n - points.length values
- * that this one lacks, and drops f at each end of each coordinate.
+ * Returns an upper bound on the range, in any coordinate, of all correct members' next values. `points` are the values
+ * that this member has. Any two correct members share n - f values, so another member has at most n - points.length
+ * values that this one is missing, and it trims f at each end of each coordinate.
  */
 export function nextExtent(points: readonly GridPoint[], n: number, f: number): number {
   const trim = f - (n - points.length);
@@ -45,7 +45,7 @@ export function nextExtent(points: readonly GridPoint[], n: number, f: number): 
   return extent;
 }
 
-/** Sweeps until an extent in each coordinate is down to `closeness`, when each halves it and rounds to the grid. */
+/** Returns the number of halvings, allowing for grid rounding, that reduce `extent` to `closeness`. */
 export function sweepsFor(extent: number, closeness: number): number {
   let [sweeps, left] = [0, extent];
   while (left > closeness) {

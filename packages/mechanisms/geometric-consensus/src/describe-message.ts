@@ -1,7 +1,7 @@
 import { ByteReader, describeSeriesMessage, FIRST_FREE_TAG } from '@hypersync/consensus-kit';
 import { MAX_NODES } from './config.ts';
 
-/** Without knowing the cluster's configuration. Slot s of a broadcast is member s mod n's value of round s / n. */
+/** Describes a message for traces. Broadcast slot s holds the value of member s mod n in round floor(s / n). */
 export function describeMessage(bytes: Uint8Array): string {
   return describeSeriesMessage(bytes, MAX_NODES, describeStatement);
 }

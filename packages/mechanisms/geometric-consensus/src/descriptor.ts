@@ -7,7 +7,7 @@ export const DESCRIPTOR: Descriptor<'approximate'> = {
   guarantee: 'approximate',
   operations: ['input'],
   reads: ['eventual'],
-  // Of box validity, and of hull validity on the line: n > 3f. Hull validity in dimension d: n > (d + 2) f; see `faultsOf`.
+  // These bounds (n > 3f) are for box validity. Hull validity in d dimensions needs n > (d + 2)f; see `faultsOf`.
   faults: {
     model: 'byzantine',
     safety: { numerator: 1, denominator: 3 },

@@ -1,21 +1,21 @@
 import { ByteWriter, type ByteReader } from '@hypersync/consensus-kit';
 
-/** Coordinates in whole grid units: everything that members compute from each other's values is exact integer arithmetic. */
+/** Coordinates in integer grid units, so that all computations on exchanged values are exact. */
 export type GridPoint = readonly number[];
 
-/** Grid units in epsilon / sqrt(d): rounding to the grid, once a round, stays far below epsilon. */
+/** Minimum grid units per epsilon / sqrt(d). It keeps the rounding error of each round far below epsilon. */
 const FINENESS = 16_384;
 /** Largest coordinate in grid units. */
 export const MAX_UNITS = 0x1_0000_0000_0000;
 
-/** The lattice on which members agree: its spacing is a power of two, so that scaling by it is exact. */
+/** The lattice of possible values. Its spacing is a power of two, so that scaling is exact. */
 export class Grid {
   readonly dimension: number;
   /** Spacing, in the units of the readings. */
   readonly spacing: number;
   /** Coordinates lie in [-limit, limit], in grid units. */
   readonly limit: number;
-  /** Two points that differ by at most so many units in each coordinate are at most epsilon apart. */
+  /** Two points that differ by at most this many units in each coordinate are at most epsilon apart. */
   readonly closeness: number;
 
   constructor(dimension: number, epsilon: number, diameterBound: number) {
@@ -26,14 +26,16 @@ export class Grid {
     this.closeness = Math.floor(perCoordinate / this.spacing);
   }
 
-  /** The nearest grid point; null for another dimension, for what is no finite number, and for what is out of bounds. */
+  /**
+   * Returns the nearest grid point, or null if the dimension is wrong or a coordinate is not finite or out of bounds.
+   */
   quantise(coordinates: readonly number[]): GridPoint | null {
     if (coordinates.length !== this.dimension) return null;
     const point = coordinates.map((value) => Math.round(value / this.spacing) + 0); // no negative zero
     return point.every((value) => Math.abs(value) <= this.limit) ? point : null;
   }
 
-  /** As big-endian doubles, in the units of the readings. */
+  /** Encodes a point as big-endian doubles, in the units of the readings. */
   present(point: GridPoint): Uint8Array {
     const writer = new ByteWriter(8 * point.length);
     for (const value of point) writer.f64(value * this.spacing);

@@ -1,4 +1,4 @@
-/** @file Geometric consensus: Byzantine vector agreement (Vaidya, Garg; Mendes, Herlihy 2013) as a HyperSync mechanism. */
+/** @file The geometric-consensus plugin: Byzantine vector agreement (Vaidya, Garg 2013; Mendes, Herlihy 2013). */
 import { AgreementSeries } from '@hypersync/consensus-kit';
 import type { DurableImage, MechanismInit, MechanismPlugin } from '@hypersync/interface';
 import { checkConfig, mergeConfig } from './config.ts';
@@ -21,7 +21,7 @@ function create(init: MechanismInit, image: DurableImage): AgreementSeries {
   const config = mergeConfig(init.config, ids.length);
   const { grid, epsilon, f, maxRounds, settings, validity } = config;
   const committee = { n: ids.length, f, self: ids.indexOf(init.self) };
-  // per round: a value, everybody's echo and ready, a report; and the output
+  // Each round has a value, an echo and a ready per member, and a report. The output is one more statement.
   const statements = (maxRounds + 1) * (2 * ids.length + 2) + 1;
   return new AgreementSeries(
     {

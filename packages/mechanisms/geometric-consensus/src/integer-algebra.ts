@@ -9,7 +9,7 @@ export interface Reduced {
   readonly pivot: bigint;
 }
 
-/** Gauss-Jordan elimination in which every division is exact. Rows of zeros are left out. */
+/** Fraction-free Gauss-Jordan elimination. Omits zero rows from the result. */
 export function reduce(matrix: readonly IntegerRow[]): Reduced {
   let rows = matrix.map((row) => [...row]);
   const width = rows[0]?.length ?? 0;
@@ -40,9 +40,7 @@ function eliminated(
   return row.map((value, k) => (value * pivot - factor * pivotRow[k]!) / previous);
 }
 
-/**
- * The vector that k independent rows of length k + 1 are orthogonal to, up to a factor; null where they are dependent.
- */
+/** Returns a vector orthogonal to k rows of length k + 1, or null if the rows are linearly dependent. */
 export function nullVector(matrix: readonly IntegerRow[]): IntegerRow | null {
   const { rows, columns, pivot } = reduce(matrix);
   if (rows.length < matrix.length) return null;
@@ -60,7 +58,7 @@ export interface RationalPoint {
   readonly denominator: bigint;
 }
 
-/** The x with rows[i] . x = right[i] for as many rows as unknowns; null for a singular matrix. */
+/** Solves the square system rows[i] . x = right[i]. Returns null if the matrix is singular. */
 export function solve(rows: readonly IntegerRow[], right: IntegerRow): RationalPoint | null {
   const vector = nullVector(rows.map((row, i) => [...row, -right[i]!]));
   const last = vector?.at(-1) ?? 0n;
@@ -77,7 +75,7 @@ export function dot(a: IntegerRow, b: IntegerRow): bigint {
   return sum;
 }
 
-/** The whole number nearest to numerator / denominator (positive), the larger one of two. */
+/** Rounds numerator / denominator to the nearest integer, with ties upwards. `denominator` must be positive. */
 export function roundedQuotient(numerator: bigint, denominator: bigint): bigint {
   const [a, b] = [2n * numerator + denominator, 2n * denominator];
   const quotient = a / b;

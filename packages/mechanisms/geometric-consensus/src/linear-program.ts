@@ -7,8 +7,8 @@ export interface HalfSpace {
 }
 
 /**
- * A vertex where `objective . x` is least within a box and half-spaces, exactly; null where nothing is within. The dual
- * simplex method from the box's best corner; Bland's rule (least index first) keeps it from going in circles.
+ * Returns an exact vertex that minimizes `objective . x` within a box and half-spaces, or null if the region is empty.
+ * Uses the dual simplex method, with Bland's rule (lowest index first) to prevent cycling.
  */
 export function minimise(
   objective: IntegerRow,
@@ -17,7 +17,7 @@ export function minimise(
 ): RationalPoint | null {
   const constraints = [...box.flatMap(({ low, high }, i) => sides(box.length, i, low, high)), ...halfSpaces];
   const wanted = objective.map((value) => -value);
-  // the corner of the box that the objective likes best: its multipliers are the objective's own entries
+  // Start at the optimal corner of the box. It is dual feasible: its multipliers are the objective's magnitudes.
   let basis = objective.map((value, i) => (value >= 0n ? 2 * i : 2 * i + 1));
   for (;;) {
     const rows = basis.map((i) => constraints[i]!);
@@ -43,7 +43,7 @@ function sides(dimension: number, axis: number, low: bigint, high: bigint): Half
   ];
 }
 
-/** The ratio test: which constraint of the basis gives way, so that all multipliers stay non-negative; -1 for none. */
+/** The ratio test. Returns the basis index that must leave to keep all multipliers nonnegative, or -1 if none can. */
 function leavingPlace(
   rows: readonly HalfSpace[],
   basis: readonly number[],

@@ -3,17 +3,17 @@ import type { GridPoint } from './grid.ts';
 import type { RoundValue } from './statements.ts';
 
 interface MemberValues {
-  /** As delivered; may have holes. */
+  /** Delivered values by round. May have gaps. */
   readonly delivered: Map<number, RoundValue>;
-  /** Without holes from round 0 on, up to a final one. */
+  /** The values from round 0 up to the first gap or final value. */
   readonly chain: GridPoint[];
   over: boolean;
 }
 
 /**
- * Everybody's values by round, as the reliable broadcast delivers them: the same for all correct members. A member's value
- * of a round counts once all its earlier ones are there; its final one stands for it in all later rounds, whatever it sends.
- * Sets of members are bits, since there are at most 13.
+ * All members' values by round, as delivered by reliable broadcast and therefore the same at all correct members. A
+ * value counts once all earlier values of its member have arrived. A final value stands for its member in all later
+ * rounds. Sets of members are bit masks, because there are at most 13 members.
  */
 export class RoundValues {
   readonly #maxRounds: number;
@@ -36,17 +36,17 @@ export class RoundValues {
     }
   }
 
-  /** By member and round, without holes. */
+  /** The gap-free values, by member and round. */
   get chains(): readonly (readonly GridPoint[])[] {
     return this.#members.map(({ chain }) => chain);
   }
 
-  /** The highest round of which somebody's value is there. */
+  /** The highest round for which any member has a value. */
   get rounds(): number {
     return Math.max(...this.#members.map(({ chain }) => chain.length)) - 1;
   }
 
-  /** Null while it is not there. */
+  /** Returns a member's value in a round, or null if it has not arrived. */
   #value({ chain, over }: MemberValues, round: number): GridPoint | null {
     return (over && round >= chain.length ? chain.at(-1) : chain[round]) ?? null;
   }
@@ -62,17 +62,17 @@ export class RoundValues {
     return bitCount(this.membersWith(round));
   }
 
-  /** In the order of members. */
+  /** Returns the available values of a round, in member order. */
   points(round: number): readonly GridPoint[] {
     return this.#members.map((values) => this.#value(values, round)).filter((point) => point !== null);
   }
 
-  /** Somebody has a value of this very round. */
+  /** Whether any member has sent a value for this round, as opposed to an earlier final value. */
   live(round: number): boolean {
     return this.#members.some(({ chain }) => chain.length > round);
   }
 
-  /** A member's report; the first one per round counts. False for one that nobody correct would make. */
+  /** Records a member's first report for a round. Returns false if no correct member could have sent it. */
   report(from: number, round: number, members: number, quorum: number): boolean {
     if (round > this.#maxRounds || members >= 1 << this.#members.length || bitCount(members) < quorum) return false;
     const reports = this.#reports.get(round) ?? new Map<number, number>();
@@ -81,7 +81,7 @@ export class RoundValues {
     return true;
   }
 
-  /** Members all of whose reported values are there. */
+  /** Returns the number of witnesses: members whose reported values have all been delivered here. */
   witnesses(round: number): number {
     const have = this.membersWith(round);
     return [...(this.#reports.get(round)?.values() ?? [])].filter((members) => (members & ~have) === 0).length;

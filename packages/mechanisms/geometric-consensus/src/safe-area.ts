@@ -1,14 +1,14 @@
 /**
- * @file The safe area of m points of which at most f are lies: the intersection of the convex hulls of all subsets of m - f
- * (Vaidya, Garg 2013; Mendes, Herlihy 2013). In exact integers.
+ * @file The safe area of m points of which at most f are Byzantine: the intersection of the convex hulls of all subsets
+ * of m - f points (Vaidya, Garg 2013; Mendes, Herlihy 2013). Computed in exact integer arithmetic.
  */
 import type { GridPoint } from './grid.ts';
 import { dot, nullVector, reduce, roundedQuotient, type IntegerRow, type RationalPoint } from './integer-algebra.ts';
 import { minimise, type HalfSpace } from './linear-program.ts';
 
 /**
- * The grid point nearest to the midpoint of two points of the safe area: one where coordinate `axis` is least in it and one
- * where it is greatest. Null where the area is empty, which m > (d + 1) f rules out (Helly).
+ * Returns the grid point nearest to the midpoint of the safe area's two extreme points along `axis`. Returns null if
+ * the area is empty, which Helly's theorem rules out for m > (d + 1)f.
  */
 export function safeMidpoint(points: readonly GridPoint[], f: number, axis: number): GridPoint | null {
   const base = points[0]!;
@@ -32,12 +32,12 @@ export function safeMidpoint(points: readonly GridPoint[], f: number, axis: numb
 
 type Flat = ReturnType<typeof reduce>;
 
-/** Coordinate `axis` as a linear function on the flat that the points span, up to a positive factor. */
+/** Expresses coordinate `axis` as a linear function on the affine hull of the points, up to a positive factor. */
 function objectiveIn({ rows, pivot }: Flat, axis: number): IntegerRow {
   return rows.map((row) => (pivot > 0n ? row[axis]! : -row[axis]!));
 }
 
-/** From coordinates in the flat to all coordinates. */
+/** Maps a point from coordinates in the affine hull to full coordinates. */
 function lifted({ numerators, denominator }: RationalPoint, { rows, pivot }: Flat): RationalPoint {
   const sign = pivot > 0n ? 1n : -1n;
   const all = rows[0]!.map(
@@ -61,9 +61,9 @@ function rangeOf(values: IntegerRow): { readonly low: bigint; readonly high: big
 }
 
 /**
- * The safe area as half-spaces: those bounded by a hyperplane through k independent points (k the dimension that the points
- * span) with at most f points strictly outside. Each facet of the hull of a subset of m - f lies on such a plane, and each
- * such half-space contains the hull of some m - f points.
+ * Returns half-spaces whose intersection is the safe area: those with at most f points strictly outside, bounded by a
+ * hyperplane through k independent points, where k is the dimension that the points span. These suffice because every
+ * facet of the hull of m - f points lies on such a plane, and every such half-space contains one of those hulls.
  */
 export function safeHalfSpaces(points: readonly IntegerRow[], f: number): HalfSpace[] {
   const distinct = [...new Map(points.map((point) => [point.join(), point])).values()];

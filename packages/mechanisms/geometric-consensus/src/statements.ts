@@ -11,7 +11,7 @@ import type { Grid, GridPoint } from './grid.ts';
 const REPORT = FIRST_FREE_TAG;
 const DONE = FIRST_FREE_TAG + 1;
 
-/** A member's value in a round; with `final` also in all later ones. */
+/** A member's value in a round. If `final` is true, it is also its value in all later rounds. */
 export interface RoundValue {
   readonly point: GridPoint;
   readonly final: boolean;
@@ -20,9 +20,9 @@ export interface RoundValue {
 export type Statement =
   /** A step of the reliable broadcast of a round's value. */
   | { readonly kind: 'broadcast'; readonly statement: BroadcastStatement }
-  /** Whose values of the round the speaker has, as a set of bits: it is a witness for whoever has those too. */
+  /** A bit mask of the members whose values the sender has for the round. The witness technique uses it. */
   | { readonly kind: 'report'; readonly round: number; readonly members: number }
-  /** The speaker's output. */
+  /** The sender's output. */
   | { readonly kind: 'done'; readonly point: GridPoint };
 
 export function encodeStatement(grid: Grid, statement: Statement): Uint8Array {
@@ -34,7 +34,7 @@ export function encodeStatement(grid: Grid, statement: Statement): Uint8Array {
   return writer.finish();
 }
 
-/** Null for anything else. */
+/** Decodes a statement. Returns null if it is malformed. */
 export function decodeStatement(grid: Grid, bytes: Uint8Array): Statement | null {
   const reader = new ByteReader(bytes);
   const tag = reader.u8();
@@ -50,7 +50,7 @@ export function decodeStatement(grid: Grid, bytes: Uint8Array): Statement | null
   return statement === null ? null : { kind: 'broadcast', statement };
 }
 
-/** Eight bytes hold any coordinate. */
+/** Returns the maximum size of an encoded value. A coordinate takes at most eight bytes. */
 function maxPayload(grid: Grid): number {
   return 1 + 8 * grid.dimension;
 }

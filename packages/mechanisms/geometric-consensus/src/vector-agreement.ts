@@ -7,14 +7,17 @@ import { RoundValues } from './round-values.ts';
 import { decodeStatement, decodeValue, encodeStatement, encodeValue, type Statement } from './statements.ts';
 
 /**
- * Byzantine vector agreement in an asynchronous network (Mendes, Herlihy, Vaidya, Garg, "Multidimensional agreement in
- * Byzantine systems", Distrib. Comput. 28, 2015). In each round every member reliably broadcasts its value, waits for n - f
- * values and for n - f witnesses (Abraham, Amit, Dolev 2004: members whose reported values it has all), and moves to a point of
- * the safe area. Any two correct members then share n - f values, so their safe areas meet, and the extent halves.
+ * Asynchronous Byzantine vector agreement (Mendes, Herlihy, Vaidya, Garg, "Multidimensional agreement in Byzantine
+ * systems", Distrib. Comput. 28, 2015). In each round, a member:
+ * 1. reliably broadcasts its value;
+ * 2. waits for n - f values and n - f witnesses, members whose reported values it has too (Abraham, Amit, Dolev 2004);
+ * 3. moves to a point in the safe area.
  *
- * How many rounds that takes each member works out from the values that it has, again in every round; `nextExtent` says why
- * the least count of any correct member is enough for all. Whoever is done says so with its last value, which stands for it
- * in all later rounds, and goes on witnessing for the others.
+ * Any two correct members then share n - f values, so their safe areas intersect and the range halves.
+ *
+ * In every round, each member bounds the remaining rounds from its own values. The smallest bound of any correct member
+ * is valid for all (see `nextExtent`). A member that is done marks its last value as final and keeps acting as a
+ * witness.
  */
 export class VectorAgreement implements AgreementProtocol {
   readonly #config: Config;
@@ -22,13 +25,13 @@ export class VectorAgreement implements AgreementProtocol {
   #broadcast: ReliableBroadcast;
   #values: RoundValues;
   readonly #reported = new Set<number>();
-  /** Own values by round; the last one's number is the round that goes on. */
+  /** This member's values by round. The last index is the current round. */
   readonly #own: GridPoint[] = [];
   #over = false;
   #output: GridPoint | null = null;
-  /** Whose values each round went on from, as bits. */
+  /** Per round, a bit mask of the members whose values were used. */
   readonly #used = new Map<number, number>();
-  /** No more rounds than this. */
+  /** Upper bound on the number of rounds. */
   #bound: number;
   #statements: Uint8Array[] = [];
 
@@ -58,17 +61,17 @@ export class VectorAgreement implements AgreementProtocol {
     return this.#output === null ? null : this.#config.grid.present(this.#output);
   }
 
-  /** For invariants: own values by round, in grid units. */
+  /** This member's values by round, in grid units, for invariant checks. */
   get trail(): readonly GridPoint[] {
     return this.#own;
   }
 
-  /** For invariants: everybody's values by round, as delivered. */
+  /** All delivered values by member and round, for invariant checks. */
   get received(): readonly (readonly GridPoint[])[] {
     return this.#values.chains;
   }
 
-  /** For invariants: whose values each round of this incarnation went on from, as bits. */
+  /** Per round since startup, a bit mask of the members whose values were used, for invariant checks. */
   get used(): ReadonlyMap<number, number> {
     return this.#used;
   }
@@ -91,7 +94,7 @@ export class VectorAgreement implements AgreementProtocol {
     this.#statements.push(encodeStatement(this.#config.grid, statement));
   }
 
-  /** What the broadcast owes, in its place among the other statements. */
+  /** Queues the pending statements of the reliable broadcast, keeping them in order with the others. */
   #passOn(): void {
     for (const statement of this.#broadcast.takeStatements()) this.#say({ kind: 'broadcast', statement });
   }
@@ -132,7 +135,7 @@ export class VectorAgreement implements AgreementProtocol {
   #delivered(slot: number): void {
     const { n } = this.#committee;
     const value = decodeValue(this.#config.grid, this.#broadcast.delivered(slot)!);
-    if (value !== null) this.#values.add(slot % n, Math.floor(slot / n), value); // null: more than f lie
+    if (value !== null) this.#values.add(slot % n, Math.floor(slot / n), value); // null only with more than f faults
   }
 
   get #quorum(): number {
@@ -144,14 +147,14 @@ export class VectorAgreement implements AgreementProtocol {
     while (this.#move());
   }
 
-  /** A round in which somebody still moves wants witnesses. */
+  /** Sends the report for a round once n - f values have arrived, if some member is still active in that round. */
   #report(round: number): void {
     if (this.#reported.has(round) || this.#values.count(round) < this.#quorum || !this.#values.live(round)) return;
     this.#reported.add(round);
     this.#say({ kind: 'report', round, members: this.#values.membersWith(round) });
   }
 
-  /** From this round's values to the next round; true when it could. */
+  /** Advances to the next round if this one has enough values and witnesses. Returns whether it did. */
   #move(): boolean {
     const round = this.#own.length - 1;
     if (round < 0 || this.#over) return false;
@@ -167,7 +170,7 @@ export class VectorAgreement implements AgreementProtocol {
   }
 
   time(): void {
-    // nothing here waits for time: the network is asynchronous
+    // The protocol is asynchronous and has no timers.
   }
 
   takeStatements(): Uint8Array[] {
