@@ -4,7 +4,7 @@ import { ByteWriter, type ByteReader } from '@hypersync/consensus-kit';
 export type GridPoint = readonly number[];
 
 /** Minimum grid units per epsilon / sqrt(d). It keeps the rounding error of each round far below epsilon. */
-const FINENESS = 16_384;
+const RESOLUTION = 16_384;
 /** Largest coordinate in grid units. */
 export const MAX_UNITS = 0x1_0000_0000_0000;
 
@@ -21,7 +21,7 @@ export class Grid {
   constructor(dimension: number, epsilon: number, diameterBound: number) {
     const perCoordinate = epsilon / Math.sqrt(dimension);
     this.dimension = dimension;
-    this.spacing = powerOfTwoBelow(perCoordinate / FINENESS);
+    this.spacing = powerOfTwoBelow(perCoordinate / RESOLUTION);
     this.limit = Math.floor(diameterBound / 2 / this.spacing);
     this.closeness = Math.floor(perCoordinate / this.spacing);
   }

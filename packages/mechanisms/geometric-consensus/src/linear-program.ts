@@ -29,7 +29,7 @@ export function minimise(
       ({ normal, bound }) => dot(normal, vertex.numerators) > bound * vertex.denominator,
     );
     if (violated < 0) return vertex;
-    const leaving = leavingPlace(rows, basis, constraints[violated]!.normal, wanted);
+    const leaving = leavingIndex(rows, basis, constraints[violated]!.normal, wanted);
     if (leaving < 0) return null;
     basis = basis.map((index, place) => (place === leaving ? violated : index));
   }
@@ -44,7 +44,7 @@ function sides(dimension: number, axis: number, low: bigint, high: bigint): Half
 }
 
 /** The ratio test. Returns the basis index that must leave to keep all multipliers nonnegative, or -1 if none can. */
-function leavingPlace(
+function leavingIndex(
   rows: readonly HalfSpace[],
   basis: readonly number[],
   entering: IntegerRow,

@@ -86,26 +86,26 @@ export class VectorAgreement implements AgreementProtocol {
     this.#own.push(point);
     this.#over = final;
     this.#broadcast.send(slot, encodeValue(this.#config.grid, { point, final }));
-    this.#passOn();
-    if (final) this.#say({ kind: 'done', point });
+    this.#flushBroadcast();
+    if (final) this.#emit({ kind: 'done', point });
   }
 
-  #say(statement: Statement): void {
+  #emit(statement: Statement): void {
     this.#statements.push(encodeStatement(this.#config.grid, statement));
   }
 
   /** Queues the pending statements of the reliable broadcast, keeping them in order with the others. */
-  #passOn(): void {
-    for (const statement of this.#broadcast.takeStatements()) this.#say({ kind: 'broadcast', statement });
+  #flushBroadcast(): void {
+    for (const statement of this.#broadcast.takeStatements()) this.#emit({ kind: 'broadcast', statement });
   }
 
   recall(bytes: Uint8Array): boolean {
-    const said = decodeStatement(this.#config.grid, bytes);
-    if (said?.kind === 'report') this.#reported.add(said.round);
-    if (said?.kind !== 'broadcast') return said !== null;
-    this.#broadcast.recall(said.statement);
-    if (said.statement.step !== 'send') return true;
-    const value = decodeValue(this.#config.grid, said.statement.payload);
+    const decoded = decodeStatement(this.#config.grid, bytes);
+    if (decoded?.kind === 'report') this.#reported.add(decoded.round);
+    if (decoded?.kind !== 'broadcast') return decoded !== null;
+    this.#broadcast.recall(decoded.statement);
+    if (decoded.statement.step !== 'send') return true;
+    const value = decodeValue(this.#config.grid, decoded.statement.payload);
     if (value === null) return false;
     this.#own.push(value.point);
     this.#over = value.final;
@@ -113,19 +113,19 @@ export class VectorAgreement implements AgreementProtocol {
   }
 
   hear(_now: Micros, from: number, bytes: Uint8Array): boolean {
-    const said = decodeStatement(this.#config.grid, bytes);
-    if (said === null) return false;
-    switch (said.kind) {
+    const decoded = decodeStatement(this.#config.grid, bytes);
+    if (decoded === null) return false;
+    switch (decoded.kind) {
       case 'broadcast':
-        if (!this.#broadcast.hear(from, said.statement)) return false;
-        this.#passOn();
+        if (!this.#broadcast.hear(from, decoded.statement)) return false;
+        this.#flushBroadcast();
         for (const slot of this.#broadcast.takeDelivered()) this.#delivered(slot);
         break;
       case 'report':
-        if (!this.#values.report(from, said.round, said.members, this.#quorum)) return false;
+        if (!this.#values.report(from, decoded.round, decoded.members, this.#quorum)) return false;
         break;
       case 'done':
-        if (from === this.#committee.self) this.#output = said.point;
+        if (from === this.#committee.self) this.#output = decoded.point;
         break;
     }
     this.#advance();
@@ -151,7 +151,7 @@ export class VectorAgreement implements AgreementProtocol {
   #report(round: number): void {
     if (this.#reported.has(round) || this.#values.count(round) < this.#quorum || !this.#values.live(round)) return;
     this.#reported.add(round);
-    this.#say({ kind: 'report', round, members: this.#values.membersWith(round) });
+    this.#emit({ kind: 'report', round, members: this.#values.membersWith(round) });
   }
 
   /** Advances to the next round if this one has enough values and witnesses. Returns whether it did. */

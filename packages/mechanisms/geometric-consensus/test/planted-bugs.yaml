@@ -89,8 +89,8 @@
 
 - id: output-is-the-reading
   file: src/vector-agreement.ts
-  anchor: "if (final) this.#say({ kind: 'done', point });"
-  replacement: "if (final) this.#say({ kind: 'done', point: this.#own[0]! });"
+  anchor: "if (final) this.#emit({ kind: 'done', point });"
+  replacement: "if (final) this.#emit({ kind: 'done', point: this.#own[0]! });"
   story: >-
     A member outputs its own input.
 
