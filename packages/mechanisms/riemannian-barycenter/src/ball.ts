@@ -1,14 +1,14 @@
 import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
 import type { Manifold, Point } from './manifolds/manifold.ts';
 
-/** Readings may be as far from the base as this, in radii: what rounding adds. */
+/** Factor by which a received point may exceed the radius, to allow for rounding. */
 const ROUNDING = 1 + 1e-9;
 
-/** Points that members exchange: on the manifold, within the ball, as big-endian doubles. */
+/** The geodesic ball of admissible points around the base, and their encoding as big-endian doubles. */
 export class Ball {
   readonly manifold: Manifold;
   readonly radius: number;
-  /** 2^bits: outputs are whole multiples of its inverse. */
+  /** 2^quantizationBits. Output coordinates are integer multiples of its inverse. */
   readonly #fineness: number;
 
   constructor(manifold: Manifold, radius: number, quantizationBits: number) {
@@ -19,7 +19,7 @@ export class Ball {
     this.#fineness = fineness;
   }
 
-  /** Distance between two values that a coordinate of the output may have. */
+  /** The quantization step of output coordinates. */
   get spacing(): number {
     return 1 / this.#fineness;
   }
@@ -29,8 +29,8 @@ export class Ball {
   }
 
   /**
-   * A reading: coordinates of a point, or a velocity in `dimension` orthonormal coordinates that leads to it from the base. Null
-   * for what is no point of the manifold, or outside the ball.
+   * Converts a reading to a point. A reading is either a point's coordinates or a tangent vector at the base, in
+   * `dimension` orthonormal coordinates. Returns null if it is off the manifold or outside the ball.
    */
   admit(reading: readonly number[]): Point | null {
     const { manifold } = this;
@@ -49,7 +49,7 @@ export class Ball {
     return writer.finish();
   }
 
-  /** A point that another member admitted; null for what it should have refused. All members say the same of the same bytes. */
+  /** Decodes a point from another member. Returns null if it is not admissible; all members reach the same verdict. */
   decode(bytes: Uint8Array): Point | null {
     const reader = new ByteReader(bytes);
     const coordinates = Array.from({ length: this.manifold.coordinates }, () => reader.f64());
@@ -59,7 +59,7 @@ export class Ball {
       : null;
   }
 
-  /** What is put out and compared: coordinates rounded to the fineness, so that nothing hangs on the last bits. */
+  /** Rounds and encodes an output, so that comparisons do not depend on the last bits. */
   quantise(point: Point): Uint8Array {
     return this.encode(point.map((value) => Math.round(value * this.#fineness) / this.#fineness + 0));
   }

@@ -3,38 +3,42 @@ import type { Micros } from '@hypersync/interface';
 
 export type Bit = 0 | 1;
 
-/** What a member says in one binary consensus. `aux` may name both bits. */
+/** A message of one binary consensus instance. `aux` may carry both bits. */
 export type BinaryStatement =
   | { readonly kind: 'estimate'; readonly round: number; readonly bit: Bit }
   | { readonly kind: 'coordinate'; readonly round: number; readonly bit: Bit }
   | { readonly kind: 'aux'; readonly round: number; readonly bits: readonly Bit[] };
 
-/** Rounds that are listened to; time-outs grow, so whoever needs more has had no stable network for very long. */
+/** Highest round accepted. Timeouts grow with each round, so only a very long unstable period reaches it. */
 export const MOST_BINARY_ROUNDS = 200;
 
 interface Round {
-  /** Who estimates 0, and who 1. */
+  /** The members that have sent the estimate 0, and those that have sent 1. */
   readonly estimates: readonly [Set<number>, Set<number>];
   readonly said: Set<Bit>;
   coordinated: Bit | null;
   saidCoordinate: boolean;
   readonly aux: Map<number, readonly Bit[]>;
   saidAux: boolean;
-  /** When the coordinator is waited for no longer; null before a bit may be used. */
+  /** When to stop waiting for the coordinator; null until a bit is usable. */
   patience: Micros | null;
 }
 
 /**
- * Binary Byzantine consensus for n > 3f without signatures: DBFT (Crain, Gramoli, Larrea, Raynal, "DBFT: efficient leaderless
- * Byzantine consensus", NCA 2018), the variant for partial synchrony. Safe at any delay; decides once messages arrive within
- * the time-out, which grows with the rounds. Each round: estimates are spread so that only bits of correct members survive
- * (binary-value broadcast), a coordinator suggests one, everybody names what it will use, and a bit that n - f named alone is
- * kept, and decided where it is the round's turn. Decided bits are helped along for two more rounds.
+ * Signature-free binary Byzantine consensus for n > 3f: the partially synchronous variant of DBFT (Crain, Gramoli,
+ * Larrea, Raynal, "DBFT: efficient leaderless Byzantine consensus", NCA 2018). It is safe at any delay, and decides
+ * once messages arrive within the timeout, which grows with each round. In a round:
+ * 1. Members send their estimates by binary-value broadcast, which filters out bits that no correct member holds.
+ * 2. A coordinator suggests one of the remaining bits.
+ * 3. Each member sends the bits that it supports in an `aux` message.
+ * 4. A bit that n - f members support exclusively becomes the estimate, and is decided if it equals the round's parity.
+ *
+ * After deciding, a member takes part in two more rounds, so that the others can decide too.
  */
 export class BinaryConsensus {
   readonly #committee: Committee;
   readonly #delta: Micros;
-  /** Spreads coordinators over the instances that run at once. */
+  /** Rotates the coordinator, so that concurrent instances have different ones. */
   readonly #offset: number;
   readonly #rounds = new Map<number, Round>();
   #round = 0;
@@ -60,7 +64,7 @@ export class BinaryConsensus {
     return this.#round;
   }
 
-  /** For invariants: what this member has estimated in the first round, its own opinion or that of f + 1. */
+  /** The estimates sent in round 1, proposed or echoed, for invariant checks. */
   get estimated(): readonly Bit[] {
     return [...(this.#rounds.get(1)?.said ?? [])];
   }
@@ -71,7 +75,7 @@ export class BinaryConsensus {
     return says;
   }
 
-  /** This member's opinion; later ones are ignored. */
+  /** Proposes a bit. Only the first proposal counts. */
   propose(now: Micros, bit: Bit): void {
     if (this.#round > 0) return;
     this.#enter(1, bit);
@@ -104,7 +108,7 @@ export class BinaryConsensus {
     this.#says.push({ kind: 'estimate', round, bit });
   }
 
-  /** This member has said so before it was restarted. */
+  /** Restores a statement that this member sent before a restart. */
   recall(statement: BinaryStatement): void {
     const state = this.#state(statement.round);
     if (statement.kind === 'estimate') state.said.add(statement.bit);
@@ -112,7 +116,7 @@ export class BinaryConsensus {
     else state.saidAux = true;
   }
 
-  /** False for a statement that no correct member makes. */
+  /** Handles a statement. Returns false if no correct member could have sent it. */
   hear(now: Micros, from: number, statement: BinaryStatement): boolean {
     const { round } = statement;
     if (round < 1 || round > MOST_BINARY_ROUNDS) return false;
@@ -126,7 +130,7 @@ export class BinaryConsensus {
     return true;
   }
 
-  /** More than f members, so a correct one, hold it: this one passes it on. */
+  /** Records an estimate, and echoes it once more than f members, and thus a correct one, have sent it. */
   #heardEstimate(from: number, round: number, state: Round, bit: Bit): void {
     state.estimates[bit].add(from);
     if (state.estimates[bit].size > this.#committee.f) this.#sayEstimate(round, bit);
@@ -136,7 +140,7 @@ export class BinaryConsensus {
     return (round + this.#offset) % this.#committee.n;
   }
 
-  /** Bits that all correct members will come to have in this round. */
+  /** Returns DBFT's `bin_values`: the bits with 2f + 1 estimates, which all correct members will eventually have. */
   #usable(state: Round): readonly Bit[] {
     return ([0, 1] as const).filter((bit) => state.estimates[bit].size > 2 * this.#committee.f);
   }
@@ -155,7 +159,7 @@ export class BinaryConsensus {
     while (this.#round > 0 && this.#round <= this.#lastRound && this.#step(now));
   }
 
-  /** True when the round is over. */
+  /** Runs the current round as far as possible. Returns true if it has ended. */
   #step(now: Micros): boolean {
     const round = this.#round;
     const state = this.#state(round);
@@ -170,7 +174,10 @@ export class BinaryConsensus {
     return state.saidAux && this.#conclude(state, usable);
   }
 
-  /** The coordinator's bit where it is usable; after the time-out, or where all want 1 from the start, whatever is. */
+  /**
+   * Sends `aux` with the coordinator's bit if it is usable. Otherwise sends all usable bits: after the timeout, or
+   * immediately in round 1 if 1 is the only one.
+   */
   #sayAux(now: Micros, round: number, state: Round, usable: readonly Bit[]): void {
     const { coordinated, patience } = state;
     const follows = coordinated !== null && usable.includes(coordinated);
@@ -221,7 +228,7 @@ export class BinaryConsensus {
   }
 }
 
-/** How many named exactly these bits. */
+/** Counts the `aux` messages that carry exactly these bits. */
 function count(named: readonly (readonly Bit[])[], bits: readonly Bit[]): number {
   return named.filter((one) => one.length === bits.length && one.every((bit, i) => bit === bits[i])).length;
 }

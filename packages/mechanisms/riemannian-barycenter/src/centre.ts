@@ -1,4 +1,4 @@
-/** @file Centres of points on a manifold: Frechet mean, geometric median, Huber's compromise. */
+/** @file Centres of points on a manifold: the Frechet mean, the geometric median and the Huber estimator. */
 import { euclideanNorm, exp, tanh } from '@hypersync/consensus-kit';
 import {
   differenceOf,
@@ -10,35 +10,35 @@ import {
   type Tangent,
 } from './manifolds/manifold.ts';
 
-/** `mean` is the least sum of squared distances, `median` of distances (half of the points may lie), `huber` of both. */
+/** The cost to minimize: squared distances (`mean`), distances (`median`, with breakdown point 1/2) or Huber loss. */
 export type CentreKind = 'mean' | 'median' | 'huber';
 
 export interface CentreOptions {
   readonly kind: CentreKind;
-  /** Huber: distances up to this count squared, larger ones linearly. */
+  /** Distance up to which the Huber loss is quadratic. Beyond it, the loss is linear. */
   readonly huberWidth: number;
   /** Steps shorter than this end the search. */
   readonly tolerance: number;
   readonly maxSteps: number;
 }
 
-/** Points closer than this are one, wherever they are. */
+/** Minimum distance at which two points count as distinct. */
 const SAME = 1e-13;
-/** Some units in the last place of 1. */
+/** A few units in the last place of 1. */
 const ROUNDING = 1 / 0x2_0000_0000_0000;
 const MOST_STRETCH = 0x4000_0000;
 const LEAST_STRETCH = 1 / MOST_STRETCH;
-/** A valley without a slope across it has no Newton step. */
+/** Curvature below which the Newton step treats a direction as flat and stops. */
 const FLAT = 1e-12;
 
-/** With what can be told out where the points are. */
+/** The options, plus numerical limits derived from the points. */
 interface Search extends CentreOptions {
   /**
-   * Distance from the base beyond which no centre is: twice that of the farthest point. Doubles carry all there is up to here, and
-   * not everything that a long step leads to.
+   * Largest distance from the base that a step may reach: twice that of the farthest point, which no centre exceeds. A
+   * longer step could exceed the range or precision of doubles.
    */
   readonly reach: number;
-  /** Points closer than this are one: rounding moves them so far, the farther where coordinates grow faster than distances. */
+  /** Distance below which points count as equal. Rounding errors grow where coordinates grow faster than distances. */
   readonly blur: number;
 }
 
@@ -49,10 +49,13 @@ function searchAmong(manifold: Manifold, points: readonly Point[], options: Cent
 }
 
 /**
- * The centre of points within the manifold's ball of uniqueness. Gradient descent with a step that provably lowers the cost:
- * 1 / L for the mean, L the bound on the second derivative of half the squared distance along geodesics (Afsari, Tron, Vidal
- * 2013), and for the median the same for the quadratic majorants at the current point (Weiszfeld 1937; on manifolds Fletcher,
- * Venkatasubramanian, Joshi 2009). Every member gets the same bits from the same points in the same order.
+ * Returns the centre of points in the manifold's ball of uniqueness. The same points in the same order give a
+ * bit-identical result on every member.
+ *
+ * Uses gradient descent with a step size that provably lowers the cost. For the mean it is 1 / L, where L bounds the
+ * second derivative of half the squared distance along geodesics (Afsari, Tron, Vidal 2013). For the median, the same
+ * bound is applied to the quadratic majorants at the current point (Weiszfeld 1937; on manifolds, Fletcher,
+ * Venkatasubramanian, Joshi 2009).
  */
 export function centreOf(manifold: Manifold, points: readonly Point[], options: CentreOptions): Point {
   let here = options.kind === 'median' ? lowest(manifold, points, options) : points[0]!;
@@ -68,8 +71,8 @@ export function centreOf(manifold: Manifold, points: readonly Point[], options: 
 }
 
 /**
- * The point with the least sum. A search for the median from there never comes near another point, towards which steps get
- * ever shorter.
+ * Returns the input point with the lowest cost. A median search from there never approaches another input point, where
+ * its steps would shrink towards zero.
  */
 function lowest(manifold: Manifold, points: readonly Point[], options: CentreOptions): Point {
   let [best, least] = [points[0]!, Number.POSITIVE_INFINITY];
@@ -80,7 +83,7 @@ function lowest(manifold: Manifold, points: readonly Point[], options: CentreOpt
   return best;
 }
 
-/** The sum that the centre makes least. */
+/** Returns the cost function at `at`, which the centre minimizes. */
 export function costAt(manifold: Manifold, points: readonly Point[], at: Point, options: CentreOptions): number {
   let sum = 0;
   for (const point of points) sum += costOf(manifold.distance(at, point), options);
@@ -93,13 +96,13 @@ function costOf(distance: number, { kind, huberWidth }: CentreOptions): number {
   return huberWidth * (distance - 0.5 * huberWidth);
 }
 
-/** Derivative of the cost, over the distance: the weight of the velocity towards the point. */
+/** Returns the weight of a point in the gradient: the derivative of its cost, divided by its distance. */
 function weightOf(distance: number, { kind, huberWidth, blur }: Search): number {
   if (kind === 'median') return distance <= blur ? 0 : 1 / distance;
   return kind === 'mean' || distance <= huberWidth ? 1 : huberWidth / distance;
 }
 
-/** Where space bends apart, half the squared distance bends more: c d coth(c d) for curvature -c^2. */
+/** Bounds the second derivative of half the squared distance d under curvature -c^2: c d coth(c d). */
 function bendOf(saddle: number, distance: number): number {
   const x = saddle * distance;
   return x < 1e-4 ? 1 : x / tanh(x);
@@ -113,7 +116,7 @@ interface Descent {
 
 type Walk = (velocity: Tangent) => Descent;
 
-/** One step down; null where there is none. */
+/** Takes one descent step. Returns null if no step lowers the cost. */
 function descend(
   manifold: Manifold,
   points: readonly Point[],
@@ -138,7 +141,7 @@ function descend(
     bend += weight * bendOf(manifold.saddle, distance);
     if (distance <= search.blur) same++;
   }
-  // a median on top of points is held there by their number (Kuhn 1973; Vardi, Zhang 2000)
+  // At k coinciding inputs, the median is optimal if the gradient's norm is at most k (Kuhn 1973; Vardi, Zhang 2000).
   const force = euclideanNorm(pull);
   const held = search.kind === 'median' ? same : 0;
   if (force <= held || bend === 0) return null;
@@ -149,8 +152,8 @@ function descend(
 }
 
 /**
- * Along a velocity that is downhill. The provable step is short in a narrow valley, as beside a point that almost is the
- * median, so it is doubled as long as that is lower; and halved where rounding hides that it is.
+ * Line search along a descent direction. The guaranteed step is short in a narrow valley, for example near an input
+ * that is almost the median, so it is doubled while the cost falls. It is halved if rounding makes the cost rise.
  */
 function down(velocity: Tangent, cost: number, walk: Walk): Descent | null {
   let best = walk(velocity);
@@ -167,8 +170,8 @@ function down(velocity: Tangent, cost: number, walk: Walk): Descent | null {
 }
 
 /**
- * Newton's step of the sum of distances, by conjugate gradients on its second derivative in flat space: each point resists
- * across its direction with 1 / distance, and not at all along it.
+ * Returns the Newton step for the sum of distances, by conjugate gradients on the flat-space Hessian. Each point
+ * contributes 1 / distance orthogonally to its direction, and nothing along it.
  */
 function newtonStep(velocities: readonly Tangent[], pull: Tangent): Tangent {
   const resist = (x: Tangent): Tangent =>

@@ -7,31 +7,58 @@ import { MANIFOLDS, type ManifoldId } from './manifolds/index.ts';
 
 export const MAX_NODES = 64;
 
-/** A search for a centre ends by itself, mostly within a hundred steps; cut off before, it would put out something else. */
+/** Step limit of the centre search. It normally converges within 100 steps; stopping earlier gives a wrong centre. */
 const MOST_STEPS = 1000;
 
 const SETTINGS = {
   ...SERIES_SETTINGS,
-  dimension: { min: 1, max: 16, default: 2, reason: 'of the manifold; for spd the size of the matrices' },
-  maxRounds: { min: 1, max: 10_000, default: 200, reason: 'bounds the iteration' },
-  quantizationBits: { min: 8, max: 48, default: 40, reason: 'binary places of the coordinates that members compare' },
-  deltaMs: { min: 1, max: 60_000, default: 50, reason: 'the message delay that holds once the network is stable' },
+  dimension: {
+    min: 1,
+    max: 16,
+    default: 2,
+    reason: 'this is the dimension of the manifold, or the matrix size for spd',
+  },
+  maxRounds: { min: 1, max: 10_000, default: 200, reason: 'this limits the number of steps in mode "iterate"' },
+  quantizationBits: {
+    min: 8,
+    max: 48,
+    default: 40,
+    reason: 'output coordinates are rounded to this many binary places',
+  },
+  deltaMs: { min: 1, max: 60_000, default: 50, reason: 'this is the assumed message delay once the network is stable' },
 } as const;
 
 const NUMBERS = {
-  epsilon: { default: 1e-6, min: 1e-12, max: 1, reason: 'mode iterate: the largest distance between two outputs' },
-  ballRadius: { default: 0.7, min: 1e-9, max: 1e6, reason: 'readings farther from the base are refused' },
-  huberWidth: { default: 0.1, min: 1e-9, max: 1e6, reason: 'centre huber: distances up to this count squared' },
+  epsilon: {
+    default: 1e-6,
+    min: 1e-12,
+    max: 1,
+    reason: 'this is the largest allowed distance between two outputs in mode "iterate"',
+  },
+  ballRadius: {
+    default: 0.7,
+    min: 1e-9,
+    max: 1e6,
+    reason: 'readings farther than this from the base point are rejected',
+  },
+  huberWidth: { default: 0.1, min: 1e-9, max: 1e6, reason: 'the Huber loss is quadratic up to this distance' },
 } as const;
 
 const CHOICES = {
-  manifold: { allowed: Object.keys(MANIFOLDS), reason: 'where the readings live' },
+  manifold: { allowed: Object.keys(MANIFOLDS), reason: 'readings are points on this manifold' },
   mode: {
     allowed: ['agree', 'iterate'],
-    reason: 'agree: exact, with f < n / 3 liars; iterate: step by step towards each other, without any',
+    reason:
+      '"agree" is exact and tolerates f < n/3 Byzantine members; "iterate" converges step by step and tolerates none',
   },
-  centre: { allowed: ['median', 'mean', 'huber'], reason: 'a mean can be led anywhere in the ball by one liar' },
-  topology: { allowed: ['complete', 'ring'], reason: 'mode iterate: whom a member moves towards' },
+  centre: {
+    allowed: ['median', 'mean', 'huber'],
+    reason: 'this selects the estimator; one Byzantine member can bias the mean within the ball',
+  },
+  topology: {
+    allowed: ['complete', 'ring'],
+    reason: 'this selects the neighbors that a member moves towards in mode "iterate"',
+  },
 } as const;
 
 export interface Config {
@@ -40,11 +67,11 @@ export interface Config {
   readonly mode: 'agree' | 'iterate';
   readonly centre: CentreOptions;
   readonly topology: Topology;
-  /** Of mode iterate; agreement is exact. */
+  /** Used only in mode `iterate`. Mode `agree` is exact. */
   readonly epsilon: number;
   readonly maxRounds: number;
   readonly delta: Micros;
-  /** Liars tolerated. */
+  /** Number of Byzantine members tolerated. */
   readonly f: number;
   readonly settings: SeriesSettings;
 }
@@ -56,19 +83,23 @@ export function checkConfig(config: Raw, nodes: number): ConfigProblem[] {
   return problems.length > 0 ? problems : relationProblems(config, nodes);
 }
 
-/** What must hold between keys, and with the size of the cluster. */
+/** Checks the constraints between settings, and those that depend on the cluster size. */
 function relationProblems(config: Raw, nodes: number): ConfigProblem[] {
   const problems: ConfigProblem[] = [];
   const manifoldId = (config['manifold'] as ManifoldId | undefined) ?? 'sphere';
   const { min, max } = MANIFOLDS[manifoldId];
   const dimension = dimensionOf(config, manifoldId);
   if (nodes > MAX_NODES)
-    problems.push({ key: 'nodes', allowed: `at most ${MAX_NODES}`, reason: `${nodes} nodes: O(n^3) messages` });
+    problems.push({
+      key: 'nodes',
+      allowed: `at most ${MAX_NODES}`,
+      reason: `an agreement takes O(n^3) messages, which is too many for ${nodes} nodes`,
+    });
   if (dimension < min || dimension > max)
     problems.push({
       key: 'dimension',
       allowed: min === max ? `${min}` : `${min} to ${max}`,
-      reason: `the ${manifoldId} manifold comes in these sizes`,
+      reason: `the ${manifoldId} manifold supports only these dimensions`,
     });
   if (problems.length > 0) return problems;
   const { ball, centre, mode, epsilon, maxRounds, topology } = mergeConfig(config, nodes);
@@ -82,25 +113,25 @@ function relationProblems(config: Raw, nodes: number): ConfigProblem[] {
       reason:
         unique <= MANIFOLDS[manifoldId].radius
           ? `in a larger ball of the ${manifoldId} manifold the ${centre.kind} need not be unique (Afsari 2011)`
-          : `coordinates farther from the base of the ${manifoldId} manifold lose too many digits`,
+          : `coordinates farther from the base point of the ${manifoldId} manifold lose too much precision`,
     });
   const needed = mode === 'agree' ? 0 : stepsFor(nodes, topology, ball.manifold.saddle, ball.radius, epsilon);
   if (needed > maxRounds)
     problems.push({
       key: 'maxRounds',
       allowed: `at least ${needed}`,
-      reason: `so many steps bring ${nodes} members from ${2 * ball.radius} apart to within epsilon`,
+      reason: `${nodes} members that start ${2 * ball.radius} apart need this many steps to converge to within epsilon`,
     });
   return problems;
 }
 
-/** Rotations come in three dimensions only, so nothing needs to be said. */
+/** Returns the configured dimension. It defaults to 3 for rotations, which support no other. */
 function dimensionOf(config: Raw, manifold: ManifoldId): number {
   const byDefault = manifold === 'rotations' ? 3 : SETTINGS.dimension.default;
   return (config['dimension'] as number | undefined) ?? byDefault;
 }
 
-/** Defaults filled in; `config` has passed the checks of single keys. */
+/** Applies defaults. Each setting in `config` must be valid on its own. */
 export function mergeConfig(config: Raw, nodes: number): Config {
   const { maxRounds, quantizationBits, deltaMs, dimension: _, ...integers } = withDefaults(SETTINGS, config);
   const number = (key: keyof typeof NUMBERS): number => (config[key] as number | undefined) ?? NUMBERS[key].default;

@@ -2,10 +2,10 @@ import { describeSeriesMessage } from '@hypersync/consensus-kit';
 import { MAX_NODES } from './config.ts';
 import { decodeStatement } from './statements.ts';
 
-/** 6 x 6 matrices. */
+/** Size of the largest point, a 6 x 6 matrix. */
 const MOST_POINT_BYTES = 288;
 
-/** Without knowing the cluster's configuration. Slot s of a broadcast is the reading of member s. */
+/** Describes a message for traces. Broadcast slot s holds the reading of member s. */
 export function describeMessage(bytes: Uint8Array): string {
   return describeSeriesMessage(bytes, MAX_NODES, describeStatement);
 }

@@ -7,7 +7,7 @@ export const DESCRIPTOR: Descriptor<'approximate'> = {
   guarantee: 'approximate',
   operations: ['input'],
   reads: ['eventual'],
-  // Mode `agree`. Mode `iterate` withstands crashes that end, and no lies at all.
+  // These bounds are for mode `agree`. Mode `iterate` tolerates only crashes from which members recover.
   faults: {
     model: 'byzantine',
     safety: { numerator: 1, denominator: 3 },

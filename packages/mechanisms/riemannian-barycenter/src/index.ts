@@ -1,4 +1,4 @@
-/** @file Riemannian barycenter: exact Byzantine agreement on a robust centre of points on a manifold, as a HyperSync mechanism. */
+/** @file The riemannian-barycenter plugin: exact Byzantine agreement on a robust centre of points on a manifold. */
 import { AgreementSeries } from '@hypersync/consensus-kit';
 import type { DurableImage, MechanismInit, MechanismPlugin } from '@hypersync/interface';
 import { MOST_BINARY_ROUNDS } from './binary-consensus.ts';
@@ -23,7 +23,8 @@ function create(init: MechanismInit, image: DurableImage): AgreementSeries {
   const config = mergeConfig(init.config, ids.length);
   const { ball, mode, centre, f, maxRounds, manifoldId, settings } = config;
   const committee = { n: ids.length, f, self: ids.indexOf(init.self) };
-  // a reading, everybody's echo and ready, and per member and round two estimates, a coordinate, an aux; or a point per step
+  // Statements per agreement. Mode `agree`: a reading, an echo and a ready per member, and per member and round two
+  // estimates, a coordinator message and an aux. Mode `iterate`: one point per step.
   const said = mode === 'agree' ? 2 * ids.length + 1 + ids.length * MOST_BINARY_ROUNDS * 4 : maxRounds + 1;
   return new AgreementSeries(
     {

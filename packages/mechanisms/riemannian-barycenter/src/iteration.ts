@@ -14,17 +14,17 @@ import { scaledBy, sumOf, type Manifold, type Point, type Tangent } from './mani
 import { decodeStatement, encodeStatement, type Statement } from './statements.ts';
 
 /**
- * Riemannian consensus without faults (Tron, Afsari, Vidal, "Riemannian consensus for manifolds with bounded curvature", IEEE TAC
- * 58(4), 2013): in each step every member moves towards its neighbours, x <- exp_x(step * sum of log_x(neighbour)), all at once.
- * The step is the inverse of a bound on the second derivative of the sum of squared distances over the edges, with which
- * that sum never grows. Members stop when all points are within epsilon, which all see in the same step.
+ * Fault-free Riemannian consensus (Tron, Afsari, Vidal, "Riemannian consensus for manifolds with bounded curvature",
+ * IEEE TAC 58(4), 2013). In each synchronous step, every member moves towards its neighbors: x <- exp_x(step * sum of
+ * log_x(neighbor)). The step size is chosen so that the sum of squared distances over the edges never grows. All
+ * members stop in the same step, when all points are within epsilon.
  *
- * For learning and measuring: one silent member stops it, one lying member leads it where it likes.
+ * Intended for teaching and measurement: one silent member blocks it, and one Byzantine member controls the result.
  */
 export class Iteration implements AgreementProtocol {
   readonly #config: Config;
   readonly #committee: Committee;
-  /** By step and member. */
+  /** The received points, by step and member. */
   readonly #points: (Point | null)[][] = [];
   #step = -1;
   #over = false;
@@ -50,7 +50,7 @@ export class Iteration implements AgreementProtocol {
     return this.#output;
   }
 
-  /** For invariants and pictures: everybody's points by step. */
+  /** All members' points by step, for invariant checks and plots. */
   get trail(): readonly (readonly (Point | null)[])[] {
     return this.#points;
   }
@@ -119,7 +119,7 @@ export class Iteration implements AgreementProtocol {
   }
 
   time(): void {
-    // a step waits for all members, however long that takes
+    // A step waits for all members, without a timeout.
   }
 
   takeStatements(): Uint8Array[] {
@@ -153,7 +153,7 @@ export class Iteration implements AgreementProtocol {
 
 export type Topology = 'complete' | 'ring';
 
-/** Whom a member moves towards. */
+/** Returns the neighbors of a member in the topology. */
 export function neighboursOf(self: number, n: number, topology: Topology): number[] {
   const others = Array.from({ length: n }, (_, i) => i).filter((i) => i !== self);
   if (topology === 'complete') return others;
@@ -161,9 +161,9 @@ export function neighboursOf(self: number, n: number, topology: Topology): numbe
 }
 
 /**
- * 1 / mu with mu >= the largest eigenvalue of the second derivative of half the sum of squared distances over the edges: twice the
- * degree, times the bend of that function over distances up to `diameter` where curvature is negative. Tron, Afsari, Vidal
- * 2013 prove convergence below 2 / mu.
+ * Returns 1 / mu, where mu bounds the largest Hessian eigenvalue of half the sum of squared distances over the edges:
+ * twice the degree, times a correction for negative curvature over distances up to `diameter`. Tron, Afsari and Vidal
+ * (2013) prove convergence for steps below 2 / mu.
  */
 export function stepSize(degree: number, saddle: number, diameter: number): number {
   const x = saddle * diameter;
@@ -171,8 +171,8 @@ export function stepSize(degree: number, saddle: number, diameter: number): numb
 }
 
 /**
- * Steps from the ball's diameter down to epsilon: the deviation from the centre shrinks by 1 - step * (second eigenvalue of the
- * graph's Laplacian) where space is flat, and half as many again for where it is not.
+ * Estimates the steps needed to contract from the ball's diameter to epsilon. In flat space, each step shrinks the
+ * deviation by the factor 1 - step * (second eigenvalue of the graph Laplacian). Adds 50% to allow for curvature.
  */
 export function stepsFor(n: number, topology: Topology, saddle: number, radius: number, epsilon: number): number {
   if (n < 2) return 0;

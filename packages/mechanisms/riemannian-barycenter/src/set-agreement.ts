@@ -7,11 +7,13 @@ import type { Point } from './manifolds/manifold.ts';
 import { decodeStatement, encodeStatement, type Statement } from './statements.ts';
 
 /**
- * Exact agreement on a centre. Every member reliably broadcasts its reading; the members agree which readings count, by one
- * binary consensus per member (agreement on a core set: Ben-Or, Kelmer, Rabin 1994; as in HoneyBadger and Red Belly), at least
- * n - f of them; and everybody computes the same robust centre of the same readings in the same order.
+ * Exact Byzantine agreement on a centre:
+ * 1. Every member reliably broadcasts its reading.
+ * 2. One binary consensus per member selects at least n - f readings (agreement on a core set: Ben-Or, Kelmer, Rabin
+ *    1994; as in HoneyBadger and Red Belly).
+ * 3. Every member computes the same robust centre of those readings, in member order.
  *
- * No Byzantine convergence bound is known for iterations on general manifolds, so nothing is iterated between members.
+ * The members do not iterate, because no Byzantine convergence bound is known for general manifolds.
  */
 export class SetAgreement implements AgreementProtocol {
   readonly #config: Config;
@@ -20,7 +22,7 @@ export class SetAgreement implements AgreementProtocol {
   readonly #questions: BinaryConsensus[];
   readonly #readings: (Point | null)[];
   #joined = false;
-  /** When readings that are not there are left out; null while fewer than n - f are in. */
+  /** When to vote against the missing readings; null until n - f readings are accepted. */
   #patience: Micros | null = null;
   #saidDone = false;
   #output: Uint8Array | null = null;
@@ -54,22 +56,22 @@ export class SetAgreement implements AgreementProtocol {
     return times.reduce((least, time) => (least === null || (time !== null && time < least) ? time : least), null);
   }
 
-  /** For invariants: whose readings count; null for an open question. */
+  /** Whether each member's reading is in the core set, or null while undecided, for invariant checks. */
   get members(): readonly (boolean | null)[] {
     return this.#questions.map(({ decision }) => (decision === null ? null : decision === 1));
   }
 
-  /** For invariants: by member, what was estimated in the first round about its reading. */
+  /** The round 1 estimates sent for each member's reading, for invariant checks. */
   get estimated(): readonly (readonly Bit[])[] {
     return this.#questions.map((question) => question.estimated);
   }
 
-  /** For invariants. */
+  /** The configuration, for invariant checks. */
   get config(): Config {
     return this.#config;
   }
 
-  /** For invariants: the readings as delivered. */
+  /** The delivered readings, for invariant checks. */
   get readings(): readonly (Point | null)[] {
     return this.#readings;
   }
@@ -129,7 +131,7 @@ export class SetAgreement implements AgreementProtocol {
     const present = this.#readings.filter((reading) => reading !== null).length;
     for (const [member, question] of this.#questions.entries())
       if (this.#readings[member] !== null) question.propose(now, 1);
-    // the rest is left out once enough are in, but not before the slower ones had a fair chance
+    // Once n - f readings are accepted, wait `delta` for slower ones, and then vote against the rest.
     const accepted = this.#questions.filter(({ decision }) => decision === 1).length;
     if (accepted >= n - f && present < n) this.#patience ??= now + this.#config.delta;
     if (this.#patience !== null && now >= this.#patience)
@@ -148,7 +150,7 @@ export class SetAgreement implements AgreementProtocol {
     this.#statements.push(encodeStatement(statement));
   }
 
-  /** All questions are answered and all readings that count are there: the centre. */
+  /** Computes the centre once all instances have decided and all accepted readings are delivered. */
   #conclude(): void {
     if (this.#saidDone || !this.#joined) return;
     const points: Point[] = [];
@@ -157,7 +159,7 @@ export class SetAgreement implements AgreementProtocol {
       if (decision === null || (decision === 1 && reading === null)) return;
       if (decision === 1) points.push(reading!);
     }
-    if (points.length === 0) return; // more than f lie
+    if (points.length === 0) return; // only with more than f faults
     const { ball, centre } = this.#config;
     this.#saidDone = true;
     this.#say({ kind: 'done', output: ball.quantise(centreOf(ball.manifold, points, centre)) });

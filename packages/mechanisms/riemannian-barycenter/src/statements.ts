@@ -20,11 +20,11 @@ const BIT_SETS: readonly (readonly Bit[])[] = [[0], [1], [0, 1]];
 export type Statement =
   /** A step of the reliable broadcast of a member's reading. */
   | { readonly kind: 'broadcast'; readonly statement: BroadcastStatement }
-  /** About the question whether a member's reading is among those that count. */
+  /** A message of the binary consensus on whether the reading of `member` is in the core set. */
   | { readonly kind: 'binary'; readonly member: number; readonly statement: BinaryStatement }
-  /** The speaker's output: the coordinates as big-endian doubles. */
+  /** The sender's output, as big-endian doubles. */
   | { readonly kind: 'done'; readonly output: Uint8Array }
-  /** Plain iteration: the speaker's point after so many steps. */
+  /** Mode `iterate`: the sender's point after `step` steps. */
   | { readonly kind: 'step'; readonly step: number; readonly point: Uint8Array };
 
 export function encodeStatement(statement: Statement): Uint8Array {
@@ -48,7 +48,7 @@ function encodeBinary(member: number, statement: BinaryStatement): Uint8Array {
   return writer.u8(bits.length === 2 ? 2 : bits[0]!).finish();
 }
 
-/** Null for anything else; `pointBytes` is the size of a point of the manifold. */
+/** Decodes a statement, or returns null if it is malformed. `pointBytes` is the encoded size of a point. */
 export function decodeStatement(bytes: Uint8Array, pointBytes: number): Statement | null {
   const reader = new ByteReader(bytes);
   const tag = reader.u8();
@@ -74,7 +74,7 @@ export function decodeStatement(bytes: Uint8Array, pointBytes: number): Statemen
   return { kind: 'binary', member, statement: { kind, round, bit: bits[0]! } };
 }
 
-/** Of one statement. */
+/** Returns the maximum size of a statement in bytes. */
 export function maxStatement(pointBytes: number): number {
   return pointBytes + 16;
 }

@@ -1,7 +1,7 @@
 import { euclideanNorm } from '@hypersync/consensus-kit';
 import { differenceOf, isFiniteVector, sumOf, type Manifold } from './manifold.ts';
 
-/** R^d. */
+/** Euclidean space R^d. */
 export function euclidean(dimension: number): Manifold {
   const settle = (coordinates: readonly number[]) => (isFiniteVector(coordinates, dimension) ? coordinates : null);
   return {

@@ -11,8 +11,9 @@ import {
 } from './manifold.ts';
 
 /**
- * Hyperbolic space of curvature -1: the sheet x0 > 0 of the hyperboloid -x0^2 + x1^2 + ... + xd^2 = -1. The base is
- * (1, 0, ..., 0). Charts move the point to the base by a boost, where lengths are Euclidean and nothing cancels.
+ * Hyperbolic space of curvature -1: the sheet x0 > 0 of the hyperboloid -x0^2 + x1^2 + ... + xd^2 = -1. The base is (1,
+ * 0, ..., 0). Charts use a Lorentz boost to move their point to the base, where the metric is Euclidean and no
+ * cancellation occurs.
  */
 export function hyperbolic(dimension: number): Manifold {
   const base = Array.from({ length: dimension + 1 }, (_, i) => (i === 0 ? 1 : 0));
@@ -33,13 +34,13 @@ export function hyperbolic(dimension: number): Manifold {
   };
 }
 
-/** The point above these space-like coordinates. */
+/** Returns the point of the hyperboloid with these spatial coordinates. */
 function onSheet(space: readonly number[]): Point {
   const length = euclideanNorm(space);
   return [Math.sqrt(1 + length * length), ...space];
 }
 
-/** The boost that takes the base to `point` (sign 1) or back (sign -1), on the space-like coordinates of x. */
+/** Applies to x the boost from the base to `point` (sign 1) or its inverse (sign -1). Returns the spatial part. */
 function boosted(point: Point, x: Point, sign: 1 | -1): Tangent {
   const [p0, ...direction] = point as [number, ...number[]];
   const [x0, ...space] = x as [number, ...number[]];

@@ -5,7 +5,7 @@ import { positiveDefinite } from './positive-definite.ts';
 import { rotations } from './rotations.ts';
 import { sphere } from './sphere.ts';
 
-/** The manifolds on offer. `dimension` is the intrinsic one, for `spd` the size of the matrices; rotations are always 3 x 3. */
+/** The supported manifolds. The dimension is the intrinsic one, or the matrix size for `spd`. Rotations are 3 x 3. */
 export const MANIFOLDS = {
   euclidean: { make: euclidean, min: 1, max: 16, radius: 1e6 },
   sphere: { make: sphere, min: 1, max: 16, radius: 1.57 },
@@ -18,7 +18,10 @@ interface ManifoldKind {
   readonly make: (dimension: number) => Manifold;
   readonly min: number;
   readonly max: number;
-  /** Beyond, coordinates lose too many digits; on curved-in spaces centres would not be unique. */
+  /**
+   * Largest ball radius. Beyond it, coordinates lose too much precision or, under positive curvature, centres are not
+   * unique.
+   */
   readonly radius: number;
 }
 

@@ -1,6 +1,6 @@
-/** Coordinates of a point, as many as the manifold has. */
+/** The coordinates of a point. Its length is `Manifold.coordinates`. */
 export type Point = readonly number[];
-/** A tangent vector in a chart's own coordinates, in which its length is the Euclidean one. */
+/** A tangent vector in a chart's coordinates, in which its norm is Euclidean. */
 export type Tangent = readonly number[];
 
 /** The exponential map at a point and its inverse. */
@@ -11,30 +11,31 @@ export interface Chart {
   log(point: Point): Tangent;
 }
 
-/** A complete Riemannian manifold on which everybody is within a ball where centres are unique. */
+/** A complete Riemannian manifold, with a base point around which centres are unique. */
 export interface Manifold {
-  /** Numbers that describe a point. */
+  /** Number of coordinates of a point. */
   readonly coordinates: number;
   readonly dimension: number;
-  /** The centre of the ball of admitted readings; what takes part for a member without one. */
+  /** The centre of the ball of admissible readings. It is also the input of a member that has no reading. */
   readonly base: Point;
   /**
-   * Readings must be within a smaller radius of the base, or centres are not unique: half of min(injectivity radius,
-   * pi / sqrt(K)) for the mean and of min(injectivity radius, pi / (2 sqrt(K))) for the median, K the largest sectional
-   * curvature (Afsari 2011).
+   * Radii below which centres are unique (Afsari 2011): half of min(injectivity radius, pi / sqrt(K)) for the mean, and
+   * half of min(injectivity radius, pi / (2 sqrt(K))) for the median. K is the largest sectional curvature.
    */
   readonly uniqueWithin: { readonly mean: number; readonly median: number };
-  /** Square root of the largest negative sectional curvature's size; 0 where there is none. */
+  /** The c for which all sectional curvatures are at least -c^2; 0 if none is negative. */
   readonly saddle: number;
   at(point: Point): Chart;
   distance(a: Point, b: Point): number;
-  /** The point of the manifold for coordinates that are off by rounding; null for what is further off, or not finite. */
+  /**
+   * Projects coordinates with rounding errors onto the manifold. Returns null if they are too far off or not finite.
+   */
   settle(coordinates: readonly number[]): Point | null;
-  /** The end of the geodesic from the base with this velocity, in `dimension` orthonormal coordinates; null where not finite. */
+  /** The exponential map at the base, for `dimension` orthonormal coordinates. Returns null if they are not finite. */
   fromTangent(velocity: readonly number[]): Point | null;
 }
 
-/** How far off coordinates may be. */
+/** How far coordinates may be off the manifold. */
 export const OFF = 1e-6;
 
 export function isFiniteVector(values: readonly number[], length: number): boolean {

@@ -15,9 +15,9 @@ import {
 import { differenceOf, isFiniteVector, OFF, type Chart, type Manifold, type Point } from './manifold.ts';
 
 /**
- * Symmetric positive definite n x n matrices, row by row, with the affine-invariant metric: the distance of P and Q is the norm
- * of log(P^-1/2 Q P^-1/2). A Hadamard manifold, with curvatures from -1/2 to 0. Any root of P will do for P^1/2, since the
- * metric does not see A P A^T: a Cholesky factor is the cheapest.
+ * Symmetric positive definite n x n matrices in row-major order, with the affine-invariant metric: the distance between
+ * P and Q is the norm of log(P^-1/2 Q P^-1/2). This is a Hadamard manifold with curvatures from -1/2 to 0. The metric
+ * is invariant under P -> A P A^T, so the cheaper Cholesky factor can replace P^1/2.
  */
 export function positiveDefinite(n: number): Manifold {
   const size = n * n;
@@ -40,7 +40,7 @@ export function positiveDefinite(n: number): Manifold {
   };
 }
 
-/** Whoever comes here has been settled. */
+/** Returns the Cholesky factor of a point, which must have passed `project`. */
 function rootOf(point: Point, n: number): Matrix {
   const root = cholesky(point, n);
   if (root === null) throw new RangeError('the matrix is not positive definite');
@@ -64,7 +64,10 @@ function chartAt(point: Point, n: number): Chart {
   };
 }
 
-/** The diagonal, then the rest row by row; beside the diagonal each number stands for two entries, hence the root of two. */
+/**
+ * The exponential map at the identity. `velocity` lists the diagonal, then the upper triangle row by row. Off-diagonal
+ * components are divided by sqrt(2), because each fills two entries.
+ */
 function fromTangent(velocity: readonly number[], n: number): Point {
   const symmetric = Array.from({ length: n * n }, () => 0);
   let next = n;

@@ -41,7 +41,7 @@ function chartAt(point: Point): Chart {
   };
 }
 
-/** Rodrigues' formula, with half the angle where 1 - cos would lose digits. */
+/** Rodrigues' formula. Uses the half angle, because 1 - cos loses precision for small angles. */
 function rotationAbout(vector: Tangent): Point {
   const angle = euclideanNorm(vector);
   const small = angle < 1e-4;
@@ -63,7 +63,7 @@ function rotationAbout(vector: Tangent): Point {
   ];
 }
 
-/** By way of the unit quaternion (Shepperd 1978), which is well conditioned up to half a turn. */
+/** Returns the axis-angle vector, via the quaternion (Shepperd 1978), which is well conditioned up to half a turn. */
 function rotationVector(m: Point): Tangent {
   const [w, x, y, z] = quaternion(m);
   const length = euclideanNorm([x, y, z]);
@@ -71,7 +71,7 @@ function rotationVector(m: Point): Tangent {
   return scaledBy([x, y, z], (2 * atan2(length, Math.abs(w)) * (w < 0 ? -1 : 1)) / length);
 }
 
-/** Up to a factor. */
+/** Returns the quaternion of a rotation, not normalized. */
 function quaternion(m: Point): [number, number, number, number] {
   const [a, b, c, d, e, f, g, h, i] = m as [number, number, number, number, number, number, number, number, number];
   const trace = a + e + i;

@@ -31,7 +31,7 @@ export function sphere(dimension: number): Manifold {
   };
 }
 
-/** Without loss of digits at 0 and at pi (Kahan 2006). */
+/** Returns the angle between two unit vectors, without loss of precision near 0 and pi (Kahan 2006). */
 export function angle(a: Point, b: Point): number {
   return 2 * atan2(euclideanNorm(differenceOf(a, b)), euclideanNorm(sumOf(a, b)));
 }
@@ -45,7 +45,7 @@ function chartAt(point: Point): Chart {
       return scaledBy(end, 1 / euclideanNorm(end));
     },
     log(other) {
-      // the part of the difference along the tangent space: exact where the points are close
+      // Project the difference onto the tangent space, which stays accurate for close points.
       const step = differenceOf(other, point);
       const along = differenceOf(step, scaledBy(point, innerProduct(point, step)));
       const length = euclideanNorm(along);
