@@ -9,19 +9,19 @@ export class Ball {
   readonly manifold: Manifold;
   readonly radius: number;
   /** 2^quantizationBits. Output coordinates are integer multiples of its inverse. */
-  readonly #fineness: number;
+  readonly #scale: number;
 
   constructor(manifold: Manifold, radius: number, quantizationBits: number) {
     this.manifold = manifold;
     this.radius = radius;
-    let fineness = 1;
-    for (let i = 0; i < quantizationBits; i++) fineness *= 2;
-    this.#fineness = fineness;
+    let scale = 1;
+    for (let i = 0; i < quantizationBits; i++) scale *= 2;
+    this.#scale = scale;
   }
 
   /** The quantization step of output coordinates. */
   get spacing(): number {
-    return 1 / this.#fineness;
+    return 1 / this.#scale;
   }
 
   get pointBytes(): number {
@@ -34,13 +34,13 @@ export class Ball {
    */
   admit(reading: readonly number[]): Point | null {
     const { manifold } = this;
-    const settled =
+    const projected =
       reading.length === manifold.coordinates
-        ? manifold.settle(reading)
+        ? manifold.project(reading)
         : reading.length === manifold.dimension
           ? manifold.fromTangent(reading)
           : null;
-    return settled !== null && manifold.distance(manifold.base, settled) <= this.radius ? settled : null;
+    return projected !== null && manifold.distance(manifold.base, projected) <= this.radius ? projected : null;
   }
 
   encode(point: Point): Uint8Array {
@@ -53,14 +53,14 @@ export class Ball {
   decode(bytes: Uint8Array): Point | null {
     const reader = new ByteReader(bytes);
     const coordinates = Array.from({ length: this.manifold.coordinates }, () => reader.f64());
-    const settled = reader.done() ? this.manifold.settle(coordinates) : null;
-    return settled !== null && this.manifold.distance(this.manifold.base, settled) <= this.radius * ROUNDING
-      ? settled
+    const projected = reader.done() ? this.manifold.project(coordinates) : null;
+    return projected !== null && this.manifold.distance(this.manifold.base, projected) <= this.radius * ROUNDING
+      ? projected
       : null;
   }
 
   /** Rounds and encodes an output, so that comparisons do not depend on the last bits. */
   quantise(point: Point): Uint8Array {
-    return this.encode(point.map((value) => Math.round(value * this.#fineness) / this.#fineness + 0));
+    return this.encode(point.map((value) => Math.round(value * this.#scale) / this.#scale + 0));
   }
 }

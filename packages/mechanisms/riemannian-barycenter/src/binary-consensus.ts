@@ -10,18 +10,18 @@ export type BinaryStatement =
   | { readonly kind: 'aux'; readonly round: number; readonly bits: readonly Bit[] };
 
 /** Highest round accepted. Timeouts grow with each round, so only a very long unstable period reaches it. */
-export const MOST_BINARY_ROUNDS = 200;
+export const MAX_BINARY_ROUNDS = 200;
 
 interface Round {
   /** The members that have sent the estimate 0, and those that have sent 1. */
   readonly estimates: readonly [Set<number>, Set<number>];
   readonly said: Set<Bit>;
   coordinated: Bit | null;
-  saidCoordinate: boolean;
+  sentCoordinate: boolean;
   readonly aux: Map<number, readonly Bit[]>;
-  saidAux: boolean;
+  sentAux: boolean;
   /** When to stop waiting for the coordinator; null until a bit is usable. */
-  patience: Micros | null;
+  timeoutAt: Micros | null;
 }
 
 /**
@@ -43,8 +43,8 @@ export class BinaryConsensus {
   readonly #rounds = new Map<number, Round>();
   #round = 0;
   #decision: Bit | null = null;
-  #lastRound = MOST_BINARY_ROUNDS;
-  #says: BinaryStatement[] = [];
+  #lastRound = MAX_BINARY_ROUNDS;
+  #outbox: BinaryStatement[] = [];
 
   constructor(committee: Committee, delta: Micros, offset: number) {
     this.#committee = committee;
@@ -70,8 +70,8 @@ export class BinaryConsensus {
   }
 
   takeStatements(): BinaryStatement[] {
-    const says = this.#says;
-    this.#says = [];
+    const says = this.#outbox;
+    this.#outbox = [];
     return says;
   }
 
@@ -84,7 +84,7 @@ export class BinaryConsensus {
 
   #enter(round: number, estimate: Bit): void {
     this.#round = round;
-    this.#sayEstimate(round, estimate);
+    this.#sendEstimate(round, estimate);
   }
 
   #state(round: number): Round {
@@ -92,34 +92,34 @@ export class BinaryConsensus {
       estimates: [new Set<number>(), new Set<number>()] as const,
       said: new Set<Bit>(),
       coordinated: null,
-      saidCoordinate: false,
+      sentCoordinate: false,
       aux: new Map<number, readonly Bit[]>(),
-      saidAux: false,
-      patience: null,
+      sentAux: false,
+      timeoutAt: null,
     };
     this.#rounds.set(round, known);
     return known;
   }
 
-  #sayEstimate(round: number, bit: Bit): void {
+  #sendEstimate(round: number, bit: Bit): void {
     const { said } = this.#state(round);
     if (said.has(bit)) return;
     said.add(bit);
-    this.#says.push({ kind: 'estimate', round, bit });
+    this.#outbox.push({ kind: 'estimate', round, bit });
   }
 
   /** Restores a statement that this member sent before a restart. */
   recall(statement: BinaryStatement): void {
     const state = this.#state(statement.round);
     if (statement.kind === 'estimate') state.said.add(statement.bit);
-    else if (statement.kind === 'coordinate') state.saidCoordinate = true;
-    else state.saidAux = true;
+    else if (statement.kind === 'coordinate') state.sentCoordinate = true;
+    else state.sentAux = true;
   }
 
   /** Handles a statement. Returns false if no correct member could have sent it. */
   hear(now: Micros, from: number, statement: BinaryStatement): boolean {
     const { round } = statement;
-    if (round < 1 || round > MOST_BINARY_ROUNDS) return false;
+    if (round < 1 || round > MAX_BINARY_ROUNDS) return false;
     const state = this.#state(round);
     if (statement.kind === 'estimate') this.#heardEstimate(from, round, state, statement.bit);
     else if (statement.kind === 'aux') {
@@ -133,7 +133,7 @@ export class BinaryConsensus {
   /** Records an estimate, and echoes it once more than f members, and thus a correct one, have sent it. */
   #heardEstimate(from: number, round: number, state: Round, bit: Bit): void {
     state.estimates[bit].add(from);
-    if (state.estimates[bit].size > this.#committee.f) this.#sayEstimate(round, bit);
+    if (state.estimates[bit].size > this.#committee.f) this.#sendEstimate(round, bit);
   }
 
   #coordinator(round: number): number {
@@ -151,8 +151,8 @@ export class BinaryConsensus {
 
   get deadline(): Micros | null {
     if (this.#round === 0 || this.#round > this.#lastRound) return null;
-    const { patience, saidAux } = this.#state(this.#round);
-    return saidAux ? null : patience;
+    const { timeoutAt, sentAux } = this.#state(this.#round);
+    return sentAux ? null : timeoutAt;
   }
 
   #advance(now: Micros): void {
@@ -165,26 +165,26 @@ export class BinaryConsensus {
     const state = this.#state(round);
     const usable = this.#usable(state);
     if (usable.length === 0) return false;
-    state.patience ??= now + this.#delta * round;
-    if (!state.saidCoordinate && this.#coordinator(round) === this.#committee.self) {
-      state.saidCoordinate = true;
-      this.#says.push({ kind: 'coordinate', round, bit: usable[0]! });
+    state.timeoutAt ??= now + this.#delta * round;
+    if (!state.sentCoordinate && this.#coordinator(round) === this.#committee.self) {
+      state.sentCoordinate = true;
+      this.#outbox.push({ kind: 'coordinate', round, bit: usable[0]! });
     }
-    if (!state.saidAux) this.#sayAux(now, round, state, usable);
-    return state.saidAux && this.#conclude(state, usable);
+    if (!state.sentAux) this.#sendAux(now, round, state, usable);
+    return state.sentAux && this.#conclude(state, usable);
   }
 
   /**
    * Sends `aux` with the coordinator's bit if it is usable. Otherwise sends all usable bits: after the timeout, or
    * immediately in round 1 if 1 is the only one.
    */
-  #sayAux(now: Micros, round: number, state: Round, usable: readonly Bit[]): void {
-    const { coordinated, patience } = state;
+  #sendAux(now: Micros, round: number, state: Round, usable: readonly Bit[]): void {
+    const { coordinated, timeoutAt } = state;
     const follows = coordinated !== null && usable.includes(coordinated);
     const unanimous = round === 1 && usable.length === 1 && usable[0] === 1;
-    if (!follows && !unanimous && now < patience!) return;
-    state.saidAux = true;
-    this.#says.push({ kind: 'aux', round, bits: follows ? [coordinated] : usable });
+    if (!follows && !unanimous && now < timeoutAt!) return;
+    state.sentAux = true;
+    this.#outbox.push({ kind: 'aux', round, bits: follows ? [coordinated] : usable });
   }
 
   #conclude(state: Round, usable: readonly Bit[]): boolean {
@@ -214,17 +214,17 @@ export class BinaryConsensus {
     copy.#round = this.#round;
     copy.#decision = this.#decision;
     copy.#lastRound = this.#lastRound;
-    copy.#says = [...this.#says];
+    copy.#outbox = [...this.#outbox];
     return copy;
   }
 
   writeTo(state: StateWriter): void {
     state.data([this.#round, this.#decision, this.#lastRound]);
-    state.map(this.#rounds, (writer, { estimates, said, coordinated, saidCoordinate, aux, saidAux, patience }) => {
+    state.map(this.#rounds, (writer, { estimates, said, coordinated, sentCoordinate, aux, sentAux, timeoutAt }) => {
       writer.set(estimates[0]).set(estimates[1]).set(said).data(aux);
-      writer.data([coordinated, saidCoordinate, saidAux, patience]);
+      writer.data([coordinated, sentCoordinate, sentAux, timeoutAt]);
     });
-    state.list(this.#says, (writer, says) => void writer.data({ ...says }));
+    state.list(this.#outbox, (writer, says) => void writer.data({ ...says }));
   }
 }
 

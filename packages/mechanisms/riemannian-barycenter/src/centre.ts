@@ -26,8 +26,8 @@ export interface CentreOptions {
 const SAME = 1e-13;
 /** A few units in the last place of 1. */
 const ROUNDING = 1 / 0x2_0000_0000_0000;
-const MOST_STRETCH = 0x4000_0000;
-const LEAST_STRETCH = 1 / MOST_STRETCH;
+const MAX_STEP_FACTOR = 0x4000_0000;
+const MIN_STEP_FACTOR = 1 / MAX_STEP_FACTOR;
 /** Curvature below which the Newton step treats a direction as flat and stops. */
 const FLAT = 1e-12;
 
@@ -39,13 +39,13 @@ interface Search extends CentreOptions {
    */
   readonly reach: number;
   /** Distance below which points count as equal. Rounding errors grow where coordinates grow faster than distances. */
-  readonly blur: number;
+  readonly resolution: number;
 }
 
 function searchAmong(manifold: Manifold, points: readonly Point[], options: CentreOptions): Search {
   const edge = Math.max(...points.map((point) => manifold.distance(manifold.base, point)));
-  const blur = ROUNDING * (1 + edge) * exp(2 * manifold.saddle * edge);
-  return { ...options, reach: 2 * edge, blur: Math.max(SAME, blur) };
+  const resolution = ROUNDING * (1 + edge) * exp(2 * manifold.curvatureScale * edge);
+  return { ...options, reach: 2 * edge, resolution: Math.max(SAME, resolution) };
 }
 
 /**
@@ -97,14 +97,14 @@ function costOf(distance: number, { kind, huberWidth }: CentreOptions): number {
 }
 
 /** Returns the weight of a point in the gradient: the derivative of its cost, divided by its distance. */
-function weightOf(distance: number, { kind, huberWidth, blur }: Search): number {
-  if (kind === 'median') return distance <= blur ? 0 : 1 / distance;
+function weightOf(distance: number, { kind, huberWidth, resolution }: Search): number {
+  if (kind === 'median') return distance <= resolution ? 0 : 1 / distance;
   return kind === 'mean' || distance <= huberWidth ? 1 : huberWidth / distance;
 }
 
 /** Bounds the second derivative of half the squared distance d under curvature -c^2: c d coth(c d). */
-function bendOf(saddle: number, distance: number): number {
-  const x = saddle * distance;
+function hessianBound(curvatureScale: number, distance: number): number {
+  const x = curvatureScale * distance;
   return x < 1e-4 ? 1 : x / tanh(x);
 }
 
@@ -138,14 +138,14 @@ function descend(
     const distance = euclideanNorm(velocity);
     const weight = weightOf(distance, search);
     pull = sumOf(pull, scaledBy(velocity, weight));
-    bend += weight * bendOf(manifold.saddle, distance);
-    if (distance <= search.blur) same++;
+    bend += weight * hessianBound(manifold.curvatureScale, distance);
+    if (distance <= search.resolution) same++;
   }
   // At k coinciding inputs, the median is optimal if the gradient's norm is at most k (Kuhn 1973; Vardi, Zhang 2000).
   const force = euclideanNorm(pull);
   const held = search.kind === 'median' ? same : 0;
   if (force <= held || bend === 0) return null;
-  const provable = down(scaledBy(pull, (1 - held / force) / bend), cost, walk);
+  const provable = lineSearch(scaledBy(pull, (1 - held / force) / bend), cost, walk);
   if (search.kind !== 'median' || same > 0) return provable;
   const newton = walk(newtonStep(velocities, pull));
   return newton.cost < (provable?.cost ?? cost) ? newton : provable;
@@ -155,15 +155,15 @@ function descend(
  * Line search along a descent direction. The guaranteed step is short in a narrow valley, for example near an input
  * that is almost the median, so it is doubled while the cost falls. It is halved if rounding makes the cost rise.
  */
-function down(velocity: Tangent, cost: number, walk: Walk): Descent | null {
+function lineSearch(velocity: Tangent, cost: number, walk: Walk): Descent | null {
   let best = walk(velocity);
-  for (let factor = 2; best.cost < cost && factor < MOST_STRETCH; factor *= 2) {
+  for (let factor = 2; best.cost < cost && factor < MAX_STEP_FACTOR; factor *= 2) {
     const next = walk(scaledBy(velocity, factor));
     if (!(next.cost < best.cost)) return best;
     best = next;
   }
   for (let factor = 0.5; best.cost > cost; factor /= 2) {
-    if (factor < LEAST_STRETCH) return null;
+    if (factor < MIN_STEP_FACTOR) return null;
     best = walk(scaledBy(velocity, factor));
   }
   return best;
@@ -174,7 +174,7 @@ function down(velocity: Tangent, cost: number, walk: Walk): Descent | null {
  * contributes 1 / distance orthogonally to its direction, and nothing along it.
  */
 function newtonStep(velocities: readonly Tangent[], pull: Tangent): Tangent {
-  const resist = (x: Tangent): Tangent =>
+  const applyHessian = (x: Tangent): Tangent =>
     velocities.reduce(
       (sum: Tangent, velocity) => {
         const distance = euclideanNorm(velocity);
@@ -186,7 +186,7 @@ function newtonStep(velocities: readonly Tangent[], pull: Tangent): Tangent {
   let step = scaledBy(pull, 0);
   let [rest, way] = [pull, pull];
   for (let i = 0; i < pull.length; i++) {
-    const resisted = resist(way);
+    const resisted = applyHessian(way);
     const [square, bend] = [innerProduct(rest, rest), innerProduct(way, resisted)];
     if (!(bend > FLAT * innerProduct(way, way))) break;
     step = sumOf(step, scaledBy(way, square / bend));

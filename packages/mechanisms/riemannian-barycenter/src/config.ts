@@ -8,7 +8,7 @@ import { MANIFOLDS, type ManifoldId } from './manifolds/index.ts';
 export const MAX_NODES = 64;
 
 /** Step limit of the centre search. It normally converges within 100 steps; stopping earlier gives a wrong centre. */
-const MOST_STEPS = 1000;
+const MAX_STEPS = 1000;
 
 const SETTINGS = {
   ...SERIES_SETTINGS,
@@ -115,7 +115,7 @@ function relationProblems(config: Raw, nodes: number): ConfigProblem[] {
           ? `in a larger ball of the ${manifoldId} manifold the ${centre.kind} need not be unique (Afsari 2011)`
           : `coordinates farther from the base point of the ${manifoldId} manifold lose too much precision`,
     });
-  const needed = mode === 'agree' ? 0 : stepsFor(nodes, topology, ball.manifold.saddle, ball.radius, epsilon);
+  const needed = mode === 'agree' ? 0 : stepsFor(nodes, topology, ball.manifold.curvatureScale, ball.radius, epsilon);
   if (needed > maxRounds)
     problems.push({
       key: 'maxRounds',
@@ -148,7 +148,7 @@ export function mergeConfig(config: Raw, nodes: number): Config {
       kind: choice<CentreKind>('centre', 'median'),
       huberWidth: number('huberWidth'),
       tolerance,
-      maxSteps: MOST_STEPS,
+      maxSteps: MAX_STEPS,
     },
     topology: choice<Topology>('topology', 'complete'),
     epsilon: number('epsilon'),

@@ -3,7 +3,7 @@ import { MAX_NODES } from './config.ts';
 import { decodeStatement } from './statements.ts';
 
 /** Size of the largest point, a 6 x 6 matrix. */
-const MOST_POINT_BYTES = 288;
+const MAX_POINT_BYTES = 288;
 
 /** Describes a message for traces. Broadcast slot s holds the reading of member s. */
 export function describeMessage(bytes: Uint8Array): string {
@@ -11,7 +11,7 @@ export function describeMessage(bytes: Uint8Array): string {
 }
 
 function describeStatement(bytes: Uint8Array): string {
-  for (let pointBytes = 0; pointBytes <= MOST_POINT_BYTES; pointBytes += 8) {
+  for (let pointBytes = 0; pointBytes <= MAX_POINT_BYTES; pointBytes += 8) {
     const said = decodeStatement(bytes, pointBytes);
     if (said?.kind === 'binary') {
       const { kind, round } = said.statement;

@@ -1,7 +1,7 @@
 /** @file The riemannian-barycenter plugin: exact Byzantine agreement on a robust centre of points on a manifold. */
 import { AgreementSeries } from '@hypersync/consensus-kit';
 import type { DurableImage, MechanismInit, MechanismPlugin } from '@hypersync/interface';
-import { MOST_BINARY_ROUNDS } from './binary-consensus.ts';
+import { MAX_BINARY_ROUNDS } from './binary-consensus.ts';
 import { checkConfig, mergeConfig } from './config.ts';
 import { DESCRIPTOR } from './descriptor.ts';
 import { describeMessage } from './describe-message.ts';
@@ -25,7 +25,7 @@ function create(init: MechanismInit, image: DurableImage): AgreementSeries {
   const committee = { n: ids.length, f, self: ids.indexOf(init.self) };
   // Statements per agreement. Mode `agree`: a reading, an echo and a ready per member, and per member and round two
   // estimates, a coordinator message and an aux. Mode `iterate`: one point per step.
-  const said = mode === 'agree' ? 2 * ids.length + 1 + ids.length * MOST_BINARY_ROUNDS * 4 : maxRounds + 1;
+  const said = mode === 'agree' ? 2 * ids.length + 1 + ids.length * MAX_BINARY_ROUNDS * 4 : maxRounds + 1;
   return new AgreementSeries(
     {
       descriptor: DESCRIPTOR,

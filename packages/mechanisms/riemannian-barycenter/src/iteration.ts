@@ -57,10 +57,10 @@ export class Iteration implements AgreementProtocol {
 
   join(_now: Micros, reading: Uint8Array): void {
     this.#step = 0;
-    this.#say({ kind: 'step', step: 0, point: reading });
+    this.#emit({ kind: 'step', step: 0, point: reading });
   }
 
-  #say(statement: Statement): void {
+  #emit(statement: Statement): void {
     this.#statements.push(encodeStatement(statement));
   }
 
@@ -101,11 +101,11 @@ export class Iteration implements AgreementProtocol {
     const here = points[this.#committee.self]!;
     if (diameterOf(points, ball.manifold) <= epsilon) {
       this.#over = true;
-      this.#say({ kind: 'done', output: ball.encode(here) });
+      this.#emit({ kind: 'done', output: ball.encode(here) });
       return;
     }
     this.#step++;
-    this.#say({ kind: 'step', step: this.#step, point: ball.encode(this.#next(here, points)) });
+    this.#emit({ kind: 'step', step: this.#step, point: ball.encode(this.#next(here, points)) });
   }
 
   #next(here: Point, points: readonly Point[]): Point {
@@ -115,7 +115,7 @@ export class Iteration implements AgreementProtocol {
     const neighbours = neighboursOf(this.#committee.self, this.#committee.n, topology);
     let pull: Tangent = scaledBy(chart.log(here), 0);
     for (const neighbour of neighbours) pull = sumOf(pull, chart.log(points[neighbour]!));
-    return chart.exp(scaledBy(pull, stepSize(neighbours.length, manifold.saddle, 2 * radius)));
+    return chart.exp(scaledBy(pull, stepSize(neighbours.length, manifold.curvatureScale, 2 * radius)));
   }
 
   time(): void {
@@ -165,8 +165,8 @@ export function neighboursOf(self: number, n: number, topology: Topology): numbe
  * twice the degree, times a correction for negative curvature over distances up to `diameter`. Tron, Afsari and Vidal
  * (2013) prove convergence for steps below 2 / mu.
  */
-export function stepSize(degree: number, saddle: number, diameter: number): number {
-  const x = saddle * diameter;
+export function stepSize(degree: number, curvatureScale: number, diameter: number): number {
+  const x = curvatureScale * diameter;
   return 1 / (2 * Math.max(1, degree) * (x < 1e-4 ? 1 : x / tanh(x)));
 }
 
@@ -174,11 +174,17 @@ export function stepSize(degree: number, saddle: number, diameter: number): numb
  * Estimates the steps needed to contract from the ball's diameter to epsilon. In flat space, each step shrinks the
  * deviation by the factor 1 - step * (second eigenvalue of the graph Laplacian). Adds 50% to allow for curvature.
  */
-export function stepsFor(n: number, topology: Topology, saddle: number, radius: number, epsilon: number): number {
+export function stepsFor(
+  n: number,
+  topology: Topology,
+  curvatureScale: number,
+  radius: number,
+  epsilon: number,
+): number {
   if (n < 2) return 0;
   const degree = neighboursOf(0, n, topology).length;
   const gap = degree === n - 1 ? n : 2 - 2 * cos((2 * PI) / n);
-  const shrinks = -log1p(-Math.min(0.9, gap * stepSize(degree, saddle, 2 * radius)));
+  const shrinks = -log1p(-Math.min(0.9, gap * stepSize(degree, curvatureScale, 2 * radius)));
   return Math.ceil((1.5 * log((2 * radius * Math.sqrt(n)) / epsilon)) / shrinks) + 10;
 }
 

@@ -19,12 +19,12 @@ export class SetAgreement implements AgreementProtocol {
   readonly #config: Config;
   readonly #committee: Committee;
   #broadcast: ReliableBroadcast;
-  readonly #questions: BinaryConsensus[];
+  readonly #instances: BinaryConsensus[];
   readonly #readings: (Point | null)[];
   #joined = false;
   /** When to vote against the missing readings; null until n - f readings are accepted. */
-  #patience: Micros | null = null;
-  #saidDone = false;
+  #excludeAt: Micros | null = null;
+  #sentDone = false;
   #output: Uint8Array | null = null;
   #statements: Uint8Array[] = [];
 
@@ -33,7 +33,7 @@ export class SetAgreement implements AgreementProtocol {
     this.#config = config;
     this.#committee = committee;
     this.#broadcast = new ReliableBroadcast(committee, committee.n, (_slot, payload) => ball.decode(payload) !== null);
-    this.#questions = Array.from({ length: committee.n }, (_, member) => new BinaryConsensus(committee, delta, member));
+    this.#instances = Array.from({ length: committee.n }, (_, member) => new BinaryConsensus(committee, delta, member));
     this.#readings = Array.from({ length: committee.n }, () => null);
   }
 
@@ -50,20 +50,20 @@ export class SetAgreement implements AgreementProtocol {
   }
 
   get deadline(): Micros | null {
-    const open = this.#questions.some((question) => !question.proposed);
-    const times = this.#questions.map((question) => question.deadline);
-    if (open) times.push(this.#patience);
+    const open = this.#instances.some((instance) => !instance.proposed);
+    const times = this.#instances.map((instance) => instance.deadline);
+    if (open) times.push(this.#excludeAt);
     return times.reduce((least, time) => (least === null || (time !== null && time < least) ? time : least), null);
   }
 
   /** Whether each member's reading is in the core set, or null while undecided, for invariant checks. */
   get members(): readonly (boolean | null)[] {
-    return this.#questions.map(({ decision }) => (decision === null ? null : decision === 1));
+    return this.#instances.map(({ decision }) => (decision === null ? null : decision === 1));
   }
 
   /** The round 1 estimates sent for each member's reading, for invariant checks. */
   get estimated(): readonly (readonly Bit[])[] {
-    return this.#questions.map((question) => question.estimated);
+    return this.#instances.map((instance) => instance.estimated);
   }
 
   /** The configuration, for invariant checks. */
@@ -87,8 +87,8 @@ export class SetAgreement implements AgreementProtocol {
     if (said?.kind === 'broadcast') {
       this.#broadcast.recall(said.statement);
       if (said.statement.step === 'send') this.#joined = true;
-    } else if (said?.kind === 'binary') this.#questions[said.member]?.recall(said.statement);
-    else if (said?.kind === 'done') this.#saidDone = true;
+    } else if (said?.kind === 'binary') this.#instances[said.member]?.recall(said.statement);
+    else if (said?.kind === 'done') this.#sentDone = true;
     else return false;
     return true;
   }
@@ -108,7 +108,7 @@ export class SetAgreement implements AgreementProtocol {
         return true;
       }
       case 'binary':
-        return this.#questions[said.member]?.hear(now, from, said.statement) ?? false;
+        return this.#instances[said.member]?.hear(now, from, said.statement) ?? false;
       case 'done':
         if (from === this.#committee.self) this.#output = said.output;
         return true;
@@ -122,47 +122,47 @@ export class SetAgreement implements AgreementProtocol {
   }
 
   time(now: Micros): void {
-    for (const question of this.#questions) question.time(now);
+    for (const instance of this.#instances) instance.time(now);
     this.#advance(now);
   }
 
   #advance(now: Micros): void {
     const { n, f } = this.#committee;
     const present = this.#readings.filter((reading) => reading !== null).length;
-    for (const [member, question] of this.#questions.entries())
-      if (this.#readings[member] !== null) question.propose(now, 1);
+    for (const [member, instance] of this.#instances.entries())
+      if (this.#readings[member] !== null) instance.propose(now, 1);
     // Once n - f readings are accepted, wait `delta` for slower ones, and then vote against the rest.
-    const accepted = this.#questions.filter(({ decision }) => decision === 1).length;
-    if (accepted >= n - f && present < n) this.#patience ??= now + this.#config.delta;
-    if (this.#patience !== null && now >= this.#patience)
-      for (const question of this.#questions) question.propose(now, 0);
-    this.#passOn();
+    const accepted = this.#instances.filter(({ decision }) => decision === 1).length;
+    if (accepted >= n - f && present < n) this.#excludeAt ??= now + this.#config.delta;
+    if (this.#excludeAt !== null && now >= this.#excludeAt)
+      for (const instance of this.#instances) instance.propose(now, 0);
+    this.#flushStatements();
     this.#conclude();
   }
 
-  #passOn(): void {
-    for (const statement of this.#broadcast.takeStatements()) this.#say({ kind: 'broadcast', statement });
-    for (const [member, question] of this.#questions.entries())
-      for (const statement of question.takeStatements()) this.#say({ kind: 'binary', member, statement });
+  #flushStatements(): void {
+    for (const statement of this.#broadcast.takeStatements()) this.#emit({ kind: 'broadcast', statement });
+    for (const [member, instance] of this.#instances.entries())
+      for (const statement of instance.takeStatements()) this.#emit({ kind: 'binary', member, statement });
   }
 
-  #say(statement: Statement): void {
+  #emit(statement: Statement): void {
     this.#statements.push(encodeStatement(statement));
   }
 
   /** Computes the centre once all instances have decided and all accepted readings are delivered. */
   #conclude(): void {
-    if (this.#saidDone || !this.#joined) return;
+    if (this.#sentDone || !this.#joined) return;
     const points: Point[] = [];
-    for (const [member, { decision }] of this.#questions.entries()) {
+    for (const [member, { decision }] of this.#instances.entries()) {
       const reading = this.#readings[member] ?? null;
       if (decision === null || (decision === 1 && reading === null)) return;
       if (decision === 1) points.push(reading!);
     }
     if (points.length === 0) return; // only with more than f faults
     const { ball, centre } = this.#config;
-    this.#saidDone = true;
-    this.#say({ kind: 'done', output: ball.quantise(centreOf(ball.manifold, points, centre)) });
+    this.#sentDone = true;
+    this.#emit({ kind: 'done', output: ball.quantise(centreOf(ball.manifold, points, centre)) });
   }
 
   takeStatements(): Uint8Array[] {
@@ -176,19 +176,19 @@ export class SetAgreement implements AgreementProtocol {
   }
 
   detail(): Readonly<Record<string, number | string | boolean>> {
-    const decided = this.#questions.filter(({ decision }) => decision !== null).length;
-    const round = Math.max(...this.#questions.map((question) => question.round));
+    const decided = this.#instances.filter(({ decision }) => decision !== null).length;
+    const round = Math.max(...this.#instances.map((instance) => instance.round));
     return { readings: this.#readings.filter((reading) => reading !== null).length, decided, round };
   }
 
   clone(): SetAgreement {
     const copy = new SetAgreement(this.#config, this.#committee);
     copy.#broadcast = this.#broadcast.clone();
-    for (const [i, question] of this.#questions.entries()) copy.#questions[i] = question.clone();
+    for (const [i, instance] of this.#instances.entries()) copy.#instances[i] = instance.clone();
     for (const [i, reading] of this.#readings.entries()) copy.#readings[i] = reading;
     copy.#joined = this.#joined;
-    copy.#patience = this.#patience;
-    copy.#saidDone = this.#saidDone;
+    copy.#excludeAt = this.#excludeAt;
+    copy.#sentDone = this.#sentDone;
     copy.#output = this.#output;
     copy.#statements = [...this.#statements];
     return copy;
@@ -196,7 +196,7 @@ export class SetAgreement implements AgreementProtocol {
 
   writeTo(state: StateWriter): void {
     this.#broadcast.writeTo(state);
-    for (const question of this.#questions) question.writeTo(state);
-    state.data([this.#readings, this.#joined, this.#patience, this.#saidDone, this.#output, this.#statements]);
+    for (const instance of this.#instances) instance.writeTo(state);
+    state.data([this.#readings, this.#joined, this.#excludeAt, this.#sentDone, this.#output, this.#statements]);
   }
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Prng } from '@hypersync/consensus-kit';
-import { BinaryConsensus, MOST_BINARY_ROUNDS, type BinaryStatement, type Bit } from '../src/binary-consensus.ts';
+import { BinaryConsensus, MAX_BINARY_ROUNDS, type BinaryStatement, type Bit } from '../src/binary-consensus.ts';
 
 const DELTA = 1000;
 
@@ -107,7 +107,7 @@ describe('binary consensus', () => {
     expect(member.takeStatements()).toEqual([]);
     expect(member.hear(0, 2, { kind: 'coordinate', round: 1, bit: 0 })).toBe(false);
     expect(member.hear(0, 1, { kind: 'coordinate', round: 1, bit: 0 })).toBe(true);
-    expect(member.hear(0, 1, { kind: 'estimate', round: MOST_BINARY_ROUNDS + 1, bit: 0 })).toBe(false);
+    expect(member.hear(0, 1, { kind: 'estimate', round: MAX_BINARY_ROUNDS + 1, bit: 0 })).toBe(false);
     expect(member.hear(0, 1, { kind: 'estimate', round: 0, bit: 0 })).toBe(false);
   });
 });

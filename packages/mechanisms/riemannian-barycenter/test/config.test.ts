@@ -100,7 +100,7 @@ describe('the ball', () => {
   it('has a base on every manifold', () => {
     for (const { make, min } of Object.values(MANIFOLDS)) {
       const manifold = make(min);
-      expect(manifold.settle(manifold.base)).toEqual(manifold.base);
+      expect(manifold.project(manifold.base)).toEqual(manifold.base);
     }
   });
 });

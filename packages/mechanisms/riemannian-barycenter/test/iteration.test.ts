@@ -73,7 +73,7 @@ describe.each(Object.keys(MANIFOLDS) as ManifoldId[])('iteration on %s', (manifo
       }
       expect(diameterOf(trail.at(-1)!, space)).toBeLessThanOrEqual(1e-6);
       expect(outputs.every((output) => output !== null)).toBe(true);
-      expect(trail.length).toBeLessThanOrEqual(stepsFor(n, topology, space.saddle, RADII[manifold], 1e-6));
+      expect(trail.length).toBeLessThanOrEqual(stepsFor(n, topology, space.curvatureScale, RADII[manifold], 1e-6));
     },
   );
 });

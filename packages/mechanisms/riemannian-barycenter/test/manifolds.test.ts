@@ -68,9 +68,9 @@ describe.each(CASES)('%s %d', (id, dimension, radius) => {
     fc.assert(
       fc.property(point, point, fc.double({ min: 0, max: 1, noNaN: true }), (p, q, share) => {
         const between = manifold.at(p).exp(scaledBy(manifold.at(p).log(q), share));
-        const settled = manifold.settle(between)!;
-        expect(settled).not.toBeNull();
-        expect(far(settled, between)).toBeLessThan(1e-10 * scale(p) * scale(q));
+        const projected = manifold.project(between)!;
+        expect(projected).not.toBeNull();
+        expect(far(projected, between)).toBeLessThan(1e-10 * scale(p) * scale(q));
         expect(manifold.distance(p, between) + manifold.distance(between, q)).toBeCloseTo(manifold.distance(p, q), 6);
       }),
       { numRuns: 100 },
@@ -90,12 +90,12 @@ describe.each(CASES)('%s %d', (id, dimension, radius) => {
 
   it('refuses what is no point of it', () => {
     const { base } = manifold;
-    expect(manifold.settle(base)).not.toBeNull();
-    for (const bad of [Number.NaN, Infinity, -Infinity, 1e101]) expect(manifold.settle(base.with(0, bad))).toBeNull();
-    expect(manifold.settle([...base, 0])).toBeNull();
-    expect(manifold.settle([])).toBeNull();
+    expect(manifold.project(base)).not.toBeNull();
+    for (const bad of [Number.NaN, Infinity, -Infinity, 1e101]) expect(manifold.project(base.with(0, bad))).toBeNull();
+    expect(manifold.project([...base, 0])).toBeNull();
+    expect(manifold.project([])).toBeNull();
     expect(manifold.fromTangent([Number.NaN])).toBeNull();
-    if (id !== 'euclidean') expect(manifold.settle(base.map((value) => value - 1.01))).toBeNull();
+    if (id !== 'euclidean') expect(manifold.project(base.map((value) => value - 1.01))).toBeNull();
   });
 });
 
@@ -144,16 +144,16 @@ describe('where digits get lost', () => {
     const so3 = MANIFOLDS.rotations.make();
     const r = so3.fromTangent([0.3, -0.2, 0.5])!;
     const off = r.map((value, i) => value + 1e-8 * (i % 3));
-    const settled = so3.settle(off)!;
-    expect(far(multiply(settled, transpose(settled, 3), 3), so3.base)).toBeLessThan(1e-14);
-    expect(so3.settle(r.map((value) => -value))).toBeNull();
-    expect(so3.settle(r.map((value) => value * 1.1))).toBeNull();
+    const projected = so3.project(off)!;
+    expect(far(multiply(projected, transpose(projected, 3), 3), so3.base)).toBeLessThan(1e-14);
+    expect(so3.project(r.map((value) => -value))).toBeNull();
+    expect(so3.project(r.map((value) => value * 1.1))).toBeNull();
   });
 
   it('matrices that are not positive definite, or not symmetric, are refused', () => {
     const spd = MANIFOLDS.spd.make(2);
-    expect(spd.settle([1, 2, 2, 1])).toBeNull();
-    expect(spd.settle([1, 0.5, 0.4, 1])).toBeNull();
-    expect(spd.settle([0, 0, 0, 0])).toBeNull();
+    expect(spd.project([1, 2, 2, 1])).toBeNull();
+    expect(spd.project([1, 0.5, 0.4, 1])).toBeNull();
+    expect(spd.project([0, 0, 0, 0])).toBeNull();
   });
 });

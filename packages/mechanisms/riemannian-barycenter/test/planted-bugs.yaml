@@ -1,7 +1,7 @@
 - id: no-ball-check
   file: src/ball.ts
-  anchor: "return settled !== null && manifold.distance(manifold.base, settled) <= this.radius ? settled : null;"
-  replacement: "return settled;"
+  anchor: "return projected !== null && manifold.distance(manifold.base, projected) <= this.radius ? projected : null;"
+  replacement: "return projected;"
   story: >-
     Readings outside the ball of uniqueness are accepted. Antipodal readings have no unique centre.
 
@@ -15,7 +15,7 @@
 - id: step-twice-the-bound
   file: src/centre.ts
   anchor: |-
-    const provable = down(scaledBy(pull, (1 - held / force) / bend), cost, walk);
+    const provable = lineSearch(scaledBy(pull, (1 - held / force) / bend), cost, walk);
       if (search.kind !== 'median' || same > 0) return provable;
       const newton = walk(newtonStep(velocities, pull));
       return newton.cost < (provable?.cost ?? cost) ? newton : provable;
@@ -41,7 +41,7 @@
 
 - id: output-not-rounded
   file: src/ball.ts
-  anchor: "return this.encode(point.map((value) => Math.round(value * this.#fineness) / this.#fineness + 0));"
+  anchor: "return this.encode(point.map((value) => Math.round(value * this.#scale) / this.#scale + 0));"
   replacement: "return this.encode(point);"
   story: >-
     Outputs are not quantized, so comparisons depend on the last bits of the arithmetic.
@@ -55,8 +55,8 @@
 
 - id: leaves-out-at-once
   file: src/set-agreement.ts
-  anchor: "if (accepted >= n - f && present < n) this.#patience ??= now + this.#config.delta;"
-  replacement: "this.#patience ??= now;"
+  anchor: "if (accepted >= n - f && present < n) this.#excludeAt ??= now + this.#config.delta;"
+  replacement: "this.#excludeAt ??= now;"
   story: >-
     Readings are voted out before n - f are accepted, so Byzantine readings can form the majority of the core set.
 
@@ -85,15 +85,15 @@
 
 - id: enough-when-one-is-in
   file: src/set-agreement.ts
-  anchor: "if (accepted >= n - f && present < n) this.#patience ??= now + this.#config.delta;"
-  replacement: "if (accepted > 0 && present < n) this.#patience ??= now + this.#config.delta;"
+  anchor: "if (accepted >= n - f && present < n) this.#excludeAt ??= now + this.#config.delta;"
+  replacement: "if (accepted > 0 && present < n) this.#excludeAt ??= now + this.#config.delta;"
   story: >-
     The wait for slow readings starts after the first accepted one, so the core set can have fewer than n - f readings.
   run: { nodes: 4, faults: { slow-link: 3, delay: 0.2, loss: 0.1 } }
 
 - id: waits-for-the-coordinator
   file: src/binary-consensus.ts
-  anchor: "if (!follows && !unanimous && now < patience!) return;"
+  anchor: "if (!follows && !unanimous && now < timeoutAt!) return;"
   replacement: "if (!follows && !unanimous) return;"
   story: >-
     There is no timeout, so a silent coordinator blocks the agreement.
@@ -108,7 +108,7 @@
 
 - id: estimates-are-not-passed-on
   file: src/binary-consensus.ts
-  anchor: "if (state.estimates[bit].size > this.#committee.f) this.#sayEstimate(round, bit);"
+  anchor: "if (state.estimates[bit].size > this.#committee.f) this.#sendEstimate(round, bit);"
   replacement: ""
   story: >-
     The binary-value broadcast does not echo, so a split vote gives neither bit enough support.

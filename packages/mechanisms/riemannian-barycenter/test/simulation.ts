@@ -31,7 +31,7 @@ export const simulation: ComplianceOptions<'approximate'> = {
       nodes,
       robust: mode === 'agree' && centre.kind === 'median',
       tolerance: 1e-6 + ball.spacing * Math.sqrt(ball.manifold.coordinates),
-      fineness: 1 / ball.spacing,
+      scale: 1 / ball.spacing,
     });
   },
   invariants: [enoughCount(), answersAreEstimated(), answersAgree(), broadcastAgrees(), outputIsTheCentre()],

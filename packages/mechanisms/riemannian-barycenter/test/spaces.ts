@@ -122,7 +122,7 @@ export interface ManifoldSpaceOptions {
   readonly robust: boolean;
   readonly tolerance: number;
   /** Outputs are whole multiples of its inverse. */
-  readonly fineness: number;
+  readonly scale: number;
 }
 
 /** One reading in so many must be refused. */
@@ -131,7 +131,7 @@ const GRAINS = 1 << 20;
 
 /** Readings in a cluster away from the base, so that a member whose reading is forgotten shows; lies at the ball's edge. */
 export function manifoldSpace(options: ManifoldSpaceOptions): ApproximateSpace {
-  const { manifold, dimension, radius, epsilon, nodes, robust, tolerance, fineness } = options;
+  const { manifold, dimension, radius, epsilon, nodes, robust, tolerance, scale } = options;
   const reference = referenceOf(manifold, dimension);
   const direction = (random: Prng): number[] => {
     const v = Array.from({ length: reference.dimension }, () => random.nextInt(GRAINS) / GRAINS - 0.5);
@@ -158,7 +158,7 @@ export function manifoldSpace(options: ManifoldSpaceOptions): ApproximateSpace {
     hostile: (random) => reference.fromTangent(direction(random).map((value) => value * radius * 0.999)),
     distance: reference.distance,
     validityProblem(inputs, output, faulty) {
-      if (epsilon === 0 && !output.every((value) => Number.isInteger(value * fineness)))
+      if (epsilon === 0 && !output.every((value) => Number.isInteger(value * scale)))
         return 'the output is not rounded';
       if (robust || faulty === 0) {
         const lies = faulty / (nodes - Math.floor((nodes - 1) / 3));

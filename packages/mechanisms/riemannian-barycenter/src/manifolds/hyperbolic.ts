@@ -2,7 +2,7 @@ import { asinh, cosh, euclideanNorm, sinh } from '@hypersync/consensus-kit';
 import {
   innerProduct,
   isFiniteVector,
-  OFF,
+  TOLERANCE,
   scaledBy,
   type Chart,
   type Manifold,
@@ -22,13 +22,13 @@ export function hyperbolic(dimension: number): Manifold {
     dimension,
     base,
     uniqueWithin: { mean: Number.POSITIVE_INFINITY, median: Number.POSITIVE_INFINITY },
-    saddle: 1,
+    curvatureScale: 1,
     at: chartAt,
     distance: (a, b) => euclideanNorm(logAtBase(boosted(a, b, -1))),
-    settle(coordinates) {
+    project(coordinates) {
       if (!isFiniteVector(coordinates, dimension + 1)) return null;
-      const settled = onSheet(coordinates.slice(1));
-      return Math.abs(settled[0]! - coordinates[0]!) <= OFF * settled[0]! ? settled : null;
+      const projected = onSheet(coordinates.slice(1));
+      return Math.abs(projected[0]! - coordinates[0]!) <= TOLERANCE * projected[0]! ? projected : null;
     },
     fromTangent: (velocity) => (isFiniteVector(velocity, dimension) ? chartAt(base).exp(velocity) : null),
   };

@@ -24,19 +24,19 @@ export interface Manifold {
    */
   readonly uniqueWithin: { readonly mean: number; readonly median: number };
   /** The c for which all sectional curvatures are at least -c^2; 0 if none is negative. */
-  readonly saddle: number;
+  readonly curvatureScale: number;
   at(point: Point): Chart;
   distance(a: Point, b: Point): number;
   /**
    * Projects coordinates with rounding errors onto the manifold. Returns null if they are too far off or not finite.
    */
-  settle(coordinates: readonly number[]): Point | null;
+  project(coordinates: readonly number[]): Point | null;
   /** The exponential map at the base, for `dimension` orthonormal coordinates. Returns null if they are not finite. */
   fromTangent(velocity: readonly number[]): Point | null;
 }
 
 /** How far coordinates may be off the manifold. */
-export const OFF = 1e-6;
+export const TOLERANCE = 1e-6;
 
 export function isFiniteVector(values: readonly number[], length: number): boolean {
   return values.length === length && values.every((value) => Math.abs(value) < 1e100);

@@ -12,7 +12,7 @@ import {
   transpose,
   type Matrix,
 } from '@hypersync/consensus-kit';
-import { differenceOf, isFiniteVector, OFF, type Chart, type Manifold, type Point } from './manifold.ts';
+import { differenceOf, isFiniteVector, TOLERANCE, type Chart, type Manifold, type Point } from './manifold.ts';
 
 /**
  * Symmetric positive definite n x n matrices in row-major order, with the affine-invariant metric: the distance between
@@ -26,15 +26,15 @@ export function positiveDefinite(n: number): Manifold {
     dimension: (n * (n + 1)) / 2,
     base: identity(n),
     uniqueWithin: { mean: Number.POSITIVE_INFINITY, median: Number.POSITIVE_INFINITY },
-    saddle: Math.sqrt(0.5),
+    curvatureScale: Math.sqrt(0.5),
     at: (point) => chartAt(point, n),
     distance: (a, b) => euclideanNorm(spectrum(whitened(rootOf(a, n), b, n), n).values.map(log)),
-    settle(coordinates) {
+    project(coordinates) {
       if (!isFiniteVector(coordinates, size)) return null;
       const near = symmetrised(coordinates, n);
       const largest = Math.max(...near.map((value) => Math.abs(value)));
       const off = Math.max(...differenceOf(near, coordinates).map((value) => Math.abs(value)));
-      return off <= OFF * largest && cholesky(near, n) !== null ? near : null;
+      return off <= TOLERANCE * largest && cholesky(near, n) !== null ? near : null;
     },
     fromTangent: (velocity) => (isFiniteVector(velocity, (n * (n + 1)) / 2) ? fromTangent(velocity, n) : null),
   };

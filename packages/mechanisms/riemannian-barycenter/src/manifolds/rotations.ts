@@ -9,7 +9,15 @@ import {
   sin,
   transpose,
 } from '@hypersync/consensus-kit';
-import { isFiniteVector, OFF, scaledBy, type Chart, type Manifold, type Point, type Tangent } from './manifold.ts';
+import {
+  isFiniteVector,
+  TOLERANCE,
+  scaledBy,
+  type Chart,
+  type Manifold,
+  type Point,
+  type Tangent,
+} from './manifold.ts';
 
 /**
  * SO(3): rotation matrices, row by row, with the angle of the rotation between them as distance. Its largest sectional
@@ -21,13 +29,13 @@ export function rotations(): Manifold {
     dimension: 3,
     base: identity(3),
     uniqueWithin: { mean: PI / 2, median: PI / 2 },
-    saddle: 0,
+    curvatureScale: 0,
     at: chartAt,
     distance: (a, b) => euclideanNorm(rotationVector(multiply(transpose(a, 3), b, 3))),
-    settle(coordinates) {
+    project(coordinates) {
       if (!isFiniteVector(coordinates, 9)) return null;
       const near = nearestRotation(coordinates);
-      return near?.every((value, i) => Math.abs(value - coordinates[i]!) <= OFF) === true ? near : null;
+      return near?.every((value, i) => Math.abs(value - coordinates[i]!) <= TOLERANCE) === true ? near : null;
     },
     fromTangent: (velocity) => (isFiniteVector(velocity, 3) ? rotationAbout(velocity) : null),
   };

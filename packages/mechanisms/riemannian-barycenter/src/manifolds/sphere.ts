@@ -3,7 +3,7 @@ import {
   differenceOf,
   innerProduct,
   isFiniteVector,
-  OFF,
+  TOLERANCE,
   scaledBy,
   sumOf,
   type Chart,
@@ -19,13 +19,13 @@ export function sphere(dimension: number): Manifold {
     dimension,
     base,
     uniqueWithin: { mean: PI / 2, median: PI / 4 },
-    saddle: 0,
+    curvatureScale: 0,
     at: chartAt,
     distance: angle,
-    settle(coordinates) {
+    project(coordinates) {
       if (!isFiniteVector(coordinates, dimension + 1)) return null;
       const norm = euclideanNorm(coordinates);
-      return Math.abs(norm - 1) <= OFF ? scaledBy(coordinates, 1 / norm) : null;
+      return Math.abs(norm - 1) <= TOLERANCE ? scaledBy(coordinates, 1 / norm) : null;
     },
     fromTangent: (velocity) => (isFiniteVector(velocity, dimension) ? chartAt(base).exp([...velocity, 0]) : null),
   };
