@@ -31,7 +31,10 @@ function onChange(check: (node: NodeView, isNewLife: boolean) => string | null):
   };
 }
 
-/** A mutation under `name` adds at most `most`: the total never falls, and is never more than all mutations can have made it. */
+/**
+ * A mutation under `name` adds at most `most`: the total never falls, and is never more than all mutations can have
+ * made it.
+ */
 export function countedOnce(name: string, most: number): Invariant {
   return {
     name: 'what is counted is counted once',

@@ -1,9 +1,9 @@
 import type { CrdtValue, Mutation } from '../src/index.ts';
 
 /*
- * What the types mean, said as plainly as possible: every operation ever made is kept, with the set of operations that its
- * member had seen, and a value is worked out from such a set by going through all of them. No dots, no deltas, no runs, no
- * garbage; nothing is shared with the code that it judges.
+ * What the types mean, said as plainly as possible: every operation ever made is kept, with the set of operations that
+ * its member had seen, and a value is worked out from such a set by going through all of them. No dots, no deltas, no
+ * runs, no garbage; nothing is shared with the code that it judges.
  */
 
 interface Element {
@@ -164,7 +164,9 @@ export class OpSetModel {
     });
   }
 
-  /** Whether `element` hangs, at whatever distance, on the right of `of` (null: the beginning, right of which is all). */
+  /**
+   * Whether `element` hangs, at whatever distance, on the right of `of` (null: the beginning, right of which is all).
+   */
   #isRightOf(element: Element, of: Element | null, all: readonly Element[]): boolean {
     if (of === null) return true;
     for (let each: Element | undefined = element; each !== undefined;) {

@@ -81,7 +81,8 @@ export const simulation: ComplianceOptions<'convergent'> = {
   plugin,
   // Logs so short that whole states travel, parts so small that they travel in several, little room for what is early.
   config: { maxLogDots: 24, maxPartBytes: 4_096, maxEarlyDeltas: 3 },
-  // Thirty rounds of anti-entropy: a few, and twenty until somebody is given up who crashed while it gave its state (`MAX_SILENCE`).
+  // Thirty rounds of anti-entropy: a few, and twenty until somebody is given up who crashed while it gave its state
+  // (`MAX_SILENCE`).
   recoverWithin: 3_000_000,
   badConfigs: [{ maxPartBytes: 1 }, { maxStateBytes: 134_217_728, maxTransferBytes: 134_217_728 }],
   workload: {

@@ -34,7 +34,10 @@ interface Replica {
   matrix: Vector[];
 }
 
-/** Replicas that make deltas from bounded logs, which arrive late, twice or never, and collect their garbage as they may. */
+/**
+ * Replicas that make deltas from bounded logs, which arrive late, twice or never, and collect their garbage as they
+ * may.
+ */
 export class World {
   readonly model = new OpSetModel();
   readonly replicas: readonly Replica[];

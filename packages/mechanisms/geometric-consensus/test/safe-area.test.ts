@@ -13,7 +13,10 @@ const cloud = (dimension: number, size: number, most: number): fc.Arbitrary<Poin
     maxLength: size,
   });
 
-/** A cluster that withstands f lies in d dimensions, with coarse coordinates, so that points often fall on lines and together. */
+/**
+ * A cluster that withstands f lies in d dimensions, with coarse coordinates, so that points often fall on lines and
+ * together.
+ */
 const clusters = fc
   .tuple(fc.integer({ min: 1, max: 4 }), fc.integer({ min: 0, max: 2 }), fc.constantFrom(2, 5, 1000))
   .filter(([d, f]) => (d + 1) * f + 1 <= 9)

@@ -9,7 +9,10 @@ const MOST_LINKS = 12;
 /** No push-pull meanwhile, and a mesh that is as it stays after half a second. */
 const MESH_ALONE = { antiEntropyIntervalMs: 600_000, idleIntervalMs: 600_000, heartbeatMs: 100 };
 
-/** Members that have a rumour after each round, where all to whom it is new tell six others, drawn at random (Demers 1987, section 1.4). */
+/**
+ * Members that have a rumour after each round, where all to whom it is new tell six others, drawn at random (Demers
+ * 1987, section 1.4).
+ */
 function epidemic(size: number, rounds: number): number[] {
   const curve = [1];
   for (let [has, fresh] = [1, 1]; curve.length <= rounds;) {
@@ -61,7 +64,8 @@ describe('a crash', () => {
     const [first, last] = [Math.min(...times), Math.max(...times)];
     const refutable = logOfSize(size);
     expect(first).toBeGreaterThan(refutable);
-    // Somebody probes it within e/(e-1) intervals on average (SWIM, section 3.1), which takes one; then three more confirm.
+    // Somebody probes it within e/(e-1) intervals on average (SWIM, section 3.1), which takes one; then three more
+    // confirm.
     expect(first).toBeLessThan(refutable + 5);
     expect(last - first, 'word of it spreads in a few hops').toBeLessThan(0.01);
     expect(lab.deaths.filter(({ of }) => of !== crashed)).toEqual([]);

@@ -10,7 +10,10 @@ function detail(node: NodeView, key: string): number {
   return typeof value === 'number' ? value : 0;
 }
 
-/** SWIM, section 4.2: at one member, in one life, an incarnation never goes back, and within one the news only gets worse. */
+/**
+ * SWIM, section 4.2: at one member, in one life, an incarnation never goes back, and within one the news only gets
+ * worse.
+ */
 export function knowledgeNeverGoesBack(): Invariant {
   return {
     name: 'what is known of a member never goes back',
@@ -32,7 +35,9 @@ export function knowledgeNeverGoesBack(): Invariant {
   };
 }
 
-/** Only a member itself raises its incarnation, and each of its lives begins above all that is known of those before. */
+/**
+ * Only a member itself raises its incarnation, and each of its lives begins above all that is known of those before.
+ */
 export function incarnationsAreOnesOwn(): Invariant {
   return {
     name: 'incarnations are one’s own',
@@ -70,8 +75,9 @@ interface Opinion {
 }
 
 /**
- * Strong completeness, in probes instead of time: whoever is down while a member probes everybody twice is suspected by it, the
- * member's own evidence counts as a confirmation, and no suspicion outlives its longest time (one probe lasts an interval or more).
+ * Strong completeness, in probes instead of time: whoever is down while a member probes everybody twice is suspected by
+ * it, the member's own evidence counts as a confirmation, and no suspicion outlives its longest time (one probe lasts
+ * an interval or more).
  */
 export function crashesAreDetected(): Invariant {
   return {

@@ -4,7 +4,10 @@ import plugin from '../src/index.ts';
 
 export const SECOND: Micros = 1_000_000;
 
-/** Members in virtual time, where every message takes one hop. Some may stall: they do nothing, and what comes for them waits. */
+/**
+ * Members in virtual time, where every message takes one hop. Some may stall: they do nothing, and what comes for them
+ * waits.
+ */
 export class Lab extends Cluster<'convergent'> {
   readonly #hop: Micros;
   readonly #due = new Map<string, Micros>();

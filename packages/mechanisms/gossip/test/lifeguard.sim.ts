@@ -9,8 +9,8 @@ const LIFEGUARD = { suspicionMultiplier: 1 };
 const PLAIN_SWIM = { ...LIFEGUARD, suspicionStretch: 1, maxSelfDoubt: 0 };
 
 /**
- * Lifeguard's own experiment (Dadgar et al. 2018, section V): some members are starved of processor time again and again, and accuse
- * the others when they wake. How often does anybody declare a member dead that was never stalled?
+ * Lifeguard's own experiment (Dadgar et al. 2018, section V): some members are starved of processor time again and
+ * again, and accuse the others when they wake. How often does anybody declare a member dead that was never stalled?
  */
 function falsePositives(seed: number, config: Readonly<Record<string, number>>): number {
   const lab = new Lab(MEMBERS, HOP, config);

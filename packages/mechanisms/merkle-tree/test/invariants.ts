@@ -14,8 +14,8 @@ import {
 } from '../src/set-proofs.ts';
 
 /**
- * The tree of a node at every so manieth change, and the one just before in the same life; else undefined. Looking at each would
- * take most of a run's time, and what is wrong once mostly stays so.
+ * The tree of a node at every so manieth change, and the one just before in the same life; else undefined. Looking at
+ * each would take most of a run's time, and what is wrong once mostly stays so.
  */
 function newTrees(
   every: number,
@@ -37,7 +37,10 @@ function newTrees(
 
 const rootOf = (tree: Tree): string => Buffer.from(rootHash(tree)).toString('hex');
 
-/** Root equal if and only if set equal: each root is what the README says of the rows alone, computed by another program. */
+/**
+ * Root equal if and only if set equal: each root is what the README says of the rows alone, computed by another
+ * program.
+ */
 export function rootIsThatOfTheSet(): Invariant {
   return {
     name: 'the root is that of the set',
@@ -111,7 +114,10 @@ function number(value: number): Buffer {
   return Buffer.of(...bytes, rest);
 }
 
-/** A row only ever gives way to a later version, and what was deleted does not come back: not while its tombstone is there, not after. */
+/**
+ * A row only ever gives way to a later version, and what was deleted does not come back: not while its tombstone is
+ * there, not after.
+ */
 export function nothingComesBack(): Invariant {
   return {
     name: 'nothing comes back',
@@ -140,8 +146,9 @@ export function nothingComesBack(): Invariant {
 }
 
 /**
- * A repair costs what differs, not what there is (over-streaming: scylladb#2299): a row is fetched where this member's is older or
- * missing, and a whole range where it has nothing. What was asked for before may have come meanwhile, so only what is new counts.
+ * A repair costs what differs, not what there is (over-streaming: scylladb#2299): a row is fetched where this member's
+ * is older or missing, and a whole range where it has nothing. What was asked for before may have come meanwhile, so
+ * only what is new counts.
  */
 export function onlyDifferencesMove(): Invariant {
   return {
@@ -176,8 +183,8 @@ export function onlyDifferencesMove(): Invariant {
 }
 
 /**
- * A light client that knows a node's roots can be convinced of what is there, of what is not, and that each root comes of the one
- * before without loss; and of nothing else.
+ * A light client that knows a node's roots can be convinced of what is there, of what is not, and that each root comes
+ * of the one before without loss; and of nothing else.
  */
 export function proofsAreSound(): Invariant {
   return {

@@ -27,7 +27,9 @@ function pair(size: number, different: number): [KeyedSet, KeyedSet] {
 
 type Reply = { readonly answers: readonly Answer[]; readonly rows: readonly Row[] };
 
-/** Reads the whole tree as the messages would, with what `twist` makes of each reply; null when the session gives up. */
+/**
+ * Reads the whole tree as the messages would, with what `twist` makes of each reply; null when the session gives up.
+ */
 function read(
   mine: KeyedSet,
   theirs: KeyedSet,

@@ -5,8 +5,8 @@ import { tagsGrow } from './invariants.ts';
 const NOTHING = { proposals: 0, timeouts: 0, crashes: 0, losses: 0 } as const;
 
 /**
- * The simulator takes away as many members as the descriptor allows. Where a store may lie, that is one too many for an odd number of
- * members, so campaigns draw that variant for even ones only.
+ * The simulator takes away as many members as the descriptor allows. Where a store may lie, that is one too many for an
+ * odd number of members, so campaigns draw that variant for even ones only.
  */
 const validateConfig: typeof plugin.validateConfig = (config, nodes) => {
   const isOdd = nodes % 2 === 1 && (config['faultyStores'] ?? 0) !== 0;

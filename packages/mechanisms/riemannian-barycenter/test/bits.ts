@@ -6,7 +6,10 @@ import { MANIFOLDS, type ManifoldId } from '../src/manifolds/index.ts';
 const GRAINS = 1 << 20;
 const KINDS: readonly CentreKind[] = ['median', 'mean', 'huber'];
 
-/** A hash over every bit of many centres on a manifold: it must not differ between engines, processors or releases of Node. */
+/**
+ * A hash over every bit of many centres on a manifold: it must not differ between engines, processors or releases of
+ * Node.
+ */
 export function bitsOfCentres(id: ManifoldId, dimension: number, radius: number, clouds = 12): string {
   const manifold = MANIFOLDS[id].make(dimension);
   const random = new Prng(dimension);

@@ -1,4 +1,7 @@
-/** @file The least sum over all points, by a search that uses distances alone: no logarithm, no derivative, no step size. */
+/**
+ * @file The least sum over all points, by a search that uses distances alone: no logarithm, no derivative, no step
+ * size.
+ */
 import type { Reference } from './spaces.ts';
 
 type Vector = readonly number[];
@@ -27,9 +30,9 @@ const SHRINK = 0.5;
 const SHORTEST = 1e-7;
 
 /**
- * The least sum found in the ball around the base: at one of the points, or where a compass search ends, which goes along each
- * axis of the tangent space at the base as long as that is lower, and looks closer where it is not. Sums are convex in the ball, so
- * that there is one lowest place. Never less than the least there is.
+ * The least sum found in the ball around the base: at one of the points, or where a compass search ends, which goes
+ * along each axis of the tangent space at the base as long as that is lower, and looks closer where it is not. Sums are
+ * convex in the ball, so that there is one lowest place. Never less than the least there is.
  */
 export function leastSum(reference: Reference, points: readonly Vector[], options: SumOptions, radius: number): number {
   const sum = (velocity: Vector): number => sumTo(reference, points, reference.fromTangent(velocity), options);

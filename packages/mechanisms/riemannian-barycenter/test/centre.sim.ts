@@ -306,7 +306,9 @@ function tangentLength(manifold: Manifold): number {
   return manifold.at(manifold.base).log(manifold.base).length;
 }
 
-/** Some direction of the tangent space; those of the sphere are at the pole, near enough to the tangent space elsewhere. */
+/**
+ * Some direction of the tangent space; those of the sphere are at the pole, near enough to the tangent space elsewhere.
+ */
 function directionOf(manifold: Manifold, axis: number, i: number): number {
   if (manifold.coordinates === 4 && manifold.dimension === 3) {
     const matrices = [

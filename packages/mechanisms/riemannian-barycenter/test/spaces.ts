@@ -1,4 +1,7 @@
-/** @file What close and within mean on each manifold, in other formulas than the mechanism's, with the engine's own functions. */
+/**
+ * @file What close and within mean on each manifold, in other formulas than the mechanism's, with the engine's own
+ * functions.
+ */
 import type { Prng } from '@hypersync/consensus-kit';
 import type { ApproximateSpace, PossibleInputs } from '@hypersync/testkit/consensus';
 
@@ -129,7 +132,9 @@ export interface ManifoldSpaceOptions {
 const SPOILT = 24;
 const GRAINS = 1 << 20;
 
-/** Readings in a cluster away from the base, so that a member whose reading is forgotten shows; lies at the ball's edge. */
+/**
+ * Readings in a cluster away from the base, so that a member whose reading is forgotten shows; lies at the ball's edge.
+ */
 export function manifoldSpace(options: ManifoldSpaceOptions): ApproximateSpace {
   const { manifold, dimension, radius, epsilon, nodes, robust, tolerance, scale } = options;
   const reference = referenceOf(manifold, dimension);
@@ -183,8 +188,9 @@ function isOn(reference: Reference, manifold: string, point: Vector): boolean {
 }
 
 /**
- * Honest readings within r of one of them keep the median within (1 - a) r / sqrt(1 - 2 a) of it, a the share of lies: any
- * point further out is pulled inwards by more than all liars together (Minsker 2015; on the sphere with sines for lengths).
+ * Honest readings within r of one of them keep the median within (1 - a) r / sqrt(1 - 2 a) of it, a the share of lies:
+ * any point further out is pulled inwards by more than all liars together (Minsker 2015; on the sphere with sines for
+ * lengths).
  */
 function ballProblem(
   reference: Reference,
