@@ -8,7 +8,7 @@ const ROUND: Micros = 100_000;
 const SECOND: Micros = 1_000_000;
 const VALUE_BYTES = 4_000;
 
-/** Members that wrote so many values while nobody heard anybody, each larger than the half of a part, and now do. */
+/** Returns a healed cluster whose members each wrote `values` values, larger than half a part, while isolated. */
 function healed(members: number, values: number, latency: Micros): Cluster<'convergent'> {
   const ids = Array.from({ length: members }, (_, i) => `m${String(i).padStart(2, '0')}`);
   const cluster = new Cluster<'convergent'>(plugin, ids, { latency, config: { maxPartBytes: 4_096 } });
@@ -24,7 +24,7 @@ function healed(members: number, values: number, latency: Micros): Cluster<'conv
   return cluster;
 }
 
-/** Until all that are there have the same state. */
+/** Returns the time until all running members have the same state. */
 function timeToAgree(cluster: Cluster<'convergent'>): Micros {
   const start = cluster.now;
   const here = [...cluster.sites.values()].filter(({ alive }) => alive);

@@ -145,7 +145,7 @@ describe('replicas', () => {
     expect(outcome(mutate('n', add(1)))).toMatchObject({ reason: 'sealed' });
   });
 
-  it('tell a batch in one message', () => {
+  it('broadcast a batch in one message', () => {
     const c = cluster(2);
     c.run();
     const propose = (ticket: number) =>
@@ -169,7 +169,7 @@ describe('replicas', () => {
     expect(c.node('a').status().position!.frontier).toEqual({ a: 1 });
   });
 
-  it('tell the application the new value of what changed, wherever it came from', () => {
+  it('deliver the new value after local and remote changes', () => {
     const c = cluster(2);
     c.propose('a', mutate('n', add(2)), 5, 1);
     c.propose('b', mutate('n', add(3)));
@@ -181,7 +181,7 @@ describe('replicas', () => {
     ]);
     for (let i = 0; i < 65; i++) c.propose('a', mutate('s', setAdd(`e${i}`)));
     const last = c.delivered.get('a')!.at(-1)!;
-    expect([last.key, last.value.length]).toEqual(['s', 0]); // too large to be told with every change
+    expect([last.key, last.value.length]).toEqual(['s', 0]); // too large to include in a decision
   });
 
   it('take as a member’s own mutations only what has that member’s dots', () => {
@@ -189,15 +189,15 @@ describe('replicas', () => {
     c.propose('a', mutate('n', add(1)));
     const [flight] = c.drop((each) => each.to === 'c' && plugin.describeMessage(each.bytes).startsWith('deltas'));
     c.run();
-    c.step('c', { t: 'message', from: 'b', bytes: flight!.bytes }); // b says that it is its own
+    c.step('c', { t: 'message', from: 'b', bytes: flight!.bytes }); // b passes it off as its own
     expect(c.node('c').status().detail).toMatchObject({ forged: 1, entries: 0 });
     c.step('c', { t: 'message', from: 'a', bytes: flight!.bytes });
     expect(c.node('c').status().detail).toMatchObject({ forged: 1, entries: 1 });
   });
 
-  it('believe nobody about mutations of their own', () => {
+  it('reject deltas with local dots that they never issued', () => {
     const [c, other] = [cluster(2), cluster(2)];
-    // The same cluster in another world, where a has mutated twice: b relays a's mutations to this a.
+    // In a copy of the cluster, a has mutated twice. That copy's b relays the mutations to this a.
     other.propose('a', mutate('n', add(1)));
     other.propose('a', mutate('n', add(1)));
     other.run();
@@ -209,7 +209,7 @@ describe('replicas', () => {
   });
 });
 
-/** A digest of a, who has nothing. */
+/** Returns a digest from a, whose state is empty. */
 function digestOf(c: Cluster<'convergent'>): Uint8Array {
   c.elapse(3_000_000, (flight) => flight.from !== 'a');
   return c.drop((flight) => flight.from === 'a').at(-1)!.bytes;

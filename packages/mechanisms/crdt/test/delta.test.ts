@@ -67,7 +67,7 @@ describe('the delta log', () => {
     expect([far.whole, far.delta.entries.length, far.delta.kept.length]).toEqual([true, 17, 1]);
   });
 
-  it('tells of removals of what the peer has, also when this replica never had it', () => {
+  it('includes removals of entries that this replica never held', () => {
     // c learns of x and its removal at once; b has x and hears of the removal from c only.
     const [a, b, c] = [new ReplicaState(3), new ReplicaState(3), new ReplicaState(3)];
     const log = new DeltaLog(c.vector, 100);
@@ -81,7 +81,7 @@ describe('the delta log', () => {
     expect(b.size).toBe(0);
   });
 
-  it('forgets what everybody has', () => {
+  it('prunes stable changes', () => {
     const state = new ReplicaState(2);
     const log = new DeltaLog(state.vector, 100);
     for (let i = 0; i < 5; i++) log.record(state.join(add(state, 0, `e${i}`))!, state.vector);
@@ -177,7 +177,7 @@ describe('a transfer in parts', () => {
     const { id, index } = to.overdue(100)!;
     const gone = reborn.part(100, 1, id, index)!;
     expect(to.receive(100, 2, gone)).toBeNull();
-    expect(to.isReceiving(100)).toBe(true); // somebody else has no say in it
+    expect(to.isReceiving(100)).toBe(true); // another member cannot cancel it
     expect(to.receive(100, 0, gone)).toBeNull();
     expect(to.isReceiving(100)).toBe(false);
   });

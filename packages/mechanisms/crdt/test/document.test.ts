@@ -40,7 +40,7 @@ describe('a text', () => {
     expect(textOf(a)).toBe(' newworld');
   });
 
-  it('that is typed is a few runs, whoever typed what', () => {
+  it('that is typed sequentially takes few runs, whichever member typed it', () => {
     const [a, b] = pair();
     for (let i = 0; i < 1_000; i++) b.apply(a.mutate('t', insert(i, 'x')));
     for (const document of [a, b]) expect(document.save().length).toBeLessThan(1_100);

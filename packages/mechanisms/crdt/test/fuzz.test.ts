@@ -9,12 +9,12 @@ import { DRAFTS, history, NAME, REPLICAS, World } from './world.ts';
 
 const RUNS = Number(process.env['HYPERSYNC_RUNS'] ?? 150);
 const noise = fc.uint8Array({ maxLength: 60 });
-/** One byte set, or cut off there. */
+/** Overwrites one byte, or truncates there. */
 const damage = fc.record({ at: fc.nat(400), byte: fc.integer({ min: -1, max: 255 }) });
 
 function damaged(bytes: Uint8Array, { at, byte }: { at: number; byte: number }): Uint8Array {
-  const address = at % Math.max(1, bytes.length);
-  return byte < 0 ? bytes.slice(0, address) : bytes.with(address, byte);
+  const offset = at % Math.max(1, bytes.length);
+  return byte < 0 ? bytes.slice(0, offset) : bytes.with(offset, byte);
 }
 
 const aType = fc.constantFrom(...(Object.keys(DRAFTS) as TypeName[]));
@@ -34,7 +34,7 @@ describe('bytes from outside', () => {
         const delta = decodeDelta(bytes, REPLICAS);
         if (delta === null) return;
         expect(encodeDelta(delta)).toEqual(bytes);
-        // What is well-formed may still lie; whoever takes it in stays whole.
+        // A well-formed delta can still be false. Joining it must leave the state usable.
         const state = new ReplicaState(REPLICAS);
         if (state.accepts(delta)) state.join(delta);
         expect(() => [state.root(), valuesOf(state.node(NAME)), state.clone().root()]).not.toThrow();

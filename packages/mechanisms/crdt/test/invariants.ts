@@ -31,10 +31,7 @@ function onChange(check: (node: NodeView, isNewLife: boolean) => string | null):
   };
 }
 
-/**
- * A mutation under `name` adds at most `most`: the total never falls, and is never more than all mutations can have
- * made it.
- */
+/** The total never decreases or exceeds what all mutations can add. Each mutation of `name` adds at most `most`. */
 export function countedOnce(name: string, most: number): Invariant {
   return {
     name: 'what is counted is counted once',
@@ -53,7 +50,7 @@ export function countedOnce(name: string, most: number): Invariant {
   };
 }
 
-/** Elements and fields that begin with `keep` are removed by nobody: who has one once, has it. */
+/** No client removes elements or fields that start with `keep`, so they must never disappear. */
 export function whatNobodyRemovesStays(...names: readonly string[]): Invariant {
   return {
     name: 'what nobody removes stays',
@@ -76,7 +73,7 @@ function namesIn(value: CrdtValue): string[] {
   return value.type === 'or-map' ? value.fields.map(([field]) => field) : [];
 }
 
-/** Where all have all and this member knows it, deleted elements are left only where they hold two others together. */
+/** Once a member knows that all are up to date, it keeps only tombstones with at least two children. */
 export function whatAllKnowDeletedHoldsNoPlace(): Invariant {
   return {
     name: 'what all know deleted holds no place',

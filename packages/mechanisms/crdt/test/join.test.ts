@@ -40,7 +40,7 @@ describe.each(TYPES)('join of %s', (type) => {
     );
   });
 
-  it('tells its irredundant part: with that alone it comes to the same, and the second time there is none', () => {
+  it('returns the irredundant part of a delta, which is empty when the delta is joined again', () => {
     fc.assert(
       fc.property(history(type, 30), (events) => {
         const [a, b] = statesAfter(events);

@@ -8,7 +8,7 @@ const HOUR = 3_600 * SECOND;
 const YEAR = 365 * 24 * HOUR;
 const TODAY = 1_700_000_000 * SECOND;
 
-/** Members with clocks of their own, asked as a host asks them: with the time before every batch, if they want it. */
+/** Members with separate clocks. As in a host, each batch starts with a clock input if the mechanism wants one. */
 class Members extends Cluster<'convergent'> {
   /** How far the clock of a member is ahead of the true time. */
   readonly ahead = new Map<string, Micros>();
@@ -24,7 +24,7 @@ class Members extends Cluster<'convergent'> {
     super.step(id, ...(wantsClock(plugin.descriptor) ? [clock] : []), ...inputs);
   }
 
-  /** A second after whatever was last. */
+  /** Writes one second after the previous event. */
   write(id: string, text: string): void {
     this.now += SECOND;
     const value = encodeMutation({ type: 'lww-register', action: 'set', value: new TextEncoder().encode(text) });
@@ -32,7 +32,7 @@ class Members extends Cluster<'convergent'> {
     expect(this.outcomes.get(ticket)?.kind).toBe('committed');
   }
 
-  /** Whatever was under way is lost; what is missing is asked for. */
+  /** Drops the messages in flight and lets anti-entropy repair the loss. */
   meet(): string {
     this.drop();
     this.elapse(5 * SECOND);
@@ -90,7 +90,7 @@ describe('a write that replaced another', () => {
     members.ahead.set('b', YEAR);
     members.write('b', 'from next year');
     members.write('a', 'had not heard of it');
-    expect(members.meet()).toBe('from next year'); // nobody can tell which of two clocks is wrong
+    expect(members.meet()).toBe('from next year'); // the mechanism cannot know which clock is wrong
     members.write('a', 'had');
     expect(members.meet()).toBe('had');
     for (const text of ['1', '2', '3']) members.write('c', text);

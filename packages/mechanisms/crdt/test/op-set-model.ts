@@ -1,15 +1,14 @@
 import type { CrdtValue, Mutation } from '../src/index.ts';
 
 /*
- * What the types mean, said as plainly as possible: every operation ever made is kept, with the set of operations that
- * its member had seen, and a value is worked out from such a set by going through all of them. No dots, no deltas, no
- * runs, no garbage; nothing is shared with the code that it judges.
+ * A reference model of the types. It keeps every operation with the set of operations that its author had seen, and
+ * computes values by scanning them. It shares no code or data structures with the implementation.
  */
 
 interface Element {
   readonly id: string;
   readonly author: number;
-  /** How many elements the author had made before, in all sequences and with all other mutations. */
+  /** The author's event count before this element, over all objects. */
   readonly rank: number;
   readonly unit: unknown;
   readonly parent: string | null;
@@ -22,7 +21,7 @@ interface Operation {
   readonly seen: ReadonlySet<number>;
   readonly path: readonly string[];
   readonly leaf: Mutation;
-  /** Of a last-writer-wins register. */
+  /** The timestamp of a last-writer-wins write. */
   readonly stamp: number;
   readonly inserted: readonly Element[];
   readonly deleted: readonly string[];
@@ -32,7 +31,7 @@ export class OpSetModel {
   readonly #operations: Operation[] = [];
   readonly #rank: number[] = [];
 
-  /** What a member does who has seen `seen`; returns the operation's number. */
+  /** Records a mutation by a member that has seen `seen`. Returns the operation's index. */
   perform(author: number, seen: ReadonlySet<number>, mutation: Mutation): number {
     let leaf = mutation;
     const path: string[] = [];
@@ -164,9 +163,7 @@ export class OpSetModel {
     });
   }
 
-  /**
-   * Whether `element` hangs, at whatever distance, on the right of `of` (null: the beginning, right of which is all).
-   */
+  /** Whether `element` is in the right subtree of `of`. Null is the start of the sequence. */
   #isRightOf(element: Element, of: Element | null, all: readonly Element[]): boolean {
     if (of === null) return true;
     for (let each: Element | undefined = element; each !== undefined;) {

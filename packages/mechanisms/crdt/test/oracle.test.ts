@@ -28,7 +28,7 @@ describe.each(TYPES)('%s, held against the replay of all operations', (type) => 
     );
   });
 
-  it('keeps no more than what lives, once all have all', () => {
+  it('keeps only live state once all replicas are up to date', () => {
     fc.assert(
       fc.property(history(type), (events) => {
         const world = new World(100);

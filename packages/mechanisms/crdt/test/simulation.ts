@@ -15,7 +15,7 @@ function setMutation(random: Prng, { id }: OperationDraft): Mutation {
   return { type, action: random.chance(1, 3) ? 'remove' : 'add', element: `e${random.nextInt(4)}` };
 }
 
-/** Places are near the beginning, so that members meet there; one beyond the end is refused. */
+/** Uses indexes near the start, so that members conflict. An index past the end is rejected. */
 function textMutation(random: Prng, { id }: OperationDraft): Mutation {
   const type = 'text';
   if (random.chance(1, 20)) return { type, action: 'clear' };
@@ -42,7 +42,7 @@ function mapMutation(random: Prng, draft: OperationDraft, depth = 0): Mutation {
   return { type, action: 'update', field, mutation: depth > 2 ? textMutation(random, draft) : leaf };
 }
 
-/** One type per name, so that clients meet on all of them. */
+/** One type per name, so that clients conflict on every type. */
 function randomMutation(random: Prng, draft: OperationDraft): Mutation {
   switch (Number(draft.key.slice(1)) % 8) {
     case 0:
@@ -76,13 +76,12 @@ const detail = (
   node: { readonly status: { readonly detail: Readonly<Record<string, unknown>> } | null },
 ) => Number(node.status?.detail[name]);
 
-/** How this mechanism is simulated: by the compliance suite, the long runs, the planted bugs and the explorer alike. */
+/** Simulation options shared by the compliance suite, the long runs, the planted bugs and the explorer. */
 export const simulation: ComplianceOptions<'convergent'> = {
   plugin,
-  // Logs so short that whole states travel, parts so small that they travel in several, little room for what is early.
+  // Small limits force full-state transfers, multi-part transfers and overflows of the out-of-order buffer.
   config: { maxLogDots: 24, maxPartBytes: 4_096, maxEarlyDeltas: 3 },
-  // Thirty rounds of anti-entropy: a few, and twenty until somebody is given up who crashed while it gave its state
-  // (`MAX_SILENCE`).
+  // Thirty anti-entropy rounds: twenty to abandon a transfer from a crashed member (`MAX_SILENCE`), plus a margin.
   recoverWithin: 3_000_000,
   badConfigs: [{ maxPartBytes: 1 }, { maxStateBytes: 134_217_728, maxTransferBytes: 134_217_728 }],
   workload: {

@@ -10,7 +10,7 @@ import { OpSetModel } from './op-set-model.ts';
 export const REPLICAS = 3;
 export const NAME = 'o';
 
-/** A mutation for whatever state it meets: places in sequences are given in thousandths. */
+/** A mutation that fits any state: sequence indexes are given in thousandths of the length. */
 export type Draft = Mutation;
 
 export type Event =
@@ -30,14 +30,11 @@ interface Replica {
   state: ReplicaState;
   readonly log: DeltaLog;
   readonly seen: Set<number>;
-  /** What each is known to have. */
+  /** The known vector of each replica. */
   matrix: Vector[];
 }
 
-/**
- * Replicas that make deltas from bounded logs, which arrive late, twice or never, and collect their garbage as they
- * may.
- */
+/** Replicas with bounded logs and garbage collection, whose deltas arrive late, twice or never. */
 export class World {
   readonly model = new OpSetModel();
   readonly replicas: readonly Replica[];
@@ -78,14 +75,14 @@ export class World {
     this.letters.push({ to, bytes: encodeDelta(delta), seen: new Set(seen), matrix: rows });
   }
 
-  /** One of the letters that wait for `at`, which stays where it is and may come again. */
+  /** Delivers a pending message to `at`. It stays pending, so it can be delivered again. */
   receive(at: number, which: number): void {
     const waiting = this.letters.filter(({ to }) => to === at);
     const letter = waiting[which % Math.max(1, waiting.length)];
     if (letter !== undefined) this.#take(at, letter);
   }
 
-  /** One tells what it has, the other answers with all that it lacks. */
+  /** Runs one anti-entropy exchange. */
   meet(from: number, to: number): void {
     if (from === to) return;
     this.replicas[from]!.matrix[to] = this.replicas[to]!.state.vector;
@@ -112,7 +109,7 @@ export class World {
     state.collectGarbage(meetVectors(matrix), matrix.reduce(joinVectors));
   }
 
-  /** Everybody hears everything, and that everybody has. */
+  /** Synchronizes until all replicas are up to date and know that the others are. */
   settle(): void {
     this.letters.length = 0;
     for (let round = 0; round < 3; round++) {
@@ -131,7 +128,7 @@ export class World {
   }
 }
 
-/** With the places in thousandths turned into indexes; null where there is nothing to delete. */
+/** Resolves a draft's relative positions to indexes. Returns null if there is nothing to delete. */
 export function settled(draft: Draft, values: readonly CrdtValue[]): Mutation | null {
   if (draft.type === 'or-map' && draft.action === 'update') {
     const map = values.find(({ type }) => type === 'or-map');
@@ -223,7 +220,7 @@ const FLAT = {
   ),
 } satisfies { readonly [T in Exclude<TypeName, 'or-map'>]: fc.Arbitrary<Mutation> };
 
-/** Maps in maps. No counters below: what a removal leaves of one that is counted on meanwhile is said in the README. */
+/** Nested maps. Counters are left out, because a removed counter can return with its whole share (see the README). */
 const map: fc.Arbitrary<Mutation> = fc.letrec<{ map: Mutation; leaf: Mutation }>((tie) => ({
   leaf: fc.oneof(FLAT['mv-register'], FLAT['or-set'], FLAT.text, FLAT.list, FLAT['lww-register']),
   map: fc.oneof(

@@ -3,7 +3,7 @@ import { attacker, ATTACKERS, simulate, type Attacker } from '@hypersync/testkit
 import type { Op } from '@hypersync/interface';
 import { simulation } from './simulation.ts';
 
-/** An honest member but for its readings: it puts in one after the other, whatever its clients say. */
+/** An attacker that follows the protocol but keeps submitting readings of its own choice. */
 function lying(name: string, reading: (n: number, dimension: number) => number[]): Attacker {
   return attacker(name, ({ init }) => {
     let next = init.now + 5000;

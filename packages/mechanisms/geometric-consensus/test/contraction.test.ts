@@ -7,7 +7,7 @@ type Point = readonly number[];
 
 const MOST = 1 << 20;
 
-/** Honest values and lies of one round, and which n - f .. n of them two members have, n - f in common. */
+/** Generates the correct and Byzantine values of a round, and two members' subsets that share n - f of them. */
 function rounds(validity: Validity, dimension: number, n: number) {
   const f = faultsOf(validity, dimension, n);
   const point = fc.array(fc.integer({ min: -MOST, max: MOST }), { minLength: dimension, maxLength: dimension });

@@ -13,10 +13,7 @@ const cloud = (dimension: number, size: number, most: number): fc.Arbitrary<Poin
     maxLength: size,
   });
 
-/**
- * A cluster that withstands f lies in d dimensions, with coarse coordinates, so that points often fall on lines and
- * together.
- */
+/** Point sets that tolerate f faults in d dimensions. Coarse coordinates make collinear and equal points common. */
 const clusters = fc
   .tuple(fc.integer({ min: 1, max: 4 }), fc.integer({ min: 0, max: 2 }), fc.constantFrom(2, 5, 1000))
   .filter(([d, f]) => (d + 1) * f + 1 <= 9)
@@ -51,7 +48,7 @@ describe('the safe area', () => {
     );
   });
 
-  it('is the one point where four points have a Radon point, and empty for three in the plane with a lie', () => {
+  it('is the Radon point of four points, and empty for three points in the plane with one fault', () => {
     const square = [
       [0, 0],
       [10, 0],
@@ -100,7 +97,7 @@ describe('the safe area', () => {
     expect(safeMidpoint(line, 1, 1)).toEqual([6, 3, 8]); // half-way between the second and the fourth, rounded
   });
 
-  it('ignores one liar however far out it is', () => {
+  it('ignores one Byzantine value at any distance', () => {
     const honest = [
       [0, 0],
       [4, 0],

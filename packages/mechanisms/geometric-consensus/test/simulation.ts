@@ -5,7 +5,7 @@ import { broadcastAgrees, halves, sharesValues, staysInside } from './invariants
 
 const EPSILON = 1;
 
-/** How this mechanism is simulated: by the compliance suite, the long runs and the planted bugs alike. */
+/** Simulation options shared by the compliance suite, the long runs and the planted bugs. */
 export const simulation: ComplianceOptions<'approximate'> = {
   plugin,
   config: {

@@ -6,13 +6,10 @@ const HOP = 1_000;
 /** The defaults of `meshDegree` and `meshHigh`. */
 const DEGREE = 6;
 const MOST_LINKS = 12;
-/** No push-pull meanwhile, and a mesh that is as it stays after half a second. */
+/** Disables push-pull, and lets the mesh stabilize within half a second. */
 const MESH_ALONE = { antiEntropyIntervalMs: 600_000, idleIntervalMs: 600_000, heartbeatMs: 100 };
 
-/**
- * Members that have a rumour after each round, where all to whom it is new tell six others, drawn at random (Demers
- * 1987, section 1.4).
- */
+/** Expected reach per round if each newly informed member pushes to six random peers (Demers 1987, section 1.4). */
 function epidemic(size: number, rounds: number): number[] {
   const curve = [1];
   for (let [has, fresh] = [1, 1]; curve.length <= rounds;) {

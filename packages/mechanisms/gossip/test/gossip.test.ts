@@ -110,7 +110,7 @@ describe('rumours', () => {
   });
 
   it('of this member come from this member alone', () => {
-    // Elsewhere a has published; here it has not. The b of elsewhere answers a's digest with a's rumour.
+    // Member a has published only in the other cluster, whose b answers this a's digest with that rumour.
     const [here, elsewhere] = [cluster(2), cluster(2)];
     elsewhere.propose('a', publish('numbered by another life'));
     elsewhere.run();
@@ -147,7 +147,7 @@ describe('rumours', () => {
     expect(order(c, 'b').toSorted()).toEqual(['one', 'two']);
   });
 
-  it('go on after a crash while the others are away, as far as these had all before', () => {
+  it('can be published after a restart while up-to-date peers are unreachable', () => {
     const c = cluster(2, { maxUnstableRumours: 16, history: 2 });
     for (let i = 0; i < 3; i++) {
       for (let n = 0; n < 10; n++) c.propose('a', publish(`${n}`));
@@ -187,20 +187,23 @@ describe('members', () => {
     for (const id of c.ids) expect(detail(c, id)['members']).toMatch(/e=alive@([1-9])/);
   });
 
-  it.each(['suspect', 'left'] as const)('outlive a lie that leaves no incarnation to refute it with (%s)', (health) => {
-    const c = cluster(3);
-    c.elapse(1_000_000);
-    for (const incarnation of [2 ** 53 - 2, 2 ** 52]) {
-      const claims = [{ member: 0, health, incarnation, accuser: 0 }];
-      const lie = encodeMessage(1, { claims, body: { type: 'graft' } });
-      for (const to of ['a', 'c']) c.step(to, { t: 'message', from: 'b', bytes: lie });
-      c.crash('a');
-      c.elapse(60_000_000);
-      for (const id of c.ids) expect(detail(c, id)).toMatchObject({ alive: 3, malformed: 0 });
-    }
-  });
+  it.each(['suspect', 'left'] as const)(
+    'survive a false claim with an incarnation too high to refute (%s)',
+    (health) => {
+      const c = cluster(3);
+      c.elapse(1_000_000);
+      for (const incarnation of [2 ** 53 - 2, 2 ** 52]) {
+        const claims = [{ member: 0, health, incarnation, accuser: 0 }];
+        const lie = encodeMessage(1, { claims, body: { type: 'graft' } });
+        for (const to of ['a', 'c']) c.step(to, { t: 'message', from: 'b', bytes: lie });
+        c.crash('a');
+        c.elapse(60_000_000);
+        for (const id of c.ids) expect(detail(c, id)).toMatchObject({ alive: 3, malformed: 0 });
+      }
+    },
+  );
 
-  it('are accused by nobody for one bad link', () => {
+  it('are not suspected because of one bad link', () => {
     const c = cluster(5);
     c.elapse(
       60_000_000,
@@ -213,13 +216,13 @@ describe('members', () => {
 describe('a member that stops in order', () => {
   const leave = (c: Cluster<'convergent'>, id: string, to: string | null = null): string | undefined => {
     c.step(id, { t: 'transfer', ticket: 900, to });
-    c.run(); // what it said is on its way
+    c.run(); // its announcement is in flight
     return c.outcomes.get(900)?.kind;
   };
   const after = (c: Cluster<'convergent'>, gone: string): void =>
     c.elapse(60_000_000, (flight) => flight.from !== gone && flight.to !== gone);
 
-  it('says so in its last step, and nobody suspects it', () => {
+  it('announces its leave in its last step and is not suspected', () => {
     const c = cluster(8);
     c.elapse(5_000_000);
     expect(leave(c, 'd')).toBe('committed');
@@ -228,7 +231,7 @@ describe('a member that stops in order', () => {
       expect(detail(c, id)).toMatchObject({ left: 1, suspect: 0, dead: 0, refuted: 0 });
   });
 
-  it('is alive for everybody again when it is back', () => {
+  it('is alive in all views after it returns', () => {
     const c = cluster(5);
     c.elapse(5_000_000);
     leave(c, 'd');
@@ -238,7 +241,7 @@ describe('a member that stops in order', () => {
     for (const id of c.ids) expect(detail(c, id)).toMatchObject({ alive: 5, left: 0 });
   });
 
-  it('has nobody in particular to hand anything to', () => {
+  it('rejects a transfer to a named member', () => {
     expect(leave(cluster(3), 'a', 'b')).toBe('rejected');
   });
 });
@@ -255,7 +258,7 @@ describe('the end of the epoch', () => {
     expect(others.length).toBe(3);
     for (const other of others) expect(other).toEqual(first);
     expect(first!.position.frontier).toEqual({ a: 1 });
-    // Who has sealed has left: it may be gone for ever, and nobody suspects it.
+    // A sealed member has left, so it is never suspected.
     c.elapse(60_000_000, (flight) => flight.from !== 'd' && flight.to !== 'd');
     for (const id of ['a', 'b', 'c']) expect(detail(c, id)).toMatchObject({ left: 4, suspect: 0, dead: 0 });
   });

@@ -10,10 +10,7 @@ function detail(node: NodeView, key: string): number {
   return typeof value === 'number' ? value : 0;
 }
 
-/**
- * SWIM, section 4.2: at one member, in one life, an incarnation never goes back, and within one the news only gets
- * worse.
- */
+/** SWIM, section 4.2: between restarts, known incarnations never decrease, and within one the state only worsens. */
 export function knowledgeNeverGoesBack(): Invariant {
   return {
     name: 'what is known of a member never goes back',
@@ -35,9 +32,7 @@ export function knowledgeNeverGoesBack(): Invariant {
   };
 }
 
-/**
- * Only a member itself raises its incarnation, and each of its lives begins above all that is known of those before.
- */
+/** Only a member itself raises its incarnation, and it restarts above every incarnation that others know. */
 export function incarnationsAreOnesOwn(): Invariant {
   return {
     name: 'incarnations are one’s own',
@@ -57,7 +52,7 @@ export function incarnationsAreOnesOwn(): Invariant {
           if (view.incarnationOf(m) > (highest.get(node.id) ?? 0))
             return `${changed.id} holds ${node.id}@${view.incarnationOf(m)}, which it never was`;
           const known = viewOf(node)?.incarnationOf(self) ?? -1;
-          // 0 is what everybody assumes of a member that was never heard.
+          // 0 is the default for a member that has never been heard from.
           if (isNewLife && !isFirst && known > 0 && known >= view.ownIncarnation)
             return `${changed.id} begins a life as @${view.ownIncarnation}, and ${node.id} knows one as @${known}`;
         }
@@ -67,7 +62,7 @@ export function incarnationsAreOnesOwn(): Invariant {
   };
 }
 
-/** What one member has been thinking of another, and how often it has probed since. */
+/** One member's view of another, and its probe count when that view last changed. */
 interface Opinion {
   readonly life: string;
   readonly text: string;
@@ -75,9 +70,8 @@ interface Opinion {
 }
 
 /**
- * Strong completeness, in probes instead of time: whoever is down while a member probes everybody twice is suspected by
- * it, the member's own evidence counts as a confirmation, and no suspicion outlives its longest time (one probe lasts
- * an interval or more).
+ * Strong completeness, counted in probes. A member that is down for two full probe rounds is suspected, a failed probe
+ * counts as a confirmation, and no suspicion outlasts the maximum timeout.
  */
 export function crashesAreDetected(): Invariant {
   return {
@@ -114,7 +108,7 @@ export function crashesAreDetected(): Invariant {
   };
 }
 
-/** A member carries no more links than the configuration says, whoever knocks. */
+/** A member never has more than `meshHigh` links. */
 export function linksAreBounded(): Invariant {
   return {
     name: 'links are bounded',
@@ -126,7 +120,7 @@ export function linksAreBounded(): Invariant {
   };
 }
 
-/** What a member waits to be given is not there yet: promises are at most as many as the rumours that it lacks. */
+/** A member has no more outstanding requests than missing rumours. */
 export function promisesAreLacking(): Invariant {
   return {
     name: 'promises are lacking',
@@ -134,7 +128,7 @@ export function promisesAreLacking(): Invariant {
       const published = new Map<string, number>();
       return (nodes, changed) => {
         const members = ['alive', 'suspect', 'dead', 'left'].reduce((sum, health) => sum + detail(changed, health), 0);
-        // Attackers are not seen, nor what they have published.
+        // Attackers and their rumours are not observable.
         if (!(changed.mechanism instanceof Gossip) || nodes.length < members) return null;
         const own = changed.mechanism.ownCounter;
         published.set(changed.id, Math.max(published.get(changed.id) ?? 0, own));

@@ -45,14 +45,14 @@ export class Lab extends Cluster<'convergent'> {
     }
   }
 
-  /** As an event loop has it: who wakes from a stall sees its timers first, and the answers after. */
+  /** As in an event loop, a member that resumes from a stall runs its timers before it reads its messages. */
   #wake(id: string, flights: Cluster<'convergent'>['flights']): void {
     if ((this.#due.get(id) ?? 0) <= this.now) this.step(id, { t: 'time' });
     if (flights.length > 0)
       this.step(id, ...flights.map(({ from, bytes }) => ({ t: 'message', from, bytes }) as const));
   }
 
-  /** Views are told as `name=health@incarnation`, in the order of the names. */
+  /** Records new deaths from the status, which lists members in order as `name=health@incarnation`. */
   #observe(id: string): void {
     const view = String(this.node(id).status().detail['members']);
     const before = this.#views.get(id) ?? '';

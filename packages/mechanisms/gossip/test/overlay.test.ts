@@ -27,7 +27,7 @@ describe('the mesh', () => {
     expect(mesh.maintain(1, good, new Prng(1))).toEqual({ grafted: [], pruned: [] });
   });
 
-  it('lets nobody in above the upper limit, and refuses during back-off', () => {
+  it('refuses grafts above the upper limit and during backoff', () => {
     const mesh = new Mesh(PEERS, LIMITS);
     for (let peer = 1; peer <= 12; peer++) expect(mesh.grafted(0, peer, good)).toBe(true);
     expect(mesh.grafted(0, 13, good)).toBe(false);
@@ -92,7 +92,7 @@ describe('lazy push', () => {
     expect(lazy.advertisedSpans).toEqual([]);
   });
 
-  it('asks one at a time, again after a heartbeat, and tells who did not keep the promise', () => {
+  it('requests from one peer at a time, retries after a heartbeat and reports broken promises', () => {
     const lazy = new LazyPush(1_000);
     expect(lazy.advertised(0, 4, [span(1, 3)], lacking)).toEqual([span(1, 3)]);
     expect(lazy.advertised(0, 5, [span(2, 4)], lacking)).toEqual([span(4, 4)]);

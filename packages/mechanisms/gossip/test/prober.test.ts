@@ -37,7 +37,7 @@ describe('probing', () => {
     expect(new Set(targets.slice(5))).toEqual(new Set([1, 2, 3, 4, 5]));
   });
 
-  it('asks three others before it suspects, and suspects nobody who answers any way', () => {
+  it('probes through three helpers first, and accepts a direct or indirect ack', () => {
     const { prober, tick } = start();
     const { target, sequence } = pinged(tick(1_000));
     expect(tick(1_299)).toEqual([]);
@@ -54,13 +54,13 @@ describe('probing', () => {
     expect(prober.doubt).toBe(0);
   });
 
-  it('suspects who answered neither, and doubts itself the more the more helpers are silent, too', () => {
+  it('suspects a silent target, and raises its local health multiplier for each silent helper', () => {
     const { prober, tick } = start();
     const { target } = pinged(tick(1_000));
     tick(1_300);
     expect(tick(2_000)[0]).toEqual({ kind: 'suspect', target });
     expect(prober.doubt).toBe(3);
-    expect(tick(3_199)).toEqual([]); // four times as patient now: 4 x 300 to the requests, 4 x 1000 to the next
+    expect(tick(3_199)).toEqual([]); // the timeout and interval are now four times as long: 4 x 300 and 4 x 1000
     expect(tick(3_200)).toHaveLength(4);
     const { target: next, sequence } = pinged(tick(6_000));
     expect(prober.doubt).toBe(6);
@@ -78,7 +78,7 @@ describe('probing', () => {
     expect(prober.doubt).toBe(0);
   });
 
-  it('counts each helper once, and nobody else as one', () => {
+  it('counts one nack per helper and none from other members', () => {
     const { prober, tick } = start();
     const { target, sequence } = pinged(tick(1_000));
     const [first] = tick(1_300);
@@ -88,17 +88,17 @@ describe('probing', () => {
     expect(prober.doubt).toBe(2);
   });
 
-  it('tells who asked, in time, that the target is silent', () => {
+  it('sends a nack to the requester before its timeout', () => {
     const { prober, tick } = start();
     const own = prober.relay(0, 4, 77, 2);
     expect(prober.deadline).toBe(240);
     expect(tick(239)).toEqual([]);
     expect(tick(240)).toEqual([{ kind: 'nack', to: 4, about: 2, sequence: 77 }]);
     expect(tick(500)).toEqual([]);
-    expect(prober.answered(2, own)).toMatchObject({ to: 4, theirs: 77 }); // late, and still good news
+    expect(prober.answered(2, own)).toMatchObject({ to: 4, theirs: 77 }); // a late ack is still forwarded
   });
 
-  it('leaves in peace who has left', () => {
+  it('does not probe a member that has left', () => {
     const { tick } = start(3);
     const known: Known = { isAlive: () => true, hasLeft: (member) => member === 1 };
     const targets = Array.from({ length: 8 }, (_, i) => pinged(tick((i + 1) * 20_000, known)).target);
@@ -123,7 +123,7 @@ describe('probing', () => {
     expect(tick(2_000).some((action) => action.kind === 'suspect')).toBe(true);
   });
 
-  it('hands an answer on to the member that it pinged for, once', () => {
+  it('forwards an ack to the requester once', () => {
     const { prober } = start();
     const own = prober.relay(0, 4, 77, 2);
     expect(prober.answered(3, own)).toBeNull(); // about somebody else
@@ -148,7 +148,7 @@ describe('what is said to a member', () => {
     membership.startIncarnation(1);
     const accusation = { member: 1, health: 'suspect' as const, incarnation: 4, accuser: 2 };
     membership.merge(0, [accusation]);
-    for (let i = 0; i < 50; i++) membership.claimsFor(2, 1_000); // until it is no news any more
+    for (let i = 0; i < 50; i++) membership.claimsFor(2, 1_000); // exhausts the retransmissions
     expect(membership.hasUpdates).toBe(false);
     expect(membership.claimsFor(1, 1_000)).toEqual([accusation]);
     expect(membership.claimsFor(2, 1_000)).toEqual([]);
@@ -161,7 +161,7 @@ describe('what is said to a member', () => {
     expect([1, 2, 3].map((member) => membership.view.accusersOf(member).length).reduce((a, b) => a + b)).toBe(4);
   });
 
-  it('hurries to probe whom the failure detector holds dead, and accuses nobody for that', () => {
+  it('prioritizes a member that the failure detector reports, without suspecting it', () => {
     const membership = new Membership(0, 0, 50, readConfig({}));
     membership.advise(33, 7.9);
     membership.advise(44, 8);
@@ -185,7 +185,7 @@ describe('what is said to a member', () => {
   });
 });
 
-describe('news of members', () => {
+describe('a membership update', () => {
   const claim = (member: number, incarnation = 1) => ({
     member,
     health: 'alive' as const,
@@ -205,7 +205,7 @@ describe('news of members', () => {
     expect(members(1_000)).toEqual([]);
   });
 
-  it('is replaced by newer news of the same member', () => {
+  it('is replaced by a newer update about the same member', () => {
     const queue = new ClaimQueue(2);
     queue.push(claim(1, 1));
     queue.take(1_000);

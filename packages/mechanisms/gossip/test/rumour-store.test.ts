@@ -33,7 +33,7 @@ describe('the rumours of a member', () => {
     expect(store.accepts(rumour(1, 4_097))).toBe(false);
     for (let counter = 2; counter <= 16; counter++) store.add(rumour(1, counter, 1_048_576));
     expect(store.accepts(rumour(1, 17, 1_048_576))).toBe(false);
-    expect(store.accepts(rumour(1, 1, 1_048_576))).toBe(true); // what fills the hole is always welcome
+    expect(store.accepts(rumour(1, 1, 1_048_576))).toBe(true); // a rumour that fills the gap is always accepted
     store.add(rumour(1, 1));
     expect(store.accepts(rumour(1, 18, 1_048_576))).toBe(true);
   });
@@ -53,7 +53,7 @@ describe('the rumours of a member', () => {
     expect(store.counters['keptBytes']).toBe(2 * rumourBytes(rumour(0, 4)));
   });
 
-  it('are given to who lacks them, oldest first, the origins in turn, as many as fit and at least one', () => {
+  it('are sent to a lagging peer oldest first and round-robin, within the budget but at least one', () => {
     const store = new RumourStore(0, 2, 10);
     for (const [origin, counter] of [
       [1, 1],
@@ -68,7 +68,7 @@ describe('the rumours of a member', () => {
     expect(store.missing([2, 2], [], 1)).toEqual({ rumours: [], complete: true });
   });
 
-  it('are not given twice because of a hole that nobody here can fill', () => {
+  it('are not resent because of an unfillable gap', () => {
     const [giver, taker] = [new RumourStore(0, 3, 10), new RumourStore(2, 3, 10)];
     // The first rumour of member 0 is at neither; more of its later ones than fit a message are at both.
     for (const store of [giver, taker])

@@ -21,7 +21,7 @@ function heard(cluster: Cluster<'convergent'>, id: string): readonly string[] {
 }
 
 describe('signed rumours', () => {
-  it('reach everybody through others, and are believed', () => {
+  it('reach all members through relays and are accepted', () => {
     const cluster = new Cluster(plugin, THREE, { config });
     cluster.passes = ({ from, to }) => from !== 'a' || to !== 'c';
     cluster.propose('a', publish('from a'));

@@ -23,7 +23,7 @@ const config = {
   pruneBackoffMs: 500,
 };
 
-/** How this mechanism is simulated: by the compliance suite, the long runs, the planted bugs and the explorer alike. */
+/** Simulation options shared by the compliance suite, the long runs, the planted bugs and the explorer. */
 export const simulation: ComplianceOptions<'convergent'> = {
   plugin,
   config,

@@ -15,7 +15,7 @@ const claim = (member: number, health: Health, incarnation: number, accuser = me
 });
 
 describe('the SWIM view', () => {
-  it('lets the higher incarnation win, and worse news within one', () => {
+  it('prefers the higher incarnation, then the worse state', () => {
     const v = view();
     expect(v.merge(0, claim(1, 'alive', 3))).toBe(true);
     expect(v.merge(0, claim(1, 'suspect', 2, 2))).toBe(false);
@@ -26,7 +26,7 @@ describe('the SWIM view', () => {
     expect(v.healthOf(1)).toBe('alive');
   });
 
-  it('never brings the dead back by stale news', () => {
+  it('does not revive a dead member on a stale claim', () => {
     const v = view();
     v.merge(0, claim(1, 'dead', 3, 2));
     for (const stale of [claim(1, 'alive', 3), claim(1, 'alive', 2), claim(1, 'suspect', 3, 4)]) {
@@ -61,7 +61,7 @@ describe('the SWIM view', () => {
     expect(deadline([2, 3, 4, 0])).toBe(1_000);
   });
 
-  it('takes a member’s word for its leaving, and nobody else’s; only a new life ends that', () => {
+  it('accepts a leave only from the member itself, until its next incarnation', () => {
     const v = view();
     expect(v.merge(0, claim(1, 'left', 0, 2))).toBe(false);
     expect(v.merge(0, claim(1, 'left', 0))).toBe(true);
@@ -77,7 +77,7 @@ describe('the SWIM view', () => {
     expect([v.healthOf(0), v.ownIncarnation]).toEqual(['left', 1]);
   });
 
-  it('declares dead only who did not refute in time', () => {
+  it('declares dead only suspects that did not refute in time', () => {
     const v = view();
     v.merge(0, claim(1, 'suspect', 0, 2));
     v.merge(0, claim(2, 'suspect', 0, 3));

@@ -94,7 +94,7 @@ describe('messages', () => {
     );
   });
 
-  it('that are garbage, or nearly right, throw nowhere and name nobody beyond the members', () => {
+  it('that are malformed never throw or decode to an unknown member', () => {
     const changed = fc.tuple(message, fc.array(fc.tuple(fc.nat(), fc.nat({ max: 255 })), { maxLength: 4 }));
     const nearly = changed.map(([original, changes]) => {
       const encoded = encodeMessage(7, original);

@@ -4,8 +4,8 @@ import plugin from '../src/index.ts';
 
 const config = { authentication: 'signatures', collectIntervalMs: 200 };
 
-/** They write in their own name, and may tell each member something else. */
-const TWO_TONGUED: readonly string[] = ['equivocating', 'double-voting'];
+/** These attackers write in their own name and may equivocate. */
+const EQUIVOCATORS: readonly string[] = ['equivocating', 'double-voting'];
 
 describe('where authors sign', () => {
   it('all promises hold through crashes and losses, to the end of the epoch', () => {
@@ -21,7 +21,7 @@ describe('where authors sign', () => {
     (name) => {
       for (const seed of [1, 2]) {
         const run = { plugin, nodes: 5, seed, config, attackers: [ATTACKERS[name]], duration: 1_000_000 };
-        const ignore = TWO_TONGUED.includes(name) ? VIOLATION_KINDS.filter((kind) => kind !== 'validity') : [];
+        const ignore = EQUIVOCATORS.includes(name) ? VIOLATION_KINDS.filter((kind) => kind !== 'validity') : [];
         const report = runSimulation({ ...run, ignore });
         expect(report.violation).toBeNull();
         expect(report.acknowledged).toBeGreaterThan(10);

@@ -14,8 +14,8 @@ import {
 } from '../src/set-proofs.ts';
 
 /**
- * The tree of a node at every so manieth change, and the one just before in the same life; else undefined. Looking at
- * each would take most of a run's time, and what is wrong once mostly stays so.
+ * Samples a node's tree at every `every`th change, with the previous tree since its last restart. Checking every change
+ * would dominate the run time, and most errors persist.
  */
 function newTrees(
   every: number,
@@ -37,10 +37,7 @@ function newTrees(
 
 const rootOf = (tree: Tree): string => Buffer.from(rootHash(tree)).toString('hex');
 
-/**
- * Root equal if and only if set equal: each root is what the README says of the rows alone, computed by another
- * program.
- */
+/** Each root equals the one that an independent implementation of the README computes from the rows. */
 export function rootIsThatOfTheSet(): Invariant {
   return {
     name: 'the root is that of the set',
@@ -115,8 +112,7 @@ function number(value: number): Buffer {
 }
 
 /**
- * A row only ever gives way to a later version, and what was deleted does not come back: not while its tombstone is
- * there, not after.
+ * A row is replaced only by a later version, and a deleted row never returns, even after its tombstone is collected.
  */
 export function nothingComesBack(): Invariant {
   return {
@@ -127,7 +123,7 @@ export function nothingComesBack(): Invariant {
       return (_nodes, node) => {
         const news = changed(node);
         if (news === undefined) return null;
-        // A crash takes back what was not yet on the disk; what comes then is judged anew.
+        // A crash loses rows that were not durable, so start over.
         const known = news.before === undefined ? new Map<string, Version>() : latest.get(node.id)!;
         latest.set(node.id, known);
         for (const { key, row } of changesBetween(news.before ?? null, news.tree)) {
@@ -146,9 +142,8 @@ export function nothingComesBack(): Invariant {
 }
 
 /**
- * A repair costs what differs, not what there is (over-streaming: scylladb#2299): a row is fetched where this member's
- * is older or missing, and a whole range where it has nothing. What was asked for before may have come meanwhile, so
- * only what is new counts.
+ * A repair fetches only rows that are missing or older locally, and whole ranges only if they are empty locally
+ * (over-streaming: scylladb#2299). Only new requests are checked, because earlier rows may have arrived since.
  */
 export function onlyDifferencesMove(): Invariant {
   return {
@@ -182,10 +177,7 @@ export function onlyDifferencesMove(): Invariant {
   };
 }
 
-/**
- * A light client that knows a node's roots can be convinced of what is there, of what is not, and that each root comes
- * of the one before without loss; and of nothing else.
- */
+/** Inclusion, absence and consistency proofs verify for true statements and fail for false ones. */
 export function proofsAreSound(): Invariant {
   return {
     name: 'proofs convince of the truth alone',

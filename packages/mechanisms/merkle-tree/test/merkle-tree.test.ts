@@ -88,7 +88,7 @@ describe('the keyed set', () => {
     expect(root(c, 'b')).toBe(root(c, 'a'));
   });
 
-  it('proves a write to whoever knows the root', () => {
+  it('proves a write against the root', () => {
     const c = cluster(2);
     for (let i = 0; i < 50; i++) c.propose('a', put(`k${i}`, 'x'));
     const decision = c.delivered.get('a')!.at(-1)!;
@@ -161,7 +161,7 @@ describe('the keyed set', () => {
     for (const id of c.ids) expect(values(c.read(id, 'k3'))).toEqual(['again']);
   });
 
-  it('keeps tombstones while a member is away that may bring an older write', () => {
+  it('keeps tombstones while an unreachable member may hold an older write', () => {
     const c = cluster();
     c.propose('a', put('k', 'x'));
     c.run();
@@ -243,7 +243,7 @@ describe('a member', () => {
     expect(values(c.read('a', 'k'))).toEqual(['w']);
   });
 
-  it('answers a batch with one position and tells it in one message, each session once', () => {
+  it('answers a batch with one position and one broadcast, and deduplicates within it', () => {
     const c = cluster(2);
     c.run();
     const write = (ticket: number, op: ConvergentOp, sequence: number) =>
@@ -260,7 +260,7 @@ describe('a member', () => {
     expect(outcomes[0]).toMatchObject({ kind: 'committed', position: { frontier: { a: 3 } } });
     expect(c.drop().filter((flight) => plugin.describeMessage(flight.bytes).startsWith('write')).length).toBe(1);
     const told = c.delivered.get('a')!.map(({ key, value, certificate }) => [key, text(value), certificate.length > 0]);
-    // A row that a later one of the batch has replaced is told, but there is nothing left to prove.
+    // A row that is overwritten within the batch is delivered without a proof.
     expect(told).toEqual([
       ['k', 'v', false],
       ['k', 'w', true],

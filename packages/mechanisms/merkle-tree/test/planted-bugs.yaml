@@ -37,8 +37,8 @@
     Tombstones are left out of the tree, so an older value that arrives later resurrects the key.
 - id: last-range-skipped
   file: src/range-diff.ts
-  anchor: "if (child === null) continue; // a row"
-  replacement: "if (child === null || (i > 0 && i === answer.children.length - 1)) continue; // a row"
+  anchor: "if (child === null) continue;"
+  replacement: "if (child === null || (i > 0 && i === answer.children.length - 1)) continue;"
   story: >-
     The diff skips the range after the last row of a page, so the vector covers rows that were never fetched.
 - id: whole-ranges-streamed

@@ -26,7 +26,7 @@ const tree = Array.from({ length: 300 }, (_, i) => row(`k${i}`)).reduce<Tree>((a
 const root = toHex(rootHash(tree));
 
 describe('an inclusion proof', () => {
-  it('convinces who knows only the root, for every row', () => {
+  it('verifies against the root alone, for every row', () => {
     for (let i = 0; i < 300; i++) {
       const proof = decodeProof(encodeProof(proveInclusion(tree, `k${i}`)!))!;
       expect(verifyInclusion(root, row(`k${i}`), proof)).toBe(true);
@@ -58,7 +58,7 @@ describe('an inclusion proof', () => {
     expect(verifyInclusion(root, row('k7'), fake)).toBe(false);
   });
 
-  it('never throws on bytes from a stranger', () => {
+  it('never throws on untrusted bytes', () => {
     const good = encodeProof(proveInclusion(tree, 'k7')!);
     fc.assert(
       fc.property(fc.nat(good.length - 1), fc.integer({ min: 1, max: 255 }), (at, flip) => {

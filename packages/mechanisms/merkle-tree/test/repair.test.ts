@@ -189,7 +189,7 @@ describe('repair by range diff', () => {
 });
 
 describe('both sides of a repair', () => {
-  it('end it when the tree is not at hand any more, and take nothing over', () => {
+  it('abort it without applying anything when the tree is no longer available', () => {
     const limits = { maxPartBytes: 1_000, maxTransferBytes: 10_000, retryInterval: 100, signs: false };
     const [reader, server] = [new TreeRepair(limits), new TreeRepair(limits)];
     const set = new KeyedSet(MEMBERS);

@@ -83,7 +83,7 @@ describe('an absence proof', () => {
         const proof = proveAbsence(tree, key);
         const isThere = rows.some((each) => each.key === key);
         expect(proof === null).toBe(isThere);
-        // Who holds the row, if only as a tombstone, has no proof to show: not even one for the range around it.
+        // If the row exists, even as a tombstone, a range proof around it does not prove its absence.
         expect(verifyAbsence(rootOf(tree), key, proof ?? proveRange(tree, key, key))).toBe(!isThere);
       }),
       { numRuns: 300 },
@@ -155,7 +155,7 @@ describe('a consistency proof', () => {
   });
 });
 
-describe('bytes from a stranger', () => {
+describe('untrusted bytes', () => {
   const tree = treeOf(
     Array.from({ length: 200 }, (_, i) => row(`k${i}`, 1, i % 3 === 0 ? 'tombstone' : 'value', i % 40)),
   );

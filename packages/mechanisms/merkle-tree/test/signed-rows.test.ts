@@ -33,7 +33,7 @@ function rowOnTheWire(cluster: Cluster<'convergent'>): Row {
 }
 
 describe('signed rows', () => {
-  it('reach everybody through others, and are believed', () => {
+  it('reach all members through relays and are accepted', () => {
     const cluster = new Cluster(plugin, THREE, { config });
     cluster.passes = ({ from, to }) => from !== 'a' || to !== 'c';
     for (let i = 0; i < 40; i++) cluster.propose('a', put(`k${i}`, `from a ${i}`));
@@ -106,7 +106,7 @@ describe('signed rows', () => {
   });
 });
 
-/** Member c, and beside it b, which believes whatever it is told and passes it on. */
+/** Member c and a relay b, which forwards rows without verifying them. */
 class Pair {
   readonly decisions: Decision<'convergent'>[] = [];
   readonly evidence: Misbehaviour[] = [];
@@ -126,7 +126,7 @@ class Pair {
     return this.#nodes.get('c')!.status().detail;
   }
 
-  /** `to` hears of the row as if from its author; then the two compare notes for a second. */
+  /** Delivers the row to `to` as if from its author, then runs anti-entropy for a second. */
   hear(to: 'b' | 'c', row?: Row): this {
     if (row !== undefined)
       this.#step(to, { t: 'message', from: 'a', bytes: encodeMessage(1, { type: 'write', rows: [row] }) });

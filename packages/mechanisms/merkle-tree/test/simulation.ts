@@ -4,7 +4,7 @@ import { nothingComesBack, onlyDifferencesMove, proofsAreSound, rootIsThatOfTheS
 
 const detail = (node: NodeView, key: string): number => Number(node.status?.detail[key] ?? 0);
 
-/** How this mechanism is simulated: by the compliance suite, the long runs, the planted bugs and the explorer alike. */
+/** Simulation options shared by the compliance suite, the long runs, the planted bugs and the explorer. */
 export const simulation: ComplianceOptions<'convergent'> = {
   plugin,
   // Tombstones are collected while faults go on, not only after them.

@@ -13,7 +13,7 @@ function setWithTombstone(): KeyedSet {
 }
 
 describe('a tombstone', () => {
-  it('waits for everybody to have it, then for what they wrote before, then for its turn', () => {
+  it('waits for stability, then for all earlier writes, then for the collection delay', () => {
     const set = setWithTombstone();
     const collector = new TombstoneCollector(100);
     const settle = (now: number, matrix: readonly Vector[]) => collector.settle(now, set, MEMBERS, matrix);
@@ -57,7 +57,7 @@ describe('a tombstone', () => {
     ).toEqual([1, 0, 0]);
   });
 
-  it('goes with the collect row, at everybody, and is not asked for again', () => {
+  it('is removed everywhere by the collect row and not fetched again', () => {
     const set = setWithTombstone();
     const row = set.next(0, '\u0000a', 'collect', encodeHorizon([1, 0, 0]));
     const change = set.join([row], [2, 0, 0]);

@@ -97,7 +97,7 @@ describe('a message', () => {
     );
   });
 
-  it('of any bytes is none mostly, and of a stranger always', () => {
+  it('is rejected if it is malformed or has an unknown author', () => {
     fc.assert(
       fc.property(bytes(200), (any) => {
         const got = decodeMessage(any, 3, MEMBERS);

@@ -50,7 +50,7 @@ function signed(cluster: Cluster<'register'>, writer: string, ts: number, value:
 const stores = (cluster: Cluster<'register'>, from: string, to: string, register: Register): void =>
   tell(cluster, from, to, { type: 'store', boot: 1, id: 9, key: 'x', register });
 
-describe('a store that lies', () => {
+describe('a Byzantine replica', () => {
   test('cannot make a value up, change one, or move it to another tag', () => {
     const cluster = start();
     const good = signed(cluster, 'b', 5, 'good');
@@ -63,11 +63,11 @@ describe('a store that lies', () => {
       stores(cluster, 'd', 'a', lie);
     expect(tagAt(cluster, 'a')).toBe('none');
     expect(cluster.site('a').mechanism.status().detail['dropped']).toBe(4);
-    stores(cluster, 'd', 'a', good); // passed on as it was signed, it counts whoever brings it
+    stores(cluster, 'd', 'a', good); // a correctly signed register is accepted from any sender
     expect(tagAt(cluster, 'a')).toBe('5.b');
   });
 
-  test('that signs two values under one tag wrote twice: nobody goes back from the later one, and all have the proof', () => {
+  test('that signs two values with one tag is reported, and reads stay monotonic', () => {
     const cluster = start();
     const [one, two] = [signed(cluster, 'd', 5, 'one'), signed(cluster, 'd', 5, 'two')];
     stores(cluster, 'd', 'a', two);
@@ -85,7 +85,7 @@ describe('a store that lies', () => {
     expect(read('a')).toBe('two');
     cluster.passes = ({ from, to }) => from !== 'a' && to !== 'a';
     expect(read('b')).toBe('two');
-    stores(cluster, 'd', 'b', one); // again: neither news nor another accusation
+    stores(cluster, 'd', 'b', one); // a repeat changes nothing and is not reported again
     expect([tagAt(cluster, 'b'), read('b')]).toEqual(['5.d', 'two']);
     const accused = FOUR.flatMap((id) =>
       cluster.site(id).evidence.map(({ culprit, kind }) => `${id}: ${culprit} ${kind}`),
@@ -109,7 +109,7 @@ describe('a store that lies', () => {
     expect(text(cluster.outcome('c', read))).toBe('kept');
   });
 
-  test('a quorum is not two of four: what one honest member and a liar say is not enough', () => {
+  test('one correct and one Byzantine member of four are not a quorum', () => {
     const cluster = start();
     cluster.partition(['a', 'd'], ['b', 'c']);
     const [one, other] = [cluster.propose('a', write('x', '1')), cluster.propose('b', write('x', '2'))];
@@ -117,7 +117,7 @@ describe('a store that lies', () => {
     expect([cluster.outcome('a', one), cluster.outcome('b', other)]).toEqual([undefined, undefined]);
   });
 
-  test('answers of a liar are no answers: the others are waited for', () => {
+  test('forged replies do not count towards a quorum', () => {
     const cluster = start();
     const forge = (letter: Letter): boolean => {
       const m = decodeMessage(1, letter.bytes);
@@ -152,7 +152,7 @@ describe('a store that lies', () => {
     expect(cluster.site('a').mechanism.status().detail['frozen']).toBe(true);
   });
 
-  test('the epoch ends where two members are told, with many registers in it', () => {
+  test('an epoch with many registers ends when two members are asked to stop', () => {
     const cluster = start();
     for (let i = 0; i < 50; i++) cluster.propose('a', write(`k${i}`, 'v'));
     cluster.run(300_000);
@@ -205,7 +205,7 @@ describe('a store that lies', () => {
     expect(cluster.outcome('a', written)?.kind).toBe('committed');
   });
 
-  test('does not keep others from the end by saying so to one of them: either all freeze, or nobody', () => {
+  test('cannot split the cluster by voting to only one member: all freeze or none does', () => {
     const cluster = start();
     cluster.stop('a');
     cluster.run(50_000);
@@ -252,7 +252,7 @@ describe('a store that lies', () => {
     expect(new Set(tags).size).toBe(3);
   });
 
-  test('writers that do not ask for room fill a replica up to a limit', () => {
+  test('writers that skip the capacity check are stopped by a hard limit', () => {
     const cluster = new Cluster(plugin, FOUR, { config: { ...config, maxKeys: 2 } });
     for (let i = 0; i < 20; i++) {
       const unsigned = { tag: { ts: 1, writer: 'd' }, value: bytes('junk') };

@@ -290,7 +290,7 @@ describe('progress', () => {
 describe('a member is ready', () => {
   const readyAt = (cluster: Cluster<'register'>, id: string): boolean => cluster.site(id).mechanism.status().ready;
 
-  test('while it hears a quorum: not alone, also where nobody asks it anything', () => {
+  test('only while it reaches a quorum, even when idle', () => {
     const cluster = start();
     cluster.partition(['a'], ['b', 'c']);
     cluster.run(1_000_000);
@@ -309,7 +309,7 @@ describe('a member is ready', () => {
     expect(readyAt(cluster, 'a')).toBe(true);
   });
 
-  test('not when nobody answered it, where no failure detector says so', () => {
+  test('not after an unanswered operation, even without a failure detector', () => {
     const cluster = start(THREE, { config: { operationTimeoutMs: 1000 } });
     cluster.run(200_000);
     cluster.partition(['a'], ['b', 'c']);

@@ -29,7 +29,7 @@ function cutOff(cluster: Cluster<'register'>, id: string): void {
 }
 
 describe('hinted repair', () => {
-  test('a member that missed writes is brought up to date when it is heard again, by who coordinated them', () => {
+  test('the coordinator repairs a member that missed writes when it returns', () => {
     const cluster = start();
     cutOff(cluster, 'c');
     for (let i = 0; i < 100; i++) cluster.propose('a', write(`k${i}`, 'v'));
@@ -58,7 +58,7 @@ describe('hinted repair', () => {
     expect(tagAt(cluster, 'c')).toBe('20.a');
   });
 
-  test('a member that stays away costs one message an interval, however much it lacks', () => {
+  test('an unreachable member costs one message per interval', () => {
     const cluster = start();
     cutOff(cluster, 'c');
     for (let i = 0; i < 100; i++) cluster.propose('a', write(`k${i}`, 'v'));
@@ -77,7 +77,7 @@ describe('hinted repair', () => {
     for (const id of THREE) expect(hintsAt(cluster, id)).toBe(0);
   });
 
-  test('a read in one phase repairs who answered with less, itself too', () => {
+  test('a read without write-back repairs the stale responders, including the coordinator', () => {
     const five = ['a', 'b', 'c', 'd', 'e'];
     const cluster: Cluster<'register'> = new Cluster(plugin, five, { config: { writePercent: 60, maxHints: 0 } });
     const repairing: Cluster<'register'> = new Cluster(plugin, five, { config: { writePercent: 60 } });
@@ -96,7 +96,7 @@ describe('hinted repair', () => {
     expect(tagAt(repairing, 'e')).toBe('1.a');
   });
 
-  test('a read in one phase forgets nobody who is still away', () => {
+  test('a read without write-back keeps the hints for unreachable members', () => {
     const cluster = start();
     cutOff(cluster, 'c');
     cluster.propose('a', write('x', 'v'));
@@ -159,7 +159,7 @@ describe('bounded memory', () => {
     for (const id of THREE) expect(tagAt(cluster, id, 's')).toBe('none');
   });
 
-  test('the room of those who are asked counts, also where the own replica has been away', () => {
+  test('the capacity of the queried members counts, even if the local replica is behind', () => {
     const cluster = start({ config: { maxKeys: 2 } });
     cutOff(cluster, 'c');
     for (const key of ['p', 'q']) cluster.propose('a', write(key, 'v'));

@@ -5,8 +5,8 @@ import { tagsGrow } from './invariants.ts';
 const NOTHING = { proposals: 0, timeouts: 0, crashes: 0, losses: 0 } as const;
 
 /**
- * The simulator takes away as many members as the descriptor allows. Where a store may lie, that is one too many for an
- * odd number of members, so campaigns draw that variant for even ones only.
+ * The simulator crashes as many members as the descriptor allows. With `faultyStores`, that is one too many for an odd
+ * cluster size, so this variant is used only with even sizes.
  */
 const validateConfig: typeof plugin.validateConfig = (config, nodes) => {
   const isOdd = nodes % 2 === 1 && (config['faultyStores'] ?? 0) !== 0;
@@ -16,13 +16,13 @@ const validateConfig: typeof plugin.validateConfig = (config, nodes) => {
     : plugin.validateConfig(config, nodes);
 };
 
-/** How this mechanism is simulated: by the compliance suite, the long runs, the planted bugs and the explorer alike. */
+/** Simulation options shared by the compliance suite, the long runs, the planted bugs and the explorer. */
 export const simulation: ComplianceOptions<'register'> = {
   plugin: { ...plugin, validateConfig },
   config: { retransmitMs: 20, repairIntervalMs: 200 },
   variants: [{ faultyStores: 1 }],
   sizes: [3, 4, 5],
-  // Nor is what may be away then a part of the whole: the heaviest member counts against every quorum.
+  // With `faultyStores`, fault tolerance is not a fixed share of the weight: quorums allow for the heaviest member.
   countsAsGiven: ({ faultyStores = 0 }) => faultyStores === 0,
   badConfigs: [{ readPercent: 50, writePercent: 50 }, { retransmitMs: 0 }, { maxPending: '7' }, { faultyStores: 2 }],
   invariants: [tagsGrow()],

@@ -4,10 +4,7 @@ import type { Op } from '@hypersync/interface';
 import { simulation } from './simulation.ts';
 import { referenceOf } from './spaces.ts';
 
-/**
- * An honest member but for its readings: it puts in one after the other, at the edge of the ball or creeping towards
- * it.
- */
+/** An attacker that follows the protocol but keeps submitting readings at or creeping towards the edge of the ball. */
 function lying(name: string, size: (n: number) => number): Attacker {
   return attacker(name, ({ init }) => {
     let next = init.now + 5000;

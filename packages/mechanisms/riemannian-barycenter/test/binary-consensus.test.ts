@@ -11,8 +11,8 @@ interface Letter {
 }
 
 /**
- * Members 0 .. f-1 lie: each says something random to each member, whenever something happens. Letters between two
- * members stay in order; otherwise any may come next, and time passes when none is under way, or as a coin falls.
+ * Members 0 to f - 1 are Byzantine and send random statements. Links are FIFO but otherwise scheduled at random. Time
+ * advances when no message is in flight, or at random.
  */
 function run(
   n: number,

@@ -11,7 +11,7 @@ export interface SumOptions {
   readonly huberWidth: number;
 }
 
-/** What the centre makes least. */
+/** The cost that the centre minimizes. */
 export function sumTo(
   { distance }: Reference,
   points: readonly Vector[],
@@ -26,13 +26,12 @@ export function sumTo(
 }
 
 const SHRINK = 0.5;
-/** Shorter ways change no sum by as much as its own rounding. */
+/** Shorter steps change the cost by less than its rounding error. */
 const SHORTEST = 1e-7;
 
 /**
- * The least sum found in the ball around the base: at one of the points, or where a compass search ends, which goes
- * along each axis of the tangent space at the base as long as that is lower, and looks closer where it is not. Sums are
- * convex in the ball, so that there is one lowest place. Never less than the least there is.
+ * Returns an upper bound on the minimum cost in the ball: the lowest cost at an input point or at the end of a compass
+ * search in the tangent space at the base. The cost is convex in the ball, so it has no other local minima.
  */
 export function leastSum(reference: Reference, points: readonly Vector[], options: SumOptions, radius: number): number {
   const sum = (velocity: Vector): number => sumTo(reference, points, reference.fromTangent(velocity), options);

@@ -103,7 +103,7 @@ describe.each(CASES)('centres on %s %d', (id, dimension, radius) => {
           expect(centreOf(manifold, [...points], options(kind))).toEqual(centre);
           const turned = centreOf(manifold, points.toReversed(), options(kind));
           const settings = options(kind);
-          // an even number of points almost on a line has a valley for a median: its floor, not its spot, is the same
+          // For an even number of nearly collinear points, the median is ill-conditioned, so compare costs instead.
           expect(costAt(manifold, points, turned, settings)).toBeCloseTo(costAt(manifold, points, centre, settings), 7);
         }
       }),

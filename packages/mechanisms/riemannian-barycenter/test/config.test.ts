@@ -6,7 +6,7 @@ import plugin from '../src/index.ts';
 const keysOf = (config: Record<string, unknown>, nodes = 4) => checkConfig(config, nodes).map(({ key }) => key);
 
 describe('the configuration', () => {
-  it('withstands less than a third of liars, and none when it iterates', () => {
+  it('tolerates fewer than a third Byzantine members, and none in mode iterate', () => {
     expect([4, 6, 7, 10].map((nodes) => mergeConfig({}, nodes).f)).toEqual([1, 1, 2, 3]);
     expect(mergeConfig({ mode: 'iterate' }, 10).f).toBe(0);
   });

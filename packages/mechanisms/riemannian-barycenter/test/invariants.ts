@@ -25,7 +25,7 @@ export function enoughCount(): Invariant {
   );
 }
 
-/** Binary consensus: an answer was estimated by somebody correct, so that liars alone vote nobody out. */
+/** Binary consensus validity: a correct member estimated each decision, so Byzantine members alone exclude nothing. */
 export function answersAreEstimated(): Invariant {
   return watching(
     "answers are somebody correct's",
@@ -44,7 +44,7 @@ export function answersAreEstimated(): Invariant {
   );
 }
 
-/** Binary consensus: no two honest members answer a question differently. */
+/** Binary consensus agreement: correct members decide the same bit in each instance. */
 export function answersAgree(): Invariant {
   return watching(
     'answers agree',

@@ -6,7 +6,7 @@ import { SetAgreement } from '../src/set-agreement.ts';
 import { answersAgree, answersAreEstimated, broadcastAgrees, enoughCount, outputIsTheCentre } from './invariants.ts';
 import { manifoldSpace } from './spaces.ts';
 
-/** How this mechanism is simulated: by the compliance suite, the long runs and the planted bugs alike. */
+/** Simulation options shared by the compliance suite, the long runs and the planted bugs. */
 export const simulation: ComplianceOptions<'approximate'> = {
   plugin,
   config: { deltaMs: 10, retransmitMs: 20, heartbeatMs: 200, ticketTimeoutMs: 5000, quantizationBits: 30 },

@@ -1,7 +1,4 @@
-/**
- * @file What close and within mean on each manifold, in other formulas than the mechanism's, with the engine's own
- * functions.
- */
+/** @file Reference distances and validity checks for each manifold, with independent formulas that use `Math`. */
 import type { Prng } from '@hypersync/consensus-kit';
 import type { ApproximateSpace, PossibleInputs } from '@hypersync/testkit/consensus';
 
@@ -121,20 +118,18 @@ export interface ManifoldSpaceOptions {
   readonly radius: number;
   readonly epsilon: number;
   readonly nodes: number;
-  /** The median withstands liars; a mean does not, and is only held to the ball. */
+  /** Whether the centre is robust, as the median is. A mean only has to stay in the ball. */
   readonly robust: boolean;
   readonly tolerance: number;
   /** Outputs are whole multiples of its inverse. */
   readonly scale: number;
 }
 
-/** One reading in so many must be refused. */
+/** One in this many readings is invalid. */
 const SPOILT = 24;
 const GRAINS = 1 << 20;
 
-/**
- * Readings in a cluster away from the base, so that a member whose reading is forgotten shows; lies at the ball's edge.
- */
+/** Clusters the readings away from the base, so that a dropped reading is noticed. Byzantine ones are at the edge. */
 export function manifoldSpace(options: ManifoldSpaceOptions): ApproximateSpace {
   const { manifold, dimension, radius, epsilon, nodes, robust, tolerance, scale } = options;
   const reference = referenceOf(manifold, dimension);
@@ -188,9 +183,8 @@ function isOn(reference: Reference, manifold: string, point: Vector): boolean {
 }
 
 /**
- * Honest readings within r of one of them keep the median within (1 - a) r / sqrt(1 - 2 a) of it, a the share of lies:
- * any point further out is pulled inwards by more than all liars together (Minsker 2015; on the sphere with sines for
- * lengths).
+ * If the correct readings are within r of one of them, the median is within (1 - a) r / sqrt(1 - 2a) of it, where a is
+ * the Byzantine fraction (Minsker 2015). On the sphere, this holds for the sines of the distances.
  */
 function ballProblem(
   reference: Reference,

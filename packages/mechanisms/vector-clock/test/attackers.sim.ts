@@ -14,10 +14,10 @@ import { VectorClock } from '../src/vector-clock.ts';
 
 const config = { authentication: 'signatures' };
 
-/** They write values of their own, of which the judge knows nothing, and may tell each member another one. */
+/** These attackers write values that the test oracle does not know, and may equivocate. */
 const WRITERS: readonly string[] = ['equivocating', 'double-voting', 'impersonating'];
 
-/** Whatever anybody honest has under an honest author's dot is what that author made. */
+/** Every event that a correct member holds under a correct author's dot was created by that author. */
 const authorsMadeTheirEvents: Invariant = {
   name: 'events are those of their authors',
   start() {

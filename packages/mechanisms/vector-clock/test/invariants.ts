@@ -6,8 +6,8 @@ import { VectorClock } from '../src/vector-clock.ts';
 const clockOf = (node: NodeView): VectorClock | null => (node.mechanism instanceof VectorClock ? node.mechanism : null);
 
 /**
- * Causal stability, from the trace: what a node takes everybody to have, and so forgets, each has had in truth. (What a
- * crash took from a node again, nobody can have heard of: word of it leaves after it is on the disk.)
+ * Causal stability: every member has really had each event that a node considers stable. Events lost in a crash do not
+ * count, because they are acknowledged only once durable.
  */
 export function nothingIsPrunedBeforeStable(): Invariant {
   return {

@@ -119,7 +119,7 @@ describe('a session that moves', () => {
     expect(values(c.read('c', 'k'))).toEqual(['theirs', 'mine']);
   });
 
-  it('is told in time that a node cannot serve it, and what is no token is refused', () => {
+  it('gets a timely rejection from a lagging node, and an invalid token is rejected', () => {
     const c = cluster({ contextWaitMs: 100 });
     const client = new Client(c);
     client.put('a', put('k', 'mine'));
@@ -188,7 +188,7 @@ describe('the next epoch', () => {
     }
     expect(values(next.read('d', 'k'))).toEqual(['one', 'two']);
     expect(next.read('d', 'j')).toMatchObject({ position: { dot: { counter: 0 }, context: {} } });
-    next.propose('d', put('k', 'merged', {})); // who has seen the start of the epoch has seen both
+    next.propose('d', put('k', 'merged', {})); // every context of the new epoch covers both
     next.run();
     for (const id of next.ids) expect(values(next.read(id, 'k'))).toEqual(['merged']);
     next.crash('d');

@@ -35,7 +35,7 @@ function tell(cluster: Cluster<'causal'>, from: string, to: string, ...events: C
 }
 
 describe('signed events', () => {
-  it('reach everybody through others, and are believed', () => {
+  it('reach all members through relays and are accepted', () => {
     const cluster = start();
     cluster.passes = ({ from, to }) => from !== 'a' || to !== 'c';
     cluster.propose('a', put('k', 'from a'));
@@ -44,7 +44,7 @@ describe('signed events', () => {
     expect(cluster.site('c').mechanism.status().detail['forged']).toBe(0);
   });
 
-  it('cannot be made up, changed or moved to another place by who passes them on', () => {
+  it('cannot be forged, altered or moved by a relay', () => {
     const cluster = start();
     cluster.passes = ({ to }) => to !== 'c';
     cluster.propose('a', put('k', 'good'));
@@ -120,7 +120,7 @@ describe('signed events', () => {
   });
 });
 
-/** Member c by hand, for what a cluster does not keep. */
+/** Member c, stepped manually to observe effects that a cluster discards. */
 class Member {
   readonly #cluster: Cluster<'causal'>;
   readonly #node = plugin.create(

@@ -7,7 +7,7 @@ const detail = (node: NodeView, key: string): number => Number(node.status?.deta
 /** A causal buffer so small that it overflows when a member comes back. */
 const config = { maxPendingEvents: 16 };
 
-/** How this mechanism is simulated: by the compliance suite, the long runs, the planted bugs and the explorer alike. */
+/** Simulation options shared by the compliance suite, the long runs, the planted bugs and the explorer. */
 export const simulation: ComplianceOptions<'causal'> = {
   plugin,
   config,

@@ -221,7 +221,7 @@ describe('the durable image', () => {
     c.run();
     for (const { writes } of c.unsynced.get('b')!)
       for (const write of writes) {
-        if (write.op === 'put') c.images.get('b')!.set(write.key, write.value); // flushed, but nobody was told
+        if (write.op === 'put') c.images.get('b')!.set(write.key, write.value); // durable, but never delivered
       }
     c.manualDisk.clear();
     expect(order(c, 'b')).toEqual([]);
