@@ -345,15 +345,14 @@ export class EpochManager {
       await this.#deps.storage.begin(entry);
       this.#storedEpoch = number;
       this.#offer = entry.offer;
-      const last = this.#member;
-      // A member that missed the end of its epoch could still deliver decisions that the new genesis already includes,
-      // so it is stopped.
+      const previous = this.#member;
       this.#entering = true;
-      if (last?.sealed === false)
-        await last.retire(new HyperSyncError(codes.clusterStopped, `The cluster has moved on to epoch ${number}.`));
+      // Stop a member that missed the end of its epoch. It could still deliver decisions that the new genesis includes.
+      if (previous?.sealed === false)
+        await previous.retire(new HyperSyncError(codes.clusterStopped, `The cluster has moved on to epoch ${number}.`));
       const entered = await this.#load(genesis);
       this.#dropPrevious();
-      this.#previous.member = last?.sealed === true ? last : null;
+      this.#previous.member = previous?.sealed === true ? previous : null;
       this.#switchTo(entered);
       await this.run().catch((thrown: unknown) => this.#onFailure(entered, errorFrom(thrown)));
     };

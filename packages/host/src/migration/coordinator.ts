@@ -372,7 +372,7 @@ export class Migration {
       this.#peerPrepares.set(from, { at: performance.now(), epoch: epoch.number });
       return await this.#problemWith(epoch);
     } catch (thrown) {
-      return (thrown as Error).message;
+      return `cannot read the request: ${asClause(thrown as Error)}`;
     }
   }
 
@@ -381,7 +381,7 @@ export class Migration {
       await this.#deps.preflight(epoch);
       return '';
     } catch (thrown) {
-      return isHyperSyncError(thrown) ? `reports ${thrown.code}: ${thrown.message}` : `failed: ${String(thrown)}`;
+      return isHyperSyncError(thrown) ? `reports ${thrown.code}: ${asClause(thrown)}` : `failed: ${String(thrown)}`;
     }
   }
 
@@ -420,6 +420,9 @@ export class Migration {
       );
   }
 }
+
+/** Returns an error's message without its final period, to be embedded in a longer sentence. */
+const asClause = ({ message }: Error): string => message.replace(/\.$/, '');
 
 function withLosses(move: MigrationAssessment, more: readonly string[]): MigrationAssessment {
   if (more.length === 0 || move.kind === 'refused') return move;

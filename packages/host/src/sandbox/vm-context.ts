@@ -27,6 +27,7 @@ export type Opened =
  */
 const DYNAMIC_IMPORT = /\bimport(?:\s|\/\*[\s\S]*?\*\/|\/\/[^\n\r\u2028\u2029]*)*[(.]/;
 
+/** One plugin and its prelude, loaded in their own context. */
 export class Sandbox {
   readonly #prelude: PreludeExports;
   #inbox: Uint8Array;

@@ -32,7 +32,7 @@ it('a member that rejects every plan blocks a migration, but not its own removal
     const receive = liar.migration.receive.bind(liar.migration);
     liar.migration.receive = (from, message) =>
       receive(from, message.t === 'prepare' ? { ...message, epoch: Uint8Array.of(0) } : message);
-    expect((await a.migration.plan(BACK)).problem).toMatch(/^e /);
+    expect((await a.migration.plan(BACK)).problem).toMatch(/^Node "e" cannot read the request: /);
 
     const members = a.epoch.members.filter(({ id }) => id !== 'e');
     await Promise.all([a, b].map((node) => node.migration.start({ ...BACK, members }, CONSENT)));
