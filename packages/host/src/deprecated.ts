@@ -28,8 +28,10 @@ export type Founders = BootstrapOptions;
 /** @deprecated Use {@link MigrationAssessment}. */
 export type Move = MigrationAssessment;
 
-/** @deprecated Use {@link NodeStats}. */
-export type NodeRecord = NodeStats;
+export type {
+  /** @deprecated Use {@link NodeStats}. */
+  NodeStats as NodeRecord,
+};
 
 /** @deprecated Use {@link NumberedEvent}. */
 export type Noted = NumberedEvent;

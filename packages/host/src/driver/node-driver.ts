@@ -215,6 +215,12 @@ export class NodeDriver {
     return outcomeOf((listener) => this.#submit(listener, { t: 'transfer', ticket: this.#nextTicket++, to }));
   }
 
+  reconfigure(membership: Membership): Promise<Outcome> {
+    return outcomeOf((listener) =>
+      this.#submit(listener, { t: 'reconfigure', ticket: this.#nextTicket++, membership }),
+    );
+  }
+
   /** Passes on the failure detector's suspicion level for a peer. */
   suspect(node: NodeId, phi: number): void {
     this.#push({ t: 'suspicion', node, phi }, false);
@@ -241,6 +247,11 @@ export class NodeDriver {
     this.#normal.length = 0;
     this.#gated = [];
     for (const ticket of this.#pending.ids()) this.#resolve(ticket, { kind: 'unknown' });
+  }
+
+  /** @deprecated Use {@link pendingRequests}. */
+  get openTickets(): number {
+    return this.pendingRequests;
   }
 
   #submit(listener: OutcomeListener, input: Extract<Input, { ticket: Ticket }>): void {

@@ -205,6 +205,16 @@ export class EpochMember {
     await disk?.close();
   }
 
+  /** @deprecated Use {@link genesis}. */
+  get beginning(): Genesis & { readonly carried: Genesis['transferred'] } {
+    return { ...this.genesis, carried: this.genesis.transferred };
+  }
+
+  /** @deprecated Use {@link dedupSince}. */
+  get remembersSince(): number {
+    return this.dedupSince;
+  }
+
   #init(): MechanismInit {
     const { number, members, config } = this.genesis.epoch;
     return {

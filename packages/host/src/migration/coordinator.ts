@@ -274,6 +274,11 @@ export class Migration {
       if (this.#contacted.has(peer) && !answers.has(peer)) this.#deps.send(peer, { t: 'prepare', id, epoch });
   }
 
+  /** @deprecated Use {@link resendPrepare}. */
+  askAgain(peer: NodeId): void {
+    this.resendPrepare(peer);
+  }
+
   async #preflightAll(to: Epoch, current: Epoch, until: number): Promise<Record<NodeId, string>> {
     const { self, send, presence } = this.#deps;
     const answers = new Map<NodeId, string>();

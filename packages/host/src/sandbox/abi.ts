@@ -15,6 +15,7 @@ export const OPERATIONS = {
   create: 3,
   step: 4,
   status: 5,
+  fingerprint: 6,
   /** Takes a message and returns its one-line description. */
   describeMessage: 7,
   /** Imports state (`Heritage.image`): returns the disk contents with which a member starts an epoch. */

@@ -84,6 +84,10 @@ export class Dispatcher {
         const status = live.status();
         return (writer) => encodeStatus(writer, status);
       }
+      case OPERATIONS.fingerprint: {
+        const state = live.fingerprint();
+        return (writer) => writer.bytes(state);
+      }
       default:
         throw new TypeError('unknown operation');
     }
