@@ -59,13 +59,16 @@ describe('a text', () => {
 
   it('keeps the places of its elements when it is loaded, so that all read what is inserted later alike', () => {
     const which = fc.constantFrom(0 as const, 1 as const);
-    const step = fc.record({ at: which, address: fc.nat(99), after: fc.constantFrom('', 'cut', 'reload', 'meet') });
+    const step = fc.record({ at: which, position: fc.nat(99), after: fc.constantFrom('', 'cut', 'reload', 'meet') });
     fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
         const both = pair();
-        for (const { at: i, address, after } of steps) {
-          both[i].mutate('t', insert(address % (textOf(both[i]).length + 1), String.fromCharCode(97 + (address % 26))));
-          if (after === 'cut') both[i].mutate('t', cut(address % textOf(both[i]).length, 1));
+        for (const { at: i, position, after } of steps) {
+          both[i].mutate(
+            't',
+            insert(position % (textOf(both[i]).length + 1), String.fromCharCode(97 + (position % 26))),
+          );
+          if (after === 'cut') both[i].mutate('t', cut(position % textOf(both[i]).length, 1));
           if (after === 'reload') both[i] = CrdtDocument.load(both[i].save(), i, 2)!;
           if (after !== 'meet') continue;
           meet(...both);

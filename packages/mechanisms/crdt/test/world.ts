@@ -149,7 +149,7 @@ export function settled(draft: Draft, values: readonly CrdtValue[]): Mutation | 
 
 const element = fc.constantFrom('x', 'y', 'z');
 const value = fc.uint8Array({ maxLength: 3 });
-const address = fc.integer({ min: 0, max: 1_000 });
+const position = fc.integer({ min: 0, max: 1_000 });
 
 function register(type: 'lww-register' | 'mv-register'): fc.Arbitrary<Mutation> {
   return fc.oneof(
@@ -160,7 +160,7 @@ function register(type: 'lww-register' | 'mv-register'): fc.Arbitrary<Mutation> 
 
 function cuts(type: 'text' | 'list'): { weight: number; arbitrary: fc.Arbitrary<Mutation> }[] {
   const length = fc.integer({ min: 1, max: 5 });
-  const cut = fc.record({ type: fc.constant(type), action: fc.constant('delete' as const), index: address, length });
+  const cut = fc.record({ type: fc.constant(type), action: fc.constant('delete' as const), index: position, length });
   const clear = fc.record({ type: fc.constant(type), action: fc.constant('clear' as const) });
   return [
     { weight: 4, arbitrary: cut },
@@ -200,7 +200,7 @@ const FLAT = {
       arbitrary: fc.record({
         type: fc.constant('text' as const),
         action: fc.constant('insert' as const),
-        index: address,
+        index: position,
         text: fc.string({ minLength: 1, maxLength: 4 }),
       }),
     },
@@ -212,7 +212,7 @@ const FLAT = {
       arbitrary: fc.record({
         type: fc.constant('list' as const),
         action: fc.constant('insert' as const),
-        index: address,
+        index: position,
         values: fc.array(value, { minLength: 1, maxLength: 3 }),
       }),
     },
