@@ -10,7 +10,6 @@ export function clusterMetrics(node: Node, report: NodeReport): readonly Family[
   const { record, migration } = node;
   const { id: mechanism, version, guarantee } = report.mechanism;
   const { status, fault, members, leader } = report;
-  const driver = node.member.driver;
   return [
     info('hypersync_node_info', 'Identity of this node and the mechanism that it runs.', [
       { node: node.id, mechanism, version, guarantee },
@@ -44,6 +43,44 @@ export function clusterMetrics(node: Node, report: NodeReport): readonly Family[
       'Number of decisions of the current epoch applied to the state machine.',
       report.applied,
     ),
+    ...requestMetrics(node),
+    single('gauge', 'hypersync_migration_active', 'Whether a migration is in progress.', report.migration !== 'idle'),
+    single(
+      'gauge',
+      'hypersync_migration_lag_members',
+      'Number of members that have not entered the current epoch yet.',
+      migration.behind.length,
+    ),
+    single(
+      'counter',
+      'hypersync_misbehaviour_total',
+      'Number of reports of misbehavior by members.',
+      record.count('evidence'),
+    ),
+    single(
+      'gauge',
+      'hypersync_mechanism_failed',
+      'Whether the mechanism is stopped because of a fault.',
+      fault !== null,
+    ),
+    single(
+      'counter',
+      'hypersync_mechanism_failures_total',
+      'Number of mechanism failures.',
+      record.count('node-failed'),
+    ),
+    single(
+      'counter',
+      'hypersync_mechanism_restarts_total',
+      'Number of mechanism restarts.',
+      record.count('node-restarted'),
+    ),
+    ...peerMetrics(node),
+  ];
+}
+
+function requestMetrics({ record, member: { driver } }: Node): readonly Family[] {
+  return [
     single('counter', 'hypersync_decisions_total', 'Number of decisions delivered on this node.', record.decisions),
     single(
       'counter',
@@ -82,38 +119,6 @@ export function clusterMetrics(node: Node, report: NodeReport): readonly Family[
       'Number of incoming messages dropped because the queue was full.',
       driver.dropped,
     ),
-    single('gauge', 'hypersync_migration_active', 'Whether a migration is in progress.', report.migration !== 'idle'),
-    single(
-      'gauge',
-      'hypersync_migration_lag_members',
-      'Number of members that have not entered the current epoch yet.',
-      migration.behind.length,
-    ),
-    single(
-      'counter',
-      'hypersync_misbehaviour_total',
-      'Number of reports of misbehavior by members.',
-      record.count('evidence'),
-    ),
-    single(
-      'gauge',
-      'hypersync_mechanism_failed',
-      'Whether the mechanism is stopped because of a fault.',
-      fault !== null,
-    ),
-    single(
-      'counter',
-      'hypersync_mechanism_failures_total',
-      'Number of mechanism failures.',
-      record.count('node-failed'),
-    ),
-    single(
-      'counter',
-      'hypersync_mechanism_restarts_total',
-      'Number of mechanism restarts.',
-      record.count('node-restarted'),
-    ),
-    ...peerMetrics(node),
   ];
 }
 
