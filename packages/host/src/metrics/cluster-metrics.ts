@@ -9,7 +9,7 @@ import { each, info, single, type Family } from './family.ts';
 export function clusterMetrics(node: Node, report: NodeReport): readonly Family[] {
   const { record, migration } = node;
   const { id: mechanism, version, guarantee } = report.mechanism;
-  const { status, fault, members, leader } = report;
+  const { status, members, leader } = report;
   return [
     info('hypersync_node_info', 'Identity of this node and the mechanism that it runs.', [
       { node: node.id, mechanism, version, guarantee },
@@ -51,30 +51,7 @@ export function clusterMetrics(node: Node, report: NodeReport): readonly Family[
       'Number of members that have not entered the current epoch yet.',
       migration.behind.length,
     ),
-    single(
-      'counter',
-      'hypersync_misbehaviour_total',
-      'Number of reports of misbehavior by members.',
-      record.count('evidence'),
-    ),
-    single(
-      'gauge',
-      'hypersync_mechanism_failed',
-      'Whether the mechanism is stopped because of a fault.',
-      fault !== null,
-    ),
-    single(
-      'counter',
-      'hypersync_mechanism_failures_total',
-      'Number of mechanism failures.',
-      record.count('node-failed'),
-    ),
-    single(
-      'counter',
-      'hypersync_mechanism_restarts_total',
-      'Number of mechanism restarts.',
-      record.count('node-restarted'),
-    ),
+    ...faultMetrics(node, report),
     ...peerMetrics(node),
   ];
 }
@@ -118,6 +95,35 @@ function requestMetrics({ record, member: { driver } }: Node): readonly Family[]
       'hypersync_inbox_dropped_messages_total',
       'Number of incoming messages dropped because the queue was full.',
       driver.dropped,
+    ),
+  ];
+}
+
+function faultMetrics({ record }: Node, { fault }: NodeReport): readonly Family[] {
+  return [
+    single(
+      'counter',
+      'hypersync_misbehaviour_total',
+      'Number of reports of misbehavior by members.',
+      record.count('evidence'),
+    ),
+    single(
+      'gauge',
+      'hypersync_mechanism_failed',
+      'Whether the mechanism is stopped because of a fault.',
+      fault !== null,
+    ),
+    single(
+      'counter',
+      'hypersync_mechanism_failures_total',
+      'Number of mechanism failures.',
+      record.count('node-failed'),
+    ),
+    single(
+      'counter',
+      'hypersync_mechanism_restarts_total',
+      'Number of mechanism restarts.',
+      record.count('node-restarted'),
     ),
   ];
 }
