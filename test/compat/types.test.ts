@@ -12,6 +12,9 @@ class Client {
   close(): void {}
 }
 export function connect(options: Options): Client { throw options; }
+class Pool { #size = 0; drain(): void {} }
+export function release(pool: Pool): void { throw pool; }
+export { Pool };
 `;
 
 function changesAfter(from: string, to: string) {
@@ -30,6 +33,7 @@ function changesAfter(from: string, to: string) {
 describe('the type comparison', () => {
   it.each([
     ['connect', 'open', 'p: connect was removed'],
+    ['export { Pool', 'export type { Pool', 'p: Pool was removed'],
     ['close', 'end', 'p: connect().close was removed'],
     ['; timeoutMs?: number', '', 'p: connect(argument 1).timeoutMs was removed'],
     ['name: string', 'name: string; ca: string', 'p: connect(argument 1).ca is now required'],
@@ -43,6 +47,7 @@ describe('the type comparison', () => {
 
   it.each([
     ['Client', 'Connection'],
+    ['drain(): void {}', 'drain(): void {} fill(): void {}'],
     ['#secret', '#hidden'],
     ['name: string', 'name: string; ca?: string'],
     ['key: string', 'key: string, level = 1'],

@@ -24,6 +24,8 @@ interface Shape {
   readonly kinds: ReadonlySet<string>;
   /** Keyed by a path segment: `.name`, `(argument 1)`, `()`, `<0>` or `[]`. */
   readonly members: ReadonlyMap<string, Member>;
+  /** Whether it is a class with `#private` fields. Programs can pass such objects on, but cannot implement them. */
+  readonly isNominal: boolean;
 }
 
 /**
@@ -88,20 +90,25 @@ class Comparison {
   #exportsOf(file: string): ReadonlyMap<string, Type> {
     const { checker, program } = this.#project;
     const found = new Map<string, Type>();
-    for (const exported of checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(file)!)!)) {
+    const module = checker.getSymbolAtLocation(program.getSourceFile(file)!)!;
+    // The module's own type omits classes that are exported with `export type`, which programs cannot construct.
+    for (const value of checker.getPropertiesOfType(checker.getTypeOfSymbol(module)!)) {
+      found.set(value.name, checker.getTypeOfSymbol(value)!);
+    }
+    for (const exported of checker.getExportsOfModule(module)) {
       const symbol = exported.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported;
-      if (symbol.flags & SymbolFlags.Value) found.set(exported.name, checker.getTypeOfSymbol(symbol)!);
       if (symbol.flags & SymbolFlags.Type) found.set(`type ${exported.name}`, checker.getDeclaredTypeOfSymbol(symbol));
     }
     return found;
   }
 
-  /** @param isInput Whether the user's program supplies values of this type, rather than receiving them. */
-  #compare(released: readonly Type[], current: readonly Type[], path: readonly string[], isInput: boolean): void {
-    const key = JSON.stringify([released.map(({ id }) => id), current.map(({ id }) => id), isInput]);
+  /** @param isPassedIn Whether the user's program supplies values of this type, rather than receiving them. */
+  #compare(released: readonly Type[], current: readonly Type[], path: readonly string[], isPassedIn: boolean): void {
+    const key = JSON.stringify([released.map(({ id }) => id), current.map(({ id }) => id), isPassedIn]);
     if (path.length > MAX_DEPTH || this.#visited.has(key)) return;
     this.#visited.add(key);
     const [before, after] = [this.#shapeOfUnion(released), this.#shapeOfUnion(current)];
+    const isInput = isPassedIn && !before.isNominal;
     const report = (problem: string): void => void this.problems.push(path.join('') + problem);
     for (const kind of before.kinds) {
       const isNarrowedResult = !isInput && isNullish(kind);
@@ -133,6 +140,7 @@ class Comparison {
     return {
       kinds: new Set(shapes.flatMap(({ kinds }) => [...kinds])),
       members: new Map(objects.flatMap((members) => [...members.keys()]).map((name) => [name, merge(name)])),
+      isNominal: objects.length > 0 && shapes.every(({ members, isNominal }) => isNominal || members.size === 0),
     };
   }
 
@@ -147,6 +155,7 @@ class Comparison {
     const named = (kind: string, typeArguments: readonly Type[] = []): Shape => ({
       kinds: new Set([kind]),
       members: new Map(typeArguments.map((argument, i) => [`<${i}>`, { types: [argument], isRequired: false }])),
+      isNominal: false,
     });
     if (type.isLiteralType()) {
       const { value } = type;
@@ -163,7 +172,9 @@ class Comparison {
     if (symbol !== undefined && symbol.flags & (SymbolFlags.Class | SymbolFlags.Interface) && !this.#isOwn(symbol)) {
       return named(symbol.name, type.isTypeReference() ? checker.getTypeArguments(type) : []);
     }
-    return { kinds: new Set(), members: new Map([...this.#properties(type), ...this.#signatures(type)]) };
+    const members = new Map([...this.#properties(type), ...this.#signatures(type)]);
+    const isNominal = checker.getPropertiesOfType(type).some(({ name }) => name.includes('#'));
+    return { kinds: new Set(), members, isNominal };
   }
 
   /** Whether this project declares the symbol, as opposed to the language or a dependency. */
