@@ -1,6 +1,6 @@
 /** Exit codes shared by all programs. Codes 64 to 78 follow sysexits.h; 80 to 83 are specific to HyperSync. */
 export const EXIT_CODES = {
-  0: 'success',
+  0: 'ok',
   1: 'unexpected error',
   2: 'changes pending (plan --detailed-exitcode)',
   64: 'invalid usage',

@@ -44,6 +44,13 @@ export interface MemberDeps {
   readonly openDisk: (epoch: number) => Promise<Disk>;
   readonly send: (to: NodeId, bytes: Uint8Array, lane: Lane) => void;
   readonly events: MemberEvents;
+  /** Exports the member's state. It is injected because the export itself creates an {@link EpochMember}. */
+  readonly exportState: (member: EpochMember) => Promise<ExportedState>;
+}
+
+/** A member's key-value state and the position that it reflects. */
+export interface ExportedState extends Pick<Sealed, 'position'> {
+  readonly entries: readonly KeyedValues[];
 }
 
 /** Callbacks for the mechanism's outputs, called in the order in which they occur. */
@@ -97,6 +104,11 @@ export class EpochMember {
     const place = canStagger ? members.findIndex(({ id }) => id === self) : 0;
     const stateBytes = genesis.transferred.kind === 'application' ? genesis.transferred.snapshot.length : 0;
     this.#schedule = new SnapshotSchedule({ place, members: members.length, stateBytes });
+  }
+
+  /** @deprecated Use `Node.entries()`. */
+  holdings(): Promise<ExportedState> {
+    return this.deps.exportState(this);
   }
 
   get driver(): NodeDriver {

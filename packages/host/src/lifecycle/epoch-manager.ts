@@ -24,6 +24,7 @@ import {
 import { preflight } from './preflight.ts';
 import { Preloader } from './preload.ts';
 import { nextEpochEntry, proposeInitialState, stateAt } from './state-transfer.ts';
+import { exportState } from './state-export.ts';
 import { Supervisor } from './supervisor.ts';
 
 /**
@@ -198,6 +199,7 @@ export class EpochManager {
     const { self, plugin, machine, keys, time, record } = this.#deps;
     const { epoch } = genesis;
     const member: EpochMember = new EpochMember(self, genesis, stateAt(genesis, machine), {
+      exportState,
       plugin: plugin(epoch.mechanism),
       keys: keys(epoch.members),
       time,

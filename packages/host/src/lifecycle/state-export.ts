@@ -1,18 +1,13 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { DurableImage, KeyedValues, Sealed } from '@hypersync/interface';
+import type { DurableImage, Sealed } from '@hypersync/interface';
 import { encodeEpoch, type Genesis } from '../epoch/epoch.ts';
-import { EpochMember, type MemberDeps } from '../epoch/epoch-member.ts';
+import { EpochMember, type ExportedState, type MemberDeps } from '../epoch/epoch-member.ts';
 import { KeyValue } from '../state/key-value.ts';
 import { ReplicatedState } from '../state/replicated-state.ts';
 import { MemoryDisk } from '../storage/memory-disk.ts';
 import { entriesOf } from './state-transfer.ts';
 
 const TIMEOUT_MS = 10_000;
-
-/** A member's key-value state and the position that it reflects. */
-export interface ExportedState extends Pick<Sealed, 'position'> {
-  readonly entries: readonly KeyedValues[];
-}
 
 const exportsInFlight = new WeakMap<EpochMember, Promise<ExportedState>>();
 
@@ -57,6 +52,7 @@ async function exportViaReplica(
     openRealm,
     openDisk: async () => new MemoryDisk(image),
     send: ignore,
+    exportState,
     events: { ...events, sealed: resolve, failed: reject },
   });
   const timeout = new HyperSyncError(codes.requestTimeout, `The state export on node "${self}" timed out.`);
