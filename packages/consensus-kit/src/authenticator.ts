@@ -5,38 +5,48 @@ import { RecentKeys } from './recent-keys.ts';
 import { sha256 } from './sha256.ts';
 import type { StateWriter } from './state-writer.ts';
 
-/** A payload and who vouches for it; what certificates are made of. */
+/** A signed statement: a payload, its signer and the signature. Certificates consist of these. */
 export interface Signed {
   readonly signer: NodeId;
   readonly payload: Uint8Array;
   readonly signature: Uint8Array;
 }
 
-/** What became of a verification: a message is handed on, or a whole group of statements was found valid or not. */
+/** The result of a verification: either an authentic message, or the validity of a group of statements. */
 export type Verdict =
   | ({ readonly kind: 'message'; readonly from: NodeId } & Signed)
   | { readonly kind: 'group'; readonly from: NodeId; readonly tag: Uint8Array; readonly valid: boolean };
 
+/** Options for an `Authenticator`. */
 export interface AuthenticatorOptions {
   readonly self: NodeId;
   readonly members: readonly NodeId[];
-  /** Separates protocols: a signature made for one domain is worthless in another. */
+  /** Domain separator. A signature made for one domain is invalid in any other. */
   readonly domain: string;
   readonly epoch: Epoch;
-  /** Largest payload accepted from a peer, bytes. */
+  /** Largest payload accepted from a peer, in bytes. */
   readonly maxPayload: number;
-  /** May a peer pass on what another member signed? Default true. */
+  /**
+   * Whether a peer may relay statements signed by other members.
+   * @default true
+   */
   readonly relay?: boolean;
-  /** Verifications in flight per peer; more are dropped and counted. Default 256. */
+  /**
+   * Maximum verifications in flight per peer. Further ones are dropped and counted.
+   * @default 256
+   */
   readonly queuePerPeer?: number;
-  /** Distinct statements remembered as verified. Default 1024. */
+  /**
+   * Number of verified statements to cache.
+   * @default 1024
+   */
   readonly cache?: number;
 }
 
-/** Room for every signature scheme in use; ML-DSA-87 has 4,627 bytes. */
+/** Maximum signature size, in bytes. It fits every supported scheme; an ML-DSA-87 signature has 4,627 bytes. */
 export const MAX_SIGNATURE = 8192;
 
-/** Where requests to sign and verify go. */
+/** Accepts requests to sign and verify. */
 export type CryptoPort = Pick<EffectsBuilder, 'sign' | 'verify'>;
 
 interface Outgoing {
@@ -57,14 +67,18 @@ interface Incoming {
   readonly from: NodeId;
   readonly statement: Signed;
   readonly key: string;
-  /** Null for a plain message. */
+  /** The ID of the statement's group, or null for a single message. */
   readonly group: number | null;
 }
 
 /**
- * Signed messages over crypto effects. Outgoing: `send` asks for a signature, `signed` sends the envelope once it is there.
- * Incoming: `receive` asks for verification, `verified` hands the payload on once it is known to be good. Answers may come
- * in any order. All queues are bounded per peer, so that a flooding peer only drowns itself. Cloneable and deterministic.
+ * Signs and verifies messages through crypto effects.
+ *
+ * - Outgoing: `send` requests a signature, and `signed` sends the envelope when the signature arrives.
+ * - Incoming: `receive` requests verification, and `verified` returns the payload if it is authentic.
+ *
+ * Results may arrive in any order. Queues are bounded per peer, so a flooding peer loses only its own messages. The
+ * class is deterministic and cloneable.
  */
 export class Authenticator<G extends Guarantee = Guarantee> {
   readonly #options: Required<AuthenticatorOptions>;
@@ -74,7 +88,7 @@ export class Authenticator<G extends Guarantee = Guarantee> {
   #groups = new Map<number, Group>();
   #nextGroup = 1;
   #inFlight = new Map<NodeId, number>();
-  /** Keys of verified statements. */
+  /** Cache of verified statements, by key. */
   #known: RecentKeys;
   #dropped = 0;
 
@@ -84,12 +98,15 @@ export class Authenticator<G extends Guarantee = Guarantee> {
     this.#known = new RecentKeys(this.#options.cache);
   }
 
-  /** Envelopes dropped: malformed, from strangers, badly signed, or too many at once. */
+  /**
+   * The number of envelopes dropped because they were malformed, from a non-member, badly signed or over the queue
+   * limit.
+   */
   get dropped(): number {
     return this.#dropped;
   }
 
-  /** Signs and sends. `after` gates the envelope on a durability token, as in `Send`. */
+  /** Signs and sends a payload. `after` holds the envelope until that token is durable, as in `Send`. */
   send(
     fx: EffectsBuilder<G>,
     to: Send['to'],
@@ -100,13 +117,16 @@ export class Authenticator<G extends Guarantee = Guarantee> {
     this.#outgoing.set(token, { to, payload, lane: options.lane ?? 'control', after: options.after });
   }
 
-  /** Signs without sending; `signed` returns the statement. For one's own share of a certificate. */
+  /** Signs a payload without sending it, such as this node's share of a certificate. `signed` returns the statement. */
   sign(fx: CryptoPort, payload: Uint8Array): void {
     const token = fx.sign(this.signedBytes(payload));
     this.#outgoing.set(token, { to: null, payload, lane: 'control', after: undefined });
   }
 
-  /** The answer to a `sign` effect: sends the waiting envelope. Returns our statement, or null when the token is not ours. */
+  /**
+   * Handles a `signed` input and sends the waiting envelope, if any. Returns the statement, or null for an unknown
+   * token.
+   */
   signed(fx: EffectsBuilder<G>, token: Token, signature: Uint8Array): Signed | null {
     const waiting = this.#outgoing.get(token);
     if (waiting === undefined) return null;
@@ -118,12 +138,15 @@ export class Authenticator<G extends Guarantee = Guarantee> {
     return statement;
   }
 
-  /** Passes on a statement that somebody else signed. */
+  /** Relays a statement that another member signed. */
   relay(fx: EffectsBuilder<G>, to: Send['to'], statement: Signed, lane: Lane = 'control'): void {
     fx.send(to, encodeEnvelope(statement), { lane });
   }
 
-  /** An envelope from a peer. A statement verified before is returned at once; else `verified` returns it later. */
+  /**
+   * Handles an envelope from a peer. Returns the verdict immediately if the statement is cached. Otherwise returns
+   * null: the envelope was dropped, or `verified` will return it.
+   */
   receive(fx: EffectsBuilder<G>, from: NodeId, bytes: Uint8Array): Verdict | null {
     const statement = decodeEnvelope(bytes, this.#options.maxPayload);
     const acceptable =
@@ -137,8 +160,9 @@ export class Authenticator<G extends Guarantee = Guarantee> {
   }
 
   /**
-   * Verifies all statements of a certificate that came from `from`. The verdict carries `tag`, which the caller chooses
-   * to find its place again. Returned at once when nothing needs to be asked; null means `verified` will return it.
+   * Verifies a group of statements received from `from`, such as a certificate.
+   * @param tag An opaque value that is returned in the verdict, so that the caller can match it to the request.
+   * @returns The verdict if it is known immediately, or null if `verified` will return it.
    */
   verifyGroup(fx: CryptoPort, from: NodeId, tag: Uint8Array, statements: readonly Signed[]): Verdict | null {
     if (statements.some((statement) => !this.#members.has(statement.signer)))
@@ -156,7 +180,9 @@ export class Authenticator<G extends Guarantee = Guarantee> {
     return null;
   }
 
-  /** The answer to a `verify` effect. Null when the token is not ours, the message was bad, or its group is not complete. */
+  /**
+   * Handles a `verified` input. Returns null for an unknown token, an invalid single message or an incomplete group.
+   */
   verified(token: Token, valid: boolean): Verdict | null {
     const asked = this.#incoming.get(token);
     if (asked === undefined) return null;
@@ -193,7 +219,9 @@ export class Authenticator<G extends Guarantee = Guarantee> {
     return null;
   }
 
-  /** What is signed for a payload: with domain and epoch, so that nothing can be replayed from elsewhere. */
+  /**
+   * Returns the bytes signed for a payload. They include the domain and epoch, to prevent replay in another context.
+   */
   signedBytes(payload: Uint8Array): Uint8Array {
     return signedBytes(this.#options, payload);
   }
@@ -221,7 +249,7 @@ export class Authenticator<G extends Guarantee = Guarantee> {
   }
 }
 
-/** What a signature of an `Authenticator` with these options covers. */
+/** Returns the bytes that an `Authenticator` with this domain and epoch signs for a payload. */
 export function signedBytes(
   { domain, epoch }: Pick<AuthenticatorOptions, 'domain' | 'epoch'>,
   payload: Uint8Array,
@@ -229,13 +257,13 @@ export function signedBytes(
   return new ByteWriter(payload.length + 64).string(domain).varint(epoch).bytes(payload).finish();
 }
 
-/** Signer, payload, signature: what travels. */
+/** Encodes a statement in its wire format: signer, payload, signature. */
 export function encodeEnvelope(statement: Signed): Uint8Array {
   const size = statement.payload.length + statement.signature.length + 80;
   return new ByteWriter(size).string(statement.signer).bytes(statement.payload).bytes(statement.signature).finish();
 }
 
-/** Null for anything but exactly one envelope within the limits. */
+/** Decodes an envelope. Returns null if it is malformed, exceeds a limit or has trailing bytes. */
 export function decodeEnvelope(bytes: Uint8Array, maxPayload: number): Signed | null {
   const reader = new ByteReader(bytes);
   const statement = {
@@ -246,16 +274,16 @@ export function decodeEnvelope(bytes: Uint8Array, maxPayload: number): Signed | 
   return reader.done() ? statement : null;
 }
 
-/** Bytes that short are their own key; beyond, a digest, so that the memory of what was verified does not grow with payloads. */
+/** Envelopes up to this many bytes are their own cache key. Longer ones are hashed, which bounds the cache's memory. */
 const SHORT = 256;
 
-/** Two statements never share a key; the first letter keeps a short envelope that looks like a digest from passing for one. */
+/** Returns a unique cache key. The prefix prevents a short envelope from colliding with a digest. */
 function statementKey(statement: Signed): string {
   const envelope = encodeEnvelope(statement);
   return envelope.length <= SHORT ? `e${latin1(envelope)}` : `d${latin1(sha256(envelope))}`;
 }
 
-/** Spreading would go through the bytes with an iterator. */
+/** Converts bytes to a string. Uses `apply`, because spreading would go through the slower iterator protocol. */
 function latin1(bytes: Uint8Array): string {
   return Reflect.apply(String.fromCharCode, null, bytes) as string;
 }

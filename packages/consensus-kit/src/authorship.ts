@@ -7,13 +7,13 @@ export interface AuthorshipOptions {
   readonly self: NodeId;
   readonly members: readonly NodeId[];
   readonly epoch: Epoch;
-  /** Separates protocols: a signature made for one domain is worthless in another. */
+  /** Domain separator. A signature made for one domain is invalid in any other. */
   readonly domain: string;
-  /** False: nothing is signed and nothing waits. */
+  /** If false, nothing is signed or verified, and items and messages pass through immediately. */
   readonly signs: boolean;
 }
 
-/** Something made here, with its signature; that is empty where nothing is signed. */
+/** An item created by this node, with its signature. The signature is empty if signing is disabled. */
 export interface Made<T> {
   readonly item: T;
   readonly signature: Uint8Array;
@@ -38,14 +38,15 @@ interface Held<M> {
   readonly bytes: number;
 }
 
-/** Verifications in flight for one peer, and bytes of its messages that wait for them; what does not fit is dropped. */
+/** Per-peer limits on verifications in flight and on the bytes of waiting messages. Excess messages are dropped. */
 const QUEUE = 2_048;
 const MOST_HELD = 16 * 1024 * 1024;
 const EMPTY = new Uint8Array(0);
 
 /**
- * Who made what, where anybody passes on anybody's things: each is signed by its author, and a message waits until all that it
- * brings is known to be genuine. What is made here goes on in the order in which it was made, whatever order signatures come in.
+ * Authenticates the authors of items in protocols where any member may relay any item. Each author signs its items, and
+ * an incoming message is held until all items in it are verified. This node's items are released in creation order,
+ * even if their signatures arrive out of order.
  */
 export class Authorship<T, M> {
   readonly #options: AuthorshipOptions;
@@ -62,12 +63,14 @@ export class Authorship<T, M> {
     this.#authenticator = new Authenticator({ self, members, epoch, domain, maxPayload: 0, queuePerPeer: QUEUE });
   }
 
-  /** Messages of which something was not signed by whom it named, or that found no room. */
+  /** The number of messages dropped because of an invalid signature or a full queue. */
   get dropped(): number {
     return this.#dropped;
   }
 
-  /** What may go on now: the item itself where nothing is signed, else nothing yet. */
+  /**
+   * Requests a signature for a new item, which `signed` returns later. If signing is disabled, returns the item now.
+   */
   make(port: CryptoPort, item: T, statementOf: (item: T) => Uint8Array): readonly Made<T>[] {
     if (!this.#options.signs) return [{ item, signature: EMPTY }];
     const statement = statementOf(item);
@@ -76,7 +79,7 @@ export class Authorship<T, M> {
     return [];
   }
 
-  /** The answer to a `sign` effect, ours or not; returns what may go on now, in order. */
+  /** Handles a `signed` input and returns the items that are now ready, in order. Unknown tokens are ignored. */
   signed(token: Token, signature: Uint8Array): readonly Made<T>[] {
     if (!this.#waiting.some((waiting) => waiting.token === token)) return [];
     const waiting = this.#waiting.map((each) => (each.token === token ? { ...each, signature } : each));
@@ -89,7 +92,11 @@ export class Authorship<T, M> {
     return ready;
   }
 
-  /** Whether all that the message brings is genuine: known at once, or null, and `verified` will tell. What finds no room is refused. */
+  /**
+   * Verifies the statements in a message.
+   * @returns True if all are authentic, false if the message is invalid or over a limit, or null if `verified` will
+   * return the result.
+   */
   admit(
     port: CryptoPort,
     from: NodeId,
@@ -113,7 +120,10 @@ export class Authorship<T, M> {
     return isGood;
   }
 
-  /** The answer to a `verify` effect, ours or not: the message that waited for it, and whether all in it is genuine. */
+  /**
+   * Handles a `verified` input. Returns the held message and its result once all its statements are checked, otherwise
+   * null. Unknown tokens are ignored.
+   */
   verified(token: Token, valid: boolean): Examined<M> | null {
     const verdict = this.#authenticator.verified(token, valid);
     if (verdict?.kind !== 'group') return null;

@@ -3,24 +3,30 @@ import { decodeUtf8, encodeUtf8, isAscii } from './utf8.ts';
 
 const TWO_32 = 0x1_0000_0000;
 
-/** For the bits of a double; shared, since it is filled and read in one go. A view per writer would cost more than the writing. */
+/**
+ * Scratch space for converting doubles. It is shared, because allocating a view per writer would cost more than the
+ * write.
+ */
 const DOUBLE = new DataView(new ArrayBuffer(8));
 
-/** Buffers of finished writers, to write into again: making one costs more than filling it. */
+/** A pool of buffers from finished writers. Allocating a buffer costs more than filling it. */
 const SPARE: Uint8Array[] = [];
 const SPARE_BYTES = 4096;
 const MAX_SPARE = 16;
-/** From here on a finished buffer is given away, with what it has beyond its content. */
+/** From this size, `finish` returns a view of the buffer, which keeps its unused capacity alive, instead of a copy. */
 const LARGE_BYTES = 1024 * 1024;
 
-/** Without bytes there is nothing to change, so all share it. */
+/** An empty array cannot be modified, so it is safe to share. */
 const EMPTY = new Uint8Array(0);
-/** Names and keys: built letter by letter, which for longer strings costs more than a copy. */
+/** Up to this length, a byte-by-byte loop builds a string or a copy faster than a bulk operation. */
 const SHORT = 32;
-/** A copy of up to so many bytes needs no memory outside the heap, which costs ten times as much as a view. */
+/**
+ * V8 stores typed arrays up to this size on the heap. A larger copy needs external memory and costs ten times as much
+ * as a view.
+ */
 const IN_HEAP = 64;
 
-/** Appends values to a growing buffer. Wrong values are this program's mistakes, so they throw RangeError. */
+/** Encodes values into a growing buffer. An out-of-range value is a bug in the caller and throws a RangeError. */
 export class ByteWriter {
   #buffer: Uint8Array;
   #length = 0;
@@ -48,7 +54,7 @@ export class ByteWriter {
 
   u8(value: number): this {
     checkRange(value, 0xff, 'u8');
-    const at = this.#reserve(1); // first: it may replace the buffer
+    const at = this.#reserve(1); // may replace the buffer, so it must come first
     this.#buffer[at] = value;
     return this;
   }
@@ -75,14 +81,14 @@ export class ByteWriter {
     return this;
   }
 
-  /** A non-negative safe integer in 1 to 8 bytes: seven bits a byte, lowest first (LEB128). */
+  /** Writes a non-negative safe integer as LEB128: 1 to 8 bytes of seven bits each, least significant first. */
   varint(value: number): this {
     if ((value & 0x7f) !== value || this.#length === this.#buffer.length) return this.#anyVarint(value);
     this.#buffer[this.#length++] = value;
     return this;
   }
 
-  /** Apart, so that the engine takes the common case into its callers. */
+  /** The slow path of `varint`. It is separate so that the engine inlines the common case. */
   #anyVarint(value: number): this {
     checkRange(value, Number.MAX_SAFE_INTEGER, 'varint');
     let count = 1;
@@ -91,7 +97,7 @@ export class ByteWriter {
     const buffer = this.#buffer;
     let rest = value;
     while (rest >= 0x80) {
-      buffer[at++] = (rest & 0x7f) | 0x80; // exact also above 2^32: the low bits of a safe integer
+      buffer[at++] = (rest & 0x7f) | 0x80; // the mask is exact for any safe integer
       rest = rest < TWO_32 ? rest >>> 7 : Math.floor(rest / 0x80);
     }
     buffer[at] = rest;
@@ -99,8 +105,8 @@ export class ByteWriter {
   }
 
   /**
-   * Each as `varint` would; the caller vouches for their range. For thousands of wide numbers: through `varint` they would have the engine
-   * compile it anew, and all that calls it, in the middle of a snapshot.
+   * Writes each value as a varint, without range checks. Use it for thousands of large numbers: passing them to
+   * `varint` would deoptimize that method and all its callers in the middle of a snapshot.
    */
   varints(values: Float64Array): this {
     const bytes = new Uint8Array(8 * values.length);
@@ -109,7 +115,7 @@ export class ByteWriter {
     return this.raw(bytes.subarray(0, at));
   }
 
-  /** All NaNs are written as one, so that equal states have equal bytes. Big-endian. */
+  /** Writes a big-endian double. All NaNs get the same encoding, so that equal states have equal bytes. */
   f64(value: number): this {
     DOUBLE.setFloat64(0, Number.isNaN(value) ? Number.NaN : value);
     const at = this.#reserve(8);
@@ -117,7 +123,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** Length in bytes as varint, then generalised UTF-8: any JavaScript string. */
+  /** Writes any JavaScript string as a varint byte length followed by WTF-8. */
   string(value: string): this {
     if (!isAscii(value)) return this.bytes(encodeUtf8(value));
     this.varint(value.length);
@@ -126,41 +132,42 @@ export class ByteWriter {
     return this;
   }
 
-  /** Length as varint, then the bytes. */
+  /** Writes a varint length followed by the bytes. */
   bytes(value: Uint8Array): this {
     return this.varint(value.length).raw(value);
   }
 
-  /** The bytes alone. */
+  /** Writes the bytes without a length prefix. */
   raw(value: Uint8Array): this {
     const at = this.#reserve(value.length);
     this.#buffer.set(value, at);
     return this;
   }
 
-  /** Count as varint, then each item. */
+  /** Writes a varint count followed by each item. */
   list<T>(items: readonly T[], write: (writer: this, item: T) => void): this {
     this.varint(items.length);
     for (const item of items) write(this, item);
     return this;
   }
 
-  /** What was written, for the caller to keep. The writer may go on. */
+  /** Returns the bytes written so far. The caller may keep them, and the writer remains usable. */
   finish(): Uint8Array {
     if (this.#length >= LARGE_BYTES) {
-      // Whole states: making room for a copy costs more than all else. The buffer is full now, as below.
+      // For a large state, allocating a copy would dominate the cost. The buffer is now full, so a later write replaces
+      // it.
       this.#buffer = this.#buffer.subarray(0, this.#length);
       return this.#buffer;
     }
     const written = copyOf(this.#buffer, 0, this.#length);
     if (this.#buffer.length === SPARE_BYTES && this.#length < SPARE_BYTES) {
       if (SPARE.length < MAX_SPARE) SPARE.push(this.#buffer);
-      this.#buffer = written; // full, so that going on moves to a buffer of its own
+      this.#buffer = written; // full, so a later write allocates a new buffer
     }
     return written;
   }
 
-  /** SHA-256 of what was written, without a copy of it, and the end of this writer: it is empty afterwards. */
+  /** Returns the SHA-256 of the bytes written, without copying them, and empties the writer. */
   hash(): Uint8Array {
     const digest = sha256(this.#buffer, this.#length);
     if (this.#buffer.length === SPARE_BYTES) {
@@ -173,9 +180,9 @@ export class ByteWriter {
 }
 
 /**
- * Reads what a peer may have forged. Nothing throws: the first bad read turns `ok` false for good, and from then on every
- * read gives zero, '' or empty. A message is well-formed when `done()` is true at the end, which also refuses trailing
- * bytes. There is one encoding per value: overlong varints and booleans other than 0 and 1 are refused.
+ * Decodes untrusted bytes without throwing. The first invalid read sets `ok` to false permanently, and later reads
+ * return zero or an empty value. A message is well-formed if `done()` is true at the end, which also rejects trailing
+ * bytes. Overlong varints and booleans other than 0 and 1 are invalid, so each value has one encoding.
  */
 export class ByteReader {
   readonly #bytes: Uint8Array;
@@ -186,7 +193,7 @@ export class ByteReader {
     this.#bytes = bytes;
   }
 
-  /** False once anything was wrong. */
+  /** False after any invalid read. */
   get ok(): boolean {
     return this.#ok;
   }
@@ -195,7 +202,7 @@ export class ByteReader {
     return this.#ok ? this.#bytes.length - this.#offset : 0;
   }
 
-  /** Marks the message as bad, for checks of the caller's own (an unknown tag, a value out of range). */
+  /** Marks the message as invalid. For the caller's own checks, such as an unknown tag. */
   fail(): void {
     this.#ok = false;
   }
@@ -232,7 +239,7 @@ export class ByteReader {
     return at < 0 ? 0 : ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) >>> 0;
   }
 
-  /** A safe integer in [0, max]. */
+  /** Reads a varint in [0, max]. */
   varint(max: number = Number.MAX_SAFE_INTEGER): number {
     const bytes = this.#bytes;
     const start = this.#offset;
@@ -256,7 +263,7 @@ export class ByteReader {
     return DOUBLE.getFloat64(0);
   }
 
-  /** A string of at most `max` encoded bytes. */
+  /** Reads a string of at most `max` encoded bytes. */
   string(max: number): string {
     const length = this.varint(max);
     const at = this.#take(length);
@@ -268,28 +275,31 @@ export class ByteReader {
     return text ?? '';
   }
 
-  /** A copy of at most `max` bytes. */
+  /** Reads a length-prefixed byte string of at most `max` bytes and returns a copy. */
   bytes(max: number): Uint8Array {
     return this.raw(this.varint(max));
   }
 
-  /** A copy of exactly `length` bytes. */
+  /** Reads exactly `length` bytes and returns a copy. */
   raw(length: number): Uint8Array {
     const at = this.#take(length);
     return at < 0 || length === 0 ? EMPTY : copyOf(this.#bytes, at, at + length);
   }
 
-  /** How far it has read. */
+  /** The number of bytes read so far. */
   get offset(): number {
     return this.#offset;
   }
 
-  /** What was read since `offset`, as `part` gives it; empty once not ok. */
+  /** Returns the bytes read since `offset`, possibly as a view (see `part`). Empty if the reader has failed. */
   since(offset: number): Uint8Array {
     return this.#ok ? this.#between(offset, this.#offset) : EMPTY;
   }
 
-  /** At most `max` bytes, maybe as a view that keeps the whole message: for what makes up most of one, and is let go together. */
+  /**
+   * Like `bytes`, but may return a view that keeps the whole message in memory. Use it for data that makes up most of a
+   * message and has the same lifetime.
+   */
   part(max: number): Uint8Array {
     const at = this.#take(this.varint(max));
     return at < 0 ? EMPTY : this.#between(at, this.#offset);
@@ -299,33 +309,37 @@ export class ByteReader {
     return to - from <= IN_HEAP ? copyOf(this.#bytes, from, to) : this.#bytes.subarray(from, to);
   }
 
-  /** At most `max` items; reading stops at the first bad one, so a forged count costs nothing. Empty once not ok. */
+  /**
+   * Reads a list of at most `max` items. It stops at the first invalid item, so a forged count causes no extra work.
+   * Returns an empty list if the reader has failed.
+   */
   list<T>(max: number, read: (reader: this) => T): T[] {
     const count = this.varint(max);
     if (count === 0) return [];
-    const items = [read(this)]; // most have one, and a list that grows from nothing makes room for seventeen
+    const items = [read(this)]; // usually one item; growing [] would allocate 17 slots
     for (let i = 1; i < count && this.#ok; i++) items.push(read(this));
     return this.#ok ? items : [];
   }
 
-  /** True when every read was good and no byte is left. */
+  /** Returns true if every read was valid and no bytes remain. */
   done(): boolean {
     return this.#ok && this.#offset === this.#bytes.length;
   }
 }
 
+/** Whether two byte strings are equal. The comparison is not constant-time. */
 export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && a.every((byte, i) => byte === b[i]);
 }
 
-/** Negative, zero or positive; a prefix comes first. */
+/** Compares byte strings lexicographically. A prefix sorts first. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const length = Math.min(a.length, b.length);
   for (let i = 0; i < length; i++) if (a[i] !== b[i]) return a[i]! - b[i]!;
   return a.length - b.length;
 }
 
-/** A varint, in two halves that are small integers. Returns where it ends. */
+/** Writes a varint, splitting the value into two small integers for speed. Returns the end offset. */
 function putWide(bytes: Uint8Array, from: number, value: number): number {
   let at = from;
   let low = value & 0x0fff_ffff;
@@ -338,7 +352,7 @@ function putWide(bytes: Uint8Array, from: number, value: number): number {
   return at + 1;
 }
 
-/** For a few bytes `slice` takes longer to find out what to make than to copy them. */
+/** Copies a range. For a few bytes, a loop is faster than the fixed overhead of `slice`. */
 function copyOf(bytes: Uint8Array, from: number, to: number): Uint8Array {
   if (to - from > SHORT) return bytes.slice(from, to);
   const copy = new Uint8Array(to - from);
@@ -346,7 +360,7 @@ function copyOf(bytes: Uint8Array, from: number, to: number): Uint8Array {
   return copy;
 }
 
-/** Null unless all of it is ASCII. */
+/** Decodes a range as ASCII. Returns null if it contains any other byte. */
 function asciiAt(bytes: Uint8Array, from: number, to: number): string | null {
   let text = '';
   for (let i = from; i < to; i++) {
@@ -359,5 +373,5 @@ function asciiAt(bytes: Uint8Array, from: number, to: number): string | null {
 
 function checkRange(value: number, max: number, what: string): void {
   if (!Number.isInteger(value) || value < 0 || value > max)
-    throw new RangeError(`${what}: ${value} is not in [0, ${max}]`);
+    throw new RangeError(`Cannot encode ${value} as ${what}: expected an integer from 0 to ${max}.`);
 }

@@ -22,9 +22,11 @@ import { NONE, withOneMore } from './short-list.ts';
 import type { StateWriter } from './state-writer.ts';
 
 /**
- * Collects the effects of one step and keeps what outlives a step: tokens, and the tickets still owed an answer.
- * Breaking the contract (an answer to a ticket that is not open, a gate on a token that was never given out) throws: it
- * is a mistake of the mechanism, and stopping is safer than lying to a client.
+ * Collects the effects of one step. Across steps, it allocates tokens (IDs of persist and crypto operations) and tracks
+ * open tickets (requests without an outcome).
+ *
+ * A contract violation, such as resolving a ticket that is not open or waiting for a token that was never issued,
+ * throws a RangeError. It is a bug in the mechanism, and stopping is safer than giving a client a wrong result.
  */
 export class EffectsBuilder<G extends Guarantee = Guarantee> {
   #lastToken = 0;
@@ -40,44 +42,47 @@ export class EffectsBuilder<G extends Guarantee = Guarantee> {
   #sealed: Sealed<G> | null = null;
   #membership: Membership | null = null;
 
-  /** A new token, larger than all before. */
+  /** Allocates a token larger than all earlier ones. */
   #token(): Token {
     return ++this.#lastToken;
   }
 
-  /** One atomic batch; `sync` asks for `durable`. Returns its token, to gate messages and to recognise `durable`. */
+  /** Writes one atomic batch and returns its token. With `sync`, the driver fsyncs and passes a `durable` input. */
   persist(writes: readonly StoreOp[], sync = true): Token {
     const token = this.#token();
     this.#persist = withOneMore(this.#persist, { token, writes, sync });
     return token;
   }
 
-  /** Takes note of a `durable`. */
+  /** Records a `durable` input. */
   noteDurable(token: Token): void {
     this.#durable = Math.max(this.#durable, token);
   }
 
-  /** Everything up to this token is on disk, as far as `noteDurable` was told; 0 before anything is. */
+  /** The highest token passed to `noteDurable`, or 0. All batches up to it are durable. */
   get durable(): Token {
     return this.#durable;
   }
 
-  /** With `after`, the message leaves only once that token is durable; 0 for what was so before this start. */
+  /**
+   * Sends a message. With `after`, the driver holds it until that token is durable. Token 0 stands for the state that
+   * was already durable at startup.
+   */
   send(to: Send['to'], bytes: Uint8Array, options: { lane?: Lane; after?: Token | undefined } = {}): void {
     const { lane = 'control', after = 0 } = options;
-    if (!(after >= 0 && after <= this.#lastToken)) throw new RangeError(`no such token: ${after}`);
+    if (!(after >= 0 && after <= this.#lastToken)) throw new RangeError(`Token ${after} was never issued.`);
     const message = after > this.#durable ? { to, bytes, lane, after } : { to, bytes, lane };
     this.#send = withOneMore(this.#send, message);
   }
 
-  /** Answered by `signed` with the returned token. */
+  /** Requests a signature. It arrives as a `signed` input with the returned token. */
   sign(message: Uint8Array): Token {
     const token = this.#token();
     this.#crypto = withOneMore(this.#crypto, { token, op: 'sign', message });
     return token;
   }
 
-  /** Answered by `verified` with the returned token. */
+  /** Requests a verification. The result arrives as a `verified` input with the returned token. */
   verify(signer: NodeId, message: Uint8Array, signature: Uint8Array): Token {
     const token = this.#token();
     this.#crypto = withOneMore(this.#crypto, { token, op: 'verify', signer, message, signature });
@@ -88,9 +93,9 @@ export class EffectsBuilder<G extends Guarantee = Guarantee> {
     this.#deliver = withOneMore(this.#deliver, decision);
   }
 
-  /** Takes note of a `propose`, `read` or `stop`: from now on its ticket is owed one outcome. */
+  /** Registers the ticket of a request such as `propose`, `read` or `stop`. It must get exactly one outcome. */
   open(ticket: Ticket): void {
-    if (this.#open.has(ticket)) throw new RangeError(`ticket ${ticket} is open already`);
+    if (this.#open.has(ticket)) throw new RangeError(`Ticket ${ticket} is already open.`);
     this.#open.add(ticket);
   }
 
@@ -98,18 +103,18 @@ export class EffectsBuilder<G extends Guarantee = Guarantee> {
     return this.#open.has(ticket);
   }
 
-  /** Tickets still owed an answer, oldest first. */
+  /** The tickets without an outcome, oldest first. */
   get openTickets(): readonly Ticket[] {
     return [...this.#open];
   }
 
-  /** The one outcome of an open ticket. */
+  /** Resolves an open ticket with its outcome. */
   resolve(ticket: Ticket, outcome: Outcome<G>): void {
-    if (!this.#open.delete(ticket)) throw new RangeError(`ticket ${ticket} was answered already, or never opened`);
+    if (!this.#open.delete(ticket)) throw new RangeError(`Ticket ${ticket} was already resolved or was never opened.`);
     this.#resolve = withOneMore(this.#resolve, { ticket, outcome });
   }
 
-  /** `retryable` is true for what may pass (no leader, overload), false for what cannot (too large, unsupported). */
+  /** Rejects an open ticket. Transient reasons, such as `not-leader` and `overloaded`, are marked as retryable. */
   reject(ticket: Ticket, reason: RejectReason, hint: NodeId | null = null): void {
     const retryable = RETRYABLE[reason];
     this.resolve(ticket, { kind: 'rejected', reason, retryable, hint });
@@ -120,7 +125,8 @@ export class EffectsBuilder<G extends Guarantee = Guarantee> {
   }
 
   install(state: Install): void {
-    if (this.#deliver.length > 0) throw new RangeError('install must come before the deliveries of its step');
+    if (this.#deliver.length > 0)
+      throw new RangeError('A snapshot must be installed before any decision is delivered in the same step.');
     this.#install = state;
   }
 
@@ -128,12 +134,12 @@ export class EffectsBuilder<G extends Guarantee = Guarantee> {
     this.#sealed = sealed;
   }
 
-  /** The members counted with from now on; the last of a step holds. */
+  /** Reports a new membership. The last call in a step wins. */
   membership(now: Membership): void {
     this.#membership = now;
   }
 
-  /** Everything collected since the last call. */
+  /** Returns the effects collected since the last call and clears them. */
   take(): Effects<G> {
     const effects: Effects<G> = {
       persist: this.#persist,
@@ -153,7 +159,7 @@ export class EffectsBuilder<G extends Guarantee = Guarantee> {
     return effects;
   }
 
-  /** Between steps only: a copy of the tokens and the open tickets. */
+  /** Copies the tokens and open tickets. Call it only between steps. */
   clone(): EffectsBuilder<G> {
     const copy = new EffectsBuilder<G>();
     copy.#lastToken = this.#lastToken;
@@ -162,7 +168,7 @@ export class EffectsBuilder<G extends Guarantee = Guarantee> {
     return copy;
   }
 
-  /** Adds what outlives a step to a fingerprint. */
+  /** Adds the tokens and open tickets to a fingerprint. */
   writeTo(state: StateWriter): void {
     state
       .varint(this.#lastToken)

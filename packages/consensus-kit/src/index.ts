@@ -1,4 +1,7 @@
-/** @file Pure building blocks that mechanisms share: exact quorums, a bounded codec, seeded randomness, effects, signed messages. */
+/**
+ * @file Deterministic building blocks for consensus mechanisms: quorums, codecs, effects, signatures and request
+ * handling.
+ */
 export { ByteReader, ByteWriter, compareBytes, sameBytes } from './codec.ts';
 export { Prng } from './prng.ts';
 export { WeightTable } from './weights.ts';

@@ -1,4 +1,4 @@
-/** Bijective mixing of 32 bits (the finaliser of MurmurHash3); spreads one seed over the whole state. */
+/** The MurmurHash3 finalizer, a bijection on 32 bits. It expands one seed into the whole state. */
 function mix(value: number): number {
   let h = value >>> 0;
   h = Math.imul(h ^ (h >>> 16), 0x85ebca6b);
@@ -9,8 +9,8 @@ function mix(value: number): number {
 const rotl = (x: number, k: number): number => (x << k) | (x >>> (32 - k));
 
 /**
- * xoshiro128** (Blackman, Vigna 2018): small, fast, cloneable, and the same on every engine. For time-outs, peer choice and
- * simulations; never for secrets.
+ * A seeded, cloneable xoshiro128** generator (Blackman and Vigna 2018) with the same output on every engine. Use it for
+ * timeouts, peer selection and simulations. It is not cryptographically secure.
  */
 export class Prng {
   #a = 0;
@@ -18,7 +18,9 @@ export class Prng {
   #c = 0;
   #d = 0;
 
-  /** `seed` is taken as 32 bits; `stream` gives independent sequences for one seed. */
+  /**
+   * Creates a generator from the low 32 bits of `seed`. Each `stream` gives an independent sequence for the same seed.
+   */
   constructor(seed: number, stream = 0) {
     const base = mix((seed >>> 0) ^ mix((stream >>> 0) + 0x6a09e667));
     this.#a = mix(base + 0x9e3779b9);
@@ -27,7 +29,7 @@ export class Prng {
     this.#d = mix(base + 0x78dde6e4) | 1; // the state must not be all zero
   }
 
-  /** An integer in [0, 2^32). */
+  /** Returns an integer in [0, 2^32). */
   nextU32(): number {
     const result = Math.imul(rotl(Math.imul(this.#b, 5), 7), 9) >>> 0;
     const t = this.#b << 9;
@@ -40,10 +42,10 @@ export class Prng {
     return result;
   }
 
-  /** An integer in [0, bound), each equally likely. `bound` is in [1, 2^32]. */
+  /** Returns a uniformly distributed integer in [0, bound). `bound` must be in [1, 2^32]. */
   nextInt(bound: number): number {
     if (!Number.isInteger(bound) || bound < 1 || bound > 0x1_0000_0000)
-      throw new RangeError(`nextInt: bad bound ${bound}`);
+      throw new RangeError(`The bound of nextInt must be an integer from 1 to 2^32, not ${bound}.`);
     const limit = 0x1_0000_0000 - (0x1_0000_0000 % bound);
     for (;;) {
       const value = this.nextU32();
@@ -51,22 +53,22 @@ export class Prng {
     }
   }
 
-  /** An integer in [low, high], both included. */
+  /** Returns an integer in [low, high], inclusive. */
   between(low: number, high: number): number {
     return low + this.nextInt(high - low + 1);
   }
 
-  /** True in `numerator` of `denominator` cases. */
+  /** Returns true with probability `numerator / denominator`. */
   chance(numerator: number, denominator: number): boolean {
     return this.nextInt(denominator) < numerator;
   }
 
-  /** One of the items; throws RangeError when there is none. */
+  /** Returns a random item. Throws a RangeError if the list is empty. */
   pick<T>(items: readonly T[]): T {
     return items[this.nextInt(items.length)]!;
   }
 
-  /** A shuffled copy (Fisher, Yates). */
+  /** Returns a shuffled copy (Fisher-Yates). */
   shuffle<T>(items: readonly T[]): T[] {
     const copy = items.slice();
     for (let i = copy.length - 1; i > 0; i--) {
@@ -78,7 +80,7 @@ export class Prng {
     return copy;
   }
 
-  /** Up to `count` different items, in random order. */
+  /** Returns up to `count` items without replacement, in random order. */
   sample<T>(items: readonly T[], count: number): T[] {
     return this.shuffle(items).slice(0, count);
   }
@@ -92,7 +94,7 @@ export class Prng {
     return copy;
   }
 
-  /** The whole state, for fingerprints. */
+  /** Returns the whole state, for fingerprints. */
   state(): readonly [number, number, number, number] {
     return [this.#a >>> 0, this.#b >>> 0, this.#c >>> 0, this.#d >>> 0];
   }

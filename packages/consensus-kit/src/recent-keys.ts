@@ -1,11 +1,11 @@
 /**
- * The newest of a stream of keys. The oldest is found without looking: a Set alone, whose first key is deleted again and
- * again, has to step over all the holes of those before it.
+ * A bounded set with FIFO eviction. It keeps a separate queue, because repeatedly deleting the first key of a `Set`
+ * makes each lookup of the first key skip all the deleted slots.
  */
 export class RecentKeys {
   readonly #most: number;
   readonly #known = new Set<string>();
-  /** Oldest first from `#first` on. */
+  /** The keys in insertion order, starting at index `#first`. */
   #order: string[] = [];
   #first = 0;
 
@@ -17,7 +17,7 @@ export class RecentKeys {
     return this.#known.has(key);
   }
 
-  /** A key that is known keeps its place. Beyond the limit the oldest one goes. */
+  /** Adds a key and evicts the oldest one if the set is full. An existing key keeps its position. */
   add(key: string): void {
     if (this.#known.has(key)) return;
     this.#known.add(key);
@@ -29,7 +29,7 @@ export class RecentKeys {
     this.#first = 0;
   }
 
-  /** Oldest first. */
+  /** Returns the keys, oldest first. */
   keys(): readonly string[] {
     return this.#order.slice(this.#first);
   }

@@ -1,6 +1,8 @@
 /*
- * SHA-256 (FIPS 180-4), written here because a confined plugin has no node:crypto and mechanisms hash short inputs most of
- * the time: nothing is allocated but the digest, and sixteen rounds stand in a row so that all state lives in registers.
+ * The round constants of SHA-256 (FIPS 180-4).
+ *
+ * The hash is implemented here because the sandbox has no `node:crypto` and mechanisms mostly hash short inputs. It
+ * allocates only the digest and unrolls sixteen rounds, so that the state stays in registers.
  */
 
 // oxfmt-ignore
@@ -18,16 +20,16 @@ const INITIAL = new Int32Array([
   0x6a09e667, 0xbb67ae85, 0x3c6ef372, 0xa54ff53a, 0x510e527f, 0x9b05688c, 0x1f83d9ab, 0x5be0cd19,
 ]);
 const BLOCK_BYTES = 64;
-/** Bytes taken in at a time. */
+/** Bytes copied into the scratch buffer at a time. */
 const CHUNK = 64 * BLOCK_BYTES;
-/** Up to here copying byte by byte costs less than making a view to copy from. */
+/** Up to this length, copying byte by byte is faster than creating a view to copy from. */
 const SHORT = 128;
-/** Input is copied here, so that words are read from one view, whatever bytes they came in. Room for the padding behind it. */
+/** Input is copied here, so that all words are read through one view. Two extra blocks hold the padding. */
 const SCRATCH = new Uint8Array(CHUNK + 2 * BLOCK_BYTES);
 const BLOCK = new DataView(SCRATCH.buffer);
 const H = new Int32Array(8);
 
-/** SHA-256 of the bytes, or of the first `length` of them; 32 bytes. */
+/** Returns the 32-byte SHA-256 digest of `bytes`, or of its first `length` bytes. */
 export function sha256(bytes: Uint8Array, length: number = bytes.length): Uint8Array {
   H.set(INITIAL);
   let at = 0;
@@ -49,11 +51,11 @@ export function sha256(bytes: Uint8Array, length: number = bytes.length): Uint8A
   return digest;
 }
 
-/** Padding after the last `rest` bytes, which lie in the scratch already: 0x80, zeros, the length in bits. */
+/** Pads the last `rest` bytes in the scratch buffer with 0x80, zeros and the length in bits, and compresses them. */
 function finish(length: number, rest: number): void {
   const end = (Math.floor((rest + 8) / BLOCK_BYTES) + 1) * BLOCK_BYTES;
   SCRATCH[rest] = 0x80;
-  for (let i = rest + 1; i < end - 8; i++) SCRATCH[i] = 0; // `fill` is a call into the engine
+  for (let i = rest + 1; i < end - 8; i++) SCRATCH[i] = 0; // faster than a call to `fill`
   BLOCK.setUint32(end - 8, Math.floor(length / 0x2000_0000));
   BLOCK.setUint32(end - 4, length << 3);
   compressAll(end);

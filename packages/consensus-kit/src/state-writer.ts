@@ -1,6 +1,6 @@
 import { ByteWriter } from './codec.ts';
 
-/** Plain data with one canonical form. Maps, sets and objects are unordered; arrays are ordered. */
+/** Data that `StateWriter` can encode canonically. Maps, sets and objects are unordered; arrays are ordered. */
 export type PlainData =
   | null
   | undefined
@@ -13,9 +13,12 @@ export type PlainData =
   | ReadonlySet<string | number>
   | { readonly [key: string]: PlainData };
 
-/** Writes a mechanism's state for `fingerprint()`: equal states give equal bytes, in whatever order maps and sets were filled. */
+/**
+ * Encodes a mechanism's state for `fingerprint()`. Equal states give equal bytes, regardless of the insertion order of
+ * maps and sets.
+ */
 export class StateWriter extends ByteWriter {
-  /** Any plain data, tagged by type. The state of a small mechanism is one call. */
+  /** Writes any plain data, with type tags. Object property names are part of the encoding. */
   data(value: PlainData): this {
     if (value === undefined) return this.u8(0);
     if (value === null) return this.u8(6);
@@ -40,7 +43,7 @@ export class StateWriter extends ByteWriter {
     );
   }
 
-  /** Entries in the order of their keys. */
+  /** Writes a map's entries in key order. */
   map<K extends string | number, V>(entries: ReadonlyMap<K, V>, write: (writer: this, value: V) => void): this {
     return this.list([...entries.keys()].sort(compareKeys), (writer, key) => {
       writer.data(key);
@@ -52,13 +55,13 @@ export class StateWriter extends ByteWriter {
     return this.list([...members].sort(compareKeys), (writer, member) => void writer.data(member));
   }
 
-  /** SHA-256 of what was written, and the end of this writer. */
+  /** Returns the SHA-256 of the bytes written and empties the writer. */
   digest(): Uint8Array {
     return this.hash();
   }
 }
 
-/** Numbers before strings; a locale has no say. */
+/** Orders numbers before strings, independently of the locale. */
 function compareKeys(a: string | number, b: string | number): number {
   if (typeof a !== typeof b) return typeof a === 'number' ? -1 : 1;
   return a < b ? -1 : a > b ? 1 : 0;

@@ -1,6 +1,7 @@
 /**
- * Generalised UTF-8 (WTF-8, Sapin 2016), written here because a confined plugin has no TextEncoder. Every JavaScript string
- * has exactly one encoding, lone surrogates included, so encoding never throws and decoding is its exact inverse.
+ * Encodes a string as WTF-8 (Sapin 2016), which is UTF-8 extended to lone surrogates. Every JavaScript string has
+ * exactly one encoding, so this never throws and `decodeUtf8` is its exact inverse. Use it instead of `TextEncoder`,
+ * which the sandbox does not provide.
  */
 export function encodeUtf8(text: string): Uint8Array {
   const out = new Uint8Array(text.length * 3);
@@ -16,7 +17,7 @@ export function encodeUtf8(text: string): Uint8Array {
       out[n++] = 0x80 | ((code >> 6) & 0x3f);
       out[n++] = 0x80 | (code & 0x3f);
     } else {
-      i++; // a pair of surrogates: two UTF-16 units, four bytes
+      i++; // a surrogate pair: two UTF-16 code units, four bytes
       out[n++] = 0xf0 | (code >> 18);
       out[n++] = 0x80 | ((code >> 12) & 0x3f);
       out[n++] = 0x80 | ((code >> 6) & 0x3f);
@@ -28,9 +29,12 @@ export function encodeUtf8(text: string): Uint8Array {
 
 const SMALLEST = [0, 0, 0x80, 0x800, 0x10000] as const;
 
-/** Null unless the bytes are the one encoding of some string: no overlong forms, no split pairs, nothing beyond U+10FFFF. */
+/**
+ * Decodes WTF-8. Returns null for invalid input, including overlong forms, separately encoded surrogate pairs and code
+ * points above U+10FFFF.
+ */
 export function decodeUtf8(bytes: Uint8Array): string | null {
-  // names and keys are short and ASCII nearly always
+  // Fast path: names and keys are almost always short and ASCII.
   if (bytes.length <= 256 && bytes.every((byte) => byte < 0x80)) return String.fromCharCode(...bytes);
   let text = '';
   let afterHighSurrogate = false;

@@ -282,7 +282,8 @@ describe('links', () => {
     ]);
     const asked = sent(bench.stands('d', 0, { reports: [{ round: 1, said: 1, heard: [1, 0, 0, 0] }] }));
     expect(asked).toMatchObject([{ to: 'd', message: { kind: 'status' } }]);
-    expect(bench.stands('d', 0, { reports: [{ round: 1, said: 1, heard: [1, 0, 0, 0] }] }).send).toEqual([]); // not so soon
+    // not so soon
+    expect(bench.stands('d', 0, { reports: [{ round: 1, said: 1, heard: [1, 0, 0, 0] }] }).send).toEqual([]);
   });
 
   it('ask in time however much a peer chatters', () => {

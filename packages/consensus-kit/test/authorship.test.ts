@@ -65,7 +65,8 @@ describe('a message that brings what others signed', () => {
     expect(authorship.admit(fx, 'b', '', large, () => [signedBy('c', '2')])).toBe(false);
     expect(requests(fx)).toEqual([]);
     expect(authorship.dropped).toBe(3);
-    expect(authorship.admit(fx, 'c', '', large, () => [signedBy('c', '3')])).toBeNull(); // another peer has room of its own
+    // another peer has room of its own
+    expect(authorship.admit(fx, 'c', '', large, () => [signedBy('c', '3')])).toBeNull();
     expect(requests(fx)).toHaveLength(1);
   });
 });

@@ -102,7 +102,8 @@ describe('an epoch that ends without a member who is lost for good', () => {
       expect([end.admits([3, 1, 2, 6]), end.admits([3, 1, 2, 7])]).toEqual([true, false]);
     }
     ends[3]!.learn(0, ends[0]!.cut.clone(), HAS[3]);
-    expect(ends[3]!.settle(members[3]!.output, [3, 1, 2, 9], final)).toBe(false); // the lost one does not go on by itself
+    // the lost one does not go on by itself
+    expect(ends[3]!.settle(members[3]!.output, [3, 1, 2, 9], final)).toBe(false);
   });
 
   it('may have begun to end with it', () => {

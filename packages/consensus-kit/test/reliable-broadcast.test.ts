@@ -13,8 +13,9 @@ const text = (value: string): Uint8Array => Uint8Array.from(value, (letter) => l
 const accepts = (_slot: number, payload: Uint8Array): boolean => payload[0] !== 0;
 
 /**
- * Members 0 .. f-1 lie: for every slot they say random steps with one of two values to random members. Statements between two
- * members keep their order, otherwise any may come next. Returns what each correct member delivered per slot.
+ * Members 0 .. f-1 lie: for every slot they say random steps with one of two values to random members. Statements
+ * between two members keep their order, otherwise any may come next. Returns what each correct member delivered per
+ * slot.
  */
 function run(n: number, f: number, seed: number): (string | null)[][] {
   const random = new Prng(seed);

@@ -1,7 +1,7 @@
 /**
- * `value` halved once per `halfLife`, rounded down: whole halvings exactly, what is left of a half-life along the chord.
- * Integers only (no `Math.exp`), so that every engine agrees. All arguments are non-negative safe integers with
- * `value * halfLife` below 2^53.
+ * Applies exponential decay to `value`. Whole half-lives are exact halvings, rounded down, and the remainder is
+ * interpolated linearly. It uses integer arithmetic, so that every engine gives the same result. All arguments must be
+ * non-negative safe integers, with `value * halfLife` below 2^53.
  */
 export function decayed(value: number, elapsed: number, halfLife: number): number {
   const halvings = Math.floor(elapsed / halfLife);

@@ -9,11 +9,11 @@ const TWO_32 = 2 ** 32;
 const TWO_52 = 2 ** 52;
 
 /**
- * The leader of a place (slot, round), drawn in exact proportion to weight: whoever has a tenth of the weight leads a tenth
- * of the places. The same on every node; depends on seed and place alone, and on all 32 bytes of the seed.
+ * Draws the leader of a slot or round (`place`) with probability exactly proportional to weight. The draw depends only
+ * on the whole seed, `place` and the table, so every node gets the same result.
  */
 export function drawLeader(seed: Uint8Array, place: number, table: WeightTable): NodeId {
-  const limit = TWO_52 - (TWO_52 % table.total); // beyond, some would be drawn more often
+  const limit = TWO_52 - (TWO_52 % table.total); // rejection sampling avoids modulo bias
   for (let attempt = 0; ; attempt++) {
     const digest = sha256(new ByteWriter(96).string(DRAW).bytes(seed).varint(place).varint(attempt).finish());
     const view = new DataView(digest.buffer, digest.byteOffset);
@@ -28,27 +28,29 @@ function at(table: WeightTable, point: number): NodeId {
     if (rest < weight) return id;
     rest -= weight;
   }
-  throw new RangeError('a point beyond the total weight');
+  throw new RangeError('The drawn value exceeds the total weight.');
 }
 
-/** What a member adds to a seed: it commits to a secret one epoch, and shows it in the next. */
+/** A member's commit-reveal contribution to a seed. It commits to a secret in one epoch and reveals it in the next. */
 export interface SeedContribution {
   readonly nodeId: NodeId;
-  /** `commitmentTo(nodeId, secret)`, decided in the log before anybody's secret was known. */
+  /** `commitmentTo(nodeId, secret)`. It must be committed to the log before any secret is revealed. */
   readonly commitment: Uint8Array;
-  /** Null when it was not shown in time. */
+  /** The revealed secret, or null if it was not revealed in time. */
   readonly secret: Uint8Array | null;
 }
 
+/** Returns the hash with which a member commits to its secret. */
 export function commitmentTo(nodeId: NodeId, secret: Uint8Array): Uint8Array {
   return sha256(new ByteWriter(160).string(COMMITMENT).string(nodeId).bytes(secret).finish());
 }
 
 /**
- * The seed of an epoch. Never from the contents of a block: its author could try contents until the draw suits it. With no
- * contributions nobody has any influence, but everybody can compute the leaders of all future. Contributions make them
- * unpredictable; what is left to k colluding members is to withhold secrets, that is a choice among 2^k seeds, and it shows:
- * they are returned in `withheld`, for reputation and stake to answer.
+ * Derives the seed of an epoch. Block contents are not an input, because a proposer could grind them.
+ *
+ * Without contributions, nobody can bias the seed, but all future leaders are predictable. With contributions they are
+ * not, but k colluding members can choose among 2^k seeds by withholding their secrets. Those members are returned in
+ * `withheld`, so that the caller can penalize them.
  */
 export function nextSeed(
   previous: Uint8Array,

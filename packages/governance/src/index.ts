@@ -1,4 +1,7 @@
-/** @file Governance, pure: who may be trusted how far, who weighs how much, and what follows from proof. */
+/**
+ * @file Deterministic governance components: misbehavior detection, voting weights, quorums, multi-signatures and
+ * forks.
+ */
 export { ByzantineGuard, type Freshness, type GuardOptions } from './guard/byzantine-guard.ts';
 export { GUARD_SETTINGS, type GuardConfig } from './guard/config.ts';
 export { SUSPICIONS, type Admission, type Standing, type Suspicion } from './guard/suspicion.ts';

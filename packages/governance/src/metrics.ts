@@ -1,28 +1,28 @@
-/** What a metric counts: a value that goes up and down, one that only rises, or a distribution of durations. */
+/** A Prometheus metric type. */
 export type MetricType = 'gauge' | 'counter' | 'histogram';
 
-/** Durations measured so far; `buckets` counts those at or below each bound, as Prometheus wants them. */
+/** A histogram of durations. Buckets are cumulative, as in Prometheus. */
 export interface Distribution {
   readonly count: number;
-  /** Seconds. */
+  /** The total duration, in seconds. */
   readonly sum: number;
   readonly buckets: readonly { readonly atMost: number; readonly count: number }[];
 }
 
-/** One metric as data; a driver exports it. */
+/** A metric's name, help text and current value, for the caller to export. */
 export type Metric =
   | { readonly name: string; readonly type: 'gauge' | 'counter'; readonly help: string; readonly value: number }
   | { readonly name: string; readonly type: 'histogram'; readonly help: string; readonly value: Distribution };
 
 /**
- * Seconds on any monotonic clock. Pure code has none, so durations are measured only where a driver lends one; no result
- * depends on it.
+ * Returns the time in seconds on a monotonic clock. Durations are measured only if the caller provides one, and no
+ * result depends on it.
  */
 export type Stopwatch = () => number;
 
 const BOUNDS = [0.000_01, 0.000_1, 0.001, 0.01, 0.1, 1, 10] as const;
 
-/** Collects durations. */
+/** Collects durations into a histogram. */
 export class Durations {
   readonly #stopwatch: Stopwatch | null;
   readonly #counts = BOUNDS.map(() => 0);
@@ -33,7 +33,7 @@ export class Durations {
     this.#stopwatch = stopwatch;
   }
 
-  /** Runs `body`, timed where there is a clock. */
+  /** Runs `body`, and records its duration if there is a stopwatch. */
   time<T>(body: () => T): T {
     if (this.#stopwatch === null) return body();
     const start = this.#stopwatch();
@@ -42,7 +42,7 @@ export class Durations {
     return result;
   }
 
-  /** The clock now, or null where there is none; for what begins and ends in different calls. */
+  /** Returns the current time, or null without a stopwatch. For durations that span several calls. */
   now(): number | null {
     return this.#stopwatch === null ? null : this.#stopwatch();
   }

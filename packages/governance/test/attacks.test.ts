@@ -16,7 +16,10 @@ import {
 import { chiSquare, chiSquareBound } from './chi-square.ts';
 import { check, doubleVote, signAs, vote } from './signing.ts';
 
-/** What came of it. Each line: what the attacker tries, what it gets where the defence is missing, and what it gets here. */
+/**
+ * What came of it. Each line: what the attacker tries, what it gets where the defence is missing, and what it gets
+ * here.
+ */
 const results: { attack: string; try: string; undefended: string; defended: string }[] = [];
 
 function record(attack: string, attempt: string, undefended: string, defended: string): void {
@@ -39,7 +42,9 @@ afterAll(() => {
 const percent = (share: number): string => `${(100 * share).toFixed(1)} %`;
 
 describe('Sybil', () => {
-  /** The attacker's share of the weight, with a fifth of the stake, split over so many identities of full reputation. */
+  /**
+   * The attacker's share of the weight, with a fifth of the stake, split over so many identities of full reputation.
+   */
   function shareOfAttacker(identities: number, config: Partial<WeightConfig>): number {
     const system = new WeightedVotingSystem({ minimumStake: 1000n, ...config });
     const join = (id: string, stake: bigint): void => {

@@ -603,7 +603,7 @@ describe('copies', () => {
 
   it('of a bad configuration are refused with the key', () => {
     expect(() => guardOf(4, { slowAt: 0 })).toThrow(/slowAt/);
-    expect(() => guardOf(4, { slowAt: 300 })).toThrow(/must not fall/);
+    expect(() => guardOf(4, { slowAt: 300 })).toThrow(/slowAt <= deprioritiseAt <= quarantineAt/);
     expect(() => guardOf(4, { sloAt: 3 } as never)).toThrow(/sloAt/);
   });
 });

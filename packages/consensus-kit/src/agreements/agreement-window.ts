@@ -5,16 +5,16 @@ import type { AgreementProtocol } from './protocol.ts';
 import type { SeriesOptions } from './series-options.ts';
 import { StopAgreement } from './stop-agreement.ts';
 
-/** The agreement about the end of the epoch. */
+/** The round number reserved for agreeing on the end of the epoch. */
 export const STOP_ROUND = 0;
-/** Agreements beyond the last finished one that are listened to. */
+/** Messages are accepted for this many agreements beyond the last finished one. */
 const AHEAD = 2;
 
-/** The agreements that a member keeps: some that are over, for members that lag, the one that goes on, and the next. */
+/** The agreements that a member holds: a few finished ones for lagging peers, the current one and the next. */
 export class AgreementWindow {
   readonly #options: SeriesOptions;
   #agreements = new Map<number, Agreement>();
-  /** The last agreement that is over for this member. */
+  /** The last agreement that this member has finished. */
   last = 0;
 
   constructor(options: SeriesOptions) {
@@ -29,17 +29,17 @@ export class AgreementWindow {
     return this.#agreements.get(round)?.protocol ?? null;
   }
 
-  /** The one that goes on, or would. */
+  /** The agreement after the last finished one, or null if it has not been opened yet. */
   get current(): AgreementProtocol | null {
     return this.get(this.last + 1);
   }
 
-  /** All before it are forgotten. */
+  /** The oldest retained round. Earlier agreements have been discarded. */
   get oldest(): number {
     return Math.max(1, this.last + 1 - this.#options.settings.retained);
   }
 
-  /** False for what is over and forgotten, and for what is too far ahead. */
+  /** Whether statements for `round` are accepted. False if it has been discarded or is too far ahead. */
   listens(round: number): boolean {
     return this.#agreements.has(round) || round === STOP_ROUND || this.#isAhead(round, this.last);
   }
@@ -63,7 +63,7 @@ export class AgreementWindow {
       if (round !== STOP_ROUND && round < this.oldest) this.#agreements.delete(round);
   }
 
-  /** How far each agreement has come that is not `settled`. */
+  /** Returns a progress report for each agreement, except those that are finished here and `settled`. */
   reports(settled: (round: number) => boolean): readonly AgreementReport[] {
     const reports: AgreementReport[] = [];
     for (const [round, { durable, heard }] of this.#agreements) {
@@ -73,7 +73,7 @@ export class AgreementWindow {
     return reports;
   }
 
-  /** True when a peer that reports this has said something that was not heard here. */
+  /** Whether the peer's reports show that it has sent statements that this member has not received. */
   lacks(peer: number, reports: readonly AgreementReport[]): boolean {
     return reports.some(({ round, said }) => {
       const heard = this.#agreements.get(round)?.heard[peer] ?? 0;
@@ -81,7 +81,7 @@ export class AgreementWindow {
     });
   }
 
-  /** Messages with what a peer lacks that has finished agreement `last` and reports this. */
+  /** Returns messages with the statements that a peer lacks, given its last finished agreement and its reports. */
   missing(last: number, reports: readonly AgreementReport[]): readonly Uint8Array[] {
     const { self } = this.#options.committee;
     const messages: Uint8Array[] = [];

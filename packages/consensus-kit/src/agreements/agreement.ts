@@ -3,8 +3,9 @@ import type { StateWriter } from '../state-writer.ts';
 import type { AgreementProtocol, StatementLimits } from './protocol.ts';
 
 /**
- * One agreement and its links: what this member said in it, in order (a prefix of it durable), and how much of what each
- * other member said has been heard. Statements are numbered per speaker, so that what was lost is asked for by number.
+ * One agreement and the state of its reliable links: this member's statements in order, of which a prefix is durable,
+ * and the number of statements received from each member. Statements are numbered per sender, so that lost ones can be
+ * requested by number.
  */
 export class Agreement {
   readonly round: number;
@@ -23,7 +24,7 @@ export class Agreement {
     this.#heard = Array.from({ length: members }, () => 0);
   }
 
-  /** Own statements that may be repeated to others. */
+  /** The number of this member's statements that are durable and may therefore be retransmitted. */
   get durable(): number {
     return this.#durable;
   }
@@ -32,12 +33,12 @@ export class Agreement {
     return this.#said.length;
   }
 
-  /** Statements heard, by member; own ones when durable. */
+  /** The number of statements received from each member. This member's own statements count once they are durable. */
   get heard(): readonly number[] {
     return this.#heard;
   }
 
-  /** Durable own statements from number `first` on: as many as `bytes` can hold, but at least one. */
+  /** Returns this member's durable statements from number `first`, up to `bytes` in total but at least one. */
   batch(first: number, bytes: number): readonly Uint8Array[] {
     let [end, size] = [first, 0];
     while (end < this.#durable && (end === first || size + this.#said[end]!.length <= bytes))
@@ -45,16 +46,16 @@ export class Agreement {
     return this.#said.slice(first, end);
   }
 
-  /** Own statements of before a restart, all of them. */
+  /** Replays all of this member's statements from before a restart. */
   restore(now: Micros, statements: readonly Uint8Array[]): void {
     for (const [i, statement] of statements.entries())
       if (!this.protocol.recall(statement))
-        throw new RangeError(`statement ${i} of agreement ${this.round} in the durable image is none`);
+        throw new RangeError(`Statement ${i} of agreement ${this.round} in the durable image is invalid.`);
     this.#said.push(...statements);
     this.makeDurable(now, this.#said.length);
   }
 
-  /** New statements of this member, appended; the first one's number. */
+  /** Takes the protocol's new statements and appends them. Returns them with the number of the first one. */
   collect(): { readonly first: number; readonly statements: readonly Uint8Array[] } {
     const first = this.#said.length;
     const statements = this.protocol.takeStatements();
@@ -62,13 +63,16 @@ export class Agreement {
     return { first, statements };
   }
 
-  /** The first `count` own statements are on disk: from now on they count here. */
+  /** Marks this member's first `count` statements as durable and passes them back to the protocol. */
   makeDurable(now: Micros, count: number): void {
     while (this.#durable < count) this.protocol.hear(now, this.#self, this.#said[this.#durable++]!);
     this.#heard[this.#self] = this.#durable;
   }
 
-  /** A peer's statements from number `first` on. Returns how many were news, and whether some before them are missing. */
+  /**
+   * Processes a peer's statements, numbered from `first`. Returns how many were new, whether earlier ones are missing,
+   * and how many the protocol rejected.
+   */
   hear(
     now: Micros,
     from: number,

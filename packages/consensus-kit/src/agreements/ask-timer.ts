@@ -1,15 +1,17 @@
 import type { Micros } from '@hypersync/interface';
 import type { StateWriter } from '../state-writer.ts';
 
-/** The wait between two questions grows up to this factor while nothing comes. */
+/** Without progress, the interval between status messages doubles up to this factor. */
 const MOST_PATIENCE = 8;
 
-/** When a member tells the others what it has, so that they send what it lacks. */
+/** Schedules the status messages in which a member reports what it has, so that peers retransmit what it lacks. */
 export class AskTimer {
   readonly #retransmit: Micros;
   readonly #heartbeat: Micros;
   #at: Micros;
-  /** However much is heard, a busy member asks by then: a peer that chatters must not keep it from asking. */
+  /**
+   * The latest time for a busy member's next status, so that a peer cannot postpone it forever by sending statements.
+   */
   #limit: Micros = 0;
   #patience = 1;
   #busy = false;
@@ -25,18 +27,18 @@ export class AskTimer {
     return this.#at;
   }
 
-  /** Something was heard or done. */
+  /** Records progress, which resets the backoff. */
   news(): void {
     this.#news = true;
   }
 
-  /** Others should know at once. */
+  /** Makes a status message due immediately. */
   hurry(now: Micros): void {
     this.#at = now;
     this.#news = false;
   }
 
-  /** True when it is time to ask. */
+  /** Returns true if a status message is due, and then schedules the next one. */
   due(now: Micros, busy: boolean): boolean {
     if (busy && !this.#busy) this.#limit = now + MOST_PATIENCE * this.#retransmit;
     this.#busy = busy;

@@ -4,8 +4,9 @@ import { STOP_ROUND } from './agreement-window.ts';
 import { decodeSeriesMessage } from './messages.ts';
 
 /**
- * A message of a series of agreements in words, without knowing the cluster's configuration. `describeOther` words what is no
- * step of a reliable broadcast.
+ * Describes an `AgreementSeries` message for traces. The cluster size is unknown here, so every size up to
+ * `mostMembers` is tried.
+ * @param describeOther Describes statements that are not part of a reliable broadcast.
  */
 export function describeSeriesMessage(
   bytes: Uint8Array,

@@ -4,13 +4,16 @@ import { decodeStopSign, encodeStopSign } from '../operations/ledger.ts';
 import { sha256 } from '../sha256.ts';
 import type { Output } from './output.ts';
 
-/** What a member has to remember. Statements lie under `s/<agreement>/<number>`, so that forgetting is one range. */
+/**
+ * A member's durable state. Statements are stored under `s/<agreement>/<number>`, so that one range delete discards old
+ * agreements.
+ */
 export interface DurableSeries {
-  /** Nothing was written yet. */
+  /** True if the durable image is empty. */
   readonly fresh: boolean;
   readonly last: number;
   readonly output: Output | null;
-  /** The last reading that took part. */
+  /** The last reading that this member used as an input. */
   readonly standing: Uint8Array | null;
   readonly sealed: StopSign | null;
   readonly statements: ReadonlyMap<number, readonly Uint8Array[]>;
@@ -25,7 +28,10 @@ function roundKey(round: number): string {
   return `s/${String(round).padStart(ROUND_DIGITS, '0')}/`;
 }
 
-/** Whoever says otherwise than before is a liar, whatever the reason: a record that has rotted must not be believed. */
+/**
+ * Computes a record's checksum. A member that replayed a corrupted record would contradict its earlier statements,
+ * which peers cannot distinguish from Byzantine behavior.
+ */
 function checkOf(key: string, value: Uint8Array): Uint8Array {
   return sha256(new ByteWriter(value.length + 32).string(key).raw(value).finish()).subarray(0, CHECK_BYTES);
 }
@@ -36,11 +42,11 @@ function put(key: string, value: Uint8Array): StoreOp {
 }
 
 export const writes = {
-  /** Whose image this is. */
+  /** Records the member, epoch and configuration that the image belongs to. */
   owner: (identity: string): StoreOp => put('owner', new ByteWriter(64).string(identity).finish()),
   statement: (round: number, index: number, value: Uint8Array): StoreOp =>
     put(`${roundKey(round)}${String(index).padStart(INDEX_DIGITS, '0')}`, value),
-  /** Agreements from 1 to before `oldest`. */
+  /** Deletes the agreements from 1 up to, but excluding, `oldest`. */
   forget: (oldest: number): StoreOp => ({ op: 'delete-range', from: roundKey(1), to: roundKey(oldest) }),
   last: (round: number): StoreOp => put('last', new ByteWriter(8).varint(round).finish()),
   output: (round: number, value: Uint8Array): StoreOp =>
@@ -49,7 +55,10 @@ export const writes = {
   sealed: (sign: StopSign): StoreOp => put('sealed', encodeStopSign(sign)),
 };
 
-/** Throws RangeError for an image that is damaged, or was written by another member, epoch or configuration. */
+/**
+ * Reads a member's state from its durable image.
+ * @throws RangeError if the image is corrupt or belongs to another member, epoch or configuration.
+ */
 export function readSeries(stored: DurableImage, identity: string): DurableSeries {
   const image = new Map([...stored].map(([key, value]) => [key, unsealed(key, value)]));
   const owner = image.get('owner');
@@ -63,7 +72,9 @@ export function readSeries(stored: DurableImage, identity: string): DurableSerie
     statements.set(Number(round), known);
   }
   if (image.size > 0 && (owner === undefined || new ByteReader(owner).string(owner.length) !== identity))
-    throw new RangeError(`the durable image belongs to another member, epoch or configuration than ${identity}`);
+    throw new RangeError(
+      `The durable image belongs to another member, epoch or configuration. Expected "${identity}".`,
+    );
   const output = image.get('output');
   const sealed = image.get('sealed');
   return {
@@ -91,5 +102,5 @@ function readOutput(bytes: Uint8Array): Output {
 }
 
 function damaged(key: string): RangeError {
-  return new RangeError(`record ${key} of the durable image is damaged, or one before it is missing`);
+  return new RangeError(`Record "${key}" of the durable image is corrupt, or an earlier record is missing.`);
 }

@@ -5,12 +5,13 @@ import type { StateWriter } from '../state-writer.ts';
 
 type G = 'approximate';
 
-/** How long a frozen member waits for others before it seals alone, in retransmission times. */
+/** How long a frozen member waits for its peers before it seals alone, in retransmission intervals. */
 const GRACE = 40;
 
 /**
- * From `stop` to `sealed`. A frozen member begins nothing of its own. It seals once it rests and has heard that enough others
- * rest no further on, or when it has waited long enough: an agreement that others still finish is theirs.
+ * Takes a member from `stop` to `sealed`. A frozen member starts no new agreement. It seals once it is idle and enough
+ * peers report that they are idle and no further ahead, or when the grace period ends. Its final state does not include
+ * an agreement that peers finish later.
  */
 export class EpochStop {
   readonly #epoch: Epoch;
@@ -23,7 +24,7 @@ export class EpochStop {
     this.#epoch = epoch;
   }
 
-  /** From the endorsed sign on. */
+  /** True once enough members have endorsed a stop sign. */
   get frozen(): boolean {
     return this.#sign !== null;
   }
@@ -36,7 +37,7 @@ export class EpochStop {
     return this.frozen && !this.#sealed ? this.#patience : null;
   }
 
-  /** A driver's wish; true when it is one that can be. */
+  /** Records a `stop` request. Rejects the ticket and returns false if the stop sign is invalid or too large. */
   ask(fx: EffectsBuilder<G>, ticket: Ticket, sign: StopSign): boolean {
     if (sign.nextEpoch <= this.#epoch) fx.reject(ticket, 'invalid');
     else if (sign.metadata.length > STOP_METADATA_BYTES) fx.reject(ticket, 'too-large');
@@ -52,18 +53,18 @@ export class EpochStop {
     this.#patience = now + GRACE * retransmit;
   }
 
-  /** After a restart: it was sealed before. */
+  /** Restores the sealed state after a restart. */
   resume(sign: StopSign): void {
     this.#sign = sign;
     this.#sealed = true;
   }
 
-  /** True when it is time to seal. */
+  /** Whether this member should seal now. */
   ripe(now: Micros, resting: boolean, othersResting: boolean): boolean {
     return this.frozen && !this.#sealed && ((resting && othersResting) || now >= this.#patience);
   }
 
-  /** Seals, and answers whoever asked for it. */
+  /** Seals the epoch and resolves the pending `stop` requests. */
   seal(fx: EffectsBuilder<G>, position: Position<G>, state: Uint8Array): StopSign {
     this.#sealed = true;
     const sign = this.#sign!;
@@ -72,7 +73,7 @@ export class EpochStop {
     return sign;
   }
 
-  /** After the seal; also for those who ask again. */
+  /** Resolves the pending `stop` requests once the epoch is sealed, including requests made afterwards. */
   answer(fx: EffectsBuilder<G>, position: Position<G>): void {
     for (const { ticket, sign } of this.#tickets) {
       if (this.#sign !== null && compareSigns(sign, this.#sign) === 0)

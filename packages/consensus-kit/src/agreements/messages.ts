@@ -1,23 +1,27 @@
 import { ByteReader, ByteWriter } from '../codec.ts';
 
-/** Agreements that one status may speak of. */
+/** Maximum number of agreements reported in one status message. */
 export const MAX_REPORTS = 16;
-/** Statements in one message. */
+/** Maximum number of statements in one message. */
 const MAX_BATCH = 8192;
-/** Bytes of statements in one message. */
+/** Size limit for the statements in one retransmitted message, in bytes. */
 export const BATCH_BYTES = 49_152;
 
-/** How far one agreement has come: how much its sender has said in it, and heard from each member. */
+/** The progress of one agreement: how many statements the sender has made, and received from each member. */
 export interface AgreementReport {
   readonly round: number;
   readonly said: number;
   readonly heard: readonly number[];
 }
 
+/** A message between the members of an `AgreementSeries`. */
 export type SeriesMessage =
-  /** What the sender said in agreement `round`, from its statement number `first` (counted from 0) on. */
+  /** The sender's statements in agreement `round`, starting at number `first` (counted from 0). */
   | { readonly kind: 'say'; readonly round: number; readonly first: number; readonly statements: readonly Uint8Array[] }
-  /** Where the sender stands: what it lacks is sent again. Agreements below `oldest` it has forgotten. */
+  /**
+   * The sender's progress, from which peers work out what to retransmit. It has discarded agreements below `oldest`.
+   * `resting` means that it has no agreement in progress.
+   */
   | {
       readonly kind: 'status';
       readonly last: number;
@@ -42,7 +46,7 @@ export function encodeSeriesMessage(message: SeriesMessage): Uint8Array {
   return writer.finish();
 }
 
-/** Null for anything but one message from a cluster of `members`, within the limits. */
+/** Decodes a message for a cluster of size `members`. Returns null if it is malformed or exceeds a limit. */
 export function decodeSeriesMessage(
   bytes: Uint8Array,
   members: number,

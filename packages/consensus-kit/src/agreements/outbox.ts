@@ -8,28 +8,31 @@ import { encodeSeriesMessage } from './messages.ts';
 type G = 'approximate';
 type Agreements = ReadonlyMap<number, Agreement>;
 
-/** Own statements on their way to the disk: how many there will be then, per agreement. */
+/** A write in progress, with the number of statements per agreement that will be durable when it completes. */
 interface Pending {
   readonly token: Token;
   readonly counts: ReadonlyMap<number, number>;
 }
 
-/** What a member says goes to disk, then out, and then counts here too: whatever happens, it never says otherwise. */
+/**
+ * Persists a member's statements before they are sent or counted locally, so that it never contradicts itself after a
+ * crash.
+ */
 export class Outbox {
   #writes: StoreOp[] = [];
   #pending: readonly Pending[] = [];
 
-  /** Something is not on disk yet. */
+  /** True while some statements are not durable yet. */
   get waiting(): boolean {
     return this.#pending.length > 0;
   }
 
-  /** Remembered with what is said next. */
+  /** Adds writes to the next batch. */
   remember(...ops: readonly StoreOp[]): void {
     this.#writes.push(...ops);
   }
 
-  /** Everything new goes to disk in one batch, and then to all. */
+  /** Persists all new statements in one batch, and broadcasts them once it is durable. */
   flush(fx: EffectsBuilder<G>, agreements: Agreements): void {
     const counts = new Map<number, number>();
     const messages: Uint8Array[] = [];

@@ -3,18 +3,21 @@ import type { SeriesOptions } from './series-options.ts';
 
 type G = 'approximate';
 
-/** What this member put out of an agreement: the coordinates as big-endian doubles. */
+/** This member's output of an agreement. `value` holds the coordinates as big-endian doubles. */
 export interface Output {
   readonly round: number;
   readonly value: Uint8Array;
 }
 
-/** Of the last output; round 0 while there is none. */
+/** Returns the position of an output. The round is 0 if there is no output yet. */
 export function positionOf({ epoch, epsilon }: SeriesOptions, output: Output | null): Position<G> {
   return { class: 'approximate', epoch, round: output?.round ?? 0, epsilon };
 }
 
-/** `own` is the client's reading that took part for this member; null where its last one took part again. */
+/**
+ * Builds the decision for an output.
+ * @param own The client reading that was this member's input, or null if the member reused its previous reading.
+ */
 export function decisionOf(
   options: SeriesOptions,
   output: Output,

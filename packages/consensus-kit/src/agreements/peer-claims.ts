@@ -10,12 +10,15 @@ interface Claim {
 
 const NOTHING: Claim = { last: 0, oldest: 1, frozen: false, resting: false };
 
-/** Where the members say they stand. f of them may lie, so what matters is believed only when more than f say it. */
+/**
+ * The progress that each peer last reported. Up to f peers may be Byzantine, so a claim that affects safety needs f + 1
+ * of them.
+ */
 export class PeerClaims {
   readonly #f: number;
   readonly #self: number;
   readonly #claims: Claim[];
-  /** When each was last told where we stand because it knew more. */
+  /** When each peer was last sent a status in reply to its own. */
   readonly #told: Micros[];
 
   constructor(members: number, f: number, self: number) {
@@ -33,30 +36,30 @@ export class PeerClaims {
     return this.#claims[member]!.last;
   }
 
-  /** A correct member has finished this agreement, or a later one: the f+1st largest that the others say. */
+  /** The (f + 1)th largest round that peers report as finished. At least one correct member has finished it. */
   get provenLast(): number {
     const said = this.#claims.filter((_, member) => member !== this.#self).map(({ last }) => last);
     return said.sort((a, b) => b - a)[this.#f] ?? 0;
   }
 
-  /** Somebody says to have forgotten all before this agreement. */
+  /** The highest `oldest` round that any peer reports. That peer claims to have discarded all earlier agreements. */
   get oldest(): number {
     return Math.max(...this.#claims.map(({ oldest }) => oldest));
   }
 
-  /** Other members that have frozen and rest, none of them ahead of agreement `last`. */
+  /** The number of peers that are frozen, idle and not beyond agreement `last`. */
   restingBehind(last: number): number {
     return this.#claims.filter(
       (claim, member) => member !== this.#self && claim.frozen && claim.resting && claim.last <= last,
     ).length;
   }
 
-  /** All others have finished the agreement. */
+  /** Whether every peer reports that it has finished `round`. */
   allFinished(round: number): boolean {
     return this.#claims.every(({ last }, member) => member === this.#self || last >= round);
   }
 
-  /** True once per `window` for each member. */
+  /** Rate-limits status replies. Returns true at most once per `window` for each member. */
   mayTell(member: number, now: Micros, window: Micros): boolean {
     if (now - this.#told[member]! < window) return false;
     this.#told[member] = now;

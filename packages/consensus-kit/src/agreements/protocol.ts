@@ -2,39 +2,43 @@ import type { Micros } from '@hypersync/interface';
 import type { StateWriter } from '../state-writer.ts';
 
 /**
- * One agreement among the members, as a deterministic automaton over what each of them said, in the order in which they said
- * it. It says its own statements once; they come back to it through `hear` when they are durable, and count from then on.
- * Links neither lose nor repeat nor reorder, but a lying member says different things to different members.
+ * The protocol of a single agreement: a deterministic state machine that consumes each member's statements in order.
+ *
+ * It emits each of its own statements once, and counts it when it comes back through `hear` after it is durable. Links
+ * are reliable and FIFO and never duplicate, but a Byzantine member may send different statements to different members.
  */
 export interface AgreementProtocol {
-  /** This member's reading takes part. */
+  /** True once this member has provided its input. */
   readonly joined: boolean;
-  /** Some member's reading surely takes part, so that those who have nothing new take part too. */
+  /** True once some member's input is certain to be included. Members without a new reading then join too. */
   readonly begun: boolean;
-  /** The coordinates as big-endian doubles, once this member's decision is durable. */
+  /** The decided coordinates as big-endian doubles, or null until this member's decision is durable. */
   readonly output: Uint8Array | null;
-  /** When `time` is wanted; null for never. */
+  /** When `time` should next be called, or null if no timer is pending. */
   readonly deadline: Micros | null;
-  /** Takes part with a reading that the protocol's own `admit` has encoded. At most once. */
+  /** Provides this member's input, as encoded by `SeriesOptions.admit`. Called at most once. */
   join(now: Micros, reading: Uint8Array): void;
-  /** After a restart, before anything else: this member has said so, and must not say it again, or otherwise. False for none. */
+  /**
+   * Reports a statement that this member made before a restart, which it must neither repeat nor contradict. Called
+   * before any other method. Returns false if the bytes are not a valid statement.
+   */
   recall(statement: Uint8Array): boolean;
-  /** A member's next statement; false when no correct member would make it. */
+  /** Processes a member's next statement. Returns false if no correct member could have made it. */
   hear(now: Micros, from: number, statement: Uint8Array): boolean;
   time(now: Micros): void;
-  /** What this member has to say since the last call, in order. */
+  /** Returns this member's new statements since the last call, in order. */
   takeStatements(): Uint8Array[];
-  /** Members heard to contradict themselves since the last call. */
+  /** Returns the members that contradicted themselves since the last call. */
   takeContradicting(): number[];
-  /** For `status().detail`. */
+  /** Returns diagnostic values for `status().detail`. */
   detail(): Readonly<Record<string, number | string | boolean>>;
   clone(): AgreementProtocol;
   writeTo(state: StateWriter): void;
 }
 
-/** Bounds on what one member may say in one agreement. */
+/** Limits on one member's statements in one agreement. */
 export interface StatementLimits {
   readonly statements: number;
-  /** Of one statement. */
+  /** Maximum size of one statement, in bytes. */
   readonly bytes: number;
 }

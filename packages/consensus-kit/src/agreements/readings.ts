@@ -1,19 +1,19 @@
 import type { Micros, Ticket } from '@hypersync/interface';
 import type { StateWriter } from '../state-writer.ts';
 
-/** A client's reading that waits for its agreement, or takes part in one. */
+/** A client's input value that is waiting for an agreement or is being used in one. */
 export interface Reading {
   readonly ticket: Ticket;
   readonly session: number;
   readonly sequence: number;
-  /** As the protocol has encoded it. */
+  /** The value as encoded by the protocol. */
   readonly bytes: Uint8Array;
   readonly expires: Micros;
-  /** It was said in some agreement, so it may have an effect. */
+  /** True once it has been the input of an agreement, and so may have had an effect. */
   readonly used: boolean;
 }
 
-/** Clients' readings in the order in which they came; the first may be taking part in the agreement that goes on. */
+/** A FIFO queue of client readings. At most one is active, as the input of the current agreement. */
 export class Readings {
   readonly #limit: number;
   #waiting: Reading[] = [];
@@ -31,7 +31,7 @@ export class Readings {
     return this.#waiting.length >= this.#limit;
   }
 
-  /** The one that takes part now. */
+  /** The reading used in the current agreement. */
   get taking(): Reading | null {
     return this.#taking;
   }
@@ -40,27 +40,27 @@ export class Readings {
     this.#waiting.push(reading);
   }
 
-  /** The oldest takes part from now on; null when none waits. */
+  /** Makes the oldest waiting reading active and returns it, or null if none is waiting. */
   take(): Reading | null {
     const oldest = this.#waiting.shift();
     this.#taking = oldest === undefined ? null : { ...oldest, used: true };
     return this.#taking;
   }
 
-  /** The agreement is over: what took part is done. */
+  /** Removes and returns the active reading. */
   done(): Reading | null {
     const done = this.#taking;
     this.#taking = null;
     return done;
   }
 
-  /** The agreement goes on without us: what took part is the next again. */
+  /** Returns the active reading to the front of the queue, because this member skipped its agreement. */
   putBack(): void {
     if (this.#taking !== null) this.#waiting.unshift(this.#taking);
     this.#taking = null;
   }
 
-  /** Forgets what has waited too long; one that takes part still does, only its client is told. */
+  /** Removes and returns the readings that have timed out. An active one remains the input of its agreement. */
   expire(now: Micros): readonly Reading[] {
     const over = this.#waiting.filter(({ expires }) => expires <= now);
     if (over.length > 0) this.#waiting = this.#waiting.filter(({ expires }) => expires > now);
@@ -68,7 +68,7 @@ export class Readings {
     return [this.done()!, ...over];
   }
 
-  /** Removes all that wait. */
+  /** Removes and returns all waiting readings. */
   drain(): readonly Reading[] {
     const all = this.#waiting;
     this.#waiting = [];

@@ -3,69 +3,100 @@ import type { Committee } from '../broadcast/reliable-broadcast.ts';
 import type { IntegerSetting } from '../convergence/integer-settings.ts';
 import type { AgreementProtocol, StatementLimits } from './protocol.ts';
 
-/** Times in milliseconds. */
+/** Settings shared by the approximate agreement mechanisms. `SERIES_SETTINGS` has their ranges. */
 export interface SeriesSettings {
-  /** How long a member that lacks something waits before it asks; doubled up to eight times while nothing comes. */
+  /**
+   * How long a member waits for progress before it requests retransmission, in ms. The wait doubles, up to 8 times this
+   * value, while nothing arrives.
+   * @default 50
+   */
   readonly retransmitMs: number;
-  /** How often a resting member says where it stands. */
+  /**
+   * Interval between an idle member's status messages, in ms.
+   * @default 1000
+   */
   readonly heartbeatMs: number;
-  /** An agreement that only others want begins at the earliest so long after the last one. */
+  /**
+   * Minimum time after an agreement before a member without a new reading joins the next one, in ms.
+   * @default 5
+   */
   readonly pauseMs: number;
-  /** When a reading without an outcome is answered. */
+  /**
+   * Timeout for a client's reading, in ms.
+   * @default 30000
+   */
   readonly ticketTimeoutMs: number;
-  /** Readings of own clients that may wait. */
+  /**
+   * Maximum number of queued client readings per member.
+   * @default 64
+   */
   readonly maxWaiting: number;
-  /** Agreements that are kept for members that lag. */
+  /**
+   * Number of finished agreements kept for lagging members.
+   * @default 3
+   */
   readonly retained: number;
 }
 
-/** For `validateConfig`: the integers among the settings. */
+/** Ranges and defaults of `SeriesSettings`, for `validateConfig`. */
 export const SERIES_SETTINGS = {
   retransmitMs: {
     min: 1,
     max: 60_000,
     default: 50,
-    reason: 'too short asks for what is still under way, too long waits on every lost message',
+    reason: 'a short interval retransmits messages that are still in flight, and a long one delays recovery from loss',
   },
-  heartbeatMs: { min: 10, max: 600_000, default: 1000, reason: 'resting members must find out that they lag behind' },
+  heartbeatMs: {
+    min: 10,
+    max: 600_000,
+    default: 1000,
+    reason: 'idle members exchange their status at this interval to detect that they are behind',
+  },
   pauseMs: {
     min: 0,
     max: 60_000,
     default: 5,
-    reason: 'the pause keeps one member from driving agreements without end',
+    reason: 'the pause limits the rate at which one member can make the others run agreements',
   },
   ticketTimeoutMs: {
     min: 10,
     max: 3_600_000,
     default: 30_000,
-    reason: 'when a reading without an outcome is answered "unknown"',
+    reason: 'after this time, an undecided reading ends as "unknown" or "no-quorum"',
   },
-  maxWaiting: { min: 1, max: 10_000, default: 64, reason: 'readings of own clients held in memory' },
+  maxWaiting: {
+    min: 1,
+    max: 10_000,
+    default: 64,
+    reason: 'this limits the client readings that a member holds in memory',
+  },
   retained: {
     min: 3,
     max: 8,
     default: 3,
-    reason: 'finished agreements kept in memory and on disk for members that lag',
+    reason: 'this many finished agreements are kept in memory and on disk for lagging members',
   },
 } as const satisfies Record<string, IntegerSetting>;
 
-/** What a mechanism of approximate agreement is made of. */
+/** What an approximate agreement mechanism provides to `AgreementSeries`. */
 export interface SeriesOptions {
   readonly descriptor: Descriptor<'approximate'>;
   readonly epoch: Epoch;
-  /** What all members must agree on beforehand, as text: whoever restarts with something else is refused. */
+  /**
+   * The parameters that must be equal on all members, as text. It is persisted, and a restart with other text fails.
+   */
   readonly agreeOn: string;
-  /** Ids in the order of the committee's indexes. */
+  /** Member IDs, in the order of the committee's indexes. */
   readonly ids: readonly string[];
   readonly committee: Committee;
   readonly settings: SeriesSettings;
-  /** What an output's position promises. */
+  /** The maximum distance between correct members' outputs, as reported in positions. */
   readonly epsilon: number;
   readonly limits: StatementLimits;
-  /** An automaton for one more agreement. */
+  /** Creates the protocol instance for a new agreement. */
   readonly start: () => AgreementProtocol;
-  /** A reading as the automaton takes it; null for one that is refused. */
+  /** Encodes a client's reading for the protocol. Returns null if the reading is invalid. */
   readonly admit: (coordinates: readonly number[]) => Uint8Array | null;
-  /** What takes part for a member that never had a reading. */
+  /** The encoded input of a member that has never received a reading. */
   readonly origin: Uint8Array;
 }

@@ -32,13 +32,16 @@ import { STOP_STATEMENT_BYTES } from './stop-agreement.ts';
 
 type G = 'approximate';
 
-/** What one peer may pull in a retransmission time, bytes. */
+/** Maximum bytes retransmitted to one peer per retransmission interval. */
 const SERVED_BYTES = 1 << 20;
 
 /**
- * A sequence of agreements, one after the other: what the mechanisms of approximate agreement have in common. Members take
- * part with their clients' readings, or with their last one again; what they say is durable before it is sent and before it
- * counts here, and is sent again to whoever lacks it, so that the protocols on top see links that lose nothing.
+ * Runs agreements one after another. This is a complete approximate agreement mechanism, except for the protocol of a
+ * single agreement.
+ *
+ * A member's input is its next client reading, or else its previous one. Its statements are durable before they are
+ * sent or counted locally, and are retransmitted to peers that lack them. The protocol therefore sees reliable links,
+ * even across crashes.
  */
 export class AgreementSeries implements ConsensusMechanism<G> {
   readonly descriptor: Descriptor<G>;
@@ -94,12 +97,13 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     if (known.sealed !== null) this.#stop.resume(known.sealed);
   }
 
+  /** Stored in the durable image and compared at every restart, so the text must not change. */
   get #identity(): string {
     const { descriptor, epoch, ids, committee, agreeOn } = this.#options;
     return `${descriptor.id} ${descriptor.version}, epoch ${epoch}, ${ids[committee.self]} of ${ids.join()}, ${agreeOn}`;
   }
 
-  /** Looked at by invariants and measurements; null for one that is not kept. */
+  /** Returns the protocol instance of a round, or null if it is not retained. For invariant checks and benchmarks. */
   agreement(round: number): AgreementProtocol | null {
     return this.#window.get(round);
   }
@@ -118,7 +122,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     return this.#fx.take();
   }
 
-  /** The first step after a start: the application may have missed the last output. */
+  /** Runs in the first step after a start. Redelivers the last output, which the application may have missed. */
   #wake(): void {
     this.#awake = true;
     if (this.#output !== null) this.#fx.deliver(decisionOf(this.#options, this.#output, null));
@@ -148,7 +152,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     }
   }
 
-  /** After what the step has brought, so that a client sees what its node has already delivered. */
+  /** Serves a read. It runs after the step's other inputs, so that it includes everything this node has delivered. */
   #read(ticket: Ticket, level: ReadLevel): void {
     this.#fx.open(ticket);
     const values = this.#output === null ? [] : [this.#output.value];
@@ -177,7 +181,9 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     if (news > 0) this.#asking.news();
   }
 
-  /** A peer says where it stands: it gets what it lacks, and is asked when it knows more. */
+  /**
+   * Handles a peer's status: retransmits what the peer lacks, and replies with our status if it is ahead or far behind.
+   */
   #learned(peer: number, status: Extract<SeriesMessage, { kind: 'status' }>): void {
     this.#claims.learn(peer, status);
     const { ids, settings } = this.#options;
@@ -187,7 +193,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
       if (!this.#served.spend(id, bytes.length, this.#now)) break;
       this.#fx.send(id, bytes, { lane: 'bulk' });
     }
-    const behind = status.last + 1 < this.#window.oldest; // it must know that what it waits for is gone
+    const behind = status.last + 1 < this.#window.oldest; // needs a discarded agreement
     const ahead = status.last > this.#window.last || this.#window.lacks(peer, status.reports);
     if ((behind || ahead) && this.#claims.mayTell(peer, this.#now, settings.retransmitMs * 500)) this.#tell(id);
   }
@@ -209,9 +215,9 @@ export class AgreementSeries implements ConsensusMechanism<G> {
   }
 
   /**
-   * Where others have forgotten what this member still waits for, it goes on with what they can still give: the last that a
-   * correct one has finished. No correct one is then more than one agreement ahead of what f + 1 correct ones have finished,
-   * so all of them meet within what is retained.
+   * Skips ahead if peers have discarded the agreement that this member is waiting for. It resumes at the latest
+   * agreement that a correct member is known to have finished. No correct member is then more than one agreement ahead
+   * of what f + 1 correct members have finished, so they all meet within the retained window.
    */
   #catchUp(): void {
     const window = this.#window;
@@ -223,7 +229,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     this.#forget();
   }
 
-  /** True when one more agreement is over. */
+  /** Delivers the output of the current agreement, if it has one. Returns true if it did. */
   #finish(): boolean {
     const window = this.#window;
     const value = window.current?.output ?? null;
@@ -246,7 +252,9 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     if (oldest > 1) this.#outbox.remember(writes.forget(oldest));
   }
 
-  /** Takes part in the next agreement: with a client's reading at once, else when others have begun it. */
+  /**
+   * Joins the next agreement: immediately if a client reading is waiting, otherwise once other members have started it.
+   */
   #join(): void {
     const { current, last } = this.#window;
     if (this.#stop.sealed || current?.joined === true) return;
@@ -282,7 +290,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     this.#asking.hurry(this.#now);
   }
 
-  /** No agreement goes on here that this member knows of. */
+  /** True if this member knows of no agreement in progress. */
   get #resting(): boolean {
     const { current } = this.#window;
     return current === null || !(current.joined || current.begun);
@@ -304,7 +312,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     return this.#stop.seal(this.#fx, this.#position, this.#output?.value ?? new Uint8Array(0));
   }
 
-  /** Links authenticate but do not sign, so nobody else can be convinced: reported once per member, not proven. */
+  /** Reports each self-contradicting member once. Links are authenticated but not signed, so there is no proof. */
   #accuse({ protocol }: Agreement): void {
     const { ids, committee } = this.#options;
     for (const member of protocol.takeContradicting()) {
@@ -314,13 +322,13 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     }
   }
 
-  /** Something is going on, or should be. */
+  /** True while there is work in progress, or this member is behind. */
   get #busy(): boolean {
     if (this.#stop.sealed) return false;
     return !this.#resting || this.#stop.frozen || this.#outbox.waiting || this.#claims.provenLast > this.#window.last;
   }
 
-  /** Where this member stands: the others then send what it lacks. */
+  /** Sends this member's status, so that peers retransmit what it lacks. */
   #tell(to: NodeId): void {
     const { last, oldest } = this.#window;
     const reports = this.#window.reports((round) => this.#claims.allFinished(round));

@@ -6,12 +6,13 @@ import { STOP_METADATA_BYTES } from '../convergence/frontier-cut.ts';
 import type { StateWriter } from '../state-writer.ts';
 import type { AgreementProtocol } from './protocol.ts';
 
-/** Of one statement about a stop sign. */
+/** Maximum size of a statement in the agreement on a stop sign, in bytes. */
 export const STOP_STATEMENT_BYTES = STOP_METADATA_BYTES + 32;
 
 /**
- * Agreement number 0: the end of the epoch. Each member that was asked to stop broadcasts the sign; the epoch ends for a member
- * that has delivered the same sign from f + 1 members, so that liars end nothing; that happens on all correct members or on none.
+ * Agreement 0, which decides the end of the epoch. Each member that is asked to stop reliably broadcasts the stop sign.
+ * The sign is decided once f + 1 members have broadcast it, so Byzantine members cannot end the epoch alone. Either all
+ * correct members decide or none does.
  */
 export class StopAgreement implements AgreementProtocol {
   readonly #committee: Committee;
@@ -67,7 +68,7 @@ export class StopAgreement implements AgreementProtocol {
   }
 
   time(): void {
-    // nothing here waits for time
+    // This protocol has no timers.
   }
 
   takeStatements(): Uint8Array[] {

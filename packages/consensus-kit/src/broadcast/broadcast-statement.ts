@@ -3,9 +3,10 @@ import type { BroadcastStatement, BroadcastStep } from './reliable-broadcast.ts'
 
 const STEPS: readonly BroadcastStep[] = ['send', 'echo', 'ready'];
 
-/** Tags of broadcast statements; protocols on top number theirs from `FIRST_FREE_TAG`. */
+/** The first tag available to protocols built on reliable broadcast. Lower tags are reserved for its statements. */
 export const FIRST_FREE_TAG = 4;
 
+/** Encodes a broadcast statement as tag, slot and payload. */
 export function encodeBroadcast({ step, slot, payload }: BroadcastStatement): Uint8Array {
   return new ByteWriter(payload.length + 8)
     .u8(STEPS.indexOf(step) + 1)
@@ -14,7 +15,7 @@ export function encodeBroadcast({ step, slot, payload }: BroadcastStatement): Ui
     .finish();
 }
 
-/** Null for anything else, a payload above `maxPayload` included. */
+/** Decodes a broadcast statement. Returns null if it is malformed or its payload exceeds `maxPayload` bytes. */
 export function decodeBroadcast(bytes: Uint8Array, maxPayload: number): BroadcastStatement | null {
   const reader = new ByteReader(bytes);
   const step = STEPS[reader.u8() - 1];

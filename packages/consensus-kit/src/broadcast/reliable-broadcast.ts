@@ -2,16 +2,17 @@ import { hashKey } from '../operations/hash-key.ts';
 import { sha256 } from '../sha256.ts';
 import type { StateWriter } from '../state-writer.ts';
 
-/** Who takes part: `n` members, of which at most `f` lie; `self` is this member's index in the order of ids. */
+/** A group of `n` members, of which at most `f` are Byzantine. `self` is this member's index among the sorted IDs. */
 export interface Committee {
   readonly n: number;
   readonly f: number;
   readonly self: number;
 }
 
+/** The three phases of Bracha's broadcast. */
 export type BroadcastStep = 'send' | 'echo' | 'ready';
 
-/** What a member says in a broadcast. */
+/** A SEND, ECHO or READY message for one slot. */
 export interface BroadcastStatement {
   readonly step: BroadcastStep;
   readonly slot: number;
@@ -28,7 +29,7 @@ interface Slot {
   readonly candidates: Map<string, Candidate>;
   readonly echoed: Set<number>;
   readonly readied: Set<number>;
-  /** What its owner sent us first. */
+  /** The key of the first payload received from the slot's owner. */
   sent: string | null;
   saidEcho: boolean;
   saidReady: boolean;
@@ -36,11 +37,13 @@ interface Slot {
 }
 
 /**
- * Reliable broadcast (Bracha, "Asynchronous Byzantine agreement protocols", 1987) for many values at once: member `slot % n`
- * owns `slot`. With n > 3f: what one correct member delivers in a slot every correct member delivers, whatever its owner
- * does, and a correct owner's value is delivered. Needs only that the speaker of a statement is known, no signatures.
+ * Bracha's reliable broadcast ("Asynchronous Byzantine agreement protocols", 1987), with one instance per slot. Member
+ * `slot % n` owns `slot`.
  *
- * The members' links must keep order and lose nothing (`AgreementSeries` sees to it); own statements are heard like others'.
+ * With n > 3f, if one correct member delivers a value in a slot, all correct members deliver it, even if the owner is
+ * Byzantine. A correct owner's value is always delivered. The protocol needs no signatures, only authenticated,
+ * reliable FIFO links, such as `AgreementSeries` provides. The caller also passes this member's own statements to
+ * `hear`.
  */
 export class ReliableBroadcast {
   readonly #committee: Committee;
@@ -51,29 +54,34 @@ export class ReliableBroadcast {
   #fresh: number[] = [];
   #contradicting: number[] = [];
 
-  /** `accepts` must depend on its arguments alone: a value that it refuses is not echoed, so never delivered. */
+  /**
+   * Creates the broadcast instances for slots 0 to `slots - 1`.
+   * @param accepts A pure function that validates a payload. A rejected payload is not echoed, and so never delivered.
+   * @throws RangeError unless n > 3f.
+   */
   constructor(committee: Committee, slots: number, accepts: (slot: number, payload: Uint8Array) => boolean) {
-    if (committee.n <= 3 * committee.f) throw new RangeError(`no reliable broadcast among ${committee.n}`);
+    if (committee.n <= 3 * committee.f)
+      throw new RangeError(`Reliable broadcast requires n > 3f, but n is ${committee.n} and f is ${committee.f}.`);
     this.#committee = committee;
     this.#slotLimit = slots;
     this.#accepts = accepts;
   }
 
-  /** What this member owes to say since the last call, in order. */
+  /** Returns the statements that this member must broadcast, in order, and clears them. */
   takeStatements(): BroadcastStatement[] {
     const says = this.#says;
     this.#says = [];
     return says;
   }
 
-  /** Slots delivered since the last call. */
+  /** Returns the slots delivered since the last call. */
   takeDelivered(): number[] {
     const fresh = this.#fresh;
     this.#fresh = [];
     return fresh;
   }
 
-  /** Members that were heard to say two different things in one slot and step, since the last call. */
+  /** Returns the members that, since the last call, sent conflicting SENDs or a second ECHO or READY for a slot. */
   takeContradicting(): number[] {
     const found = this.#contradicting;
     this.#contradicting = [];
@@ -84,13 +92,14 @@ export class ReliableBroadcast {
     return this.#slots.get(slot)?.delivered ?? null;
   }
 
-  /** This member's own value; once per slot. */
+  /** Broadcasts a value in a slot that this member owns. Call it once per slot. */
   send(slot: number, payload: Uint8Array): void {
-    if (slot % this.#committee.n !== this.#committee.self) throw new RangeError(`slot ${slot} has another owner`);
+    if (slot % this.#committee.n !== this.#committee.self)
+      throw new RangeError(`Slot ${slot} belongs to another member.`);
     this.#says.push({ step: 'send', slot, payload });
   }
 
-  /** This member has said so before it was restarted, and must not say it again, or otherwise. */
+  /** Records a statement that this member made before a restart, so that it is neither repeated nor contradicted. */
   recall({ step, slot }: BroadcastStatement): void {
     const state = this.#slot(slot);
     if (step === 'echo') state.saidEcho = true;
@@ -103,7 +112,7 @@ export class ReliableBroadcast {
     return state;
   }
 
-  /** False for a statement that nobody may make. */
+  /** Processes a member's statement. Returns false if no correct member could have made it. */
   hear(from: number, { step, slot, payload }: BroadcastStatement): boolean {
     if (slot >= this.#slotLimit) return false;
     const state = this.#slot(slot);
@@ -146,7 +155,9 @@ export class ReliableBroadcast {
     candidateOf(state, payload).readies++;
   }
 
-  /** Links repeat nothing, so whoever takes one step twice in a slot does not follow the protocol. */
+  /**
+   * Returns true for a member's first ECHO or READY in a slot. Links never duplicate, so a second one is a violation.
+   */
   #first(from: number, heard: Set<number>): boolean {
     if (heard.has(from)) this.#contradicting.push(from);
     else {
@@ -215,10 +226,10 @@ function candidateOf(state: Slot, payload: Uint8Array): Candidate {
   return known;
 }
 
-/** Short payloads are their own key. */
+/** Payloads up to this many bytes are their own key. Longer ones are hashed. */
 const SHORT = 256;
 
-/** Two payloads never share a key; the first letter tells a short payload from a digest. */
+/** Returns a unique key. The prefix prevents a short payload from colliding with a digest. */
 function keyOf(payload: Uint8Array): string {
   if (payload.length <= SHORT) return `p${String.fromCharCode(...payload)}`;
   return `d${hashKey(sha256(payload))}`;

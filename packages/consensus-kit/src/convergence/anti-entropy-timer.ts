@@ -3,29 +3,32 @@ import type { StateWriter } from '../state-writer.ts';
 import type { Micros } from '@hypersync/interface';
 
 export interface AntiEntropyPauses {
-  /** Between two digests while some member may lack something. */
+  /** Interval between digests while some member may be behind, in ms. */
   readonly antiEntropyIntervalMs: number;
-  /** Between two digests otherwise. */
+  /** Interval between digests when all members are up to date, in ms. */
   readonly idleIntervalMs: number;
-  /** From a gap in what arrives to asking for it. */
+  /** Delay between detecting a gap and requesting the missing data, in ms. */
   readonly repairDelayMs: number;
 }
 
 const MICROS_PER_MS = 1_000;
 
-/** When to compare notes with a peer, and when to ask one for what is evidently missing. */
+/** Schedules anti-entropy digests and requests to repair gaps. */
 export class AntiEntropyTimer {
   readonly #pauses: AntiEntropyPauses;
   #nextDigest: Micros;
   #gap: { readonly at: Micros; readonly from: number } | null = null;
 
-  /** The first digest is due at once: a restarted member has most to catch up. */
+  /** The first digest is due immediately, because a restarted member is likely to be behind. */
   constructor(now: Micros, pauses: AntiEntropyPauses) {
     this.#pauses = pauses;
     this.#nextDigest = now;
   }
 
-  /** True when a digest is due; then the next one is set. `active` while some member may lack something. */
+  /**
+   * Returns true if a digest is due, and then schedules the next one.
+   * @param active Whether some member may be behind.
+   */
   digestDue(now: Micros, active: boolean, prng: Prng): boolean {
     const pause = active ? this.#pauses.antiEntropyIntervalMs : this.#pauses.idleIntervalMs;
     const due = now >= this.#nextDigest;
@@ -33,7 +36,9 @@ export class AntiEntropyTimer {
     return due;
   }
 
-  /** Something that came from `from` waits for something else. The first report starts the delay. */
+  /**
+   * Records that data from member `from` depends on data that has not arrived. The first call starts the repair delay.
+   */
   gapSeen(now: Micros, from: number): void {
     this.#gap ??= { at: now + this.#pauses.repairDelayMs * MICROS_PER_MS, from };
   }
@@ -42,7 +47,7 @@ export class AntiEntropyTimer {
     this.#gap = null;
   }
 
-  /** The member to ask, when that is due; the next one asked will be `then`. */
+  /** Returns the member to ask for missing data, or null if no request is due. The next request goes to `then`. */
   gapDue(now: Micros, then: number, prng: Prng): number | null {
     const gap = this.#gap;
     if (gap === null || now < gap.at) return null;
@@ -65,7 +70,7 @@ export class AntiEntropyTimer {
   }
 }
 
-/** A quarter to either side, so that members do not fall into step with each other. */
+/** Adds up to 25% of jitter in either direction, so that members' timers do not synchronize. */
 function jittered(milliseconds: number, prng: Prng): Micros {
   const micros = milliseconds * MICROS_PER_MS;
   return prng.between(Math.floor(micros * 0.75), Math.floor(micros * 1.25));

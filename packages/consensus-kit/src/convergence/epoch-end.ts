@@ -6,15 +6,18 @@ import { covers, type Vector } from './version-vector.ts';
 
 type InputOf<T extends Input['t']> = Extract<Input, { t: T }>;
 
-/** How a mechanism describes its own end. */
+/** A mechanism's position and encoded state at the end of an epoch. */
 export interface FinalState<G extends Guarantee> {
   readonly position: Position<G>;
   readonly state: Uint8Array;
 }
 
 /**
- * From `stop` to `sealed` on one member: freeze, hear of everybody's freeze, have everything up to the cut, seal. Of members
- * who are lost for good nothing more is taken in than `limits` says, also not what came too early and waits.
+ * Takes one member of a mechanism without a total order from `stop` to `sealed`. The member freezes, learns where every
+ * other member froze, receives all events up to the resulting cut, and seals.
+ *
+ * The mechanism must not apply events beyond `limits` from permanently lost members, including events that it has
+ * already buffered.
  */
 export class EpochEnd<G extends Guarantee> {
   readonly #epoch: Epoch;
@@ -37,7 +40,7 @@ export class EpochEnd<G extends Guarantee> {
     return this.#cut;
   }
 
-  /** True from this member's freeze on: it creates nothing new in this epoch. */
+  /** True once this member has frozen. It then creates no more events in this epoch. */
   get frozen(): boolean {
     return this.#cut.isFrozen(this.#self);
   }
@@ -46,20 +49,20 @@ export class EpochEnd<G extends Guarantee> {
     return this.#final !== null;
   }
 
-  /** Whether the epoch ends without this member. */
+  /** Whether `member` has been declared permanently lost, so that the epoch ends without it. */
   isLost(member: number): boolean {
     return this.frozen && this.#cut.lost.includes(member);
   }
 
   /**
-   * Of each member, the last event that counts in this epoch, as far as is known here; infinite for who may still make more. What
-   * claims to come later is not taken in.
+   * For each member, the last event that belongs to this epoch as far as this member knows, or infinity if there is no
+   * bound yet. Later events must be ignored.
    */
   get limits(): Vector {
     return this.#limits;
   }
 
-  /** Whether all of these events count. */
+  /** Whether all events in the vector are within `limits`. */
   admits(events: Vector): boolean {
     return covers(this.#limits, events);
   }
@@ -71,7 +74,10 @@ export class EpochEnd<G extends Guarantee> {
     return cut ?? this.#members.map((_, member) => known(member));
   }
 
-  /** A driver's wish. `has`: this member's events of every member. True when this member has frozen by it. */
+  /**
+   * Handles a `stop` input. Returns true if it changed this member's freeze.
+   * @param has The events that this member has from each member.
+   */
   stop(output: StableOutput<G>, { ticket, sign, lost = [] }: InputOf<'stop'>, has: Vector): boolean {
     const places = lost.map((id) => this.#members.indexOf(id));
     const canBe = sign.nextEpoch > this.#epoch && !places.includes(-1) && !places.includes(this.#self);
@@ -86,7 +92,10 @@ export class EpochEnd<G extends Guarantee> {
     return false;
   }
 
-  /** What a peer knows of freezes; whoever hears of one freezes too, and gives up whom it gives up. True when there was news. */
+  /**
+   * Merges a peer's view of the cut. A member that learns of a freeze also freezes, and adopts the same lost members.
+   * Returns true if it learned anything new.
+   */
   learn(from: number, cut: FrontierCut, has: Vector): boolean {
     if (this.isLost(from)) return false;
     const news = this.#cut.merge(cut.without(this.#self));
@@ -96,7 +105,10 @@ export class EpochEnd<G extends Guarantee> {
     return news;
   }
 
-  /** Seals once `frontier` has reached the cut, and answers who asked for it. True when it has just sealed: the cut is to be durable. */
+  /**
+   * Seals once `frontier` covers the cut, and resolves the pending `stop` requests. Returns true on the call that
+   * seals; the caller must then persist the cut.
+   */
   settle(output: StableOutput<G>, frontier: Vector, finish: (cut: Vector) => FinalState<G>): boolean {
     const { cut, sign } = this.#cut;
     if (cut === null || sign === null || this.isLost(this.#self) || !covers(frontier, cut)) return false;

@@ -2,18 +2,18 @@ import type { ByteReader, ByteWriter } from '../codec.ts';
 import type { StopSign } from '@hypersync/interface';
 import type { Vector } from './version-vector.ts';
 
-/** Bytes of a stop sign's metadata that travel in messages. */
+/** Maximum size of a stop sign's metadata in a message, in bytes. */
 export const STOP_METADATA_BYTES = 65_536;
 
-/** What follows the epoch, and whom it ends without: places of members, ascending. */
+/** A stop sign, and the indexes of the permanently lost members in ascending order. */
 interface Ending {
   readonly sign: StopSign;
   readonly lost: readonly number[];
 }
 
 /**
- * A member's promise: `counter` is the last event it will ever create in this epoch. It takes nothing more from those who are lost;
- * `known` says how many events of each it has.
+ * A member's promise that `counter` is its last event in this epoch and that it accepts no more events from the lost
+ * members. `known` is the number of events that it has from each lost member.
  */
 interface Freeze {
   readonly ending: Ending;
@@ -22,16 +22,18 @@ interface Freeze {
 }
 
 /**
- * The end of an epoch without an order: each member freezes (durably) at its own counter and says so. Once all have, the
- * cut is one and the same everywhere, the join of all histories, without any agreement: it is final at whoever has it.
- * Two signs at once need no vote either, since everybody ends with the same set of freezes: the least sign wins.
+ * Determines the end of an epoch without consensus. Each member durably freezes at its own event counter and announces
+ * it. Once all have frozen, every member computes the same cut, the join of all histories, and a member that has
+ * computed it can treat it as final. Concurrent stop signs need no vote either: all members end with the same set of
+ * freezes, and the smallest sign wins.
  *
- * Who is lost for good is done without: of its events count those that somebody else has. Members only ever give up more, and a cut
- * takes freezes that give up all the same ones, so that no two members who count for each other can end with different cuts.
+ * The epoch can end without permanently lost members. Their events count if some remaining member has them. A member's
+ * set of lost members only grows, and a cut requires freezes that all name the same set. Two members that do not
+ * consider each other lost therefore cannot end with different cuts.
  */
 export class FrontierCut {
   #freezes: readonly (Freeze | null)[];
-  /** A member has ended its epoch with this cut: it counts, whoever gives up more. */
+  /** True once a member has sealed with this cut. It is then final, even if more members are declared lost. */
   #decided = false;
 
   constructor(members: number) {
@@ -47,15 +49,17 @@ export class FrontierCut {
     return this.#freezes[member] !== null;
   }
 
-  /** Whom any member has given up: places, ascending. */
+  /** The indexes of the members that any freeze declares lost, in ascending order. */
   get lost(): readonly number[] {
     const lost = this.#freezes.flatMap((freeze) => freeze?.ending.lost ?? []);
     return [...new Set(lost)].sort((a, b) => a - b);
   }
 
   /**
-   * The first promise of a member counts, or the one that gives up more. `has`: its events of every member; `more`: whom it gives up
-   * beside those that others do. True when it was news.
+   * Records a member's freeze. It replaces an earlier one only if it declares more members lost. Returns true if it was
+   * recorded.
+   * @param has The events that the member has from each member.
+   * @param more Members that it declares lost in addition to those in `lost`.
    */
   freeze(member: number, has: Vector, sign: StopSign, more: readonly number[] = []): boolean {
     const lost = [...new Set([...this.lost, ...more])].sort((a, b) => a - b);
@@ -70,18 +74,18 @@ export class FrontierCut {
     return true;
   }
 
-  /** How many events of a lost member that one had when it gave it up. */
+  /** Returns how many events of member `lost` were known to `member` when it froze. */
   knownBy(member: number, lost: number): number {
     const freeze = this.#freezes[member]!;
     return freeze?.known[freeze.ending.lost.indexOf(lost)] ?? 0;
   }
 
-  /** Whoever ends its epoch with a cut keeps to it, durably. */
+  /** Marks the cut as final. A member that seals must persist this. */
   decide(): void {
     this.#decided = true;
   }
 
-  /** The cut, once every member that is not lost has frozen without the same ones; null before. */
+  /** The cut, or null until all remaining members have frozen with the same set of lost members. */
   get cut(): Vector | null {
     const { lost } = this;
     const present = this.#freezes.filter((_, i) => !lost.includes(i));
@@ -93,7 +97,7 @@ export class FrontierCut {
     });
   }
 
-  /** The sign that wins among those known; null before the first. */
+  /** The winning stop sign among the known freezes, or null if there are none. */
   get sign(): StopSign | null {
     let first: Ending | null = null;
     for (const freeze of this.#freezes) {
@@ -102,7 +106,7 @@ export class FrontierCut {
     return first?.sign ?? null;
   }
 
-  /** Endings are written once each: usually all members freeze for the same one. */
+  /** Encodes the cut. Each distinct ending is written once, because all members usually share one. */
   writeTo(writer: ByteWriter): void {
     const endings: Ending[] = [];
     const placeOf = (ending: Ending): number => endings.findIndex((other) => compareEndings(other, ending) === 0);
@@ -119,7 +123,7 @@ export class FrontierCut {
     }
   }
 
-  /** Bad bytes show in the reader. */
+  /** Decodes a cut. Invalid input fails the reader. */
   static read(reader: ByteReader, members: number): FrontierCut {
     const cut = new FrontierCut(members);
     const decided = reader.bool();
@@ -138,7 +142,7 @@ export class FrontierCut {
     return cut;
   }
 
-  /** Learns every promise that `other` knows. True when there was news. */
+  /** Merges the freezes known to `other`. Returns true if anything changed. */
   merge(other: FrontierCut): boolean {
     let news = false;
     if (other.#decided && !this.#decided) {
@@ -150,12 +154,15 @@ export class FrontierCut {
     return news;
   }
 
-  /** True when `other` lacks a promise that is known here. */
+  /** Whether this cut has information that `other` lacks. */
   isAheadOf(other: FrontierCut): boolean {
     return other.clone().merge(this);
   }
 
-  /** Only a member itself can say where it froze, until that is decided. */
+  /**
+   * Returns the cut without the freeze of `member`, unless it is final. Until then, a member does not accept its own
+   * freeze from a peer.
+   */
   without(member: number): FrontierCut {
     if (this.#decided) return this;
     const copy = new FrontierCut(this.#freezes.length);
@@ -163,7 +170,7 @@ export class FrontierCut {
     return copy;
   }
 
-  /** Where that member says that it froze, and nothing else. */
+  /** Returns a cut with only the freeze of `member`. */
   only(member: number): FrontierCut {
     const copy = new FrontierCut(this.#freezes.length);
     copy.#freezes = copy.#freezes.with(member, this.#freezes[member]!);
@@ -177,14 +184,16 @@ export class FrontierCut {
   }
 }
 
-/** Who gives up more comes first: its sign was made knowing that. */
+/**
+ * Orders endings. One with more lost members comes first, because its stop sign was created knowing of those losses.
+ */
 function compareEndings(a: Ending, b: Ending): number {
   if (a.lost.length !== b.lost.length) return b.lost.length - a.lost.length;
   const differing = a.lost.findIndex((member, i) => member !== b.lost[i]);
   return differing < 0 ? compareSigns(a.sign, b.sign) : a.lost[differing]! - b.lost[differing]!;
 }
 
-/** By epoch, then by bytes: any total order does, as long as everybody uses the same. */
+/** Orders stop signs by epoch, then by metadata. The order is arbitrary, but must be the same on all members. */
 export function compareSigns(a: StopSign, b: StopSign): number {
   if (a.nextEpoch !== b.nextEpoch) return a.nextEpoch - b.nextEpoch;
   const length = Math.min(a.metadata.length, b.metadata.length);

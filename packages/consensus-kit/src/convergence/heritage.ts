@@ -3,37 +3,47 @@ import type { DurableImage, Heritage, KeyedValues, MechanismInit } from '@hypers
 import { ByteReader, ByteWriter } from '../codec.ts';
 import { encodeUtf8 } from '../utf8.ts';
 
-/** Encoded bytes of a key. */
+/** Maximum size of a key, in UTF-8 bytes. */
 export const KEY_BYTES = LIMITS.keyBytes;
 
-/** Why nothing can stand under this key; null when it can. */
+/**
+ * Returns the reason to reject a key, or null if it is valid. Mechanisms with keyed state share this rule, so that each
+ * can import the state of any other.
+ */
 export function keyRefusal(key: string): 'invalid' | 'too-large' | null {
-  if (!key.isWellFormed()) return 'invalid'; // not every disk can name it
-  // Three bytes a UTF-16 unit is the most that the encoding takes.
+  if (!key.isWellFormed()) return 'invalid'; // some storage cannot represent lone surrogates
+  // A UTF-16 code unit encodes to at most three bytes, so short keys need not be encoded.
   return 3 * key.length > KEY_BYTES && encodeUtf8(key).length > KEY_BYTES ? 'too-large' : null;
 }
 
-/** What a mechanism holds at the end of an epoch (`H`), as bytes, by key, and as the beginning of the next epoch. */
+/** Describes how a mechanism exports and imports its state `H` at an epoch boundary. */
 export interface Estate<H> {
-  /** Of the mechanism and its format: the state begins with it, so that no other's passes for it. */
+  /**
+   * Identifies the mechanism and format. It prefixes the encoded state, so that a state in another format is rejected.
+   */
   readonly label: string;
   write(writer: ByteWriter, held: H): void;
-  /** Fails the reader on anything that `write` does not write. */
+  /** Decodes a state. Must fail the reader on any input that `write` could not have produced. */
   read(reader: ByteReader): H;
-  /** Each key once, in any order. */
+  /** Lists the values of each key, once per key and in any order. */
   entries(held: H): readonly KeyedValues[];
-  /** From what another mechanism held: keys in order, each with a value. Null where it is too much. */
+  /**
+   * Builds a state from another mechanism's entries, which are sorted by key and have at least one value each. Returns
+   * null if they exceed this mechanism's limits.
+   */
   adopt(entries: readonly KeyedValues[], init: MechanismInit): H | null;
+  /** Builds the durable image with which a member starts the next epoch. */
   image(held: H, init: MechanismInit): DurableImage;
 }
 
-/** The `Sealed.state` that `heritageOf` reads. */
+/** Encodes a state for `Sealed.state`, in the form that the hooks from `stateTransferHooks` read. */
 export function stateOf<H>(estate: Estate<H>, held: H): Uint8Array {
   const writer = new ByteWriter(1024).string(estate.label);
   estate.write(writer, held);
   return writer.finish();
 }
 
+/** Builds a plugin's state export and import hooks (`Heritage`) from a state format. */
 export function heritageOf<H>(estate: Estate<H>): Heritage {
   const read = (state: Uint8Array): H | null => {
     const reader = new ByteReader(state);
@@ -58,7 +68,10 @@ export function heritageOf<H>(estate: Estate<H>): Heritage {
   };
 }
 
-/** In order, without keys that hold nothing; null when a key comes twice, or key or value is more than any mechanism takes. */
+/**
+ * Sorts entries and drops those without values. Returns null if a key is duplicated or invalid, or a value is too
+ * large.
+ */
 function holdable(entries: readonly KeyedValues[]): readonly KeyedValues[] | null {
   const held = entries.filter(({ values }) => values.length > 0).toSorted(byKey);
   const isFine = ({ key, values }: KeyedValues, i: number): boolean =>
@@ -72,15 +85,16 @@ function byKey(a: KeyedValues, b: KeyedValues): number {
   return a.key < b.key ? -1 : a.key > b.key ? 1 : 0;
 }
 
-/** Keys in ascending order, with at least one value each. */
+/** Encodes entries. They must be sorted by key and have at least one value each. */
 export function writeEntries(writer: ByteWriter, entries: readonly KeyedValues[]): void {
   writer.list(entries, (inner, { key, values }) => {
     inner.string(key).list(values, (each, value) => each.bytes(value));
   });
 }
 
+/** Decodes entries from `writeEntries`. Unsorted keys or keys without values fail the reader. */
 export function readEntries(reader: ByteReader): readonly KeyedValues[] {
-  const most = reader.remaining; // each takes a byte at least
+  const most = reader.remaining; // each item takes at least one byte
   const entries = reader.list(most, () => ({
     key: reader.string(KEY_BYTES),
     values: reader.list(most, () => reader.bytes(LIMITS.proposalBytes)),

@@ -1,6 +1,6 @@
 import type { ConfigProblem } from '@hypersync/interface';
 
-/** One number of a configuration: a whole number in [min, max]; `reason` says what breaks outside. */
+/** The range and default of an integer setting. `reason` explains the setting to a user whose value is rejected. */
 export interface IntegerSetting {
   readonly min: number;
   readonly max: number;
@@ -8,7 +8,7 @@ export interface IntegerSetting {
   readonly reason: string;
 }
 
-/** Empty when every key is known and every value fits. */
+/** Validates a configuration of integer settings. Returns one problem for each unknown key or invalid value. */
 export function integerProblems(
   settings: Readonly<Record<string, IntegerSetting>>,
   config: Readonly<Record<string, unknown>>,
@@ -21,16 +21,16 @@ export function integerProblems(
       problems.push({
         key,
         allowed: `one of ${Object.keys(settings).join(', ')}`,
-        reason: 'an unknown key is usually a misspelt one, and would be ignored silently',
+        reason: 'there is no such setting; check the spelling',
       });
     } else if (!Number.isSafeInteger(value) || (value as number) < setting.min || (value as number) > setting.max) {
-      problems.push({ key, allowed: `a whole number from ${setting.min} to ${setting.max}`, reason: setting.reason });
+      problems.push({ key, allowed: `an integer from ${setting.min} to ${setting.max}`, reason: setting.reason });
     }
   }
   return problems;
 }
 
-/** The configuration with defaults filled in. */
+/** Returns the configuration with defaults filled in. */
 export function withDefaults<S extends Readonly<Record<string, IntegerSetting>>>(
   settings: S,
   config: Readonly<Record<string, unknown>>,
@@ -39,7 +39,7 @@ export function withDefaults<S extends Readonly<Record<string, IntegerSetting>>>
   return Object.fromEntries(entries) as { readonly [K in keyof S]: number };
 }
 
-/** One of a few words. */
+/** A setting whose value is one of a fixed set of strings. */
 interface ChoiceSetting {
   readonly allowed: readonly string[];
   readonly reason: string;
@@ -47,12 +47,12 @@ interface ChoiceSetting {
 
 interface MixedSettings {
   readonly integers: Readonly<Record<string, IntegerSetting>>;
-  /** These need not be whole. */
+  /** Settings that may be fractional. */
   readonly numbers: Readonly<Record<string, IntegerSetting>>;
   readonly choices: Readonly<Record<string, ChoiceSetting>>;
 }
 
-/** As `integerProblems`, for configurations that also have other numbers and words. */
+/** Like `integerProblems`, for configurations that also have fractional and enumerated settings. */
 export function settingProblems(
   { integers, numbers, choices }: MixedSettings,
   config: Readonly<Record<string, unknown>>,

@@ -2,14 +2,14 @@ import type { Epoch, NodeId, Position } from '@hypersync/interface';
 import { ByteReader, ByteWriter } from '../codec.ts';
 import { readVector, toRecord, writeVector, type Vector } from './version-vector.ts';
 
-/** Where a session's mutation stands, so that its retry gets the same answer. */
+/** Encodes the position of an applied write as a `SessionTable` receipt, so that a retry gets the same result. */
 export function encodeReceipt(vector: Vector, root: string): Uint8Array {
   const writer = new ByteWriter().string(root);
   writeVector(writer, vector);
   return writer.finish();
 }
 
-/** The position that `encodeReceipt` noted. */
+/** Decodes the position in a receipt from `encodeReceipt`. */
 export function positionFromReceipt(
   epoch: Epoch,
   members: readonly NodeId[],

@@ -1,9 +1,9 @@
 import { ByteReader, ByteWriter } from '../codec.ts';
 import type { StateWriter } from '../state-writer.ts';
 
-/** Sessions remembered; the one unused for longest makes room. */
+/** Maximum number of sessions. The least recently used one is evicted. */
 const MAX_SESSIONS = 4_096;
-/** Operations remembered per session: as many as a client may have in flight and still retry safely. */
+/** Receipts kept per session. A client can safely retry with up to this many operations in flight. */
 const SESSION_DEPTH = 16;
 const RECEIPT_BYTES = 65_536;
 
@@ -13,22 +13,23 @@ interface Receipt {
 }
 
 interface Session {
-  /** When it last applied something, counted in operations of all: a restart brings the sessions in any order. */
+  /** The value of the table's operation counter at the last use. It restores the LRU order after a restart. */
   readonly used: number;
   readonly receipts: readonly Receipt[];
 }
 
 /**
- * What was applied for whom, so that a retry with the same session and sequence is answered and not applied again. The
- * receipt is the mechanism's own note of the outcome. Sessions with number 0 are none.
+ * A deduplication table for mechanisms without a total order. A retry with the same session and sequence number gets
+ * the stored receipt, which is the mechanism's own encoding of the outcome, and is not applied again. Session 0 is not
+ * deduplicated.
  */
 export class SessionTable {
-  /** In order of use, once `#evict` has seen to it. */
+  /** In LRU order if `#isInOrder` is true. After `restore`, `#evict` sorts it on demand. */
   #sessions = new Map<number, Session>();
   #isInOrder = true;
   #uses = 0;
 
-  /** The receipt, or 'new', or 'forgotten' for one so old that nobody can say any more. */
+  /** Returns the operation's receipt, `new` if it has not been applied, or `forgotten` if it is too old to know. */
   find(session: number, sequence: number): Uint8Array | 'new' | 'forgotten' {
     const receipts = session === 0 ? undefined : this.#sessions.get(session)?.receipts;
     if (receipts === undefined) return 'new';
@@ -37,15 +38,15 @@ export class SessionTable {
     return receipts.length === SESSION_DEPTH && sequence < receipts[0]!.sequence ? 'forgotten' : 'new';
   }
 
-  /** Notes an applied operation; returns the session's encoded record and the session that had to make room. */
+  /** Records an applied operation. Returns the session's encoded record to persist, and the evicted session, if any. */
   note(session: number, sequence: number, receipt: Uint8Array): { record: Uint8Array; evicted: number | null } {
     const known = this.#sessions.get(session)?.receipts ?? [];
     let receipts = known.length < SESSION_DEPTH ? known.slice() : known.slice(1 - SESSION_DEPTH);
-    // Nearly always it is the latest.
+    // The operation almost always has the highest sequence number so far.
     if ((known.at(-1)?.sequence ?? -1) < sequence) receipts.push({ sequence, receipt });
     else receipts = [...known, { sequence, receipt }].sort((a, b) => a.sequence - b.sequence).slice(-SESSION_DEPTH);
     const noted = { used: ++this.#uses, receipts };
-    this.#sessions.delete(session); // to the end of the insertion order
+    this.#sessions.delete(session); // moves it to the end of the insertion order
     this.#sessions.set(session, noted);
     const writer = new ByteWriter();
     writeSession(writer, noted);
@@ -60,7 +61,7 @@ export class SessionTable {
     return oldest;
   }
 
-  /** False on bytes that `note` did not write. */
+  /** Restores a session from a record that `note` returned. Returns false if the record is malformed. */
   restore(session: number, record: Uint8Array): boolean {
     const known = readSession(record);
     if (known === null) return false;

@@ -26,9 +26,9 @@ interface Released<G extends Guarantee> {
 }
 
 /**
- * Nothing leaves this node, towards peers, clients or the application, before everything that it may rest on is durable.
- * The state in memory is therefore always the state that the disk is about to have: a crash can lose only what nobody saw.
- * One synced batch per step, so that the driver's group commit decides the price.
+ * Collects a step's effects and holds back messages, decisions and outcomes until all earlier writes are durable. The
+ * in-memory state may be ahead of the disk, but a crash loses only changes that nobody has observed. Each step writes
+ * at most one synced batch, so the driver's group commit determines the cost of fsync.
  */
 export class StableOutput<G extends Guarantee> {
   #effects = new EffectsBuilder<G>();
@@ -42,12 +42,12 @@ export class StableOutput<G extends Guarantee> {
   #position: Position<G>;
   #lastToken: Token = 0;
 
-  /** `position` is where the durable image stands. */
+  /** Starts at `position`, the position of the durable image. */
   constructor(position: Position<G>) {
     this.#position = position;
   }
 
-  /** Where this node stands for everybody else: what is durable. */
+  /** The durable position, which is the one visible outside this node. */
   get position(): Position<G> {
     return this.#position;
   }
@@ -66,7 +66,7 @@ export class StableOutput<G extends Guarantee> {
 
   deleteRange(from: string, to: string): void {
     this.#writes.push({ op: 'delete-range', from, to });
-    this.#slots.clear(); // a later write of a deleted key must stay behind the deletion
+    this.#slots.clear(); // a later put must not be merged into one before the deletion
   }
 
   #write(key: string, op: StoreOp): void {
@@ -91,12 +91,12 @@ export class StableOutput<G extends Guarantee> {
     this.#sealed = sealed;
   }
 
-  /** Answered by `signed`. What is asked reveals nothing to anybody, so it need not be durable. */
+  /** Requests a signature, which arrives as a `signed` input. The request reveals nothing, so it is not held back. */
   sign(message: Uint8Array): Token {
     return this.#effects.sign(message);
   }
 
-  /** Answered by `verified`. */
+  /** Requests a verification, whose result arrives as a `verified` input. */
   verify(signer: NodeId, message: Uint8Array, signature: Uint8Array): Token {
     return this.#effects.verify(signer, message, signature);
   }
@@ -105,12 +105,12 @@ export class StableOutput<G extends Guarantee> {
     this.#effects.evidence(found);
   }
 
-  /** A refusal rests on nothing, so it leaves at once. */
+  /** Rejects a request immediately, because a rejection does not depend on any write. */
   reject(ticket: Ticket, reason: RejectReason): void {
     this.#effects.reject(ticket, reason);
   }
 
-  /** Releases what waited for this token and all before it. */
+  /** Handles a `durable` input. Releases the output that was waiting for this token or an earlier one. */
   durable(token: Token): void {
     if (token > this.#lastToken) return;
     this.#effects.noteDurable(token);
@@ -119,7 +119,7 @@ export class StableOutput<G extends Guarantee> {
     for (const released of ready) this.#release(released);
   }
 
-  /** Ends the step, which led to `position`: one batch of writes, then everything else behind it. */
+  /** Ends a step that reached `position`. Emits its writes as one batch and holds its output until that is durable. */
   take(position: Position<G>): Effects<G> {
     if (this.#writes.length > 0) this.#lastToken = this.#effects.persist(this.#writes);
     for (const { to, bytes, lane } of this.#outbox) this.#effects.send(to, bytes, { lane, after: this.#lastToken });
@@ -141,7 +141,10 @@ export class StableOutput<G extends Guarantee> {
     return this.#effects.take();
   }
 
-  /** A step without anything to say only moves the position on: steps alone must not fill memory while the disk takes its time. */
+  /**
+   * Queues output until it is durable. A step without output only updates the position of the last entry, so that the
+   * queue does not grow while the disk is slow.
+   */
   #park(rest: Released<G>): void {
     const last = this.#parked.at(-1);
     const isEmpty = rest.decisions.length === 0 && rest.answers.length === 0 && rest.sealed === null;
@@ -156,7 +159,7 @@ export class StableOutput<G extends Guarantee> {
     if (sealed !== null) this.#effects.seal(sealed);
   }
 
-  /** Between steps only. */
+  /** Returns a copy. Call it only between steps. */
   clone(): StableOutput<G> {
     const copy = new StableOutput<G>(this.#position);
     copy.#effects = this.#effects.clone();
@@ -165,7 +168,10 @@ export class StableOutput<G extends Guarantee> {
     return copy;
   }
 
-  /** What is parked follows from the rest of the state and the tokens; its order and size tell it apart. */
+  /**
+   * Adds the state to a fingerprint. A summary of the queued output is enough, because the rest follows from the
+   * mechanism's state and the tokens.
+   */
   writeTo(state: StateWriter): void {
     this.#effects.writeTo(state);
     state.varint(this.#lastToken);

@@ -1,11 +1,13 @@
 /**
- * @file Elementary functions from + - * / and sqrt alone. IEEE 754 and ECMAScript fix those to the last bit, `Math.sin` and its
- * like not (ECMA-262, 21.3.2: "implementation-approximated"), so only with these may members compute values that they compare.
- * Power series after argument reduction; errors in units in the last place, as the tests hold them against an oracle, are at
- * each function.
+ * @file Elementary functions that give bit-identical results on every JavaScript engine.
+ *
+ * They use only + - * / and sqrt, which IEEE 754 and ECMAScript specify exactly. `Math.sin` and similar functions are
+ * "implementation-approximated" (ECMA-262, 21.3.2), so members must not use them for values that they compare. Each
+ * function reduces its argument, evaluates a power series, and states its error bound in units in the last place (ulp).
+ * The tests check the bounds against a high-precision reference.
  */
 
-/** ln 2 in two parts: whole multiples of the first are exact. */
+/** ln 2, split into two parts. Integer multiples of the first part are exact. */
 const LN2_HIGH = 0.6931471803691238;
 const LN2_LOW = 1.9082149292705877e-10;
 const LOG2_E = 1.4426950408889634;
@@ -18,7 +20,7 @@ const HALF_PI_LOW = 6.123233995736766e-17;
 export const PI = 3.141592653589793;
 const PI_LOW = 1.2246467991473532e-16;
 
-/** Beyond, sine and cosine give NaN: their argument would have lost its meaning. */
+/** `sin` and `cos` return NaN beyond this magnitude, where argument reduction is no longer accurate. */
 const MOST_RADIANS = 1_000_000;
 const SQRT_2 = 1.4142135623730951;
 
@@ -59,7 +61,10 @@ function reciprocalFactorials(from: number, step: number, count: number, sign: 1
 
 /** (e^r - 1 - r) / r^2 for |r| <= ln 2 / 2. */
 const EXP_TERMS = reciprocalFactorials(2, 1, 13, 1);
-/** (sin r - r) / r^3 and (cos r - 1 + r^2 / 2) / r^4 in r^2, for |r| <= pi / 4; the signs are for the first term positive. */
+/**
+ * (sin r - r) / r^3 and (cos r - 1 + r^2 / 2) / r^4 as series in r^2, for |r| <= pi / 4. The sine terms are negated,
+ * because `reciprocalFactorials` starts with a positive term.
+ */
 const SIN_TERMS = reciprocalFactorials(3, 2, 8, -1).map((term) => -term);
 const COS_TERMS = reciprocalFactorials(4, 2, 8, -1);
 /** (2 artanh s - 2 s) / s in s^2, for |s| <= 0.172. */
@@ -88,12 +93,12 @@ function expParts(x: number): ExpParts {
   const high = x - k * LN2_HIGH;
   const low = k * LN2_LOW;
   const r = high - low;
-  // r itself is rounded: what was lost goes back in
+  // Compensate for the rounding error in r.
   const lost = high - r - low;
   return { k, fraction: r + (r * r * polynomial(EXP_TERMS, r) + lost * (1 + r)) };
 }
 
-/** e^x; below 1 ulp. */
+/** Returns e^x. The error is below 1 ulp. */
 export function exp(x: number): number {
   if (!(x > -746)) return x <= -746 ? 0 : x;
   if (x > 710) return Number.POSITIVE_INFINITY;
@@ -101,18 +106,18 @@ export function exp(x: number): number {
   return scaled(1 + fraction, k);
 }
 
-/** e^x - 1, also near 0; below 2 ulp. */
+/** Returns e^x - 1, accurately even near 0. The error is below 2 ulp. */
 export function expm1(x: number): number {
   if (x === 0 || Number.isNaN(x)) return x;
   if (x > 710) return Number.POSITIVE_INFINITY;
   if (x < -40) return -1;
   const { k, fraction } = expParts(x);
   if (k === 0) return fraction;
-  // beyond 53 bits the 1 is less than half a unit of the rest
+  // For large k, subtracting 1 changes the result by less than half an ulp.
   return k > 56 ? scaled(1 + fraction, k) : scaled(fraction, k) + (powerOfTwo(k) - 1);
 }
 
-/** log(1 + f) + k ln 2 for 1 + f between sqrt(1/2) and sqrt(2); `lost` is what f lacks. */
+/** log(1 + f) + k ln 2, for 1 + f between sqrt(1/2) and sqrt(2). `lost` corrects for the rounding error in f. */
 function logParts(f: number, k: number, lost: number): number {
   const s = f / (2 + f);
   const halfSquare = 0.5 * f * f;
@@ -121,10 +126,10 @@ function logParts(f: number, k: number, lost: number): number {
   return k * LN2_HIGH - (halfSquare - correction - f);
 }
 
-/** Natural logarithm; below 1 ulp. */
+/** Returns the natural logarithm. The error is below 1 ulp. */
 export function log(x: number): number {
   if (!(x > 0) || x === Number.POSITIVE_INFINITY) return x === 0 ? Number.NEGATIVE_INFINITY : x > 0 ? x : Number.NaN;
-  const shift = x < 2.2250738585072014e-308 ? 54 : 0; // subnormal numbers have no exponent of their own
+  const shift = x < 2.2250738585072014e-308 ? 54 : 0; // normalize subnormal numbers
   const { k, mantissa } = split(shift === 0 ? x : x * 18014398509481984);
   return logParts(mantissa - 1, k - shift, 0);
 }
@@ -137,13 +142,13 @@ function split(x: number): { readonly k: number; readonly mantissa: number } {
   return mantissa > SQRT_2 ? { k: k + 1, mantissa: mantissa / 2 } : { k, mantissa };
 }
 
-/** log(1 + x), also near 0; below 2 ulp. */
+/** Returns log(1 + x), accurately even near 0. The error is below 2 ulp. */
 export function log1p(x: number): number {
   if (!(x > -1)) return x === -1 ? Number.NEGATIVE_INFINITY : Number.NaN;
   if (x > -0.29 && x < 0.41) return x === 0 ? x : logParts(x, 0, 0);
   if (x > 9007199254740992) return log(x);
   const sum = 1 + x;
-  // the bits of x that the sum has lost, relative to it
+  // The rounding error of the sum, relative to the sum.
   const lost = (x > sum / 2 ? 1 - (sum - x) : x - (sum - 1)) / sum;
   const { k, mantissa } = split(sum);
   return logParts(mantissa - 1, k, lost);
@@ -178,7 +183,7 @@ function cosOf(r: number, low: number): number {
   return near + (1 - near - half + (square * square * polynomial(COS_TERMS, square) - r * low));
 }
 
-/** Below 1 ulp for |x| <= 10^6, NaN beyond. */
+/** Returns the sine, with an error below 1 ulp, or NaN if |x| > 10^6. */
 export function sin(x: number): number {
   if (!(Math.abs(x) <= MOST_RADIANS)) return Number.NaN;
   if (Math.abs(x) < 1e-8) return x;
@@ -187,7 +192,7 @@ export function sin(x: number): number {
   return quarter < 2 ? value : -value;
 }
 
-/** Below 1 ulp for |x| <= 10^6, NaN beyond. */
+/** Returns the cosine, with an error below 1 ulp, or NaN if |x| > 10^6. */
 export function cos(x: number): number {
   if (!(Math.abs(x) <= MOST_RADIANS)) return Number.NaN;
   const { quarter, r, low } = turned(x);
@@ -206,7 +211,7 @@ function atanOfQuotient(y: number, x: number): { readonly high: number; readonly
   return { high, low: ATAN_HIGH[k]! - high + t + low };
 }
 
-/** The angle of the point (x, y), in [-pi, pi]; below 2 ulp. */
+/** Returns the angle of the point (x, y), in [-pi, pi]. The error is below 2 ulp. */
 export function atan2(y: number, x: number): number {
   const [up, right] = [Math.abs(y), Math.abs(x)];
   if (!(up < Number.POSITIVE_INFINITY && right < Number.POSITIVE_INFINITY)) return Number.NaN;
@@ -226,23 +231,23 @@ function subtracted(a: number, aLow: number, b: number, bLow: number): [number, 
   return [high, a - high - b + (aLow - bLow)];
 }
 
-/** Below 2 ulp. */
+/** Returns the arctangent. The error is below 2 ulp. */
 export function atan(x: number): number {
   if (Math.abs(x) === Number.POSITIVE_INFINITY) return x > 0 ? HALF_PI : -HALF_PI;
   return x === 0 ? x : atan2(x, 1);
 }
 
-/** Below 3 ulp; NaN outside [-1, 1]. */
+/** Returns the arcsine, with an error below 3 ulp, or NaN outside [-1, 1]. */
 export function asin(x: number): number {
   return x === 0 ? x : atan2(x, Math.sqrt((1 - x) * (1 + x)));
 }
 
-/** Below 3 ulp; NaN outside [-1, 1]. */
+/** Returns the arccosine, with an error below 3 ulp, or NaN outside [-1, 1]. */
 export function acos(x: number): number {
   return atan2(Math.sqrt((1 - x) * (1 + x)), x);
 }
 
-/** Below 3 ulp. */
+/** Returns the hyperbolic sine. The error is below 3 ulp. */
 export function sinh(x: number): number {
   const size = Math.abs(x);
   if (size > 709) return size > 711 ? x * Number.POSITIVE_INFINITY : withSign(exp(size / 2) * (0.5 * exp(size / 2)), x);
@@ -250,7 +255,7 @@ export function sinh(x: number): number {
   return withSign(0.5 * (size < 1 ? 2 * t - (t * t) / (t + 1) : t + t / (t + 1)), x);
 }
 
-/** Below 3 ulp. */
+/** Returns the hyperbolic cosine. The error is below 3 ulp. */
 export function cosh(x: number): number {
   const size = Math.abs(x);
   if (size > 709) return size > 711 ? Number.POSITIVE_INFINITY : exp(size / 2) * (0.5 * exp(size / 2));
@@ -258,7 +263,7 @@ export function cosh(x: number): number {
   return 0.5 * t + 0.5 / t;
 }
 
-/** Below 4 ulp. */
+/** Returns the hyperbolic tangent. The error is below 4 ulp. */
 export function tanh(x: number): number {
   const size = Math.abs(x);
   if (size > 22) return withSign(1, x);
@@ -266,7 +271,7 @@ export function tanh(x: number): number {
   return withSign(t / (t + 2), x);
 }
 
-/** Below 4 ulp. */
+/** Returns the inverse hyperbolic sine. The error is below 4 ulp. */
 export function asinh(x: number): number {
   const size = Math.abs(x);
   if (size > 1e150) return withSign(log(size) + (LN2_HIGH + LN2_LOW), x);
@@ -274,7 +279,7 @@ export function asinh(x: number): number {
   return withSign(log1p(size + square / (1 + Math.sqrt(1 + square))), x);
 }
 
-/** Below 4 ulp; NaN below 1. */
+/** Returns the inverse hyperbolic cosine, with an error below 4 ulp, or NaN if x < 1. */
 export function acosh(x: number): number {
   if (x > 1e150) return log(x) + (LN2_HIGH + LN2_LOW);
   const t = x - 1;
@@ -285,7 +290,7 @@ function withSign(size: number, x: number): number {
   return x < 0 || Object.is(x, -0) ? -size : size;
 }
 
-/** Length of a vector, without overflow on the way; relative error below n + 2 units of 2^-53. */
+/** Returns a vector's length without intermediate overflow. The relative error is below (n + 2) * 2^-53. */
 export function euclideanNorm(vector: readonly number[]): number {
   let most = 0;
   for (const value of vector) most = Math.max(most, Math.abs(value));

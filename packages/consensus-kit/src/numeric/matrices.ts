@@ -1,8 +1,9 @@
 /**
- * @file Small dense matrices as rows one after the other, n * n numbers; only + - * / and sqrt, in a fixed order, so that all
- * engines get the same bits.
+ * @file Operations on small dense matrices. They use only + - * / and sqrt, in a fixed order, so that results are
+ * bit-identical on every JavaScript engine.
  */
 
+/** An n x n matrix in row-major order. */
 export type Matrix = readonly number[];
 
 export function identity(n: number): Matrix {
@@ -24,21 +25,23 @@ export function transpose(a: Matrix, n: number): number[] {
   return a.map((_, at) => a[(at % n) * n + Math.floor(at / n)]!);
 }
 
-/** (A + A^T) / 2: what rounding has made slightly unsymmetric. */
+/** Returns (A + A^T) / 2, which removes asymmetry caused by rounding. */
 export function symmetrised(a: Matrix, n: number): number[] {
   return transpose(a, n).map((value, at) => 0.5 * (value + a[at]!));
 }
 
-/** A symmetric matrix as Q diag(values) Q^T, Q orthogonal with the eigenvectors as columns. */
+/**
+ * The eigendecomposition Q diag(values) Q^T of a symmetric matrix. The columns of Q (`vectors`) are the eigenvectors.
+ */
 export interface Spectrum {
   readonly values: readonly number[];
   readonly vectors: Matrix;
 }
 
-/** More than convergence ever takes: each sweep squares what is left beside the diagonal. */
+/** A safety bound. Jacobi's method converges quadratically and needs far fewer sweeps. */
 const MOST_SWEEPS = 40;
 
-/** Jacobi's method in cyclic order, until nothing is left beside the diagonal that a sum would notice. */
+/** Computes the eigendecomposition with the cyclic Jacobi method, until all off-diagonal entries are negligible. */
 export function spectrum(symmetric: Matrix, n: number): Spectrum {
   const a = [...symmetric];
   const q = [...identity(n)];
@@ -63,7 +66,7 @@ function isNoticed(a: Matrix, n: number, p: number, r: number): boolean {
   return beside > Math.abs(a[p * n + p]!) || beside > Math.abs(a[r * n + r]!);
 }
 
-/** One rotation in the plane of p and r that makes a[p][r] zero. */
+/** Applies the rotation in the (p, r) plane that makes a[p][r] zero. */
 function rotate(a: number[], q: number[], n: number, p: number, r: number): void {
   const beside = a[p * n + r]!;
   const theta = (a[r * n + r]! - a[p * n + p]!) / (2 * beside);
@@ -87,7 +90,7 @@ function rotate(a: number[], q: number[], n: number, p: number, r: number): void
   }
 }
 
-/** Q diag(f(values)) Q^T. */
+/** Applies a function to a symmetric matrix: returns Q diag(f(values)) Q^T. */
 export function spectralMap({ values, vectors }: Spectrum, n: number, f: (value: number) => number): number[] {
   const mapped = values.map(f);
   const result = Array.from({ length: n * n }, () => 0);
@@ -101,7 +104,7 @@ export function spectralMap({ values, vectors }: Spectrum, n: number, f: (value:
   return result;
 }
 
-/** The lower triangle L with L L^T = a; null where a is not positive definite, or not finite. */
+/** Returns the lower triangular L with L L^T = a, or null if `a` is not finite and positive definite. */
 export function cholesky(a: Matrix, n: number): number[] | null {
   const lower = Array.from({ length: n * n }, () => 0);
   for (let i = 0; i < n; i++)
@@ -115,7 +118,7 @@ export function cholesky(a: Matrix, n: number): number[] | null {
   return lower;
 }
 
-/** L^-1 b, column by column, for a lower triangle L. */
+/** Returns L^-1 b for a lower triangular L, by forward substitution. */
 export function solveLower(lower: Matrix, b: Matrix, n: number): number[] {
   const x = [...b];
   for (let column = 0; column < n; column++)
@@ -134,8 +137,8 @@ export function determinant3(m: Matrix): number {
 }
 
 /**
- * The rotation nearest to a 3 x 3 matrix: its polar factor, by Newton's iteration X <- (X + X^-T) / 2 (Higham 1986). Null
- * for what is not near any rotation.
+ * Returns the rotation nearest to a 3 x 3 matrix, or null if the matrix is far from any rotation. Computes the polar
+ * factor by Newton's iteration X <- (X + X^-T) / 2 (Higham 1986).
  */
 export function nearestRotation(m: Matrix): number[] | null {
   let x = [...m];
@@ -150,7 +153,7 @@ export function nearestRotation(m: Matrix): number[] | null {
   return x;
 }
 
-/** det(m) m^-T. */
+/** Returns the cofactor matrix, det(m) m^-T. */
 function cofactors(m: readonly number[]): number[] {
   const at = (row: number, column: number): number => m[(row % 3) * 3 + (column % 3)]!;
   return m.map((_, place) => {

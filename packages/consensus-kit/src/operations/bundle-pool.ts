@@ -6,11 +6,11 @@ import { bundleSigned, type Bundle } from './bundle.ts';
 import { ORIGIN_BYTES, ORIGIN_WINDOW, type Ledger } from './ledger.ts';
 
 /**
- * Verified bundles that are not decided yet. Bounded per origin in number and bytes, so that one origin, however faulty,
- * takes nobody else's room.
+ * A mempool of verified batches that are not decided yet. It limits the count and size per origin, so that a faulty
+ * origin cannot crowd out the others.
  */
 export class BundlePool {
-  /** Per origin, in the order of (incarnation, number). */
+  /** Each origin's batches, sorted by (incarnation, number). */
   readonly #origins = new Map<NodeId, Bundle[]>();
   readonly #byKey = new Map<string, Bundle>();
 
@@ -18,7 +18,7 @@ export class BundlePool {
     return this.#byKey.size;
   }
 
-  /** Whose bundles wait. */
+  /** The origins that have batches in the pool. */
   get origins(): readonly NodeId[] {
     return [...this.#origins.keys()];
   }
@@ -32,8 +32,9 @@ export class BundlePool {
   }
 
   /**
-   * What has to be verified before a block with these bundles is taken: nothing for those that are here already, signature and
-   * all. The signature counts, since a block's hash does not cover it: others must be able to check the copy that we pass on.
+   * Returns the signatures that must be verified before a block with these batches is accepted. A batch is skipped only
+   * if the pool holds it with the same signature. A block's hash does not cover signatures, and peers must be able to
+   * verify the copy that this node relays.
    */
   unverified(bundles: readonly Bundle[]): Signed[] {
     const isHere = ({ key, signature }: Bundle): boolean => {
@@ -43,7 +44,7 @@ export class BundlePool {
     return bundles.filter((bundle) => !isHere(bundle)).map(bundleSigned);
   }
 
-  /** False when the bundle is known, decided, or its origin's room is full. */
+  /** Adds a batch. Returns false if it is already in the pool or decided, or its origin's quota is full. */
   add(bundle: Bundle, ledger: Ledger): boolean {
     if (this.#byKey.has(bundle.key) || ledger.isDecided(bundle) || !this.#makeRoom(bundle)) return false;
     const list = this.#origins.get(bundle.origin) ?? [];
@@ -55,7 +56,10 @@ export class BundlePool {
     return true;
   }
 
-  /** Where there is none, what the origin said before a restart goes: it is void as soon as something newer is decided. */
+  /**
+   * Checks the origin's quota. If it is full, evicts batches from earlier incarnations, which can no longer be applied
+   * once a newer batch is decided.
+   */
   #makeRoom({ origin, incarnation, size }: Bundle): boolean {
     const list = this.#origins.get(origin) ?? [];
     if (hasRoom(list, size)) return true;
@@ -72,7 +76,7 @@ export class BundlePool {
     else this.#origins.set(origin, kept);
   }
 
-  /** Drops what the ledger has decided or voided. */
+  /** Removes the batches that the ledger has applied or can no longer apply. */
   prune(ledger: Ledger): void {
     for (const [origin, list] of this.#origins) {
       const kept = list.filter((bundle) => !ledger.isDecided(bundle));
@@ -80,7 +84,10 @@ export class BundlePool {
     }
   }
 
-  /** Up to so many bundles, and bytes of them, not in `excluded`: origins in turn from `start` on, each one's oldest first. */
+  /**
+   * Selects batches for a block, up to the limits in `most` and skipping the keys in `excluded`. It visits origins
+   * round-robin from index `start` and takes each origin's oldest batches first.
+   */
   select(most: { readonly bytes: number; readonly count: number }, excluded: ReadonlySet<string>, start = 0): Bundle[] {
     const ids = [...this.#origins.keys()].sort();
     const queues = ids.map((_, i) => {
@@ -101,7 +108,7 @@ export class BundlePool {
     return chosen;
   }
 
-  /** True when something is not in `excluded`. */
+  /** Whether the pool has a batch whose key is not in `excluded`. */
   hasOther(excluded: ReadonlySet<string>): boolean {
     for (const key of this.#byKey.keys()) if (!excluded.has(key)) return true;
     return false;

@@ -6,50 +6,60 @@ import { hashKey, shortKey } from './hash-key.ts';
 import { rootOf } from './hash-tree.ts';
 
 /**
- * `append` is delivered; `read` only marks a place in the order (a linearizable read); `stop` ends the epoch; `accuse` holds
- * evidence against a member, for mechanisms whose log decides upon it, and means nothing to the others.
+ * The kinds of operation in a log.
+ *
+ * - `append`: A value that is delivered to the application.
+ * - `read`: Marks the position of a linearizable read.
+ * - `stop`: A request to end the epoch.
+ * - `accuse`: Evidence against a member. Mechanisms that do not commit evidence this way ignore it.
  */
 export type OperationKind = 'append' | 'read' | 'stop' | 'accuse';
 
-/** What one client asked for. `session` 0 means that no retry can be recognised. */
+/** One client request. Session 0 disables deduplication. */
 export interface Operation {
   readonly kind: OperationKind;
   readonly session: number;
   readonly sequence: number;
-  /** The value proposed; for `stop` the encoded sign; for `accuse` the evidence; empty for `read`. */
+  /** The proposed value, the encoded stop sign or the evidence. Empty for `read`. */
   readonly value: Uint8Array;
 }
 
 /**
- * Operations that one node accepted from its clients, signed once for all: what leaders put into blocks. The signature
- * keeps a faulty leader from inventing operations in another node's name; (incarnation, number) make a replay visible.
+ * Operations that one node, the origin, accepted from its clients, under a single signature. Leaders put these batches
+ * into blocks. The signature stops a faulty leader from forging operations in another node's name, and (incarnation,
+ * number) identifies replays. The mechanisms also call a signed batch a bundle.
  */
 export interface Bundle {
   readonly origin: NodeId;
-  /** Grows with every restart of the origin; numbers start again at 1. */
+  /** Increases with every restart of the origin. `number` then restarts at 1. */
   readonly incarnation: number;
   readonly number: number;
   readonly operations: readonly Operation[];
-  /** SHA-256 of everything above, of the operations by the root of their hash tree: so one of them can be shown without the others. */
+  /**
+   * SHA-256 of the fields above. It covers the operations through their Merkle root, so that one operation can be
+   * proved without the others.
+   */
   readonly id: Uint8Array;
+  /** `id` in hex, for use as a map key. */
   readonly key: string;
-  /** Encoded size with the signature, bytes. */
+  /** Encoded size including the signature, in bytes. */
   readonly size: number;
   readonly signature: Uint8Array;
 }
 
+/** Size limits for signed batches. */
 export interface BundleLimits {
-  /** Largest value of one operation, bytes. */
+  /** Maximum size of an operation's value, in bytes. */
   readonly maxValueBytes: number;
-  /** Largest bundle, bytes; a single operation of the largest value must fit. */
+  /** Maximum size of a batch, in bytes. One operation with the largest value must fit. */
   readonly maxBundleBytes: number;
 }
 
-/** Operations in one bundle. */
+/** Maximum number of operations in a batch. */
 export const MAX_OPERATIONS = 1024;
-/** What a bundle takes beside its values: names, numbers, signature. */
+/** Bytes reserved per batch for its header and signature. */
 export const BUNDLE_OVERHEAD = 256;
-/** What an operation takes beside its value. */
+/** Bytes reserved per operation in addition to its value. */
 export const OPERATION_OVERHEAD = 24;
 
 const KINDS: readonly OperationKind[] = ['append', 'read', 'stop', 'accuse'];
@@ -63,7 +73,10 @@ function writeBody(writer: ByteWriter, bundle: Pick<Bundle, 'origin' | 'incarnat
   });
 }
 
-/** Without a signature yet: `signature` is empty until the origin has signed `bundleStatement(id)`. */
+/**
+ * Creates a batch and computes its ID.
+ * @param signature The origin's signature of `batchStatement(id)`, or empty if it has not signed yet.
+ */
 export function makeBundle(
   origin: NodeId,
   incarnation: number,
@@ -83,13 +96,13 @@ export function makeBundle(
 
 const LEAF_TAG = 0;
 
-/** Hash of an operation, under a tag that no inner hash of a tree has. */
+/** Returns an operation's Merkle leaf. Its tag differs from that of inner nodes. */
 export function operationLeaf({ kind, session, sequence, value }: Operation): Uint8Array {
   const writer = new ByteWriter(value.length + 32).u8(LEAF_TAG).u8(KINDS.indexOf(kind));
   return writer.varint(session).varint(sequence).bytes(value).hash();
 }
 
-/** `root`: of the hash tree of so many operations. */
+/** Computes a batch's ID from its header and the Merkle root of its `count` operations. */
 export function bundleIdFrom(
   { origin, incarnation, number }: Pick<Bundle, 'origin' | 'incarnation' | 'number'>,
   count: number,
@@ -98,10 +111,10 @@ export function bundleIdFrom(
   return new ByteWriter(128).string(origin).varint(incarnation).varint(number).varint(count).raw(root).hash();
 }
 
-/** Hashing is dear: made once, and used for the id, for certificates, and to know retries by. */
+/** Caches each batch's leaf hashes, which its ID, its certificates and deduplication all need. */
 const LEAVES = new WeakMap<object, Uint8Array>();
 
-/** The hash of each operation, in order. */
+/** Returns the hash of each operation, in order. */
 export function leavesOf(bundle: Bundle): readonly Uint8Array[] {
   const leaves = LEAVES.get(bundle) ?? concatBytes(bundle.operations.map(operationLeaf));
   LEAVES.set(bundle, leaves);
@@ -110,7 +123,10 @@ export function leavesOf(bundle: Bundle): readonly Uint8Array[] {
     : bundle.operations.map((_, i) => leaves.subarray(32 * i, 32 * i + 32));
 }
 
-/** With their values in one buffer, which keeps nothing else of the message that they came in: each buffer in a log makes full collections longer. */
+/**
+ * Copies the operations' values into one buffer, so that they do not keep the whole message in memory. Using one buffer
+ * matters, because every buffer held in a log makes full garbage collections longer.
+ */
 function detached(operations: readonly Operation[]): readonly Operation[] {
   const values = concatBytes(operations.map(({ value }) => value));
   let at = 0;
@@ -120,27 +136,31 @@ function detached(operations: readonly Operation[]): readonly Operation[] {
   });
 }
 
-/** What the origin signs. */
+/** Returns the payload that the origin signs for a batch. */
 export function bundleStatement(id: Uint8Array): Uint8Array {
   return new ByteWriter(33).u8(STATEMENT_TAG).raw(id).finish();
 }
 
-/** What has to be verified before a bundle that a peer sent is taken. */
+/** Returns the signed statement to verify before accepting a batch from a peer. */
 export function bundleSigned({ origin, id, signature }: Bundle): Signed {
   return { signer: origin, payload: bundleStatement(id), signature };
 }
 
-/** The id inside a statement made by `bundleStatement`; null for any other payload. */
+/** Extracts the ID from a `batchStatement` payload. Returns null for any other payload. */
 export function bundleIdOf(statement: Uint8Array): Uint8Array | null {
   return statement.length === 33 && statement[0] === STATEMENT_TAG ? statement.slice(1) : null;
 }
 
+/** Encodes a batch with its signature. */
 export function writeBundle(writer: ByteWriter, bundle: Bundle): void {
   writeBody(writer, bundle);
   writer.bytes(bundle.signature);
 }
 
-/** Bounded; anything wrong fails the reader. The id is computed, never taken from the wire; the signature is not checked here. */
+/**
+ * Decodes a batch and computes its ID. Malformed or oversized input fails the reader. The caller must verify the
+ * signature.
+ */
 export function readBundle(reader: ByteReader, limits: BundleLimits): Bundle {
   const origin = reader.string(64);
   const incarnation = reader.varint();
@@ -165,7 +185,7 @@ function readOperation(reader: ByteReader, maxValueBytes: number): Operation {
   return { kind: kind ?? 'append', session, sequence, value: reader.part(maxValueBytes) };
 }
 
-/** `retryKey` of each operation of the bundle. */
+/** Returns the `retryKey` of each operation in a batch. */
 export function retryKeysOf(bundle: Bundle): readonly (string | null)[] {
   const leaves = leavesOf(bundle);
   return bundle.operations.map((operation, i) => (mayRepeat(operation) ? shortKey(leaves[i]!) : null));
@@ -174,8 +194,9 @@ export function retryKeysOf(bundle: Bundle): readonly (string | null)[] {
 const mayRepeat = ({ kind, session }: Operation): boolean => session !== 0 && kind === 'append';
 
 /**
- * Identity of an operation across retries: the same wish of the same session with the same value; null without a session. Whoever
- * finds two operations of one key can make the second of them a repetition, both being theirs; nobody finds one to another's.
+ * Returns the deduplication key of an `append`, or null for other kinds and for session 0. It is a truncated hash of
+ * the session, sequence number and value. An attacker who finds a collision can only make one of its own operations
+ * count as a retry of another. Suppressing someone else's operation would take a second preimage.
  */
 export function retryKey(operation: Operation): string | null {
   return mayRepeat(operation) ? shortKey(operationLeaf(operation)) : null;

@@ -20,28 +20,31 @@ import { encodeStopSign, ORIGIN_BYTES, ORIGIN_WINDOW, type Applied, type Ledger 
 type Request = Extract<Input<'total-order'>, { t: 'propose' | 'read' | 'stop' }>;
 type Fx = EffectsBuilder<'total-order'>;
 
+/** Options for a `RequestTracker`. */
 export interface ClientDeskOptions {
   readonly self: NodeId;
   readonly epoch: Epoch;
-  /** Of this node: grows with every restart, made durable before the first bundle leaves. */
+  /** This node's restart counter. It must be durable before the first batch is sent. */
   readonly incarnation: number;
   readonly limits: BundleLimits;
-  /** Operations in hand; more are rejected as overloaded. */
+  /** Maximum number of undecided operations. Further ones are rejected as `overloaded`. */
   readonly maxPending: number;
-  /** After this an open ticket is answered `unknown`, microseconds. */
+  /** Time after which an open ticket is resolved as `unknown`, in microseconds. */
   readonly ticketTimeout: Micros;
 }
 
-/** While this many bundles are undecided, further operations wait and share the next one: batching under load. */
+/**
+ * While this many batches are undecided, new operations wait for a slot or a full batch, so batches grow under load.
+ */
 const PIPELINE = 8;
-/** Bytes of operations that may wait for their turn; more are rejected as overloaded. */
+/** Maximum size of the queued operations, in bytes. Further ones are rejected as `overloaded`. */
 const MAX_WAITING = 2 * ORIGIN_BYTES;
 
 interface Waiting {
   readonly operation: Operation;
   /** `retryKey(operation)`. */
   readonly key: string | null;
-  /** More than one when a session repeats itself; empty once answered. */
+  /** The tickets waiting for this operation: several if the client retried, and none once they are resolved. */
   readonly tickets: Set<Ticket>;
 }
 
@@ -51,16 +54,19 @@ interface Outstanding {
   signed: boolean;
 }
 
-/** The side of a total-order mechanism that faces its own clients: tickets in, signed bundles out, one outcome per ticket. */
+/**
+ * Tracks the client requests at one node of a total-order mechanism. It groups them into signed batches, applies
+ * backpressure, and resolves each ticket exactly once. A retry of a pending operation shares the original's outcome.
+ */
 export class ClientDesk {
   readonly #options: ClientDeskOptions;
   #queue: Waiting[] = [];
   #queueBytes = 0;
-  /** By number, oldest first. */
+  /** Undecided batches by number, oldest first. */
   readonly #outstanding = new Map<number, Outstanding>();
-  /** Unanswered tickets with their deadlines, earliest first. */
+  /** Open tickets with their deadlines, earliest first. */
   readonly #deadlines = new Map<Ticket, { readonly waiting: Waiting; readonly deadline: Micros }>();
-  /** The operations in hand that a retry can join. */
+  /** Pending operations by retry key. */
   readonly #retries = new Map<string, Waiting>();
   #nextNumber = 1;
 
@@ -68,7 +74,7 @@ export class ClientDesk {
     this.#options = options;
   }
 
-  /** Operations not decided yet, ours only. */
+  /** The number of this node's operations that are not decided yet. */
   get pending(): number {
     let count = this.#queue.length;
     for (const { waiting } of this.#outstanding.values()) count += waiting.length;
@@ -79,7 +85,7 @@ export class ClientDesk {
     return this.pending >= this.#options.maxPending || this.#queueBytes >= MAX_WAITING;
   }
 
-  /** Opens the ticket; it is answered now or by a later call. */
+  /** Opens the request's ticket, and either resolves it now or queues the operation. */
   accept(fx: Fx, now: Micros, request: Request, ledger: Ledger): void {
     const { ticket } = request;
     fx.open(ticket);
@@ -106,7 +112,7 @@ export class ClientDesk {
     this.#deadlines.set(ticket, { waiting, deadline: now + this.#options.ticketTimeout });
   }
 
-  /** Evidence against a member, for the log to decide upon. No client waits for it. False when it is too large. */
+  /** Queues evidence against a member as an `accuse` operation, without a ticket. Returns false if it is too large. */
   accuse(evidence: Uint8Array): boolean {
     if (evidence.length > this.#options.limits.maxValueBytes) return false;
     this.#enqueue({ kind: 'accuse', session: 0, sequence: 0, value: evidence }, null);
@@ -137,8 +143,8 @@ export class ClientDesk {
   }
 
   /**
-   * Puts waiting operations into bundles, as far as there is room for these, and asks for their signatures. To be called at the end
-   * of a step: what was decided in it has made room.
+   * Groups queued operations into batches, as far as flow control allows, and requests their signatures. Call it at the
+   * end of a step, when the step's decisions have freed capacity.
    */
   flush(fx: Fx, authenticator: Authenticator<'total-order'>): void {
     const { limits, self, incarnation } = this.#options;
@@ -153,7 +159,10 @@ export class ClientDesk {
     }
   }
 
-  /** Will every pool take one more? Of its bytes we use half: others may still hold what is decided here. */
+  /**
+   * Whether every member's pool can accept another batch. Only half of the byte quota is used, because peers may still
+   * hold batches that are already decided here.
+   */
   #hasRoom(): boolean {
     const [oldest = this.#nextNumber] = this.#outstanding.keys();
     let bytes = 0;
@@ -174,7 +183,10 @@ export class ClientDesk {
     return this.#queue.splice(0, count);
   }
 
-  /** Our signature arrived: the finished bundle, to be spread; null when the statement is something else. */
+  /**
+   * Handles one of this node's signatures. Returns the signed batch to broadcast, or null if the statement is not for a
+   * pending batch.
+   */
   signed(statement: Signed): Bundle | null {
     const id = bundleIdOf(statement.payload);
     if (id === null) return null;
@@ -189,12 +201,15 @@ export class ClientDesk {
     return null;
   }
 
-  /** Our bundles that are signed and undecided. */
+  /** This node's batches that are signed but not decided. */
   get undecided(): readonly Bundle[] {
     return [...this.#outstanding.values()].filter((entry) => entry.signed).map((entry) => entry.bundle);
   }
 
-  /** A bundle was applied: answers the tickets of our operations in it, and of retries decided through somebody else. */
+  /**
+   * Handles an applied batch. Resolves this node's operations in it, and pending retries of operations that it
+   * contains.
+   */
   applied(fx: Fx, bundle: Bundle, results: readonly Applied[]): void {
     const entry = this.#ours(bundle);
     for (const { place, key, index, result } of results) {
@@ -229,7 +244,7 @@ export class ClientDesk {
     waiting.tickets.clear();
   }
 
-  /** The epoch is over: whatever was not decided never will be. */
+  /** Rejects all undecided operations as `sealed`, because the epoch has ended. */
   sealed(fx: Fx): void {
     for (const waiting of this.#allWaiting()) this.#answer(fx, waiting, 'sealed', 0);
     this.#queue = [];
@@ -238,7 +253,9 @@ export class ClientDesk {
     this.#retries.clear();
   }
 
-  /** The state machine was replaced: what it contains of ours is decided, at a place we may not know. */
+  /**
+   * Handles an installed snapshot. Resolves the operations that it covers, as `unknown` if their position is not known.
+   */
   installed(fx: Fx, ledger: Ledger): void {
     for (const [number, { bundle, waiting }] of this.#outstanding) {
       if (!ledger.wasApplied(bundle)) continue;
@@ -255,7 +272,7 @@ export class ClientDesk {
     else for (const ticket of waiting.tickets) this.#expireOne(fx, ticket, waiting);
   }
 
-  /** Answers `unknown` where the time is up; the operation itself stays in hand and may still be decided. */
+  /** Resolves timed-out tickets as `unknown`. Their operations stay pending and may still be decided. */
   expire(fx: Fx, now: Micros): void {
     for (const [ticket, { waiting, deadline }] of this.#deadlines) {
       if (deadline > now) return;

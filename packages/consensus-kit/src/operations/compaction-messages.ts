@@ -2,9 +2,9 @@ import type { ByteReader, ByteWriter } from '../codec.ts';
 import type { WeightTable } from '../weights.ts';
 import { MAX_SNAPSHOT, PARTITION } from './snapshot.ts';
 
-/** What travels for compaction, inside a mechanism's own messages. */
+/** A message of the `Compaction` protocol. A mechanism embeds it in its own messages. */
 export type CompactionMessage =
-  /** The sender's snapshot of `index` has this size and digest. */
+  /** The sender's signed claim that its snapshot at `index` has this size and digest. */
   | {
       readonly t: 'claim';
       readonly index: number;
@@ -13,17 +13,17 @@ export type CompactionMessage =
       readonly signature: Uint8Array;
     }
   | { readonly t: 'fetch'; readonly index: number; readonly offset: number }
-  /** A piece of a stable snapshot; without bytes, the offer of one. */
+  /** One partition of a stable snapshot. With empty `bytes`, it is an offer of the snapshot. */
   | {
       readonly t: 'chunk';
       readonly index: number;
       readonly size: number;
       readonly digest: Uint8Array;
-      /** Signers by their place in the member list, strictly rising. */
+      /** The certificate. `place` is the signer's index in the member list, in strictly ascending order. */
       readonly signatures: readonly { readonly place: number; readonly signature: Uint8Array }[];
-      /** Where a partition starts. */
+      /** The byte offset of the partition. */
       readonly offset: number;
-      /** Digests of all partitions, with the first one or the offer; empty with the others. */
+      /** The digests of all partitions if `offset` is 0, otherwise empty. */
       readonly partitions: readonly Uint8Array[];
       readonly bytes: Uint8Array;
     };
@@ -46,6 +46,7 @@ export function writeCompaction(writer: ByteWriter, message: CompactionMessage):
   }
 }
 
+/** Decodes a compaction message. Malformed or oversized input fails the reader. */
 export function readCompaction(reader: ByteReader, table: WeightTable): CompactionMessage {
   const t = TAGS[reader.u8()];
   const index = reader.varint();

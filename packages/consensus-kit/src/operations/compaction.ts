@@ -22,11 +22,12 @@ import { sha256 } from '../sha256.ts';
 
 type Of<T extends CompactionMessage['t']> = Extract<CompactionMessage, { t: T }>;
 
+/** Options for `Compaction`. */
 export interface CompactionOptions {
   readonly self: NodeId;
   readonly table: WeightTable;
   readonly ledger: LedgerOptions;
-  /** A download without progress for this long may be taken over by another peer. */
+  /** Time without progress after which another peer may take over a download, in microseconds. */
   readonly patience: Micros;
 }
 
@@ -34,30 +35,32 @@ interface Download extends SnapshotClaim {
   readonly from: NodeId;
   readonly signatures: ReadonlyMap<NodeId, Uint8Array>;
   readonly partitions: readonly Uint8Array[];
-  /** Of the full size; what is in it is as it was signed where `lacking` does not say otherwise. */
+  /** A buffer of the full size. All partitions not listed in `lacking` are filled in and verified. */
   readonly bytes: Uint8Array;
-  /** Places of the partitions that are still to come, rising. */
+  /** The indexes of the missing partitions, in ascending order. */
   readonly lacking: readonly number[];
   readonly until: Micros;
 }
 
-/** Own snapshots, and claims of each member, that wait for others to reach the same index. */
+/** How many of this node's unstable snapshots, and how many claims per member, are kept while awaiting a quorum. */
 const PENDING = 2;
 
 /**
- * When a log may be forgotten, and how a laggard gets what was forgotten: a snapshot becomes stable once more than two
- * thirds of the weight have signed the same one (checkpoints of Castro and Liskov 1999), and then any single peer's copy
- * can be trusted. Needs the hosts to compact at the same indexes; where they do not, nothing is forgotten. What is signed
- * is the root over the digests of partitions: a laggard checks each piece as it comes, goes on with another peer where one
- * fails, and fetches only partitions that its own last snapshot does not have.
+ * Byzantine log compaction and snapshot transfer, based on the checkpoints of PBFT (Castro and Liskov 1999).
+ *
+ * A snapshot becomes stable once more than two thirds of the weight have signed it. The log before it can then be
+ * discarded, and any one peer can serve it. Hosts must compact at the same indexes, or no snapshot becomes stable.
+ *
+ * Members sign a root hash over the snapshot's partitions. A lagging node can therefore verify each partition on
+ * arrival, switch peers during a download, and skip partitions that it already has.
  */
 export class Compaction {
   readonly #options: CompactionOptions;
   #stable: StableSnapshot | null = null;
   #download: Download | null = null;
-  /** How often each peer let its turn pass since it last brought a piece. */
+  /** How many times each peer has lost a download to another peer since it last delivered a partition. */
   readonly #idle = new Map<NodeId, number>();
-  /** Own snapshots that are not stable yet, by index. */
+  /** This node's snapshots that are not stable yet, by index. */
   readonly #pending = new Map<
     number,
     {
@@ -81,24 +84,30 @@ export class Compaction {
     return this.#stable?.index ?? 0;
   }
 
-  /** What this node says of snapshots, newest last; for invariant checks: all correct nodes say the same of an index. */
+  /**
+   * This node's snapshot claims, oldest first. Invariant checks compare them, because correct nodes agree at each
+   * index.
+   */
   get ownClaims(): readonly SnapshotClaim[] {
     const open = [...this.#pending.values()].map(({ claim }) => claim);
     return this.#stable === null ? open : [this.#stable, ...open];
   }
 
-  /** Notes our own snapshot; the statement to sign, or null when it is too large. */
+  /** Registers a local snapshot. Returns the payload to sign, or null if the snapshot is too large. */
   propose(snapshot: Snapshot): Uint8Array | null {
     const bytes = encodeSnapshot(snapshot);
     if (bytes.length > MAX_SNAPSHOT) return null;
-    const partitions = partitionsOf(bytes); // kept: a snapshot is large, and asked about at every signature
+    const partitions = partitionsOf(bytes); // cached, because hashing a snapshot is expensive
     const claim = claimOf(snapshot.index, bytes, partitions);
     this.#pending.set(snapshot.index, { snapshot, bytes, partitions, claim });
     for (const index of this.#pending.keys()) if (this.#pending.size > PENDING) this.#pending.delete(index);
     return claimStatement(claim);
   }
 
-  /** Our signature under a statement of `propose` arrived: the claim to spread; null when the statement is something else. */
+  /**
+   * Handles one of this node's signatures. Returns the claim to broadcast, or null if the payload is not from
+   * `propose`.
+   */
   signed({ payload, signature }: Signed): Of<'claim'> | null {
     for (const { claim } of this.#pending.values()) {
       if (hashKey(claimStatement(claim)) === hashKey(payload)) return { t: 'claim', ...claim, signature };
@@ -106,7 +115,10 @@ export class Compaction {
     return null;
   }
 
-  /** Is the message of use to a node that has decided `index`? Checks everything but signatures. */
+  /**
+   * Whether a message is valid and useful to a node that has decided up to `index`. The caller must still verify its
+   * signatures.
+   */
   wants(message: CompactionMessage, index: number): boolean {
     if (message.t === 'claim') return message.index > this.stableIndex;
     if (message.t === 'fetch') return this.#stable !== null;
@@ -118,7 +130,7 @@ export class Compaction {
     return new Map(signatures.map(({ place, signature }) => [this.#options.table.ids[place]!, signature]));
   }
 
-  /** The statements whose signatures must be checked before the message is acted upon. */
+  /** Returns the signatures that must be verified before the message is processed. */
   statements(from: NodeId, message: CompactionMessage): Signed[] {
     if (message.t === 'fetch') return [];
     const payload = claimStatement(message);
@@ -126,7 +138,10 @@ export class Compaction {
     return [...this.#signers(message)].map(([signer, signature]) => ({ signer, payload, signature }));
   }
 
-  /** A verified claim. Returns the snapshot that has become stable by it: the log up to its boundary may go. */
+  /**
+   * Records a verified claim. If this makes a local snapshot stable, returns it, and the log up to its boundary block
+   * can be discarded.
+   */
   claim(signer: NodeId, claim: Of<'claim'>): Snapshot | null {
     if (claim.index <= this.stableIndex) return null;
     const others = (this.#claims.get(signer) ?? []).filter(({ index }) => index !== claim.index);
@@ -150,7 +165,7 @@ export class Compaction {
     return found;
   }
 
-  /** Takes a snapshot as stable: our own, an installed one, or the one from our disk. */
+  /** Sets the stable snapshot, whether it was created locally, downloaded or read from disk. */
   settle(stable: StableSnapshot): void {
     this.#stable = stable;
     for (const index of this.#pending.keys()) if (index <= stable.index) this.#pending.delete(index);
@@ -160,17 +175,17 @@ export class Compaction {
     }
   }
 
-  /** A piece for a peer that has nothing above `place`; null when we have no snapshot that helps it. */
+  /** Returns the first partition for a peer at height or slot `place`, or null if there is no newer stable snapshot. */
   serve(place: number): Of<'chunk'> | null {
     return this.#stable === null || place >= this.#stable.place ? null : this.#chunk(this.#stable, 0, PARTITION);
   }
 
-  /** The same without bytes: tells that there is a snapshot. */
+  /** Like `serve`, but only announces the snapshot and carries no data. */
   offer(place: number): Of<'chunk'> | null {
     return this.#stable === null || place >= this.#stable.place ? null : this.#chunk(this.#stable, 0, 0);
   }
 
-  /** The answer to a `fetch`. When another snapshot has become stable meanwhile, its beginning. */
+  /** Answers a `fetch`. If another snapshot has become stable since, returns its first partition instead. */
   answer({ index, offset }: Of<'fetch'>): Of<'chunk'> | null {
     if (this.#stable === null) return null;
     const at = this.#stable.index === index ? offset : 0;
@@ -190,8 +205,9 @@ export class Compaction {
   }
 
   /**
-   * A verified piece, or the offer of one. Downloads from one peer at a time; returns what to ask that peer for next. Only
-   * pieces gain the peer time: who has brought none when its time is over goes on for as long as nobody else offers any.
+   * Handles a verified partition or offer, and returns the next request for its sender, if any. A download uses one
+   * peer at a time. Only a valid new partition extends that peer's deadline. After the deadline, the peer keeps the
+   * download until another peer offers a snapshot.
    */
   chunk(from: NodeId, message: Of<'chunk'>, now: Micros): Of<'fetch'> | null {
     const current = this.#download;
@@ -205,25 +221,28 @@ export class Compaction {
     const download = isSame ? { ...current, from, until } : this.#begin(from, message, until);
     const added = message.bytes.length === 0 ? null : addPartition(download, message);
     if (added === 'bad') {
-      this.#download = { ...download, until: Math.min(until, now) }; // whoever offers it next may go on
+      this.#download = { ...download, until: Math.min(until, now) }; // let the next peer take over
       return null;
     }
-    if (isSame && isTurn && added === null && now < until) return null; // a repetition
+    if (isSame && isTurn && added === null && now < until) return null; // a duplicate
     if (added !== null) this.#idle.delete(from);
     this.#download = added === null ? download : { ...added, until: renewed };
     const [next] = this.#download.lacking;
     return next === undefined ? null : { t: 'fetch', index: message.index, offset: next * PARTITION };
   }
 
-  /** Whoever let turns pass waits the longer for the next: the others come first, however seldom they speak. */
+  /**
+   * Whether a peer may start or take over a download. A peer that has stalled before waits longer, so that the others
+   * get their turn even if they send offers less often.
+   */
   #mayBegin(from: NodeId, { index }: Of<'chunk'>, now: Micros): boolean {
     if (this.#download === null) return true;
     const { from: current, index: known, until } = this.#download;
-    if (from === current) return index > known; // it may have forgotten what we began with
+    if (from === current) return index > known; // it may have discarded the older snapshot
     return now >= until + (this.#idle.get(from) ?? 0) * this.#options.patience;
   }
 
-  /** What our own snapshots, or an older download, have in common with this one need not come again. */
+  /** Starts a download, reusing matching partitions from local snapshots and from the previous download. */
   #begin(from: NodeId, message: Of<'chunk'>, until: Micros): Download {
     const { index, size, digest, partitions } = message;
     const known = new Map<string, Uint8Array>();
@@ -242,12 +261,14 @@ export class Compaction {
     return { index, size, digest, from, signatures: this.#signers(message), partitions, bytes, lacking, until };
   }
 
-  /** True when a download is complete: `takeDownload` has something to say. */
+  /** True if all partitions have arrived, so that `takeDownload` can be called. */
   get isComplete(): boolean {
     return this.#download?.lacking.length === 0;
   }
 
-  /** The snapshot of a complete download; the download is over in any case. */
+  /**
+   * Ends a complete download and returns its snapshot. Returns null if it is incomplete or the snapshot is malformed.
+   */
   takeDownload(): { readonly stable: StableSnapshot; readonly snapshot: Snapshot } | null {
     const download = this.#download;
     if (download === null || !this.isComplete) return null;
@@ -278,7 +299,7 @@ export class Compaction {
   }
 }
 
-/** The digests that come with an offer are those under the root that was signed. */
+/** Whether the message's partition digests match the signed size and root hash. */
 function isWhole({ size, digest, partitions }: Of<'chunk'>): boolean {
   return partitions.length === Math.ceil(size / PARTITION) && hashKey(rootOf(partitions)) === hashKey(digest);
 }
@@ -287,7 +308,7 @@ function partitionAt(bytes: Uint8Array, place: number): Uint8Array {
   return bytes.subarray(place * PARTITION, (place + 1) * PARTITION);
 }
 
-/** A partition in its place; null when it is not lacking, `bad` when it is not what was signed. */
+/** Verifies and stores a partition. Returns null if it is not needed, or `bad` if it does not match its digest. */
 function addPartition(download: Download, { offset, bytes }: Of<'chunk'>): Download | 'bad' | null {
   const place = offset / PARTITION;
   if (!download.lacking.includes(place)) return null;

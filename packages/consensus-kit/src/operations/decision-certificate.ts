@@ -7,8 +7,9 @@ import { hashKey } from './hash-key.ts';
 import { pathsOf, rootFrom } from './hash-tree.ts';
 
 /**
- * Makes the certificates of a decided bundle's operations, by their places: a mechanism's proof that some bundles were decided, and what binds the
- * operation to one of them. Without a proof (empty) there is no certificate.
+ * Returns a function that builds the certificate for the operation at an index of a decided batch. A certificate
+ * consists of the mechanism's proof that the batch was decided and the operation's Merkle path. If `proof` is empty, so
+ * are the certificates.
  */
 export function certifierOf(proof: Uint8Array, bundle: Bundle): (place: number) => Uint8Array {
   if (proof.length === 0) return () => proof;
@@ -31,35 +32,38 @@ export function certifierOf(proof: Uint8Array, bundle: Bundle): (place: number) 
   };
 }
 
-/** What a mechanism knows of its own proofs. */
+/** The mechanism-specific part of verifying a certificate. */
 export interface ProofRules {
-  /** What signatures of this epoch are made under. */
+  /** Returns the signature domain for an epoch. */
   domain(epoch: Epoch, members: WeightTable): string;
-  /** The bundles that a proof is about, once the signatures under these statements are found good; null when it does not hold. */
+  /**
+   * Parses a proof and checks everything but its signatures. Returns the IDs of the batches that it covers and the
+   * signatures to verify, or null if it is invalid.
+   */
   read(
     proof: Uint8Array,
     members: WeightTable,
   ): { readonly bundleIds: readonly Uint8Array[]; readonly statements: readonly Signed[] } | null;
 }
 
-/** What somebody claims that a cluster has decided. */
+/** A claim that a cluster decided a value, with the data needed to check it. */
 export interface DecisionClaim {
-  /** Of the decision's position. */
+  /** The epoch in the decision's position. */
   readonly epoch: Epoch;
   /** All members of that epoch. */
   readonly members: readonly Member[];
-  /** The operation's value, as the cluster decided it. */
+  /** The decided value. */
   readonly value: Uint8Array;
   readonly certificate: Uint8Array;
-  /** Checks one signature; `message` is the whole of what was signed. */
+  /** Verifies one signature. `message` is the complete signed byte string. */
   readonly verify: (signer: NodeId, message: Uint8Array, signature: Uint8Array) => boolean | Promise<boolean>;
 }
 
-/** The largest proof: headers of a long chain, and the signatures of all members. */
+/** Maximum size of a proof, in bytes. It allows for a long chain of headers and the signatures of all members. */
 const MAX_PROOF = 16 * 1024 * 1024;
 const MAX_DEPTH = 16;
 
-/** Whether a certificate proves a claim to somebody who knows the members and nothing else. Bytes from anywhere never throw. */
+/** Verifies a decision certificate using only the epoch's membership. Malformed bytes yield false and never throw. */
 export async function isProven(rules: ProofRules, claim: DecisionClaim): Promise<boolean> {
   const { epoch, certificate, value, verify } = claim;
   const members = new WeightTable(claim.members);

@@ -2,20 +2,20 @@ import { sha256 } from '../sha256.ts';
 
 const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
 
-/** Lower-case hex: the form in which hashes are keys of maps and of the durable image. */
+/** Encodes a hash as lowercase hex, for use as a key in maps and in the durable image. */
 export function hashKey(bytes: Uint8Array): string {
   let text = '';
   for (const byte of bytes) text += HEX[byte];
   return text;
 }
 
-/** The first 128 bits of a hash as eight units of a string: a key of maps where there are many, and memory counts. */
+/** Packs the first 128 bits of a hash into eight UTF-16 code units, as a compact key for large maps. */
 export function shortKey(hash: Uint8Array): string {
   const at = (i: number): number => hash[2 * i]! * 256 + hash[2 * i + 1]!;
   return String.fromCharCode(at(0), at(1), at(2), at(3), at(4), at(5), at(6), at(7));
 }
 
-/** SHA-256 of a list of hashes under a tag, so that a list is never mistaken for another statement. */
+/** Returns the SHA-256 of a list of 32-byte hashes, prefixed with a one-byte tag for domain separation. */
 export function hashList(tag: number, hashes: readonly Uint8Array[]): Uint8Array {
   const joined = new Uint8Array(1 + 32 * hashes.length);
   joined[0] = tag;

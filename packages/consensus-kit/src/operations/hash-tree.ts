@@ -1,12 +1,12 @@
 import { sha256 } from '../sha256.ts';
 
 /**
- * A Merkle tree over hashes, in pairs from the left; the odd one out of a level goes up as it is (the shape of RFC 6962). Leaves are hashed under a tag of
- * their own by whoever makes them, so that no inner hash passes for one.
+ * The tag of inner nodes. Callers hash leaves with another tag, so that an inner node cannot pass for a leaf. The tree
+ * has the shape of RFC 6962: nodes are paired from the left, and an unpaired node moves up a level unchanged.
  */
 const NODE_TAG = 1;
 
-/** Filled and hashed in one go: one byte too long for the heap, a new one costs as much as the hash. */
+/** A shared scratch buffer. At 65 bytes it is allocated outside the V8 heap, which costs as much as the hash. */
 const JOINED = new Uint8Array(65).fill(NODE_TAG);
 
 function above(left: Uint8Array, right: Uint8Array): Uint8Array {
@@ -22,21 +22,24 @@ function levelAbove(level: readonly Uint8Array[]): Uint8Array[] {
   return next;
 }
 
-/** Of no leaf: zeros, which no hash has. */
+/** Returns the Merkle root, or all zeros if there are no leaves. */
 export function rootOf(leaves: readonly Uint8Array[]): Uint8Array {
   let level = leaves;
   while (level.length > 1) level = levelAbove(level);
   return level[0] ?? new Uint8Array(32);
 }
 
-/** For the place of a leaf, what is missing between it and the root, from below. The tree is hashed once, here. */
+/** Hashes the tree once and returns a function that gives a leaf's Merkle path, from the bottom up. */
 export function pathsOf(leaves: readonly Uint8Array[]): (place: number) => Uint8Array[] {
   const levels = [leaves];
   while (levels.at(-1)!.length > 2) levels.push(levelAbove(levels.at(-1)!));
   return (place) => levels.map((level, height) => level[(place >> height) ^ 1]).filter((hash) => hash !== undefined);
 }
 
-/** The root that a leaf at this place of so many has with this path; null where the path does not fit. */
+/**
+ * Computes the root from a leaf, its index among `count` leaves, and its path. Returns null if the index or the path
+ * length is invalid.
+ */
 export function rootFrom(
   leaf: Uint8Array,
   place: number,

@@ -8,7 +8,10 @@ interface Waiting<M> {
   readonly bytes: number;
 }
 
-/** Messages whose signatures are being checked: bounded in bytes per peer, so that a flooding peer only drowns itself. */
+/**
+ * Holds messages while their signatures are verified. It limits the bytes per peer, so a flooding peer loses only its
+ * own messages.
+ */
 export class Inbox<M> {
   readonly #maxBytes: number;
   #next = 1;
@@ -19,7 +22,7 @@ export class Inbox<M> {
     this.#maxBytes = maxBytesPerPeer;
   }
 
-  /** The tag under which the message waits; null when its sender has too much waiting. */
+  /** Stores a message and returns a tag for `leave`, or null if the sender's quota is full. */
   enter(from: NodeId, message: M, bytes: number): Uint8Array | null {
     const total = (this.#bytes.get(from) ?? 0) + bytes;
     if (total > this.#maxBytes) return null;
@@ -29,6 +32,7 @@ export class Inbox<M> {
     return new ByteWriter(8).varint(place).finish();
   }
 
+  /** Removes and returns the message with this tag, or null if there is none. */
   leave(tag: Uint8Array): Waiting<M> | null {
     const place = new ByteReader(tag).varint();
     const waiting = this.#waiting.get(place);

@@ -1,4 +1,7 @@
-/** Client operations for mechanisms whose leaders order what any node accepted: signed bundles, each decided exactly once. */
+/**
+ * @file Request handling for Byzantine total-order mechanisms. Any node accepts operations and signs them in batches,
+ * leaders order the batches, and each is applied once.
+ */
 export {
   BUNDLE_OVERHEAD,
   bundleSigned,

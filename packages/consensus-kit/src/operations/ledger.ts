@@ -5,17 +5,23 @@ import { hashKey } from './hash-key.ts';
 import { retryKey, retryKeysOf, type Bundle, type Operation } from './bundle.ts';
 import { Sessions } from './sessions.ts';
 
-/** An origin never has more undecided numbers than this, so a number this far behind its highest was decided or is void. */
+/**
+ * The maximum span of an origin's undecided batch numbers. A number this far below the origin's highest applied one has
+ * either been applied or never will be.
+ */
 export const ORIGIN_WINDOW = 1024;
-/** Undecided bundles of one origin that every pool has room for, bytes. */
+/** Each pool's quota for one origin's undecided batches, in bytes. */
 export const ORIGIN_BYTES = 8 * 1024 * 1024;
 const MAX_STOP_METADATA = 64 * 1024;
 const MAX_ORIGINS = 4096;
 
-/** What became of one operation of a decided bundle. `index` is its decision, or the one it repeats, or the place of a read. */
+/**
+ * The result of one operation in a decided batch. `index` is the index of its decision, of the original decision for a
+ * duplicate, or of the last decision before a read.
+ */
 export interface Applied {
   readonly operation: Operation;
-  /** Its place within the bundle, from 0. */
+  /** The operation's index within the batch, from 0. */
   readonly place: number;
   /** `retryKey` of the operation. */
   readonly key: string | null;
@@ -26,38 +32,46 @@ export interface Applied {
 interface OriginWindow {
   readonly incarnation: number;
   highest: number;
-  /** Numbers applied, those above `highest - ORIGIN_WINDOW`. */
+  /** The applied batch numbers above `highest - ORIGIN_WINDOW`. */
   readonly recent: Set<number>;
 }
 
 export interface LedgerOptions {
   readonly epoch: Epoch;
-  /** Do these origins together suffice to end the epoch? Default: any one does. */
+  /** Whether matching stop requests from these origins are enough to end the epoch. By default, one is enough. */
   readonly mayStop?: (origins: ReadonlySet<NodeId>) => boolean;
 }
 
 /**
- * Turns decided bundles into decisions, each operation once: a pure function of the decided order, hence equal on every
- * correct node. Replays of a bundle are recognised exactly (per origin: incarnation, highest number and the numbers
- * within a window below it); client retries through other bundles within `SESSION_WINDOW`.
+ * Turns decided batches into numbered decisions and removes duplicates. It depends only on the decided order, so it is
+ * identical on all correct nodes.
+ *
+ * A replayed batch is always detected, from its origin's incarnation and a window of batch numbers. A client retry in a
+ * different batch is detected within the last `SESSION_WINDOW` decisions.
  */
 export class Ledger {
   /** Index of the last decision. */
   index = 0;
-  /** Set once a stop sign was decided; nothing is delivered after it. */
+  /** The decided stop sign, if any. Nothing is delivered after it. */
   sealed: StopSign | null = null;
   readonly #options: LedgerOptions;
   readonly #origins = new Map<NodeId, OriginWindow>();
-  /** By retry key: its halves stand for session and sequence, so that another value is another operation. */
+  /**
+   * The deduplication table. Two 48-bit parts of the retry key serve as session and sequence number, so that a
+   * different value counts as a different operation.
+   */
   #sessions = new Sessions();
-  /** The stop sign that each origin wants, by its encoding; the newest wish of an origin counts. */
+  /** Each origin's latest requested stop sign, hex-encoded. */
   readonly #stops = new Map<NodeId, string>();
 
   constructor(options: LedgerOptions) {
     this.#options = options;
   }
 
-  /** True when applying the bundle would do nothing: it was applied, or its origin has moved past it, or all is sealed. */
+  /**
+   * Whether applying the batch would have no effect, because it was applied, its origin has moved past it, or the epoch
+   * is sealed.
+   */
   isDecided(bundle: Pick<Bundle, 'origin' | 'incarnation' | 'number'>): boolean {
     const window = this.#origins.get(bundle.origin);
     if (this.sealed !== null) return true;
@@ -66,19 +80,19 @@ export class Ledger {
     return bundle.number <= window.highest - ORIGIN_WINDOW || window.recent.has(bundle.number);
   }
 
-  /** True when exactly this bundle number was applied, as far as the window remembers. */
+  /** Whether this batch number was applied. Only numbers within the origin's current window are known. */
   wasApplied(bundle: Pick<Bundle, 'origin' | 'incarnation' | 'number'>): boolean {
     const window = this.#origins.get(bundle.origin);
     return window?.incarnation === bundle.incarnation && window.recent.has(bundle.number);
   }
 
-  /** The decision that a session operation already has, or null. */
+  /** Returns the index of an earlier decision of the same operation, or null. */
   indexOf(operation: Operation): number | null {
     const key = retryKey(operation);
     return key === null ? null : this.#earlier(key) || null;
   }
 
-  /** 0 for none. */
+  /** Returns the decision index for a retry key, or 0 if there is none. */
   #earlier(key: string): number {
     return this.#sessions.find(halfOf(key, 0), halfOf(key, 1), this.index);
   }
@@ -88,7 +102,7 @@ export class Ledger {
     this.#sessions.remember(halfOf(key, 0), halfOf(key, 1), index);
   }
 
-  /** Applies one decided bundle. Empty when `isDecided`. */
+  /** Applies a decided batch and returns each operation's result. Returns an empty list if `isDecided` is true. */
   apply(bundle: Bundle): Applied[] {
     if (this.isDecided(bundle)) return [];
     this.#note(bundle);
@@ -102,7 +116,7 @@ export class Ledger {
     });
   }
 
-  /** What is no repetition. */
+  /** Applies an operation that is not a duplicate. */
   #applyOne({ kind, value }: Operation, origin: NodeId): Applied['result'] {
     if (this.sealed !== null) return 'sealed';
     if (kind === 'read') return 'read';
@@ -135,7 +149,7 @@ export class Ledger {
     for (const number of window.recent) if (number <= floor) window.recent.delete(number);
   }
 
-  /** Canonical: equal ledgers give equal bytes, so that a digest of them can be certified. */
+  /** Encodes the ledger canonically, so that members can sign a digest of it. */
   encode(): Uint8Array {
     const writer = new ByteWriter(1024).varint(this.index);
     writer.bytes(this.sealed === null ? new Uint8Array(0) : encodeStopSign(this.sealed));
@@ -153,7 +167,7 @@ export class Ledger {
     return writer.finish();
   }
 
-  /** The inverse, bounded; null for anything else. */
+  /** Decodes the output of `encode`. Returns null if the input is malformed or exceeds a limit. */
   static decode(bytes: Uint8Array, options: LedgerOptions): Ledger | null {
     const ledger = new Ledger(options);
     const reader = new ByteReader(bytes);
@@ -193,7 +207,7 @@ export class Ledger {
   }
 }
 
-/** 48 bits of a short key. */
+/** Returns the first or second 48 bits of a `shortKey`. */
 function halfOf(key: string, half: 0 | 1): number {
   const at = 3 * half;
   return (key.charCodeAt(at) * 0x1_0000 + key.charCodeAt(at + 1)) * 0x1_0000 + key.charCodeAt(at + 2);
@@ -203,6 +217,7 @@ export function encodeStopSign(sign: StopSign): Uint8Array {
   return new ByteWriter(sign.metadata.length + 16).varint(sign.nextEpoch).bytes(sign.metadata).finish();
 }
 
+/** Decodes a stop sign. Returns null if it is malformed or its metadata exceeds 64 KiB. */
 export function decodeStopSign(bytes: Uint8Array): StopSign | null {
   const reader = new ByteReader(bytes);
   const sign = { nextEpoch: reader.varint(), metadata: reader.bytes(MAX_STOP_METADATA) };

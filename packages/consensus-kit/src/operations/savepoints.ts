@@ -1,44 +1,46 @@
 import type { Ledger } from './ledger.ts';
 
-/** Decisions from one savepoint to the next. */
+/** Minimum number of decisions between savepoints. */
 const SPACING = 1024;
-/** The application's state comes soon after its decision: whoever makes a snapshot looks back no further than to the last but one. */
+/** Two savepoints are enough, because the application's snapshot arrives soon after the decision that it covers. */
 const KEPT = 2;
 
 /**
- * Places of the decided log from which it can be replayed: where it begins, and the newest few beyond. Without the latter a
- * snapshot would go through everything since the one before, on all members at once, and clients would wait for it.
- * Nobody changes what a place holds.
+ * In-memory points from which the decided log can be replayed: its start and a few recent positions. Without them,
+ * creating a snapshot would replay everything since the previous one, on all members at once, and stall clients.
+ * Callers must not modify a savepoint.
  */
 export class Savepoints<P extends { readonly ledger: Ledger }> {
   #base: P;
-  /** Rising. */
+  /** Oldest first. */
   #recent: readonly P[] = [];
 
   constructor(base: P) {
     this.#base = base;
   }
 
-  /** Where the log begins: the last stable snapshot. */
+  /** The start of the log, which is the last stable snapshot. */
   get base(): P {
     return this.#base;
   }
 
-  /** The log has been executed up to here. `take` is asked for the present now and then. */
+  /**
+   * Reports that the log has been executed up to this ledger. Calls `take` to capture the state if a savepoint is due.
+   */
   reached({ index }: Ledger, take: () => P): void {
     const last = this.#recent.at(-1) ?? this.#base;
     if (index >= last.ledger.index + SPACING) this.#recent = [...this.#recent, take()].slice(-KEPT);
   }
 
   /**
-   * The newest place before decision `index`. Not one at it: there may be blocks without decisions between the first place
-   * that has the index and that one, and a snapshot ends at the first.
+   * Returns the newest savepoint strictly before decision `index`. A snapshot ends at the first block that reaches the
+   * index, and a savepoint at that index might include later blocks without decisions.
    */
   before(index: number): P {
     return this.#recent.findLast(({ ledger }) => ledger.index < index) ?? this.#base;
   }
 
-  /** The log begins anew, at a snapshot. */
+  /** Moves the start of the log to a new snapshot and drops the savepoints that it covers. */
   rebase(base: P): void {
     this.#base = base;
     this.#recent = this.#recent.filter(({ ledger }) => ledger.index > base.ledger.index);

@@ -7,7 +7,7 @@ interface Window {
   readonly bytes: number;
 }
 
-/** What each peer may pull from us per window of time, so that small requests cannot make us send without end. */
+/** Limits the bytes served to each peer per time window, to prevent amplification attacks with small requests. */
 export class ServingBudget {
   readonly #window: Micros;
   readonly #maxBytes: number;
@@ -18,12 +18,14 @@ export class ServingBudget {
     this.#maxBytes = maxBytes;
   }
 
-  /** Has the peer had enough for now? To be asked before an answer is looked for: questions are small, answers are not. */
+  /** Whether the peer has used up its budget. Check this before building an expensive response. */
   isSpent(peer: NodeId, now: Micros): boolean {
     return this.#current(peer, now).bytes >= this.#maxBytes;
   }
 
-  /** Sends the answer to a question, unless the peer has had enough for now: then it is not even made. */
+  /**
+   * Builds a response with `make` and sends it if the budget allows. If the budget is used up, `make` is not called.
+   */
   answer(fx: Pick<EffectsBuilder, 'send'>, peer: NodeId, now: Micros, make: () => Uint8Array): void {
     if (this.isSpent(peer, now)) return;
     const bytes = make();
@@ -31,8 +33,8 @@ export class ServingBudget {
   }
 
   /**
-   * Books the bytes; false when they are more than the peer may still have, and then it gets nothing more in this window. One
-   * answer per window is always allowed.
+   * Charges bytes to a peer. Returns false if they exceed its budget, and then blocks the peer for the rest of the
+   * window. The first response in a window is always allowed.
    */
   spend(peer: NodeId, bytes: number, now: Micros): boolean {
     const { since, bytes: before } = this.#current(peer, now);

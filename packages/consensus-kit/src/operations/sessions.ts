@@ -1,33 +1,41 @@
 import type { ByteReader, ByteWriter } from '../codec.ts';
 import type { StateWriter } from '../state-writer.ts';
 
-/** Retries are recognised among this many decisions, the newest. */
+/** Retries are deduplicated within this many of the most recent decisions. */
 export const SESSION_WINDOW = 16_384;
 
-/** Session, sequence and decision. */
+/** Fields per entry: session, sequence number and decision index. */
 const FIELDS = 3;
-/** Operations that there is room for at first; a power of two, as all sizes are. */
+/** Initial capacity, in entries. Every capacity is a power of two. */
 const SMALLEST = 64;
-/** Numbers are counted anew from here on, so that they fit 32 bits. */
+/** Entries are renumbered at this value, so that their numbers fit in 32 bits. */
 const MOST_NUMBERS = 2 ** 30;
 
 /**
- * Which decision each client operation has, so that a retry gets the first one's place instead of a second (thesis 6.3).
- * A pure function of the decided order: what is remembered is bounded by the number of decisions since, not by memory or
- * time. Exact per sequence number, because a client may have several on their way at once, through different nodes.
+ * A deduplication table that maps (session, sequence number) to a decision index, so that a retry gets the original
+ * position (Ongaro's Raft thesis, section 6.3). Entries expire by decision count, so the table depends only on the
+ * decided order. It tracks each sequence number separately, because a client may have several requests in flight
+ * through different nodes.
  *
- * A ring of numbers with chains through it: objects and maps, one entry in and one out per decision, cost a leader a third of its time.
+ * It is a ring buffer with hash chains in typed arrays. With objects and maps, one insertion and one deletion per
+ * decision would take a third of a leader's time.
  */
 export class Sessions {
-  /** By place in the ring. Operations are numbered as they come; number n is at place n modulo the size. */
+  /** The entries. They are numbered in insertion order, and entry n is stored at n modulo the capacity. */
   #ring = new Float64Array(FIELDS * SMALLEST);
-  /** By hash, the newest operation that has it; by place, the one before it with the same hash. What is before `#first` is forgotten. */
+  /**
+   * The hash chains. `#newest` maps a hash to its newest entry, and `#before` maps an entry to the previous one with
+   * the same hash. Entries before `#first` have expired.
+   */
   #newest = new Int32Array(SMALLEST);
   #before = new Int32Array(SMALLEST);
   #first = 1;
   #last = 0;
 
-  /** The decision that the operation already has, as of `decisions` decisions; 0 for none. Session 0 has no retries. */
+  /**
+   * Returns the operation's decision index, or 0 if it is not within the window that ends at decision `decisions`.
+   * Session 0 is not deduplicated.
+   */
   find(session: number, sequence: number, decisions: number): number {
     if (session === 0) return 0;
     const mask = this.#newest.length - 1;
@@ -57,7 +65,7 @@ export class Sessions {
     this.#ring[at + 2] = decision;
   }
 
-  /** The same operations, from 1 on, in a ring of this size. */
+  /** Rebuilds the ring with the given capacity and renumbers its entries from 1. */
   #renumber(size: number): void {
     const old = this.clone();
     this.#ring = new Float64Array(FIELDS * size);
@@ -72,19 +80,21 @@ export class Sessions {
     return this.#ring[FIELDS * (number & (this.#newest.length - 1)) + field]!;
   }
 
-  /** Nobody will ask as of fewer than `decisions` decisions again. */
+  /**
+   * Drops the entries before the window that ends at decision `decisions`. Later calls must not use an earlier index.
+   */
   forgetBefore(decisions: number): void {
     this.#first = this.#after(decisions - SESSION_WINDOW);
   }
 
-  /** The first operation with a later decision than this. */
+  /** Returns the number of the first entry with a decision index above `decision`. */
   #after(decision: number): number {
     let number = this.#first;
     while (number <= this.#last && this.#field(number, 2) <= decision) number++;
     return number;
   }
 
-  /** As of decision `decisions`, which may be earlier than the newest. */
+  /** Encodes the table as of decision `decisions`, which may be earlier than the newest entry. */
   write(writer: ByteWriter, decisions: number): void {
     let to = this.#last;
     while (to >= this.#first && this.#field(to, 2) > decisions) to--;
@@ -122,7 +132,10 @@ export class Sessions {
   }
 }
 
-/** The low bits count, and a product's low bits follow from its factors' low ones: so the high ones are mixed in. */
+/**
+ * Hashes an entry's key. Callers use the low bits, which in a product depend only on the factors' low bits, so the high
+ * bits are mixed in.
+ */
 function hashOf(session: number, sequence: number): number {
   const mixed = Math.imul(fold(session), 0x9e3779b1) ^ Math.imul(fold(sequence), 0x85ebca6b);
   return mixed ^ (mixed >>> 15);

@@ -5,25 +5,26 @@ import { hashList } from './hash-key.ts';
 import { Ledger, type LedgerOptions } from './ledger.ts';
 
 /**
- * The application's state after decision `index`, and the chain up to the last block boundary at or below it. A function
- * of the decided order, so that correct nodes that compact at the same index make the same bytes.
+ * The application's state after decision `index`, and the chain's state at the last block boundary at or before it. It
+ * depends only on the decided order, so correct nodes that compact at the same index produce the same bytes.
  */
 export interface Snapshot {
   readonly index: number;
   /** Height or slot of the boundary block. */
   readonly place: number;
-  /** The mechanism's own account of the chain at the boundary, canonical. */
+  /** The mechanism's canonical encoding of its chain state at the boundary. */
   readonly chain: Uint8Array;
-  /** As of the boundary. */
+  /** The ledger at the boundary. */
   readonly ledger: Ledger;
-  /** The application's, as it was handed over. */
+  /** The application's state, as the host provided it. */
   readonly state: Uint8Array;
 }
 
 /**
- * What of a log above `base` goes into the snapshot of decision `index`: all up to the first boundary at it, or else the last below it.
- * Nothing further, though it may add no decision (an empty block, a read): others may not have come so far, and their snapshot would be
- * another one.
+ * Returns the prefix of `log` that a snapshot at decision `index` covers. It ends with the first block that ends at
+ * `index`, or else with the last block that ends before it. Later blocks are excluded even if they add no decision (an
+ * empty block or a read), because other members may not have them yet and would produce a different snapshot.
+ * @param base The ledger before the first entry of `log`.
  */
 export function coveredBy<E extends { readonly endIndex: number }>(
   index: number,
@@ -39,14 +40,14 @@ export function coveredBy<E extends { readonly endIndex: number }>(
   return end < 0 ? log : log.slice(0, end);
 }
 
-/** What members sign: the snapshot of this index has this size, and this root over the digests of its partitions. */
+/** What members sign about a snapshot: its index, its size and the root hash of its partitions. */
 export interface SnapshotClaim {
   readonly index: number;
   readonly size: number;
   readonly digest: Uint8Array;
 }
 
-/** A snapshot with signatures of more than two thirds of the weight. */
+/** A snapshot signed by more than two thirds of the weight. */
 export interface StableSnapshot extends SnapshotClaim {
   readonly place: number;
   readonly bytes: Uint8Array;
@@ -63,7 +64,7 @@ export function claimStatement({ index, size, digest }: SnapshotClaim): Uint8Arr
   return new ByteWriter(64).u8(CLAIM_TAG).varint(index).varint(size).raw(digest).finish();
 }
 
-/** Snapshots travel, are verified, and are compared with what a laggard has in pieces of this size. */
+/** The unit in which snapshots are transferred, verified and reused, in bytes. */
 export const PARTITION = 256 * 1024;
 const PARTITIONS_TAG = 0x4d;
 
@@ -73,7 +74,10 @@ export function partitionsOf(bytes: Uint8Array): Uint8Array[] {
   return digests;
 }
 
-/** The partition tree of Castro and Liskov (TOCS 2002, section 5.3) in two levels: whoever knows the root can check each piece. */
+/**
+ * Hashes the partition digests, so that each partition can be verified against the root. This is the partition tree of
+ * Castro and Liskov (TOCS 2002, section 5.3) with two levels.
+ */
 export function rootOf(partitions: readonly Uint8Array[]): Uint8Array {
   return hashList(PARTITIONS_TAG, partitions);
 }
@@ -97,13 +101,13 @@ export function decodeSnapshot(bytes: Uint8Array, options: LedgerOptions): Snaps
   return { index, place, chain, ledger, state };
 }
 
-/** For the node's own disk. */
+/** Encodes a stable snapshot and its signatures for local storage. */
 export function encodeStable({ bytes, signatures }: StableSnapshot): Uint8Array {
   const writer = new ByteWriter(bytes.length + 512).bytes(bytes);
   return writer.list([...signatures], (w, [signer, signature]) => void w.string(signer).bytes(signature)).finish();
 }
 
-/** From the node's own disk, hence trusted; null when damaged. */
+/** Decodes a stable snapshot from local storage, trusting its signatures. Returns null if it is malformed. */
 export function decodeStable(
   encoded: Uint8Array,
   options: LedgerOptions,

@@ -1,56 +1,72 @@
 import type { NodeId } from '@hypersync/interface';
 
-/** A block, or a vertex of a DAG, as far as forks are concerned. The caller has checked its signature and contents. */
+/**
+ * A block or DAG vertex, reduced to what fork detection needs. The caller must have verified its signature and
+ * contents.
+ */
 export interface Vertex {
-  /** Names the contents: equal hash, equal vertex. 1 to 128 characters. */
+  /** Uniquely identifies the contents. 1 to 128 characters. */
   readonly hash: string;
-  /** A chain: the block before. A DAG: the author's own vertex before, '' for the author's first. */
+  /**
+   * The hash of the previous block in a chain. In a DAG, the hash of the author's previous vertex, or '' for its first.
+   */
   readonly parent: string;
-  /** Height, or round: larger than the parent's. */
+  /** The height or round. It must be greater than the parent's. */
   readonly sequence: number;
   readonly author: NodeId;
-  /** Of those who vouch for it: its author, its voters. A non-negative integer below 2^32. */
+  /** The weight of its supporters, such as its author and voters. A non-negative integer below 2^32. */
   readonly weight: number;
 }
 
-/** One side of a fork: the best chain that begins at one of the conflicting vertices. */
+/** One side of a fork: the best chain that starts at one of the conflicting vertices. */
 export interface ChainBranch {
-  /** The conflicting vertex. */
+  /** The hash of the conflicting vertex. */
   readonly root: string;
   readonly tip: string;
-  /** Vertices from root to tip. */
+  /** The number of vertices from root to tip. */
   readonly length: number;
   /** The sum of their weights. */
   readonly weight: number;
-  /** Is it the one that is being followed? */
+  /** Whether the root is on the canonical chain, which is the one that the application follows. */
   readonly canonical: boolean;
 }
 
 /**
- * `active`: not resolved since something last changed. `resolved`: the winner is known. `reconciled`: and is followed.
- * `failed`: a branch contradicts the finalized prefix, so there is nothing to choose; kept as evidence.
+ * The state of a fork.
+ *
+ * - `active`: No winner has been chosen since the last change.
+ * - `resolved`: The winner is known.
+ * - `reconciled`: The winner is the canonical chain.
+ * - `failed`: A branch conflicts with the finalized prefix and can never win. The fork is kept as evidence.
  */
 export type ForkStatus = 'active' | 'resolved' | 'reconciled' | 'failed';
 
+/** A fork with its branches and status. */
 export interface ForkInfo {
-  /** Where the branches part: the first sequence after the vertex that they share. */
+  /** The sequence number of the last shared vertex, plus one. */
   readonly sequence: number;
-  /** Whose lane of a DAG; null in a chain. */
+  /** In a DAG, the author whose vertices conflict. Null in a chain, except for a failed fork. */
   readonly author: NodeId | null;
   readonly status: ForkStatus;
-  /** Best first. */
+  /** The branches, best first. */
   readonly branches: readonly ChainBranch[];
-  /** The tip to follow, once resolved. */
+  /** The hash of the winning tip, or null while the fork is active. */
   readonly winner: string | null;
 }
 
-/** What the application does to follow another branch: take back the one list, newest first, then apply the other, oldest first. */
+/**
+ * The steps to switch branches: undo the vertices in `rollback` (newest first), then apply those in `apply` (oldest
+ * first).
+ */
 export interface Replay {
   readonly rollback: readonly string[];
   readonly apply: readonly string[];
 }
 
-/** Negative when `a` is better: the longer, then the heavier, then the lower hash. A total order, so order of arrival is nothing. */
+/**
+ * Orders branches best first: by length, then weight, then lowest tip hash. The order is total, so the result does not
+ * depend on arrival order.
+ */
 export function compareBranches(a: ChainBranch, b: ChainBranch): number {
   if (a.length !== b.length) return b.length - a.length;
   if (a.weight !== b.weight) return b.weight - a.weight;

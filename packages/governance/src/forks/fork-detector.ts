@@ -7,19 +7,24 @@ import { isVertex } from './vertex-tree.ts';
 
 export interface ForkDetectorOptions {
   /**
-   * `chain`: two vertices on one parent are a fork. `dag`: every author has a lane of its own, and a fork is two vertices
-   * of one author on one parent of its own; the first round is 1.
+   * The structure of the history.
+   *
+   * - `chain`: Two vertices with the same parent are a fork.
+   * - `dag`: Each author has its own chain, which starts at round 1. Two of its vertices with the same parent are a
+   *   fork.
    */
   readonly layout: 'chain' | 'dag';
-  /** Where a chain begins; not for a DAG. */
+  /** The first block. Required for a chain and ignored for a DAG. */
   readonly root?: Vertex;
+  /** `maxLanes` limits the number of authors in a DAG and defaults to 4096. The other limits apply per author. */
   readonly limits?: Partial<LaneLimits & { readonly maxLanes: number }>;
   readonly stopwatch?: Stopwatch;
 }
 
+/** The result of `ForkDetector.addVertex`. */
 export interface VertexOutcome {
   readonly kind: 'extended' | 'forked' | 'known' | VertexRefusal;
-  /** The sequence of the fork that it belongs to. */
+  /** The sequence number of the fork that the vertex is in, or null if it is on the canonical chain or was rejected. */
   readonly fork: number | null;
 }
 
@@ -29,34 +34,36 @@ const MAX_FAILED = 256;
 const CHAIN = '';
 
 /**
- * Notices when a history parts and says which branch to follow: the longer, then the heavier, then the one with the lower
- * hash; whatever was finalized stays. A building block for chains and DAGs without finality of their own, and evidence
- * elsewhere; it never overrides what a mechanism has decided. Vertices come verified; equal sets of vertices give equal
- * answers in whatever order they came. Bounded.
+ * Detects forks in a chain or DAG and chooses a branch: the longest, then the heaviest, then the one with the lowest
+ * hash. It never overrides a finalized vertex.
+ *
+ * Use it as the fork choice rule of a protocol without finality. With a mechanism that has finality, use it only to
+ * collect evidence. The caller verifies vertices. The same set of vertices gives the same result in any arrival order,
+ * and memory use is bounded.
  */
 export class ForkDetector {
   readonly #options: ForkDetectorOptions;
   readonly #limits: LaneLimits & { readonly maxLanes: number };
   #lanes = new Map<string, Lane>();
-  /** Vertices against the finalized prefix, as forks that nothing can resolve. */
+  /** Forks caused by vertices that conflict with the finalized prefix. */
   #failed: ForkInfo[] = [];
   readonly #durations: Durations;
   #detected = 0;
   #resolved = 0;
   #failures = 0;
 
-  /** Throws RangeError for a chain without a well-formed root, and for limits out of range. */
+  /** @throws RangeError if a chain has no valid root or a limit is out of range. */
   constructor(options: ForkDetectorOptions) {
     this.#options = options;
     this.#limits = { ...DEFAULT_LIMITS, ...options.limits };
     for (const [key, value] of Object.entries(this.#limits)) {
       if (!Number.isInteger(value) || value < 1 || value > 1 << 20)
-        throw new RangeError(`forks.${key}: an integer from 1 to ${1 << 20}, not ${value}`);
+        throw new RangeError(`forks.${key} must be an integer from 1 to ${1 << 20}, not ${value}.`);
     }
     this.#durations = new Durations(options.stopwatch ?? null);
     if (options.layout === 'dag') return;
     if (options.root === undefined || !isVertex(options.root))
-      throw new RangeError('forks.root: a chain begins somewhere');
+      throw new RangeError('forks.root must be a valid vertex when the layout is "chain".');
     this.#lanes.set(CHAIN, new Lane(options.root, this.#limits));
   }
 
@@ -64,7 +71,7 @@ export class ForkDetector {
     return this.#lanes.get(this.#options.layout === 'chain' ? CHAIN : (author ?? '')) ?? null;
   }
 
-  /** O(1). Parents come before children: after `unknown-parent`, fetch the parent and come again. */
+  /** Adds a vertex in O(1). If the result is `unknown-parent`, add the parent and retry. */
   addVertex(vertex: Vertex): VertexOutcome {
     if (!isVertex(vertex)) return { kind: 'malformed', fork: null };
     const lane = this.#laneOf(vertex.author) ?? this.#openLane(vertex.author);
@@ -91,8 +98,8 @@ export class ForkDetector {
   }
 
   /**
-   * Takes two vertices that somebody says are in conflict. Returns the fork that parts them, or null when they are in none
-   * (they are the same, or one is not of this sequence, or could not be taken).
+   * Adds two vertices that are reported to conflict and returns their fork. Returns null if they are identical, do not
+   * both have this sequence number, or cause no fork (for example because one was rejected).
    */
   detectFork(sequence: number, first: Vertex, second: Vertex): ForkInfo | null {
     if (first.sequence !== sequence || second.sequence !== sequence || first.hash === second.hash) return null;
@@ -103,12 +110,17 @@ export class ForkDetector {
     return at === undefined || at === null ? null : this.getFork(at, first.author);
   }
 
-  /** More weight for a vertex, as votes come in; each voter once, which the caller sees to. False for an unknown vertex. */
+  /**
+   * Adds a voter's weight to a vertex. The caller must count each voter once. Returns false if the vertex is unknown or
+   * the weight is out of range.
+   */
   support(hash: string, weight: number, author: NodeId | null = null): boolean {
     return this.#laneOf(author)?.support(hash, weight) ?? false;
   }
 
-  /** Names the winner; it is not yet followed. Null where there is no fork. O(b x l). */
+  /**
+   * Chooses a fork's winner without switching to it. Returns null if there is no such fork. Takes O(branches * length).
+   */
   resolveFork(sequence: number, author: NodeId | null = null): ForkInfo | null {
     const lane = this.#laneOf(author);
     if (lane === null) return null;
@@ -118,28 +130,34 @@ export class ForkDetector {
     return winner === null ? null : this.getFork(sequence, author);
   }
 
-  /** Follows the winner: what the application has to take back, and to apply. Null where there is no fork. */
+  /**
+   * Switches to a fork's winner and returns what the application must undo and apply, or null if there is no such fork.
+   */
   reconcileChain(sequence: number, author: NodeId | null = null): Replay | null {
     return this.resolveFork(sequence, author) === null ? null : this.#laneOf(author)!.reconcile(sequence);
   }
 
-  /** The hash being followed at this sequence, also a final one as far as remembered; null for none. O(1). */
+  /** Returns the canonical or remembered finalized hash at a sequence number, or null. Takes O(1). */
   getCanonical(sequence: number, author: NodeId | null = null): string | null {
     const lane = this.#laneOf(author);
     return lane?.canonicalAt(sequence) ?? lane?.finalAt(sequence) ?? null;
   }
 
   /**
-   * Nothing up to this vertex changes any more, however long a branch others come up with. Returns how to come back to it
-   * if another branch was being followed. Throws RangeError for an unknown vertex.
+   * Makes a vertex and its ancestors final, regardless of the length of other branches.
+   * @returns The steps to switch to the vertex's branch, which are empty if it was already canonical.
+   * @throws RangeError if the vertex is unknown.
    */
   finalize(hash: string, author: NodeId | null = null): Replay {
     const lane = this.#laneOf(author);
-    if (lane === null) throw new RangeError(`no lane of ${author}`);
+    if (lane === null) throw new RangeError(`The fork detector has no vertices from author "${author}".`);
     return lane.finalize(hash);
   }
 
-  /** Forgets the losing branches of reconciled forks before `sequence`, and failed ones. Returns how many forks. */
+  /**
+   * Discards failed forks, and the losing branches of reconciled forks, below `before`. Returns the number of forks
+   * removed.
+   */
   cleanup(before: number): number {
     let cleaned = 0;
     for (const lane of this.#lanes.values()) cleaned += lane.cleanup(before);
@@ -149,7 +167,7 @@ export class ForkDetector {
     return cleaned;
   }
 
-  /** Null where there is no fork. */
+  /** Returns the fork at a sequence number, or null if there is none. */
   getFork(sequence: number, author: NodeId | null = null): ForkInfo | null {
     const lane = this.#laneOf(author);
     const status = lane?.statusOf(sequence) ?? null;
@@ -158,7 +176,7 @@ export class ForkDetector {
     return { sequence, author: owner, status, branches: lane.branches(sequence), winner: lane.winnerOf(sequence) };
   }
 
-  /** All that are known, ascending, lane by lane; then those that failed. */
+  /** Returns all known forks by author and then sequence number, followed by the failed ones. */
   forks(): readonly ForkInfo[] {
     const all: ForkInfo[] = [];
     for (const [key, lane] of [...this.#lanes].sort(([a], [b]) => (a < b ? -1 : 1))) {
@@ -173,20 +191,24 @@ export class ForkDetector {
       active += lane.forks().filter((sequence) => lane.statusOf(sequence) === 'active').length;
     const counter = (name: string, help: string, value: number): Metric => ({ name, type: 'counter', help, value });
     return [
-      counter('fork_detector_forks_detected_total', 'Forks noticed.', this.#detected),
-      counter('fork_detector_forks_resolved_total', 'Forks whose winner was named.', this.#resolved),
-      counter('fork_detector_forks_failed_total', 'Vertices against the finalized prefix.', this.#failures),
-      { name: 'fork_detector_active_forks', type: 'gauge', help: 'Forks not resolved.', value: active },
+      counter('fork_detector_forks_detected_total', 'Number of forks detected.', this.#detected),
+      counter('fork_detector_forks_resolved_total', 'Number of forks for which a winner was chosen.', this.#resolved),
+      counter(
+        'fork_detector_forks_failed_total',
+        'Number of vertices that conflicted with the finalized prefix.',
+        this.#failures,
+      ),
+      { name: 'fork_detector_active_forks', type: 'gauge', help: 'Number of unresolved forks.', value: active },
       {
         name: 'fork_detector_resolution_duration_seconds',
         type: 'histogram',
-        help: 'Time to name a winner.',
+        help: 'Time taken to choose the winner of a fork, in seconds.',
         value: this.#durations.distribution(),
       },
     ];
   }
 
-  /** The whole state but counters; equal histories give equal bytes. */
+  /** Encodes the state canonically, without the metric counters. */
   encode(): Uint8Array {
     const lanes = [...this.#lanes].sort(([a], [b]) => (a < b ? -1 : 1));
     const writer = new ByteWriter(4096).u8(VERSION);
@@ -203,7 +225,10 @@ export class ForkDetector {
       .finish();
   }
 
-  /** False, and unchanged, unless the bytes come from `encode` of a detector with the same layout, within the limits. */
+  /**
+   * Restores the state from `encode`. Returns false and changes nothing if the bytes are malformed, are for another
+   * layout or exceed the limits.
+   */
   restore(bytes: Uint8Array): boolean {
     const reader = new ByteReader(bytes);
     if (reader.u8() !== VERSION) reader.fail();

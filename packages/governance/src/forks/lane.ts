@@ -2,11 +2,16 @@ import type { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
 import { compareBranches, type ChainBranch, type ForkStatus, type Replay, type Vertex } from './branch.ts';
 import { VertexTree, type TreeLimits, type TreeRefusal } from './vertex-tree.ts';
 
-/** Why a vertex was not taken. */
+/** The reason why a vertex was rejected. */
 export type VertexRefusal = TreeRefusal | 'malformed' | 'too-old' | 'contradicts-final';
 
+/** Memory limits for a chain, or for one author's vertices in a DAG. */
 export interface LaneLimits extends TreeLimits {
-  /** Final vertices before the last one that are still remembered, to tell an old vertex from a contradiction. */
+  /**
+   * The number of finalized hashes kept, to distinguish an old vertex from one that conflicts with the finalized
+   * prefix.
+   * @default 256
+   */
   readonly finalMemory: number;
 }
 
@@ -14,26 +19,25 @@ const STATUSES: readonly ForkStatus[] = ['active', 'resolved', 'reconciled', 'fa
 
 interface Fork {
   status: ForkStatus;
-  /** The vertex that all branches share; it is on the canonical chain. */
+  /** The last vertex that all branches share. It is on the canonical chain. */
   readonly point: string;
-  /** While `resolved`: the tip to follow, and the version of the lane for which that was found out. */
+  /** While the fork is `resolved`: the winning tip, and the tree version for which it was computed. */
   winner: string | null;
   version: number;
 }
 
 /**
- * All branches that grow out of one finalized vertex, and which of them is followed (the canonical one). Nothing in here
- * can contradict the finalized vertex, since everything descends from it. There is a fork wherever a canonical vertex has
- * more than one child.
+ * All branches that descend from the last finalized vertex, one of which is canonical. Because they all descend from
+ * it, none can conflict with it. There is a fork wherever a canonical vertex has more than one child.
  */
 export class Lane {
   readonly #limits: LaneLimits;
   #tree: VertexTree;
   readonly #canonical = new Map<number, string>();
   readonly #forks = new Map<number, Fork>();
-  /** For vertices beside the canonical chain: the sequence of the fork where their chain leaves it. */
+  /** Maps each non-canonical vertex to the sequence number of the fork where its branch leaves the canonical chain. */
   readonly #left = new Map<string, number>();
-  /** Final hashes before the root, by sequence, oldest first. */
+  /** Finalized hashes before the root, by sequence number, oldest first. */
   readonly #final = new Map<number, string>();
   #head: string;
   #version = 0;
@@ -57,12 +61,12 @@ export class Lane {
     return this.#canonical.get(sequence) ?? null;
   }
 
-  /** The final vertex of a sequence, as far as it is remembered. */
+  /** Returns the finalized hash at a sequence number, or null if it is not remembered. */
   finalAt(sequence: number): string | null {
     return sequence === this.#rootSequence ? this.#tree.root : (this.#final.get(sequence) ?? null);
   }
 
-  /** Sequences of the forks, ascending. */
+  /** Returns the forks' sequence numbers in ascending order. */
   forks(): readonly number[] {
     return [...this.#forks.keys()].sort((a, b) => a - b);
   }
@@ -73,19 +77,19 @@ export class Lane {
     return fork.status === 'resolved' && fork.version !== this.#version ? 'active' : fork.status;
   }
 
-  /** The tip to follow, once that is known; of a reconciled fork it is the head. */
+  /** Returns the winning tip, or null if the fork is unresolved. For a reconciled fork, it is the current head. */
   winnerOf(sequence: number): string | null {
     const status = this.statusOf(sequence);
     if (status === 'reconciled') return this.#head;
     return status === 'resolved' ? this.#forks.get(sequence)!.winner : null;
   }
 
-  /** The sequence of the fork that the vertex is in a branch of, off the canonical chain; null on it. */
+  /** Returns the sequence number of the fork that contains a non-canonical vertex, or null for any other vertex. */
   forkOf(hash: string): number | null {
     return this.#left.get(hash) ?? null;
   }
 
-  /** O(1). `forked` when a branch grew or began beside the canonical chain. */
+  /** Adds a vertex in O(1). Returns `forked` if it starts or extends a non-canonical branch. */
   insert(vertex: Vertex): 'extended' | 'forked' | 'known' | VertexRefusal {
     if (this.#tree.has(vertex.hash)) return 'known';
     if (vertex.sequence <= this.#rootSequence) return this.#judgeOld(vertex);
@@ -105,7 +109,7 @@ export class Lane {
     return 'forked';
   }
 
-  /** Where the chain of a vertex beside the canonical one leaves it: as its parent's does, or right after its parent. */
+  /** Returns the fork of a non-canonical vertex: its parent's fork, or else the sequence number after its parent's. */
   #leaves({ parent }: Vertex): number {
     return this.#left.get(parent) ?? this.#tree.get(parent).sequence + 1;
   }
@@ -116,7 +120,7 @@ export class Lane {
     return final === hash ? 'known' : 'contradicts-final';
   }
 
-  /** More weight for a vertex, as votes come in. */
+  /** Adds a voter's weight to a vertex. */
   support(hash: string, weight: number): boolean {
     if (!this.#tree.support(hash, weight)) return false;
     this.#version++;
@@ -125,7 +129,7 @@ export class Lane {
     return true;
   }
 
-  /** Best first; empty where there is no fork. O(b x l). */
+  /** Returns a fork's branches, best first, or an empty list if there is no such fork. Takes O(branches * length). */
   branches(sequence: number): ChainBranch[] {
     const fork = this.#forks.get(sequence);
     if (fork === undefined) return [];
@@ -145,7 +149,7 @@ export class Lane {
     return best!;
   }
 
-  /** Decides which branch is to be followed, and follows it not yet. Null where there is no fork. O(b x l). */
+  /** Chooses a fork's winner without switching to it. Returns null if there is no such fork. */
   resolve(sequence: number): ChainBranch | null {
     const fork = this.#forks.get(sequence);
     const [winner] = this.branches(sequence);
@@ -156,7 +160,7 @@ export class Lane {
     return winner;
   }
 
-  /** Follows the winner. Null where there is no fork. O(b x l). */
+  /** Switches to a fork's winner. Returns null if there is no such fork. */
   reconcile(sequence: number): Replay | null {
     const winner = this.resolve(sequence);
     if (winner === null) return null;
@@ -184,7 +188,7 @@ export class Lane {
     return { rollback, apply };
   }
 
-  /** Says anew, below a canonical vertex, what leaves the canonical chain where. The forks found are settled ones. */
+  /** Recomputes the forks that descend from a canonical vertex, and marks them as reconciled. */
   #remark(from: string): void {
     for (const { tip: hash } of this.#tree.chains(from)) {
       const vertex = this.#tree.get(hash);
@@ -198,12 +202,13 @@ export class Lane {
   }
 
   /**
-   * Everything up to and with this vertex can no longer change: other branches are forgotten, and if another was being
-   * followed, the replay says how to come back. Throws RangeError for a vertex that is not known.
+   * Makes a vertex and its ancestors final, and discards conflicting branches. Returns the steps to switch to its
+   * branch.
+   * @throws RangeError if the vertex is unknown.
    */
   finalize(hash: string): Replay {
     if (!this.#tree.has(hash))
-      throw new RangeError(`cannot finalize ${hash}: it is not known, or contradicts what is final`);
+      throw new RangeError(`Cannot finalize vertex "${hash}": it is unknown or conflicts with the finalized prefix.`);
     const replay = this.#left.has(hash) ? this.#follow(this.#best(hash).tip) : { rollback: [], apply: [] };
     const { sequence } = this.#tree.get(hash);
     for (const old of this.#forks.keys()) if (old <= sequence) this.#forks.delete(old);
@@ -225,7 +230,7 @@ export class Lane {
     }
   }
 
-  /** Forgets the losing branches of forks that are reconciled and lie before `sequence`. Returns how many forks. */
+  /** Discards the losing branches of reconciled forks below `before`. Returns the number of forks removed. */
   cleanup(before: number): number {
     let cleaned = 0;
     for (const [sequence, { status, point }] of this.#forks) {
@@ -238,7 +243,7 @@ export class Lane {
     return cleaned;
   }
 
-  /** Equal lanes give equal bytes. */
+  /** Encodes the tree canonically. */
   write(writer: ByteWriter): void {
     this.#tree.write(writer);
     writer.string(this.#head).list(this.forks(), (w, sequence) => {
@@ -249,7 +254,7 @@ export class Lane {
     writer.list([...this.#final], (w, [sequence, hash]) => void w.varint(sequence).string(hash));
   }
 
-  /** Null, and the reader failed, for what is no lane within the limits. */
+  /** Decodes a tree. Fails the reader and returns null if the input is malformed or exceeds the limits. */
   static read(reader: ByteReader, limits: LaneLimits): Lane | null {
     const [root, ...rest] = VertexTree.readVertices(reader, limits);
     const head = reader.string(128);

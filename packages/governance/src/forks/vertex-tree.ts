@@ -2,18 +2,25 @@ import type { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
 import type { Vertex } from './branch.ts';
 
 export interface TreeLimits {
+  /**
+   * Maximum number of vertices held.
+   * @default 65536
+   */
   readonly maxVertices: number;
-  /** Children of one vertex. */
+  /**
+   * Maximum number of children of one vertex.
+   * @default 16
+   */
   readonly maxBranches: number;
 }
 
 export type TreeRefusal = 'unknown-parent' | 'bad-sequence' | 'too-many-branches' | 'full';
 
-/** Vertices of one author on one parent: two prove the fork, a third says nothing new. */
+/** Maximum children of one vertex by the same author. Two already prove equivocation. */
 const PER_AUTHOR = 2;
 const MAX_WEIGHT = 2 ** 32 - 1;
 
-/** Most vertices have one child, so that one is kept without a list of its own. */
+/** Most vertices have one child, so the first child is stored without allocating a list. */
 interface TreeNode {
   readonly vertex: Vertex;
   weight: number;
@@ -37,7 +44,7 @@ export class VertexTree {
     return this.#nodes.has(hash);
   }
 
-  /** Throws RangeError for what is not here: callers have asked `has`, or took the hash from the tree. */
+  /** Returns a vertex. Throws a RangeError if it is unknown, so callers check `has` first. */
   get(hash: string): Vertex {
     return this.#node(hash).vertex;
   }
@@ -55,11 +62,11 @@ export class VertexTree {
 
   #node(hash: string): TreeNode {
     const node = this.#nodes.get(hash);
-    if (node === undefined) throw new RangeError(`no vertex ${hash}`);
+    if (node === undefined) throw new RangeError(`Vertex "${hash}" is not in the tree.`);
     return node;
   }
 
-  /** Null when taken. Time depends on the number of siblings only, which is bounded. */
+  /** Adds a vertex, in time linear in its bounded number of siblings. Returns the reason for a rejection, or null. */
   insert(vertex: Vertex): TreeRefusal | null {
     const parent = this.#nodes.get(vertex.parent);
     if (parent === undefined) return 'unknown-parent';
@@ -76,7 +83,7 @@ export class VertexTree {
     return null;
   }
 
-  /** False for an unknown vertex, and when it would weigh too much. */
+  /** Adds weight to a vertex. Returns false if the vertex is unknown or the weight is out of range. */
   support(hash: string, weight: number): boolean {
     const node = this.#nodes.get(hash);
     if (node === undefined || !isWeight(weight) || node.weight + weight > MAX_WEIGHT) return false;
@@ -84,7 +91,7 @@ export class VertexTree {
     return true;
   }
 
-  /** All chains that begin at `from`, one per vertex below it: where each ends, its length and weight. O(vertices below). */
+  /** Yields the tip, length and weight of the chain from `from` to itself and to each descendant, in linear time. */
   *chains(from: string): Generator<{ readonly tip: string; readonly length: number; readonly weight: number }> {
     const open = [{ tip: from, length: 1, weight: this.#node(from).weight }];
     for (let at = open.pop(); at !== undefined; at = open.pop()) {
@@ -94,7 +101,7 @@ export class VertexTree {
     }
   }
 
-  /** Forgets a vertex that is not the root, and all below it. Returns what went. */
+  /** Removes a non-root vertex and its descendants. Returns the removed hashes. */
   prune(hash: string): string[] {
     const lost = [...this.chains(hash)].map(({ tip }) => tip);
     const { parent } = this.get(hash);
@@ -104,7 +111,7 @@ export class VertexTree {
     return lost;
   }
 
-  /** Makes a vertex the root and forgets all that is not below it. Returns what went. */
+  /** Makes a vertex the root and removes everything that does not descend from it. Returns the removed hashes. */
   reroot(hash: string): string[] {
     const kept = new Set([...this.chains(hash)].map(({ tip }) => tip));
     const lost = [...this.#nodes.keys()].filter((other) => !kept.has(other));
@@ -113,7 +120,7 @@ export class VertexTree {
     return lost;
   }
 
-  /** Parents before children, and siblings by hash: equal trees give equal bytes. */
+  /** Encodes the tree canonically, sorted by sequence number and hash, so that parents precede children. */
   write(writer: ByteWriter): void {
     const nodes = [...this.#nodes.values()].sort((a, b) => inOrder(a.vertex, b.vertex));
     writer.list(nodes, (w, { vertex: { hash, parent, sequence, author }, weight }) => {
@@ -121,7 +128,9 @@ export class VertexTree {
     });
   }
 
-  /** The vertices as `write` has ordered them; empty, and the reader failed, for anything else. */
+  /**
+   * Decodes the vertices from `write`. Fails the reader and returns an empty list if they are invalid or out of order.
+   */
   static readVertices(reader: ByteReader, limits: TreeLimits): readonly Vertex[] {
     const vertices = reader.list(limits.maxVertices, (r): Vertex => {
       const [hash, parent, sequence] = [r.string(128), r.string(128), r.varint()];

@@ -1,23 +1,23 @@
 import type { Micros, NodeId } from '@hypersync/interface';
 import { ByteReader, ByteWriter, type StateWriter } from '@hypersync/consensus-kit';
 
-/** What can be told about a member. All but `convicted` is this node's own view. */
+/** The kind of event in an audit entry. All kinds except `convicted` reflect only this node's view. */
 export type AuditKind = 'suspected' | 'standing' | 'proven' | 'refuted' | 'decided' | 'convicted' | 'released';
 
 const KINDS: readonly AuditKind[] = ['suspected', 'standing', 'proven', 'refuted', 'decided', 'convicted', 'released'];
 
-/** One line of the trail. Repetitions of the same thing in a row are one line with a count. */
+/** One entry of the audit trail. Repeated events are merged into one entry with a count. */
 export interface AuditEntry {
-  /** Order of the first occurrence; gaps are lines that were pushed out. */
+  /** Orders entries by first occurrence. Gaps are evicted entries. */
   readonly sequence: number;
   readonly member: NodeId;
   readonly kind: AuditKind;
-  /** The suspicion, standing or offence; for `refuted` the one who was accused. */
+  /** The suspicion, standing or offense. For `refuted`, the falsely accused member. */
   readonly detail: string;
   readonly first: Micros;
   readonly last: Micros;
   readonly count: number;
-  /** The encoded evidence where there is any, else empty. */
+  /** The encoded evidence, or empty if there is none. */
   readonly proof: Uint8Array;
 }
 
@@ -27,8 +27,8 @@ const MAX_LINES = 1 << 20;
 const NO_PROOF = new Uint8Array(0);
 
 /**
- * What a guard saw and did, for those who look into it later. Bounded per member, so that nobody can push out what is
- * known about others, and lines with evidence go last.
+ * Records a guard's observations and actions for later investigation. It is bounded per member, so that events about
+ * one member cannot evict entries about another. Entries with evidence are evicted last.
  */
 export class AuditTrail {
   readonly #perMember: number;
@@ -57,7 +57,7 @@ export class AuditTrail {
     }
   }
 
-  /** Oldest first. */
+  /** Returns all entries, oldest first. */
   entries(): AuditEntry[] {
     return [...this.#lines.values()].flat().sort((a, b) => a.sequence - b.sequence);
   }
@@ -72,7 +72,7 @@ export class AuditTrail {
       .finish();
   }
 
-  /** Takes over an exported trail in place of this one's; false, and unchanged, when the bytes are not one. */
+  /** Replaces the trail with an exported one. Returns false and changes nothing if the bytes are invalid. */
   restore(bytes: Uint8Array): boolean {
     const reader = new ByteReader(bytes);
     if (reader.u8() !== VERSION) reader.fail();

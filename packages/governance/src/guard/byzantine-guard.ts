@@ -20,38 +20,40 @@ import { SilenceWatch } from './silence-watch.ts';
 import { StatementMemory, type Slot } from './statement-memory.ts';
 import { SuspicionBook, type Admission, type Standing, type Suspicion } from './suspicion.ts';
 
+/** Options for a `ByzantineGuard`. */
 export interface GuardOptions {
   readonly self: NodeId;
   readonly members: WeightTable;
   readonly epoch: Epoch;
-  /** What contradicts what. */
+  /** The mechanism's rule for which statements conflict. */
   readonly conflict: ConflictRule;
-  /** Largest payload of a statement, bytes; bounds evidence from outside. */
+  /** Maximum size of a statement's payload, in bytes. It bounds the evidence accepted from peers. */
   readonly maxPayload: number;
   readonly config?: Partial<GuardConfig>;
 }
 
-/** What the sender of a dated and numbered message says of it; `age` is null where no clock is at hand. */
+/** The replay protection fields of a message. `age` is in microseconds, or null if no clock is available. */
 export interface Freshness {
   readonly epoch: Epoch;
-  /** Rises with every message of a sender, across its restarts. A safe integer. */
+  /** A safe integer that increases with each of the sender's messages, even across restarts. */
   readonly nonce: number;
   readonly age: Micros | null;
 }
 
-/** Kept per culprit; more proofs of the same member's guilt say nothing new. */
+/** Maximum proofs kept per offender. More would add no information. */
 const PROOFS_PER_CULPRIT = 8;
 
 /**
- * Watches the members of a cluster for one node. Two halves that never mix:
+ * Detects and responds to misbehavior on behalf of one node. It keeps two kinds of state strictly apart:
  *
- * - its own view (`suspect`, `witness`, `expect`, `standingOf`, `admit`): local, reversible, forgets; slows, de-prioritises,
- *   reports and quarantines, and takes no vote away;
- * - what the log decided (`decide`, `endEpoch`, `votingMembers`): agreed; takes votes away, at the end of an epoch, for
- *   two contradicting statements whose signatures this node has checked itself.
+ * - Local suspicion (`suspect`, `witness`, `expect`, `standingOf`, `admit`) is reversible and decays. It can slow,
+ *   deprioritize, report or quarantine a peer, but never removes a vote.
+ * - Committed evidence (`decide`, `endEpoch`, `votingMembers`) is the same on all correct nodes. It removes a member's
+ *   vote at the end of an epoch, given two conflicting statements whose signatures this node has verified.
  *
- * Nobody is believed: an accusation becomes an `Inquiry`, which the caller lets the driver verify, and `answer` closes it.
- * Deterministic, cloneable, bounded per member. Bytes from outside never throw.
+ * No accusation is taken on trust. Each becomes an `EvidenceCheck`, whose signatures the caller verifies before it
+ * passes the result to `answer`. The guard is deterministic, cloneable and bounded per member, and untrusted bytes
+ * never make it throw.
  */
 export class ByzantineGuard {
   readonly #options: GuardOptions;
@@ -64,11 +66,11 @@ export class ByzantineGuard {
   #docket: Docket;
   #trail: AuditTrail;
   readonly #windows = new Map<NodeId, ReplayWindow>();
-  /** Evidence whose signatures were checked, by culprit and digest. */
+  /** Verified evidence, by offender and digest. */
   readonly #proven = new Map<NodeId, Map<string, Evidence>>();
   #reports: Misbehaviour[] = [];
 
-  /** Throws RangeError for a bad configuration (see `GUARD_SETTINGS`). */
+  /** @throws RangeError if the configuration is invalid (see `GUARD_SETTINGS`). */
   constructor(options: GuardOptions) {
     this.#options = options;
     this.#config = guardConfig(options.config ?? {});
@@ -85,9 +87,12 @@ export class ByzantineGuard {
     return 2 * (this.#options.maxPayload + MAX_SIGNATURE) + 128;
   }
 
-  // ---- this node's own view
+  // ---- Local suspicion
 
-  /** Charges what a peer did to it. `peer` is the sender that the transport authenticated, not a name in a message. */
+  /**
+   * Adds suspicion points for a peer. `peer` must be the sender that the transport authenticated, never a name from a
+   * message.
+   */
   suspect(now: Micros, peer: NodeId, what: Suspicion, count = 1): void {
     if (peer === this.#options.self || !this.#options.members.has(peer)) return;
     this.#trail.note(now, peer, 'suspected', what, count);
@@ -99,8 +104,8 @@ export class ByzantineGuard {
   }
 
   /**
-   * Takes a statement whose signature was verified. Returns evidence when its signer has signed the contrary for the
-   * same slot; it is then also among the reports. Constant time.
+   * Records a statement whose signature has been verified, in constant time. If the signer has signed a conflicting
+   * statement for the same slot, returns new evidence and adds it to the reports.
    */
   witness(now: Micros, signer: NodeId, slot: Slot, statement: SignedStatement): Evidence | null {
     if (!this.#options.members.has(signer)) return null;
@@ -108,13 +113,19 @@ export class ByzantineGuard {
     return earlier === null ? null : this.contradiction(now, signer, earlier, statement);
   }
 
-  /** Two verified statements that the caller itself found contradicting, of different slots for example (surround votes). */
+  /**
+   * Records a conflict that the caller found between two verified statements, such as surround votes in different
+   * slots. Returns the evidence if it is valid and new.
+   */
   contradiction(now: Micros, signer: NodeId, first: SignedStatement, second: SignedStatement): Evidence | null {
     const evidence = makeEvidence(this.#options.conflict, signer, first, second);
     return evidence === null || !this.#prove(now, evidence) ? null : evidence;
   }
 
-  /** True once per message. What is old, repeated or of another epoch is charged lightly: networks repeat messages, too. */
+  /**
+   * Checks a message for replay, and returns true at most once per nonce. A stale, duplicate or wrong-epoch message
+   * adds only a few suspicion points, because the network can also cause it.
+   */
   isFresh(now: Micros, peer: NodeId, { epoch, nonce, age }: Freshness): boolean {
     if (!this.#options.members.has(peer)) return false;
     if (epoch !== this.#epoch) return this.#notFresh(now, peer, 'wrong-epoch');
@@ -129,11 +140,14 @@ export class ByzantineGuard {
     return false;
   }
 
-  /** A message of this peer is due; unless `heard` within `silenceMs`, `tick` charges it with silence. */
+  /**
+   * Expects a message from a peer. Unless `heard` is called within `silenceMs`, `tick` penalizes the peer for silence.
+   */
   expect(now: Micros, peer: NodeId): void {
     if (peer !== this.#options.self && this.#options.members.has(peer)) this.#silence.expect(now, peer);
   }
 
+  /** Cancels the deadline that `expect` set for a peer. */
   heard(peer: NodeId): void {
     this.#silence.heard(peer);
   }
@@ -142,19 +156,22 @@ export class ByzantineGuard {
     return this.#silence.nextDeadline();
   }
 
-  /** Charges those whose expected message has not come. */
+  /** Penalizes the peers whose expected message is overdue. */
   tick(now: Micros): void {
     for (const peer of this.#silence.due(now)) this.suspect(now, peer, 'silence');
   }
 
-  /** Constant time; a member without a mark costs one look-up. Votes of a quarantined peer are still read, just slowly. */
+  /**
+   * Decides how to treat a message from a peer, in constant time. A quarantined peer's messages are still admitted at a
+   * low rate, because its votes still count.
+   */
   admit(now: Micros, peer: NodeId): Admission {
     return this.#suspicion.admit(now, peer);
   }
 
   /**
-   * The inputs of one step in the order to take them in: messages of peers that something is held against come after all else, or
-   * not at all (`refused`). Each is judged in its turn, so what the messages before it gave away counts already.
+   * Yields a step's inputs in processing order. Messages from suspected peers are deferred to the end, or dropped with
+   * a call to `refused`. Admission is evaluated lazily, so it reflects misbehavior found earlier in the same step.
    */
   *inTurn<I extends Input>(now: Micros, inputs: readonly I[], refused: () => void): Generator<I, void, void> {
     const deferred: I[] = [];
@@ -171,7 +188,7 @@ export class ByzantineGuard {
     return this.#suspicion.standingOf(now, peer);
   }
 
-  /** 0 for a peer without a mark; for choosing whom to ask first. */
+  /** Returns a peer's current suspicion points, or 0 if it has none. Use it to choose which peer to ask first. */
   penaltyOf(now: Micros, peer: NodeId): number {
     return this.#suspicion.pointsOf(now, peer);
   }
@@ -180,24 +197,24 @@ export class ByzantineGuard {
     return this.#suspicion.quarantined(now);
   }
 
-  /** An operator's word: forget what this node held against the peer. Convictions stay. */
+  /** Clears the local suspicion of a peer, as an operator may request. Committed proofs of misbehavior remain. */
   release(now: Micros, peer: NodeId): void {
     this.#suspicion.release(peer);
     this.#trail.note(now, peer, 'released', '');
   }
 
-  /** What is new since the last call, for `effects.evidence`. */
+  /** Returns the reports since the last call, for `effects.evidence`. */
   takeReports(): readonly Misbehaviour[] {
     const reports = this.#reports;
     this.#reports = [];
     return reports;
   }
 
-  // ---- accusations
+  // ---- Accusations from peers
 
   /**
-   * Evidence that a peer sends. Returns what has to be verified before anything follows from it; null when there is
-   * nothing to verify: malformed or no contradiction (charged to the peer), known, or too much of it at once.
+   * Handles evidence received from a peer and returns the signatures to verify. Returns null if the evidence is invalid
+   * (the sender is penalized), already known or about a non-member, or if the sender has too many checks pending.
    */
   accuse(now: Micros, from: NodeId, bytes: Uint8Array): Inquiry | null {
     const evidence = decodeEvidence(bytes, this.#options.conflict, this.#options.maxPayload);
@@ -209,7 +226,7 @@ export class ByzantineGuard {
     return this.#inquiries.open(from, bytes, signedStatements(evidence));
   }
 
-  /** The driver's answer to an inquiry. Returns the evidence when it is new and holds. */
+  /** Completes an evidence check with the result of verification. Returns the evidence if it is valid and new. */
   answer(now: Micros, id: number, valid: boolean): Evidence | null {
     const asked = this.#inquiries.close(id);
     const evidence =
@@ -226,7 +243,7 @@ export class ByzantineGuard {
     return this.#proven.get(evidence.culprit)?.has(digestOf(bytes)) ?? false;
   }
 
-  /** False when it says nothing new. */
+  /** Records and reports verified evidence. Returns false if it is already known or the offender's limit is reached. */
   #prove(now: Micros, evidence: Evidence): boolean {
     const { culprit, offence } = evidence;
     let proven = this.#proven.get(culprit);
@@ -241,17 +258,17 @@ export class ByzantineGuard {
     return true;
   }
 
-  /** All evidence that this node has verified: what a proposer may put into the log. */
+  /** Returns all evidence that this node has verified, which a proposer may put into the log. */
   provenEvidence(): readonly Evidence[] {
     return [...this.#proven.values()].flatMap((proven) => [...proven.values()]);
   }
 
-  // ---- what the log decided
+  // ---- Committed evidence
 
   /**
-   * An accusation that the log decided at `index`, put there by `submitter`. Returns what this node must verify before
-   * the epoch can end, or null when nothing is left to verify. To be called for every decided accusation, in the order of
-   * the log; several may share an index.
+   * Handles an accusation by `submitter` that was committed at `index`. Call it for every committed accusation, in log
+   * order; several may share an index.
+   * @returns The check that must complete before the epoch can end, or null if none is needed.
    */
   decide(now: Micros, index: number, submitter: NodeId, bytes: Uint8Array): Inquiry | null {
     const accusation = this.#docket.enter(index, submitter, bytes);
@@ -266,19 +283,24 @@ export class ByzantineGuard {
     return this.#inquiries.openDecided(from, bytes, signedStatements(evidence));
   }
 
-  /** Decided evidence that still waits for its answer; after `restoreDecided`, all of it. Each is asked anew. */
+  /**
+   * Starts a new check for each committed accusation that is not verified yet. After `restoreDecided`, that is all of
+   * them.
+   */
   openInquiries(): readonly Inquiry[] {
     return this.#docket.unanswered().map(({ submitter, bytes, evidence }) => this.#inquire(submitter, bytes, evidence));
   }
 
-  /** True when `endEpoch` may be called. */
+  /** True if all committed evidence has been checked, so that `endEpoch` may be called. */
   get mayEndEpoch(): boolean {
     return this.#docket.unanswered().length === 0;
   }
 
   /**
-   * The epoch is over: convicts whom decided and verified evidence names, and forgets what was said in it. Returns the
-   * new convictions, the same on every correct node. Throws RangeError unless `mayEndEpoch`.
+   * Ends the epoch. Removes the vote of each member with committed and verified evidence against it, and clears the
+   * epoch's statements, timers and nonces.
+   * @returns The newly proven faults, which are the same on every correct node.
+   * @throws RangeError unless `mayEndEpoch` is true.
    */
   endEpoch(now: Micros): readonly Conviction[] {
     const convictions = this.#docket.endEpoch(this.#epoch);
@@ -291,8 +313,9 @@ export class ByzantineGuard {
   }
 
   /**
-   * For mechanisms whose blocks carry evidence that was verified before anybody voted for them, and whose chain itself says when a
-   * vote is lost: takes over such a conviction, in place of `decide`. `proof` is for the audit trail; one too large is left out.
+   * Records a proven fault directly. Use it instead of `decide` if members verify evidence before voting for its block,
+   * and the chain itself determines when a vote is removed.
+   * @param proof Stored in the audit trail, unless it is too large.
    */
   convict(now: Micros, conviction: Conviction, proof: Uint8Array): void {
     if (!this.#docket.convict(conviction)) return;
@@ -301,34 +324,37 @@ export class ByzantineGuard {
     this.#trail.note(now, member, 'convicted', offence, 1, kept);
   }
 
-  /** True when the log holds enough against this member; more would say nothing new. */
+  /** Whether the log already holds verified evidence against this member, so that more is unnecessary. */
   isDoomed(member: NodeId): boolean {
     return this.#docket.isDoomed(member);
   }
 
-  /** All convictions so far. */
+  /** All proven faults so far. */
   get convictions(): readonly Conviction[] {
     return this.#docket.convictions;
   }
 
-  /** The members whose votes count: all but the convicted. Local suspicion has no say here. */
+  /** Returns the members without a proven fault. Local suspicion does not affect the result. */
   votingMembers(members: readonly Member[] = this.#options.members.members): readonly Member[] {
     return members.filter(({ id }) => !this.#docket.isConvicted(id));
   }
 
-  /** Canonical bytes of all that is agreed, for snapshots and hand-over between epochs. */
+  /** Encodes the committed state canonically, for snapshots and for transfer to the next epoch. */
   encodeDecided(): Uint8Array {
     return this.#docket.encode();
   }
 
-  /** False, and unchanged, unless the bytes come from `encodeDecided`. Afterwards ask `openInquiries`. */
+  /**
+   * Restores the state from `encodeDecided`. Call `openInquiries` afterwards. Returns false and changes nothing if the
+   * bytes are invalid.
+   */
   restoreDecided(bytes: Uint8Array): boolean {
     return this.#docket.restore(bytes, this.#maxEvidence);
   }
 
-  // ---- audit
+  // ---- Audit trail
 
-  /** What was seen and done, oldest first. */
+  /** Returns the audit trail, oldest entry first. */
   auditTrail(): readonly AuditEntry[] {
     return this.#trail.entries();
   }
@@ -337,7 +363,7 @@ export class ByzantineGuard {
     return this.#trail.encode();
   }
 
-  /** False, and unchanged, unless the bytes come from `exportAudit`. */
+  /** Restores the trail from `exportAudit`. Returns false and changes nothing if the bytes are invalid. */
   restoreAudit(bytes: Uint8Array): boolean {
     return this.#trail.restore(bytes);
   }

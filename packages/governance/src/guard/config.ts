@@ -1,48 +1,74 @@
 import { integerProblems, withDefaults, type IntegerSetting } from '@hypersync/consensus-kit';
 
-/** What a `ByzantineGuard` can be told, as data: a mechanism may offer these keys in its own configuration. */
+/** Ranges and defaults of the `ByzantineGuard` settings. A mechanism may expose them in its own configuration. */
 export const GUARD_SETTINGS = {
   halfLifeMs: {
     min: 100,
     max: 3_600_000,
     default: 30_000,
-    reason: 'suspicion halves in this time; much longer punishes the past, much shorter forgets an attack in progress',
+    reason:
+      'suspicion halves in this time; a long half-life prolongs penalties, and a short one misses ongoing attacks',
   },
-  slowAt: { min: 1, max: 10_000, default: 50, reason: 'points from which a peer is slowed' },
-  deprioritiseAt: { min: 1, max: 10_000, default: 100, reason: 'points from which a peer comes after the others' },
-  quarantineAt: { min: 1, max: 10_000, default: 200, reason: 'points from which a peer is quarantined' },
+  slowAt: { min: 1, max: 10_000, default: 50, reason: 'a peer with this many suspicion points is rate-limited' },
+  deprioritiseAt: {
+    min: 1,
+    max: 10_000,
+    default: 100,
+    reason: 'a peer with this many suspicion points is served after the others',
+  },
+  quarantineAt: { min: 1, max: 10_000, default: 200, reason: 'a peer with this many suspicion points is quarantined' },
   quarantineMs: {
     min: 10,
     max: 3_600_000,
     default: 10_000,
-    reason: 'length of a first quarantine; it doubles with each further one, up to 64 times',
+    reason: 'a first quarantine lasts this long; each further one doubles, up to 64 times this value',
   },
-  slowedPerSecond: { min: 1, max: 1_000_000, default: 1000, reason: 'messages a slowed peer may have handled at once' },
+  slowedPerSecond: {
+    min: 1,
+    max: 1_000_000,
+    default: 1000,
+    reason: 'messages from a slowed peer are deferred above this rate',
+  },
   quarantinedPerSecond: {
     min: 1,
     max: 1_000_000,
     default: 50,
-    reason: 'messages of a quarantined peer still read: its votes count, so they must get through',
+    reason: 'messages from a quarantined peer are dropped above this rate; some must pass, because its votes count',
   },
-  silenceMs: { min: 1, max: 3_600_000, default: 2000, reason: 'how long an expected message may be missing' },
-  replayWindowMs: { min: 1000, max: 3_600_000, default: 300_000, reason: 'age at which a dated message is too old' },
+  silenceMs: {
+    min: 1,
+    max: 3_600_000,
+    default: 2000,
+    reason: 'a peer is penalized if an expected message takes longer than this',
+  },
+  replayWindowMs: {
+    min: 1000,
+    max: 3_600_000,
+    default: 300_000,
+    reason: 'a timestamped message older than this is rejected as stale',
+  },
   statementsPerMember: {
     min: 1,
     max: 65_536,
     default: 512,
-    reason: 'statements remembered per member, to be compared with later ones; the oldest go first',
+    reason: 'this many recent statements are kept per member to detect equivocation',
   },
-  entriesPerMember: { min: 4, max: 4096, default: 64, reason: 'audit entries kept per member; the oldest go first' },
+  entriesPerMember: { min: 4, max: 4096, default: 64, reason: 'this many audit entries are kept per member' },
 } as const satisfies Readonly<Record<string, IntegerSetting>>;
 
+/** The settings of a `ByzantineGuard`. `GUARD_SETTINGS` has their ranges and defaults. */
 export type GuardConfig = { readonly [K in keyof typeof GUARD_SETTINGS]: number };
 
-/** Defaults filled in. Throws RangeError for an unknown key, a value out of range, or levels that do not rise. */
+/**
+ * Fills in the defaults.
+ * @throws RangeError for an unknown key, an out-of-range value or thresholds in the wrong order.
+ */
 export function guardConfig(config: Partial<GuardConfig>): GuardConfig {
   const [problem] = integerProblems(GUARD_SETTINGS, config);
-  if (problem !== undefined) throw new RangeError(`guard.${problem.key}: ${problem.allowed}; ${problem.reason}`);
+  if (problem !== undefined)
+    throw new RangeError(`guard.${problem.key} must be ${problem.allowed} (${problem.reason}).`);
   const whole = withDefaults(GUARD_SETTINGS, config);
   if (!(whole.slowAt <= whole.deprioritiseAt && whole.deprioritiseAt <= whole.quarantineAt))
-    throw new RangeError('guard: slowAt, deprioritiseAt and quarantineAt must not fall');
+    throw new RangeError('The guard settings must satisfy slowAt <= deprioritiseAt <= quarantineAt.');
   return whole;
 }

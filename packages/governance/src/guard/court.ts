@@ -3,7 +3,7 @@ import type { Authenticator, ClientDesk, EffectsBuilder, Ledger } from '@hypersy
 import type { ByzantineGuard } from './byzantine-guard.ts';
 import type { Inquiry } from './inquiries.ts';
 
-/** The state of a mechanism with one log, as far as the end of its epoch needs it. */
+/** The parts of a total-order mechanism's state that are needed to seal an epoch. */
 export interface Sealing {
   readonly setup: { readonly self: NodeId; readonly epoch: Epoch };
   readonly now: Micros;
@@ -11,17 +11,17 @@ export interface Sealing {
   readonly guard: ByzantineGuard;
   readonly desk: ClientDesk;
   readonly ledger: Ledger;
-  /** Once per incarnation. */
+  /** True once the `sealed` effect has been emitted since the last restart. */
   sealedTold: boolean;
 }
 
-/** What waits in a mechanism's inbox for the signatures of decided evidence; its answer goes to `ByzantineGuard.answer`. */
+/** The inbox entry for an evidence check in progress. The mechanism passes its result to `ByzantineGuard.answer`. */
 export interface OpenInquiry {
   readonly t: 'inquiry';
   readonly id: number;
 }
 
-/** A mechanism whose log decides upon evidence that each member still has to check. */
+/** The state of a mechanism that commits evidence first and has each member verify it afterwards. */
 export interface Court extends Sealing {
   readonly authenticator: Authenticator<'total-order'>;
   /** The mechanism's `Inbox`. */
@@ -31,13 +31,16 @@ export interface Court extends Sealing {
   };
 }
 
-/** What an open question takes in the inbox; the log bounds how many there are. */
+/**
+ * The inbox quota charged for one check, in bytes. The number of checks is bounded by the log's limit on accusations.
+ */
 const INQUIRY_BYTES = 64;
 const NOBODY = new Uint8Array(0);
 
 /**
- * Tells the driver what the guard found, and puts proof into the log unless it is there: only there does anything follow from
- * it. `speaks`: does this member still take part?
+ * Emits the guard's reports as effects. Also submits provable ones to the log, because only committed evidence removes
+ * a vote. It skips offenders that were already accused.
+ * @param participating Whether this member still takes part in the protocol and may submit operations.
  */
 export function report(s: Court & { readonly accused: Set<NodeId> }, speaks: boolean): void {
   for (const found of s.guard.takeReports()) {
@@ -48,22 +51,22 @@ export function report(s: Court & { readonly accused: Set<NodeId> }, speaks: boo
   }
 }
 
-/** An accusation that the log holds: from now on the epoch cannot end before this member has checked it. */
+/** Handles a committed accusation. The epoch cannot end until this member has checked it. */
 export function decideAccusation(s: Court, submitter: NodeId, bytes: Uint8Array): void {
   const inquiry = s.guard.decide(s.now, s.ledger.index, submitter, bytes);
   if (inquiry !== null) ask(s, inquiry);
 }
 
-/** After a snapshot took the place of the log: what was decided there is checked here, too. */
+/** Verifies the committed accusations that are not checked yet. Call it after restoring a snapshot. */
 export function askOpen(s: Court): void {
   for (const inquiry of s.guard.openInquiries()) ask(s, inquiry);
 }
 
-/** Counted as our own question, so that nobody's flood keeps it from being asked. */
+/** Requests verification under this node's own quota, so that a flooding peer cannot block it. */
 function ask(s: Court, { id, statements }: Inquiry): void {
   const { self } = s.setup;
   const tag = s.inbox.enter(self, { t: 'inquiry', id }, INQUIRY_BYTES);
-  if (tag === null) throw new RangeError('more decided evidence than a log may hold');
+  if (tag === null) throw new RangeError('The committed evidence exceeds the capacity of the verification inbox.');
   const verdict = s.authenticator.verifyGroup(s.fx, self, tag, statements);
   if (verdict?.kind !== 'group') return;
   s.inbox.leave(tag);
@@ -71,9 +74,9 @@ function ask(s: Court, { id, statements }: Inquiry): void {
 }
 
 /**
- * This epoch is over. Whom decided evidence convicts has no vote in the next one; so nobody says so before all of that
- * evidence is checked, which takes as long as the driver takes to verify. To be called at the end of a step: within a
- * decision there may be evidence still to come.
+ * Emits the `sealed` effect once a stop sign is decided and all committed evidence is checked. It must wait for the
+ * checks, because their results determine who votes in the next epoch. Call it at the end of every step, because a
+ * block may contain evidence after the stop sign.
  */
 export function tellSealed(s: Sealing): void {
   const sign = s.ledger.sealed;

@@ -2,7 +2,7 @@ import type { Epoch, NodeId } from '@hypersync/interface';
 import { ByteReader, ByteWriter, hashKey, sha256, type StateWriter, type WeightTable } from '@hypersync/consensus-kit';
 import { decodeEvidence, type ConflictRule, type Evidence } from './evidence.ts';
 
-/** A member's vote was taken away: from the end of `epoch` on, by evidence that the log decided at `index`. */
+/** Misbehavior proven by evidence that was committed at `index`. The member loses its vote at the end of `epoch`. */
 export interface Conviction {
   readonly member: NodeId;
   readonly offence: string;
@@ -10,34 +10,34 @@ export interface Conviction {
   readonly index: number;
 }
 
-/** An accusation that the log decided in the present epoch. Agreed: the same on every correct node. */
+/** An accusation committed in the current epoch. Except for `valid`, it is the same on every correct node. */
 export interface DecidedAccusation {
   readonly index: number;
-  /** Who had it put into the log. */
+  /** The member that submitted it to the log. */
   readonly submitter: NodeId;
   readonly bytes: Uint8Array;
   readonly evidence: Evidence;
   /** `digestOf(bytes)`. */
   readonly key: string;
-  /** What this node's own check of the signatures said; null before. */
+  /** The result of this node's signature check, or null while it is pending. */
   valid: boolean | null;
 }
 
-/** Accusations of one submitter that count in one epoch; all others find room for theirs whatever this one does. */
+/** Maximum accusations per submitter and epoch, so that one submitter cannot crowd out the others. */
 export const ACCUSATIONS_PER_SUBMITTER = 16;
 const VERSION = 1;
 const MAX_CONVICTIONS = 1 << 16;
 const MAX_ACCUSATIONS = 1 << 16;
 
 /**
- * What the log decided about misbehaviour. Everything but the answers of signature checks is a function of the decided
- * order, and those answers are a function of the bytes; so all correct nodes convict the same members.
+ * The register of committed evidence. Its contents depend only on the log and on deterministic signature checks, so all
+ * correct nodes find the same members faulty.
  */
 export class Docket {
   readonly #members: WeightTable;
   readonly #rule: ConflictRule;
   readonly #maxPayload: number;
-  /** In the order of the log. */
+  /** In log order. */
   #accusations: DecidedAccusation[] = [];
   #convictions = new Map<NodeId, Conviction>();
 
@@ -55,15 +55,18 @@ export class Docket {
     return this.#convictions.has(member);
   }
 
-  /** Convicted, or about to be: the log holds an accusation that this node has found to be true. */
+  /**
+   * Whether the member has a proven fault, or will have one at the end of the epoch because of a verified accusation.
+   */
   isDoomed(member: NodeId): boolean {
     const isTrue = ({ evidence, valid }: DecidedAccusation): boolean => valid === true && evidence.culprit === member;
     return this.isConvicted(member) || this.#accusations.some(isTrue);
   }
 
   /**
-   * Takes a decided accusation; null when it is void: no evidence, a stranger's or about one, a repetition, about a
-   * convicted member, or more than the submitter may have.
+   * Records a committed accusation. Ignores it and returns null if it is malformed, involves a non-member, accuses a
+   * member with a proven fault, repeats the submitter's accusation of the same member, or exceeds the submitter's
+   * limit.
    */
   enter(index: number, submitter: NodeId, bytes: Uint8Array): DecidedAccusation | null {
     const evidence = decodeEvidence(bytes, this.#rule, this.#maxPayload);
@@ -84,7 +87,7 @@ export class Docket {
     for (const accusation of this.#accusations) if (accusation.key === key) accusation.valid = valid;
   }
 
-  /** What the mechanism's own chain decided. False for a stranger, and for who is convicted already. */
+  /** Records a fault that the mechanism's chain has established. Returns false for a non-member or a known offender. */
   convict(conviction: Conviction): boolean {
     const { member } = conviction;
     if (!this.#members.has(member) || this.isConvicted(member)) return false;
@@ -92,14 +95,18 @@ export class Docket {
     return true;
   }
 
-  /** Decided, but this node has not checked the signatures. The epoch cannot end before it has. */
+  /** Returns the accusations whose signatures this node has not checked yet. They block the end of the epoch. */
   unanswered(): DecidedAccusation[] {
     return this.#accusations.filter(({ valid }) => valid === null);
   }
 
-  /** Convicts whoever is proven guilty and begins a new epoch. Throws RangeError while something is unanswered. */
+  /**
+   * Turns the verified accusations into proven faults and starts a new epoch.
+   * @throws RangeError if an accusation has not been checked.
+   */
   endEpoch(epoch: Epoch): Conviction[] {
-    if (this.unanswered().length > 0) throw new RangeError('an epoch ends before all its evidence was checked');
+    if (this.unanswered().length > 0)
+      throw new RangeError('The epoch cannot end before all committed evidence has been checked.');
     const found: Conviction[] = [];
     for (const { index, evidence, valid } of this.#accusations) {
       if (valid !== true || this.isConvicted(evidence.culprit)) continue;
@@ -111,7 +118,7 @@ export class Docket {
     return found;
   }
 
-  /** Canonical: equal on all correct nodes that have applied the same log. */
+  /** Encodes the register canonically. The bytes are equal on all correct nodes that have applied the same log. */
   encode(): Uint8Array {
     const writer = new ByteWriter(256).u8(VERSION);
     const convictions = [...this.#convictions.values()].sort((a, b) => (a.member < b.member ? -1 : 1));
@@ -123,7 +130,10 @@ export class Docket {
     return writer.finish();
   }
 
-  /** Takes over what `encode` wrote; false, and unchanged, for anything else. What it decided has to be checked anew. */
+  /**
+   * Restores the state from `encode`. Its accusations must be checked again. Returns false and changes nothing if the
+   * bytes are invalid.
+   */
   restore(bytes: Uint8Array, maxEvidence: number): boolean {
     const copy = new Docket(this.#members, this.#rule, this.#maxPayload);
     const reader = new ByteReader(bytes);
@@ -164,8 +174,8 @@ function readConvictions(reader: ByteReader): Conviction[] {
 }
 
 /**
- * Who must not vote in the next epoch, from what a guard encoded after the end of one (`Sealed.state` of mechanisms whose
- * log decides upon evidence; empty bytes: nobody). Null for anything else.
+ * Decodes the members that must not vote in the next epoch from the `Sealed.state` of a mechanism that commits
+ * evidence. Empty input means that there are none. Returns null if the input is malformed or has pending accusations.
  */
 export function decodeConvictions(bytes: Uint8Array): readonly Conviction[] | null {
   if (bytes.length === 0) return [];

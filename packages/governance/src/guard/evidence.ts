@@ -1,34 +1,38 @@
 import type { Misbehaviour, NodeId } from '@hypersync/interface';
 import { ByteReader, ByteWriter, compareBytes, type Signed } from '@hypersync/consensus-kit';
 
-/** What one member signed, as it can be shown to others. */
+/** A payload with a member's signature. */
 export interface SignedStatement {
   readonly payload: Uint8Array;
   readonly signature: Uint8Array;
 }
 
-/** Two statements of one culprit that contradict each other; convinces whoever can check the two signatures. */
+/** Two conflicting statements signed by one member. Anyone who can verify the signatures can check it. */
 export interface Evidence {
   readonly culprit: NodeId;
-  /** The broken rule, in the words of the mechanism: `double-vote`, `double-proposal`, ... */
+  /** The mechanism's name for the violation, such as `double-vote` or `double-proposal`. */
   readonly offence: string;
-  /** In the order of their payloads, so that one pair has one form. */
+  /** Sorted by payload, so that each pair has one encoding. */
   readonly statements: readonly [SignedStatement, SignedStatement];
 }
 
 /**
- * The rule of a mechanism: the name of the offence when no honest member signs both payloads, else null. Pure and
- * symmetric; never throws, whatever the bytes. At most 64 ASCII characters. Epoch and slot must be part of the payload, or honest statements of two
- * epochs would look like a contradiction.
+ * A mechanism's definition of equivocation. Returns the name of the offense (at most 64 ASCII characters) if no correct
+ * member would sign both payloads, otherwise null.
+ *
+ * It must be pure and symmetric, and must not throw on any input. Payloads must include the epoch and slot, or a
+ * correct member's statements from different epochs would appear to conflict.
  */
 export type ConflictRule = (first: Uint8Array, second: Uint8Array) => string | null;
 
-/** Room for every signature scheme in use; ML-DSA-87 has 4,627 bytes. */
+/** Maximum signature size, in bytes. It fits every supported scheme; an ML-DSA-87 signature has 4,627 bytes. */
 export const MAX_SIGNATURE = 8192;
 const MAX_ID = 64;
 const VERSION = 1;
 
-/** Null when an honest member may have signed both. Signatures are not looked at. */
+/**
+ * Builds evidence from two statements, or returns null if they do not conflict. The caller must verify the signatures.
+ */
 export function makeEvidence(
   rule: ConflictRule,
   culprit: NodeId,
@@ -42,13 +46,17 @@ export function makeEvidence(
   return offence === null ? null : { culprit, offence, statements };
 }
 
+/** Encodes evidence canonically. The offense is omitted, because the receiver derives it from the statements. */
 export function encodeEvidence({ culprit, statements }: Evidence): Uint8Array {
   const writer = new ByteWriter(256).u8(VERSION).string(culprit);
   for (const { payload, signature } of statements) writer.bytes(payload).bytes(signature);
   return writer.finish();
 }
 
-/** Null unless the bytes are the one encoding of two statements that `rule` calls a contradiction. Signatures are not checked. */
+/**
+ * Decodes evidence. Returns null unless the bytes canonically encode two statements that conflict under `rule`. The
+ * caller must verify the signatures.
+ */
 export function decodeEvidence(bytes: Uint8Array, rule: ConflictRule, maxPayload: number): Evidence | null {
   const reader = new ByteReader(bytes);
   if (reader.u8() !== VERSION) reader.fail();
@@ -59,11 +67,12 @@ export function decodeEvidence(bytes: Uint8Array, rule: ConflictRule, maxPayload
   return makeEvidence(rule, culprit, first, second);
 }
 
-/** What has to be verified before anybody believes it. */
+/** Returns the two signatures that must be verified before the evidence is accepted. */
 export function signedStatements({ culprit, statements }: Evidence): readonly Signed[] {
   return statements.map(({ payload, signature }) => ({ signer: culprit, payload, signature }));
 }
 
+/** Converts evidence to a provable report for `effects.evidence`. */
 export function toMisbehaviour(evidence: Evidence): Misbehaviour {
   return { culprit: evidence.culprit, kind: evidence.offence, provable: true, proof: encodeEvidence(evidence) };
 }

@@ -2,8 +2,8 @@ import type { NodeId } from '@hypersync/interface';
 import type { Signed, StateWriter } from '@hypersync/consensus-kit';
 
 /**
- * A question to whoever can check signatures: are all of these valid? Hand the statements to `Authenticator.verifyGroup`
- * or to `verify` effects, and the answer to `ByzantineGuard.answer` with the same id.
+ * A request to verify the signatures in a piece of evidence. Pass the statements to `Authenticator.verifyGroup` or to
+ * `verify` effects, and then pass the result and `id` to `ByzantineGuard.answer`.
  */
 export interface Inquiry {
   readonly id: number;
@@ -15,22 +15,22 @@ interface Asked {
   readonly bytes: Uint8Array;
 }
 
-/** Accusations of one peer being checked at a time; a peer that accuses faster is not listened to. */
+/** Maximum pending checks for one peer's accusations. Further accusations from that peer are ignored. */
 export const INQUIRIES_PER_PEER = 4;
 
-/** Questions that wait for an answer. */
+/** The evidence checks that are waiting for a result. */
 export class Inquiries {
   #next = 1;
   readonly #asked = new Map<number, Asked>();
   readonly #open = new Map<NodeId, number>();
 
-  /** Null when the peer has too many open. */
+  /** Starts a check, or returns null if the peer has too many pending. */
   open(from: NodeId, bytes: Uint8Array, statements: readonly Signed[]): Inquiry | null {
     const count = this.#open.get(from) ?? 0;
     return count >= INQUIRIES_PER_PEER ? null : this.openDecided(from, bytes, statements);
   }
 
-  /** What the log decided must be answered, however much it is. */
+  /** Starts a check regardless of the limit, because committed evidence must always be checked. */
   openDecided(from: NodeId, bytes: Uint8Array, statements: readonly Signed[]): Inquiry {
     const id = this.#next++;
     this.#asked.set(id, { from, bytes });
@@ -38,7 +38,7 @@ export class Inquiries {
     return { id, statements };
   }
 
-  /** Null for an id that was never given out or is answered. */
+  /** Completes a check. Returns null if the ID is unknown or was already completed. */
   close(id: number): Asked | null {
     const asked = this.#asked.get(id);
     if (asked === undefined) return null;

@@ -1,18 +1,18 @@
 import type { StateWriter } from '@hypersync/consensus-kit';
 
 const WORDS = 32;
-/** Nonces this far below the highest are remembered one by one; lower ones are refused. */
+/** The size of the anti-replay window. Nonces this far or further below a sender's highest one are rejected. */
 export const NONCE_WINDOW = WORDS * 32;
 
 /**
- * Which nonces of one sender were seen in an epoch: the highest, and a ring of bits for the window below it (the scheme of
- * RFC 6479). Constant time and 128 bytes per sender. A sender's nonces must rise across its restarts.
+ * An anti-replay window for one sender and epoch: the highest nonce and a circular bitmap of those below it, as in RFC
+ * 6479. It takes constant time and 128 bytes. A sender's nonces must keep increasing across restarts.
  */
 export class ReplayWindow {
   #highest = -1;
   readonly #bits = new Uint32Array(WORDS);
 
-  /** True exactly once for each nonce; false also for what lies below the window. */
+  /** Records a nonce. Returns false if it was seen before or is below the window. */
   enter(nonce: number): boolean {
     if (nonce > this.#highest) this.#advance(nonce);
     else if (nonce <= this.#highest - NONCE_WINDOW) return false;
@@ -23,7 +23,7 @@ export class ReplayWindow {
     return true;
   }
 
-  /** Forgets the nonces whose places are taken over. */
+  /** Slides the window forward and clears the bits that are reused. */
   #advance(nonce: number): void {
     const steps = Math.min(nonce - this.#highest, NONCE_WINDOW);
     for (let i = 0; i < steps; i++) {

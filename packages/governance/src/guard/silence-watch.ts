@@ -1,7 +1,10 @@
 import type { Micros, NodeId } from '@hypersync/interface';
 import type { StateWriter } from '@hypersync/consensus-kit';
 
-/** Who owes a message since when. Nothing is owed unless it is expected: an idle cluster is not silent. */
+/**
+ * Tracks deadlines for expected messages. Only explicit expectations count, so peers in an idle cluster are not
+ * suspected.
+ */
 export class SilenceWatch {
   readonly #patience: Micros;
   readonly #owed = new Map<NodeId, Micros>();
@@ -10,7 +13,7 @@ export class SilenceWatch {
     this.#patience = patience;
   }
 
-  /** Expecting again does not prolong. */
+  /** Starts a deadline for a peer. An existing deadline is not extended. */
   expect(now: Micros, peer: NodeId): void {
     if (!this.#owed.has(peer)) this.#owed.set(peer, now + this.#patience);
   }
@@ -25,7 +28,7 @@ export class SilenceWatch {
     return earliest;
   }
 
-  /** Those who are late, in the order of their ids; each is no longer expected. */
+  /** Returns the overdue peers, sorted by ID, and clears their deadlines. */
   due(now: Micros): NodeId[] {
     const late = [...this.#owed].filter(([, due]) => due <= now).map(([peer]) => peer);
     for (const peer of late) this.#owed.delete(peer);

@@ -2,10 +2,10 @@ import type { NodeId } from '@hypersync/interface';
 import type { StateWriter } from '@hypersync/consensus-kit';
 import type { SignedStatement } from './evidence.ts';
 
-/** A place where an honest member signs one thing only: height, round and kind of vote, for example. */
+/** Identifies a position for which a correct member signs only one statement, such as a height, round and vote type. */
 export type Slot = string | number;
 
-/** What each member signed for each slot, the newest slots only: the first statement is what later ones are held against. */
+/** Stores each member's first statement for its most recent slots, to compare with later statements. */
 export class StatementMemory {
   readonly #perMember: number;
   readonly #said = new Map<NodeId, Map<Slot, SignedStatement>>();
@@ -14,7 +14,7 @@ export class StatementMemory {
     this.#perMember = perMember;
   }
 
-  /** The first statement for this slot, if it is not this one; it is remembered. */
+  /** Returns the signer's earlier statement for this slot. If there is none, stores this one and returns null. */
   enter(signer: NodeId, slot: Slot, statement: SignedStatement): SignedStatement | null {
     let said = this.#said.get(signer);
     if (said === undefined) this.#said.set(signer, (said = new Map()));

@@ -3,15 +3,16 @@ import type { StateWriter, WeightTable } from '@hypersync/consensus-kit';
 import { decayed } from '../decay.ts';
 import type { GuardConfig } from './config.ts';
 
-/** How one node treats a peer, by its own view alone. Reversible, and never a matter of votes. */
+/** How a node treats a peer, based on local suspicion. It is reversible and never affects the peer's vote. */
 export type Standing = 'trusted' | 'slowed' | 'deprioritised' | 'quarantined';
 
-/** What to do with a message: now, after all others, or not at all. */
+/** Whether to process a message now, defer it until after all others, or drop it. */
 export type Admission = 'process' | 'defer' | 'drop';
 
 /**
- * Points of suspicion. `network` marks what an honest peer's network can also cause: such points slow and de-prioritise,
- * but never quarantine. Everything is charged to the peer that the transport authenticated, never to a name in a message.
+ * The suspicion points for each kind of event. `network` marks events that network faults can also cause. Those points
+ * can slow or deprioritize a peer, but never quarantine it. Points always go to the sender that the transport
+ * authenticated, never to a name in a message.
  */
 export const SUSPICIONS = {
   malformed: { points: 20, network: false },
@@ -25,6 +26,7 @@ export const SUSPICIONS = {
   silence: { points: 25, network: true },
 } as const satisfies Readonly<Record<string, { readonly points: number; readonly network: boolean }>>;
 
+/** A kind of suspicious event. */
 export type Suspicion = keyof typeof SUSPICIONS;
 
 const MAX_POINTS = 10_000;
@@ -32,24 +34,24 @@ const MAX_DOUBLINGS = 6;
 const SECOND: Micros = 1_000_000;
 
 interface PeerRecord {
-  /** Points that only a faulty node earns, and points that a bad network earns too. */
+  /** Points for events that only a faulty node causes, and points for events that the network can also cause. */
   culpable: number;
   network: number;
-  /** When both were last brought up to date. */
+  /** When decay was last applied to the points. */
   since: Micros;
-  /** 0 while not quarantined. */
+  /** The end of the quarantine, or 0 if there is none. */
   quarantinedUntil: Micros;
   quarantines: number;
-  /** Messages it may still have handled, in millionths, and when that was counted. */
+  /** The token bucket, in millionths of a message, and the time of its last refill. */
   allowance: number;
   refilled: Micros;
 }
 
-/** Suspicion per member. Constant time per message; a member without a mark costs one look-up. */
+/** Tracks suspicion per member. Each message takes constant time, and only one lookup for an unsuspected member. */
 export class SuspicionBook {
   readonly #config: GuardConfig;
   readonly #table: WeightTable;
-  /** Only members that have a mark. */
+  /** Records exist only for members that have been suspected. */
   readonly #marked = new Map<NodeId, PeerRecord>();
 
   constructor(config: GuardConfig, table: WeightTable) {
@@ -57,7 +59,7 @@ export class SuspicionBook {
     this.#table = table;
   }
 
-  /** Returns the standing when the charge changed it, else null. `peer` is a member. */
+  /** Adds points for a member. Returns its new standing if that changed, otherwise null. */
   charge(now: Micros, peer: NodeId, what: Suspicion, count: number): Standing | null {
     const before = this.standingOf(now, peer);
     const record = this.#broughtUpTo(now, peer);
@@ -70,7 +72,9 @@ export class SuspicionBook {
     return after === before ? null : after;
   }
 
-  /** Only while less than a third of the weight is quarantined: a node must not talk itself out of its cluster. */
+  /**
+   * Quarantines a peer only if the quarantined weight stays below a third, so that the node can still reach a quorum.
+   */
   #quarantine(now: Micros, peer: NodeId, record: PeerRecord): void {
     const taken = this.#table.tally(this.quarantined(now)) + this.#table.weightOf(peer);
     if (3 * taken >= this.#table.total) return;
@@ -81,7 +85,7 @@ export class SuspicionBook {
     record.refilled = now;
   }
 
-  /** In the order of their ids. */
+  /** Returns the quarantined peers, sorted by ID. */
   quarantined(now: Micros): NodeId[] {
     return [...this.#marked]
       .filter(([, record]) => record.quarantinedUntil > now)
@@ -103,7 +107,7 @@ export class SuspicionBook {
     return record === undefined ? 0 : this.#faded(now, record, 'culpable') + this.#faded(now, record, 'network');
   }
 
-  /** Strangers have nothing to say here. */
+  /** Decides how to treat a message. Messages from non-members are dropped. */
   admit(now: Micros, peer: NodeId): Admission {
     const record = this.#marked.get(peer);
     if (record === undefined) return this.#table.has(peer) ? 'process' : 'drop';
@@ -114,7 +118,7 @@ export class SuspicionBook {
     return this.#spend(now, record, this.#config.quarantinedPerSecond) ? 'defer' : 'drop';
   }
 
-  /** A token bucket that holds one second's worth. */
+  /** Takes one token from a bucket whose capacity is one second of the rate. */
   #spend(now: Micros, record: PeerRecord, perSecond: number): boolean {
     const earned = (now - record.refilled) * perSecond;
     record.allowance = Math.min(record.allowance + earned, SECOND * perSecond);
@@ -124,12 +128,15 @@ export class SuspicionBook {
     return true;
   }
 
-  /** All is forgotten, as an operator may decide. */
+  /** Clears all suspicion of a peer. */
   release(peer: NodeId): void {
     this.#marked.delete(peer);
   }
 
-  /** Points as they are now. Whoever comes out of quarantine starts where it is slowed: a few more marks bring it back, for longer. */
+  /**
+   * Returns the points after decay. A peer leaves quarantine with at most `slowAt` points, so further offenses soon
+   * quarantine it again, for longer.
+   */
   #faded(now: Micros, record: PeerRecord, mark: 'culpable' | 'network'): number {
     const halfLife = this.#config.halfLifeMs * 1000;
     const released = record.quarantinedUntil > 0 && now >= record.quarantinedUntil;

@@ -7,12 +7,12 @@ export interface PartialSignature {
   readonly signature: Uint8Array;
 }
 
-/** The signatures of enough members under one message. ML-DSA cannot be aggregated further: it is a list. */
+/** The signatures of a quorum on one message. ML-DSA does not support aggregation, so they are kept as a list. */
 export interface AggregatedSignature {
   readonly messageHash: Uint8Array;
-  /** Digest of members, weights, keys and thresholds: which committee this is to be held against. */
+  /** Identifies the committee by a digest of its members, weights, keys and thresholds. */
   readonly committee: Uint8Array;
-  /** In the order of the signers' ids. */
+  /** Sorted by signer ID. */
   readonly partials: readonly PartialSignature[];
   readonly weight: number;
   readonly totalWeight: number;
@@ -22,7 +22,7 @@ const VERSION = 1;
 export const MAX_HASH = 64;
 export const COMMITTEE_BYTES = 32;
 
-/** One bit per member in place of names; no lengths where all signatures have one length. */
+/** Encodes the signers as a bitmap, followed by their fixed-length signatures. */
 export function encodeAggregated(aggregated: AggregatedSignature, ids: readonly NodeId[]): Uint8Array {
   const { messageHash, committee, partials } = aggregated;
   const bitmap = new Uint8Array(Math.ceil(ids.length / 8));
@@ -30,7 +30,7 @@ export function encodeAggregated(aggregated: AggregatedSignature, ids: readonly 
   const writer = new ByteWriter(128).u8(VERSION).raw(committee).bytes(messageHash);
   for (const { signer } of partials) {
     const i = place.get(signer);
-    if (i === undefined) throw new RangeError(`${signer} is not of this committee`);
+    if (i === undefined) throw new RangeError(`Signer "${signer}" is not a member of this committee.`);
     bitmap[i >> 3]! |= 1 << (i & 7);
   }
   writer.raw(bitmap);
@@ -38,7 +38,7 @@ export function encodeAggregated(aggregated: AggregatedSignature, ids: readonly 
   return writer.finish();
 }
 
-/** Null for anything but one encoding; reads no further than `ids.length` signatures of `signatureBytes` each. */
+/** Decodes an aggregate, reading at most `ids.length` signatures. Returns null if the encoding is not canonical. */
 export function decodeAggregated(
   bytes: Uint8Array,
   ids: readonly NodeId[],

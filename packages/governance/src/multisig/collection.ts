@@ -1,17 +1,17 @@
 import type { NodeId } from '@hypersync/interface';
 import type { PartialSignature } from './aggregated-signature.ts';
 
-/** The signatures under one message, as they come in. */
+/** The partial signatures collected so far for one message. */
 export class Collection {
   readonly messageHash: Uint8Array;
-  /** When it was opened, seconds; null where nobody measures. */
+  /** When collection started, in seconds, or null without a stopwatch. */
   readonly since: number | null;
-  /** Of all accepted so far. */
+  /** The total weight of the accepted signers. */
   weight = 0;
   readonly #accepted = new Map<NodeId, PartialSignature>();
-  /** Senders with a partial being verified. */
+  /** Senders with a signature that is being verified. */
   readonly #busy = new Set<NodeId>();
-  /** Senders of a bad one. */
+  /** Senders of an invalid signature. */
   readonly #rejected = new Set<NodeId>();
 
   constructor(messageHash: Uint8Array, since: number | null) {
@@ -34,7 +34,7 @@ export class Collection {
     return 'entered';
   }
 
-  /** `weight` is the signer's. */
+  /** Records the result of verifying a partial signature. `weight` is the signer's weight. */
   settle(partial: PartialSignature, from: NodeId, valid: boolean, weight: number): void {
     this.#busy.delete(from);
     if (!valid) this.#rejected.add(from);
@@ -43,7 +43,7 @@ export class Collection {
     this.weight += weight;
   }
 
-  /** In the order of the signers' ids. */
+  /** Returns the accepted signatures, sorted by signer ID. */
   accepted(): PartialSignature[] {
     return [...this.#accepted.values()].sort((a, b) => (a.signer < b.signer ? -1 : 1));
   }

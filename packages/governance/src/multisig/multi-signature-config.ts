@@ -1,21 +1,31 @@
-/** What makes an aggregate valid, and the sizes of the scheme. */
+/** The validity rules for aggregates, and the sizes of the signature scheme. */
 export interface MultiSignatureConfig {
-  /** Part of what is signed: a signature made for one purpose is worthless for another. */
+  /** Domain separator of 1 to 64 characters. A signature made for one domain is invalid in any other. */
   readonly domain: string;
-  /** Signers at least: the t of t-of-n. */
+  /** Minimum number of signers: the t in t-of-n. */
   readonly threshold: number;
-  /** Share of all weight that the signers must strictly exceed; null where heads alone count. */
+  /**
+   * The fraction of the total weight that the signers must strictly exceed, or null to check only `threshold`.
+   * @default { numerator: 2, denominator: 3 }
+   */
   readonly weight: { readonly numerator: number; readonly denominator: number } | null;
-  /** Bytes of a signature and of a public key: ML-DSA-87 (FIPS 204) unless said otherwise. */
+  /** Sizes of a signature and of a public key, in bytes. They default to those of ML-DSA-87 (FIPS 204). */
   readonly signatureBytes: number;
   readonly publicKeyBytes: number;
-  /** Messages being collected for, and foreign aggregates being verified, at a time. */
+  /**
+   * Maximum number of open aggregations, and separately of aggregates being verified.
+   * @default 64
+   */
   readonly maxOpen: number;
 }
 
+/** The signature and public key sizes of ML-DSA-87 (FIPS 204), in bytes. */
 export const ML_DSA_87 = { signatureBytes: 4627, publicKeyBytes: 2592 } as const;
 
-/** Defaults filled in. Throws RangeError for a value out of range. */
+/**
+ * Fills in the defaults.
+ * @throws RangeError if a value is out of range.
+ */
 export function multiSignatureConfig(
   given: Partial<MultiSignatureConfig> & Pick<MultiSignatureConfig, 'domain' | 'threshold'>,
   members: number,
@@ -30,15 +40,15 @@ export function multiSignatureConfig(
   for (const [key, [min, max]] of Object.entries(ranges)) {
     const value = config[key as keyof typeof ranges];
     if (!Number.isInteger(value) || value < min || value > max)
-      throw new RangeError(`multiSignature.${key}: an integer from ${min} to ${max}, not ${value}`);
+      throw new RangeError(`multiSignature.${key} must be an integer from ${min} to ${max}, not ${value}.`);
   }
   if (config.domain === '' || config.domain.length > 64)
-    throw new RangeError('multiSignature.domain: 1 to 64 characters');
+    throw new RangeError('multiSignature.domain must have 1 to 64 characters.');
   if (config.weight !== null) {
     const { numerator, denominator } = config.weight;
     const isFraction = Number.isInteger(numerator) && Number.isInteger(denominator) && denominator < 8192;
     if (!isFraction || numerator < 0 || numerator >= denominator)
-      throw new RangeError('multiSignature.weight: a fraction below 1 of integers below 8192');
+      throw new RangeError('multiSignature.weight must be a fraction in [0, 1) with integer terms below 8192.');
   }
   return config;
 }

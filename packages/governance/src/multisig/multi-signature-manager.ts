@@ -12,7 +12,7 @@ import { Collection } from './collection.ts';
 import { multiSignatureConfig, type MultiSignatureConfig } from './multi-signature-config.ts';
 import { VerificationQueue, type VerificationOutcome, type VerificationRequest } from './verification-queue.ts';
 
-/** Why nothing was done. */
+/** The reason why a partial signature was rejected before verification. */
 export type PartialRefusal =
   | 'not-collecting'
   | 'unknown-signer'
@@ -20,6 +20,7 @@ export type PartialRefusal =
   | 'duplicate'
   | 'sender-rejected'
   | 'sender-busy';
+/** The reason why an aggregate was rejected before verification. `too-light` means too little weight. */
 export type AggregateRefusal =
   | 'other-committee'
   | 'bad-hash'
@@ -40,16 +41,18 @@ const NO_KEY = new Uint8Array(0);
 const VERSION = 1;
 
 /**
- * Collects the signatures of t of n members under a message, and checks such collections of others. It signs and verifies
- * nothing: `bytesToSign` and `VerificationRequest` say what the driver's keys and cores are to do, `answerVerification`
- * brings the result back, in any order. A bad signature costs its sender, not the signer whose name it bears.
+ * Collects t-of-n signatures on a message, and checks aggregates from other nodes.
+ *
+ * The caller does the cryptography. It signs the output of `bytesToSign`, verifies each `VerificationRequest`, and
+ * passes the results to `answerVerification` in any order. An invalid signature counts against its sender, not against
+ * the signer that it names.
  */
 export class MultiSignatureManager {
   readonly #options: MultiSignatureOptions;
   readonly #config: MultiSignatureConfig;
   readonly #table: WeightTable;
   readonly #keys = new Map<NodeId, Uint8Array>();
-  /** By the message's hash. */
+  /** Open aggregations, by message hash. */
   readonly #collections = new Map<string, Collection>();
   readonly #queue = new VerificationQueue();
   readonly #verifying: Durations;
@@ -59,7 +62,7 @@ export class MultiSignatureManager {
   #rejected = 0;
   #completed = 0;
 
-  /** Throws RangeError for a bad configuration. */
+  /** @throws RangeError if the configuration is invalid. */
   constructor(options: MultiSignatureOptions) {
     this.#options = options;
     this.#table = options.members;
@@ -69,8 +72,8 @@ export class MultiSignatureManager {
   }
 
   /**
-   * One key per member and one member per key, or one key would sign for two. The committee is part of what is signed, so
-   * whatever is being collected is void from here on.
+   * Registers a member's public key. Each member has one key, and no two members may share one, or a single key would
+   * count twice. Registering a key changes the committee digest, which is signed, so it discards all open aggregations.
    */
   registerPublicKey(
     nodeId: NodeId,
@@ -86,13 +89,16 @@ export class MultiSignatureManager {
     return 'registered';
   }
 
-  /** What a member signs: domain and committee are part of it. */
+  /** Returns the bytes that a member signs for a message hash. They include the domain and the committee digest. */
   bytesToSign(messageHash: Uint8Array): Uint8Array {
     const writer = new ByteWriter(192).string('hypersync/multi-signature/1').string(this.#config.domain);
     return writer.raw(this.committee()).bytes(messageHash).finish();
   }
 
-  /** Digest of members, weights, keys and thresholds; the same on all nodes that registered the same. */
+  /**
+   * Returns a digest of the members, weights, keys and thresholds. It is equal on all nodes that registered the same
+   * keys.
+   */
   committee(): Uint8Array {
     if (this.#committee !== null) return this.#committee;
     const { threshold, weight } = this.#config;
@@ -108,7 +114,10 @@ export class MultiSignatureManager {
     return (this.#committee = sha256(writer.finish()));
   }
 
-  /** Begins to collect for a message (its hash, at most 64 bytes). False while too many are open, and when it is already. */
+  /**
+   * Starts collecting signatures for a message hash of 1 to 64 bytes. Returns false if the hash is invalid or already
+   * open, or `maxOpen` is reached.
+   */
   openAggregation(messageHash: Uint8Array): boolean {
     const key = hashKey(messageHash);
     const room = this.#collections.size < this.#config.maxOpen && !this.#collections.has(key);
@@ -117,14 +126,16 @@ export class MultiSignatureManager {
     return true;
   }
 
-  /** Gives up on a message. */
+  /** Stops collecting signatures for a message hash. */
   abandonAggregation(messageHash: Uint8Array): void {
     this.#collections.delete(hashKey(messageHash));
   }
 
   /**
-   * `from` is the authenticated sender, who may pass on what others signed. Returns what to verify, or why not. A sender
-   * has one partial being verified at a time, and none any more for this message once one was bad.
+   * Submits a partial signature. A sender can have one verification pending per message, and is ignored for that
+   * message after sending an invalid signature.
+   * @param from The authenticated sender, which may be relaying another member's signature.
+   * @returns The verification to perform, or the reason for rejection.
    */
   addPartialSignature(
     messageHash: Uint8Array,
@@ -150,7 +161,10 @@ export class MultiSignatureManager {
     return reason;
   }
 
-  /** The driver's answer. Null while an aggregate waits for more, and for what nobody waits for any longer. */
+  /**
+   * Records the result of a verification. Returns null if the request is unknown or no longer needed, or if its
+   * aggregate needs more results.
+   */
   answerVerification(id: number, valid: boolean): VerificationOutcome | null {
     const answered = this.#queue.answer(id, valid);
     if (answered === null) return null;
@@ -173,7 +187,10 @@ export class MultiSignatureManager {
     return size >= this.#config.threshold && this.#isHeavy(weight);
   }
 
-  /** The fewest signers that suffice, heaviest first, ties to the lower id; null while they do not. */
+  /**
+   * Selects the fewest signers that meet both thresholds, heaviest first and then by ID. Returns null if there are too
+   * few.
+   */
   #select(collection: Collection): PartialSignature[] | null {
     const byWeight = collection.accepted().sort((a, b) => {
       const difference = this.#table.weightOf(b.signer) - this.#table.weightOf(a.signer);
@@ -193,7 +210,9 @@ export class MultiSignatureManager {
     return share === null || this.#table.exceeds(weight, share.numerator, share.denominator);
   }
 
-  /** Ends the collection; null while too few have signed. O(s). */
+  /**
+   * Closes an aggregation and returns its aggregate. Returns null, and leaves it open, if the thresholds are not met.
+   */
   finalizeAggregation(messageHash: Uint8Array): AggregatedSignature | null {
     const collection = this.#collections.get(hashKey(messageHash));
     const partials = collection === undefined ? null : this.#select(collection);
@@ -210,8 +229,9 @@ export class MultiSignatureManager {
   }
 
   /**
-   * What has to be verified before an aggregate holds, or why it cannot: everything that needs no cryptography is judged
-   * here, from this node's own table. The outcome of the last answer (or of the first bad one) carries the returned id. O(s).
+   * Checks an aggregate's structure and thresholds against this node's own weights. Returns the signatures to verify,
+   * or the reason for rejection. `answerVerification` reports the outcome under the returned ID, after the last valid
+   * result or the first invalid one.
    */
   verifyAggregatedSignature(
     aggregated: AggregatedSignature,
@@ -240,12 +260,15 @@ export class MultiSignatureManager {
     return this.#isHeavy(this.#table.tally(partials.map(({ signer }) => signer))) ? null : 'too-light';
   }
 
-  /** About 4,627 bytes per signer: ML-DSA-87 has no shorter form. */
+  /** Encodes an aggregate. With ML-DSA-87, it takes 4,627 bytes per signer plus a small header. */
   encodeAggregated(aggregated: AggregatedSignature): Uint8Array {
     return encodeAggregated(aggregated, this.#table.ids);
   }
 
-  /** Null for anything but one encoding for this committee's size. Says nothing about validity. */
+  /**
+   * Decodes an aggregate for a committee of this size, or returns null if it is malformed. Use
+   * `verifyAggregatedSignature` to validate it.
+   */
   decodeAggregated(bytes: Uint8Array): AggregatedSignature | null {
     const read = decodeAggregated(bytes, this.#table.ids, this.#config.signatureBytes);
     return read === null ? null : { ...read, ...this.#weigh(read.partials) };
@@ -254,25 +277,32 @@ export class MultiSignatureManager {
   metrics(): readonly Metric[] {
     const counter = (name: string, help: string, value: number): Metric => ({ name, type: 'counter', help, value });
     return [
-      counter('multisig_signatures_collected_total', 'Partial signatures accepted.', this.#collected),
-      counter('multisig_signatures_rejected_total', 'Partial signatures found bad.', this.#rejected),
-      counter('multisig_aggregations_completed_total', 'Aggregates completed.', this.#completed),
+      counter('multisig_signatures_collected_total', 'Number of partial signatures accepted.', this.#collected),
+      counter(
+        'multisig_signatures_rejected_total',
+        'Number of partial signatures rejected as invalid.',
+        this.#rejected,
+      ),
+      counter('multisig_aggregations_completed_total', 'Number of aggregate signatures completed.', this.#completed),
       {
         name: 'multisig_verification_duration_seconds',
         type: 'histogram',
-        help: 'From the request to the answer, per signature.',
+        help: 'Time from requesting a signature verification to its result, in seconds.',
         value: this.#verifying.distribution(),
       },
       {
         name: 'multisig_aggregation_duration_seconds',
         type: 'histogram',
-        help: 'From opening to completion, per message.',
+        help: 'Time from opening an aggregation to completing it, in seconds.',
         value: this.#aggregating.distribution(),
       },
     ];
   }
 
-  /** Keys, and what was collected so far; questions under way are not kept, their senders ask again. */
+  /**
+   * Encodes the keys and the accepted signatures. Signatures with a pending verification are omitted and must be
+   * resent.
+   */
   encode(): Uint8Array {
     const keys = [...this.#keys].sort(([a], [b]) => (a < b ? -1 : 1));
     const open = [...this.#collections].sort(([a], [b]) => (a < b ? -1 : 1));
@@ -286,7 +316,10 @@ export class MultiSignatureManager {
       .finish();
   }
 
-  /** False, and unchanged, unless the bytes come from `encode` and fit members and configuration. */
+  /**
+   * Restores the state from `encode`. Returns false and changes nothing if the bytes are invalid or do not match the
+   * members and configuration.
+   */
   restore(bytes: Uint8Array): boolean {
     const copy = new MultiSignatureManager(this.#options);
     const reader = new ByteReader(bytes);
@@ -305,7 +338,7 @@ export class MultiSignatureManager {
         collection?.settle(partial, partial.signer, true, this.#table.weightOf(partial.signer));
       });
     });
-    if (!reader.done() || !sameBytes(copy.encode(), bytes)) return false; // also in another order
+    if (!reader.done() || !sameBytes(copy.encode(), bytes)) return false; // also rejects non-canonical order
     this.#keys.clear();
     for (const [id, key] of copy.#keys) this.#keys.set(id, key);
     this.#collections.clear();

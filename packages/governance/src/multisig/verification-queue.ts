@@ -3,8 +3,8 @@ import type { PartialSignature } from './aggregated-signature.ts';
 import type { Collection } from './collection.ts';
 
 /**
- * One signature to be checked by whoever has the cores for it: `ml-dsa-87` of `node:crypto`, a pool of worker threads, or
- * a mechanism's `verify` effect (which looks the key up by `signer`).
+ * A signature for the caller to verify, for example with `ml-dsa-87` from `node:crypto`, on a worker pool, or with a
+ * mechanism's `verify` effect, which looks up the key by `signer`.
  */
 export interface VerificationRequest {
   readonly id: number;
@@ -14,21 +14,22 @@ export interface VerificationRequest {
   readonly signature: Uint8Array;
 }
 
-/** The seam to a driver that has this member's private key: what `bytesToSign` gave in, a signature out. */
+/** Signs the output of `bytesToSign` with this member's private key. */
 export type MessageSigner = (message: Uint8Array) => Uint8Array | PromiseLike<Uint8Array>;
 
-/** The seam to a driver that has the cores: requests in, answers out, in any order and from any thread. */
+/** Verifies one signature. Calls may run on any thread and complete in any order. */
 export type SignatureVerifier = (request: VerificationRequest) => boolean | PromiseLike<boolean>;
 
+/** The result of verifying a partial signature or a whole aggregate. */
 export type VerificationOutcome =
   | {
       readonly kind: 'partial';
       readonly messageHash: Uint8Array;
       readonly signer: NodeId;
-      /** To be charged when not valid. */
+      /** The sender, which is the member to penalize if the signature is invalid. */
       readonly from: NodeId;
       readonly valid: boolean;
-      /** `finalizeAggregation` will succeed. */
+      /** True if `finalizeAggregation` will now succeed. */
       readonly ready: boolean;
     }
   | { readonly kind: 'aggregate'; readonly id: number; readonly valid: boolean };
@@ -48,17 +49,17 @@ interface Question {
 }
 
 interface Answered extends Question {
-  /** Of the whole aggregate; null while it is open. */
+  /** The result for the whole aggregate, or null unless this verification decided it. */
   readonly verdict: boolean | null;
 }
 
-/** Which questions are under way, and how many answers each aggregate still needs. */
+/** Tracks pending verifications and the number of results that each aggregate still needs. */
 export class VerificationQueue {
   #next = 1;
   readonly #questions = new Map<number, Question>();
   readonly #outstanding = new Map<number, number>();
 
-  /** Aggregates being verified. */
+  /** The number of aggregates being verified. */
   get aggregates(): number {
     return this.#outstanding.size;
   }
@@ -78,7 +79,7 @@ export class VerificationQueue {
     return { id, requests: checks.map((what) => this.ask({ kind: 'aggregate', id }, what, since)) };
   }
 
-  /** Null for an id that was not given out or is answered already. */
+  /** Records a result. Returns null if the ID is unknown or was already answered. */
   answer(id: number, valid: boolean): Answered | null {
     const question = this.#questions.get(id);
     if (question === undefined) return null;
@@ -89,7 +90,9 @@ export class VerificationQueue {
     };
   }
 
-  /** The first bad answer decides, the last good one, too. */
+  /**
+   * Counts a result for an aggregate. Returns its verdict at the first invalid or last valid result, otherwise null.
+   */
   #count(aggregate: number, valid: boolean): boolean | null {
     const left = (this.#outstanding.get(aggregate) ?? 0) - 1;
     if (left < 0) return null;

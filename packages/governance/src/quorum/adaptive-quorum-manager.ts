@@ -9,33 +9,37 @@ import {
   type ThreatLevel,
 } from './threat-level.ts';
 
-/** What the network has been like; measured by this node or decided in the log, as the caller prefers. */
+/** Recent network conditions. The caller may measure them locally or take them from the log. */
 export interface Stability {
-  /** Average share of the time that members were up, parts per million. */
+  /** The members' average uptime, in parts per million. */
   readonly averageUptime: number;
   readonly partitionEvents: number;
   readonly latency: Micros;
 }
 
+/** The result of `AdaptiveQuorumManager.checkQuorum`. */
 export interface QuorumCheck {
-  /** May this be decided now? */
+  /** Whether the weight is enough to decide now. */
   readonly reached: boolean;
-  /** Reached only because two thirds suffice after the wait. */
+  /** True if the quorum was reached only through the fallback to two thirds after `fallbackAfter`. */
   readonly fallback: boolean;
-  /** The highest level whose threshold the weight exceeds: to be written into the certificate. Null below two thirds. */
+  /**
+   * The highest level whose threshold the weight exceeds, to record in a certificate. Null if it is two thirds or less.
+   */
   readonly confidence: ThreatLevel | null;
 }
 
+/** The current threat level and the figures that determine it. */
 export interface AdaptiveQuorumStats {
   readonly level: ThreatLevel;
-  /** Parts per million, as are rate and stability. */
+  /** In parts per million, like `detectionRate` and `stability`. */
   readonly threshold: number;
   readonly detectionRate: number;
   readonly membersWithEvidence: number;
   readonly detections: number;
   readonly stability: number;
   readonly levelChanges: number;
-  /** Epochs until the next step down, if it stays calm; null while nothing is to be stepped down from. */
+  /** The epochs remaining until the level drops, if conditions stay calm. Null if no cooldown is running. */
   readonly cooldown: number | null;
 }
 
@@ -50,9 +54,11 @@ const MAX_MEMBERS = 1 << 20;
 const MAX_VIOLATION = 64;
 
 /**
- * How much agreement is asked for, by the evidence that the log decided of late. Safety never depends on it: two thirds
- * are required at every level, and suffice at every level after a wait, so no level can halt a cluster. Levels rise at
- * once and go down one step at a time. Report only decided evidence and all correct nodes have the same level.
+ * Adjusts the quorum threshold to recent evidence of misbehavior. Safety does not depend on it: every level requires
+ * more than two thirds of the weight. That much is also enough after a timeout, so no level can halt a cluster.
+ *
+ * The level rises immediately and drops one step at a time. If only committed evidence is reported, all correct nodes
+ * have the same level.
  */
 export class AdaptiveQuorumManager {
   readonly #config: AdaptiveQuorumConfig;
@@ -63,10 +69,10 @@ export class AdaptiveQuorumManager {
   #calmSince: Epoch | null = null;
   #stability = WHOLE;
   #levelChanges = 0;
-  /** Members with evidence in the window, as of the last evaluation. */
+  /** The number of members with evidence in the window, as of the last evaluation. */
   #guilty = 0;
 
-  /** Throws RangeError for a bad configuration, and for members that no `WeightTable` takes. */
+  /** @throws RangeError if the configuration is invalid or `WeightTable` rejects the members. */
   constructor(members: readonly Member[], config: Partial<AdaptiveQuorumConfig> = {}) {
     this.#table = new WeightTable(members);
     this.#config = adaptiveQuorumConfig(config);
@@ -76,12 +82,12 @@ export class AdaptiveQuorumManager {
     return this.#level;
   }
 
-  /** Members and weights of a new epoch. What is known of those who left no longer counts. */
+  /** Sets the members and weights for a new epoch. Evidence against former members no longer counts. */
   updateMembers(members: readonly Member[]): void {
     this.#table = new WeightTable(members);
   }
 
-  /** Evidence against a member that the log decided, in the present epoch. False for a stranger. O(1). */
+  /** Records committed evidence against a member in the current epoch, in O(1). Returns false for a non-member. */
   reportDetection(nodeId: NodeId, violation: string): boolean {
     if (!this.#table.has(nodeId)) return false;
     let known = this.#detections.get(nodeId);
@@ -92,19 +98,24 @@ export class AdaptiveQuorumManager {
   }
 
   /**
-   * Uptime, cut down by partitions and by latency above the target. A low value holds the level where it is and does not
-   * raise it: an attacker who disturbs the network must not be able to make everybody wait longer, too.
+   * Computes stability as uptime, reduced for partitions and for latency above the target. Low stability keeps the
+   * level from dropping but never raises it, so that an attacker cannot increase the quorum by disrupting the network.
    */
   updateStability({ averageUptime, partitionEvents, latency }: Stability): void {
     if (!(averageUptime >= 0 && averageUptime <= WHOLE && partitionEvents >= 0 && latency >= 0))
-      throw new RangeError('stability: uptime in parts per million, and neither events nor latency below zero');
+      throw new RangeError(
+        'averageUptime must be from 0 to 1000000, and partitionEvents and latency must not be negative.',
+      );
     const late = Math.max(1, latency / this.#config.latencyTarget);
     this.#stability = Math.floor(averageUptime / (1 + partitionEvents) / late);
   }
 
-  /** To be called once an epoch; epochs do not go back (RangeError). O(d + n). */
+  /**
+   * Updates and returns the threat level. Call it once per epoch. Takes O(detections + members).
+   * @throws RangeError if `epoch` is before the current epoch.
+   */
   evaluateThreatLevel(epoch: Epoch): ThreatLevel {
-    if (epoch < this.#epoch) throw new RangeError(`epoch ${epoch} comes after ${this.#epoch}`);
+    if (epoch < this.#epoch) throw new RangeError(`Epoch ${epoch} is before the current epoch, ${this.#epoch}.`);
     this.#epoch = epoch;
     this.#forget(epoch - this.#config.windowEpochs);
     const wanted = this.#wanted();
@@ -131,7 +142,7 @@ export class AdaptiveQuorumManager {
   #forget(before: Epoch): void {
     this.#guilty = 0;
     for (const [nodeId, known] of this.#detections) {
-      const kept = known.findIndex(({ epoch }) => epoch > before); // oldest first
+      const kept = known.findIndex(({ epoch }) => epoch > before); // the list is sorted by epoch
       if (kept < 0) this.#detections.delete(nodeId);
       else {
         if (kept > 0) known.splice(0, kept);
@@ -147,7 +158,10 @@ export class AdaptiveQuorumManager {
     return reaches(elevatedRate) ? 'elevated' : 'normal';
   }
 
-  /** O(1). `waited` is how long this decision has had no more than two thirds. */
+  /**
+   * Checks a weight against the current threshold, in O(1).
+   * @param waited How long the decision has been waiting for that threshold, in microseconds.
+   */
   checkQuorum(weight: number, waited: Micros = 0): QuorumCheck {
     const exceeds = (level: ThreatLevel): boolean => {
       const { numerator, denominator } = QUORUM_THRESHOLDS[level];
@@ -186,24 +200,32 @@ export class AdaptiveQuorumManager {
     const { threshold, detectionRate, stability, levelChanges } = this.stats();
     const gauge = (name: string, help: string, value: number): Metric => ({ name, type: 'gauge', help, value });
     return [
-      gauge('adaptive_quorum_threshold', 'Share of all weight that is asked for, 0 to 1.', threshold / WHOLE),
-      gauge('adaptive_quorum_threat_level', '0 normal, 1 elevated, 2 high.', THREAT_LEVELS.indexOf(this.#level)),
+      gauge(
+        'adaptive_quorum_threshold',
+        'Fraction of the total voting weight that a quorum must exceed, from 0 to 1.',
+        threshold / WHOLE,
+      ),
+      gauge(
+        'adaptive_quorum_threat_level',
+        'Current threat level: 0 is normal, 1 is elevated and 2 is high.',
+        THREAT_LEVELS.indexOf(this.#level),
+      ),
       gauge(
         'adaptive_quorum_detection_rate',
-        'Members with decided evidence in the window over members, 0 to 1.',
+        'Fraction of members with committed evidence against them in recent epochs, from 0 to 1.',
         detectionRate / WHOLE,
       ),
-      gauge('adaptive_quorum_stability', 'Stability of the network, 0 to 1.', stability / WHOLE),
+      gauge('adaptive_quorum_stability', 'Network stability score, from 0 to 1.', stability / WHOLE),
       {
         name: 'adaptive_quorum_level_changes_total',
         type: 'counter',
-        help: 'Changes of the threat level.',
+        help: 'Number of threat level changes.',
         value: levelChanges,
       },
     ];
   }
 
-  /** Canonical bytes of the whole state but members, weights and configuration. */
+  /** Encodes the state canonically, without the members, weights and configuration. */
   encode(): Uint8Array {
     const writer = new ByteWriter(256).u8(VERSION).varint(this.#epoch).u8(THREAT_LEVELS.indexOf(this.#level));
     writer.varint(this.#calmSince === null ? 0 : this.#calmSince + 1);
@@ -215,7 +237,7 @@ export class AdaptiveQuorumManager {
     return writer.finish();
   }
 
-  /** False, and unchanged, unless the bytes come from `encode`. */
+  /** Restores the state from `encode`. Returns false and changes nothing if the bytes are invalid. */
   restore(bytes: Uint8Array): boolean {
     const reader = new ByteReader(bytes);
     if (reader.u8() !== VERSION) reader.fail();

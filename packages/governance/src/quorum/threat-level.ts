@@ -1,11 +1,12 @@
 import type { Micros } from '@hypersync/interface';
 
-/** How much the cluster has reason to expect. */
+/** The threat level, which selects one of the `QUORUM_THRESHOLDS`. */
 export type ThreatLevel = 'normal' | 'elevated' | 'high';
 
+/** The threat levels in ascending order. */
 export const THREAT_LEVELS: readonly ThreatLevel[] = ['normal', 'elevated', 'high'];
 
-/** What a certificate must strictly exceed: two thirds ("67 %"), 75 %, 82 % of all weight. */
+/** The fraction of the total weight that a certificate must strictly exceed at each level: two thirds, 75% and 82%. */
 export const QUORUM_THRESHOLDS = {
   normal: { numerator: 2, denominator: 3 },
   elevated: { numerator: 75, denominator: 100 },
@@ -13,22 +14,51 @@ export const QUORUM_THRESHOLDS = {
 } as const satisfies Readonly<Record<ThreatLevel, { readonly numerator: number; readonly denominator: number }>>;
 
 export interface AdaptiveQuorumConfig {
-  /** Evidence counts for so many epochs, the present one among them. */
+  /**
+   * The number of epochs for which evidence counts, including the current one.
+   * @default 8
+   */
   readonly windowEpochs: number;
-  /** Members with evidence over members, parts per million, from which the level is raised. */
+  /**
+   * The fraction of members with evidence at which the level becomes `elevated`, in parts per million.
+   * @default 50000
+   */
   readonly elevatedRate: number;
+  /**
+   * The fraction at which the level becomes `high`, in parts per million.
+   * @default 150000
+   */
   readonly highRate: number;
-  /** So many members at least, or the level is not `high`: one of four is 25 %, and one alone is no conspiracy. */
+  /**
+   * Minimum number of members with evidence for the level `high`. In a small cluster, a single offender exceeds
+   * `highRate` without indicating collusion.
+   * @default 2
+   */
   readonly highMembers: number;
-  /** Epochs that must be calm and stable before the level goes one step down. */
+  /**
+   * The number of calm and stable epochs before the level drops one step.
+   * @default 4
+   */
   readonly cooldownEpochs: number;
-  /** Below this stability (parts per million) no level goes down. */
+  /**
+   * The stability below which the level does not drop, in parts per million.
+   * @default 700000
+   */
   readonly stabilityFloor: number;
-  /** Latency that is as good as any. */
+  /**
+   * The latency up to which stability is not reduced, in microseconds.
+   * @default 500000
+   */
   readonly latencyTarget: Micros;
-  /** After so long a wait, more than two thirds suffice at any level. */
+  /**
+   * The wait after which more than two thirds is enough at any level, in microseconds.
+   * @default 2000000
+   */
   readonly fallbackAfter: Micros;
-  /** Kept per member, the newest. */
+  /**
+   * The number of recent detections kept per member.
+   * @default 16
+   */
   readonly detectionsPerMember: number;
 }
 
@@ -56,14 +86,18 @@ const RANGES: { readonly [K in keyof AdaptiveQuorumConfig]: readonly [number, nu
   detectionsPerMember: [1, 1024],
 };
 
-/** Defaults filled in. Throws RangeError for a value out of range. */
+/**
+ * Fills in the defaults.
+ * @throws RangeError if a value is out of range.
+ */
 export function adaptiveQuorumConfig(config: Partial<AdaptiveQuorumConfig>): AdaptiveQuorumConfig {
   const whole = { ...DEFAULT_ADAPTIVE_QUORUM, ...config };
   for (const [key, [min, max]] of Object.entries(RANGES)) {
     const value = whole[key as keyof AdaptiveQuorumConfig];
     if (!Number.isInteger(value) || value < min || value > max)
-      throw new RangeError(`adaptiveQuorum.${key}: an integer from ${min} to ${max}, not ${value}`);
+      throw new RangeError(`adaptiveQuorum.${key} must be an integer from ${min} to ${max}, not ${value}.`);
   }
-  if (whole.elevatedRate > whole.highRate) throw new RangeError('adaptiveQuorum: elevatedRate is above highRate');
+  if (whole.elevatedRate > whole.highRate)
+    throw new RangeError('adaptiveQuorum.elevatedRate must not exceed highRate.');
   return whole;
 }

@@ -4,7 +4,7 @@ import { decayed } from '../decay.ts';
 
 const WHOLE = 1_000_000;
 
-/** What is held for or against a member; only what the log decided, or nodes would disagree. */
+/** An event that changes a member's reputation. Record only committed events, or nodes will disagree. */
 export type ReputationEvent =
   | 'proposal-decided'
   | 'vote-included'
@@ -14,7 +14,10 @@ export type ReputationEvent =
   | 'invalid-proposal'
   | 'equivocation';
 
-/** Gains close a share of the gap to the top, losses take a share of what is there: parts per million. */
+/**
+ * The effect of each event, in parts per million. A gain is a fraction of the distance to the maximum score, and a loss
+ * is a fraction of the current score.
+ */
 export const REPUTATION_EVENTS: Readonly<
   Record<ReputationEvent, { readonly gain: number } | { readonly loss: number }>
 > = {
@@ -28,13 +31,25 @@ export const REPUTATION_EVENTS: Readonly<
 };
 
 export interface ReputationConfig {
-  /** Where everybody starts, and where scores drift back to. Parts per million, as are all scores. */
+  /**
+   * The initial score, to which scores decay. All scores are in parts per million.
+   * @default 500000
+   */
   readonly neutral: number;
-  /** The distance to neutral halves in so many epochs. */
+  /**
+   * The number of epochs in which the distance to `neutral` halves.
+   * @default 32
+   */
   readonly halfLifeEpochs: number;
-  /** At most so much is gained in one epoch, whatever a member does for show. */
+  /**
+   * Maximum gain per epoch, so that a member cannot inflate its score with a burst of activity.
+   * @default 50000
+   */
   readonly gainPerEpoch: number;
-  /** The rise of a score that lies below neutral is this many times slower than half-life says: trust comes back slowly. */
+  /**
+   * Multiplies the half-life for scores below `neutral`, so that lost reputation recovers slowly.
+   * @default 4
+   */
   readonly recoveryFactor: number;
   readonly maxMembers: number;
 }
@@ -49,30 +64,32 @@ export const DEFAULT_REPUTATION: ReputationConfig = {
 
 interface Standing {
   score: number;
-  /** Up to when drift is counted in. */
+  /** The epoch up to which decay has been applied. */
   epoch: Epoch;
-  /** Gained in that epoch. */
+  /** The score gained in that epoch. */
   gained: number;
 }
 
 const VERSION = 1;
 const PREFIX = 'reputation/';
-/** The first key after all that begin with the prefix: `0` follows `/`. */
+/** The exclusive end of the prefix's key range, because `0` follows `/` in ASCII. */
 const AFTER = 'reputation0';
 
 /**
- * A score per member. After an event, `score += gain x (1 - score)` or `score -= loss x score`; in between, the distance to
- * neutral halves every half-life (four times slower from below). Exact integers, so equal events give equal scores.
- * Persistence goes through effects: `takeWrites` for a persist effect, `restore` from the durable image.
+ * Tracks a reputation score per member. An event applies `score += gain * (1 - score)` or `score -= loss * score`.
+ * Between events, the score decays towards `neutral`, by default four times more slowly from below. The arithmetic is
+ * exact, so the same events give the same scores on every node.
+ *
+ * To persist the scores, pass `takeWrites` to a persist effect and load the durable image with `restore`.
  */
 export class ReputationTracker {
   readonly #config: ReputationConfig;
   readonly #members = new Map<NodeId, Standing>();
-  /** Whose record differs from what was last written. */
+  /** Members whose record has changed since the last `takeWrites`. */
   readonly #dirty = new Set<NodeId>();
   #epoch: Epoch = 0;
 
-  /** Throws RangeError for a bad configuration. */
+  /** @throws RangeError if the configuration is invalid. */
   constructor(config: Partial<ReputationConfig> = {}) {
     this.#config = { ...DEFAULT_REPUTATION, ...config };
     const ranges = {
@@ -85,7 +102,7 @@ export class ReputationTracker {
     for (const [key, [min, max]] of Object.entries(ranges)) {
       const value = this.#config[key as keyof ReputationConfig];
       if (!Number.isInteger(value) || value < min || value > max)
-        throw new RangeError(`reputation.${key}: an integer from ${min} to ${max}, not ${value}`);
+        throw new RangeError(`reputation.${key} must be an integer from ${min} to ${max}, not ${value}.`);
     }
   }
 
@@ -93,13 +110,16 @@ export class ReputationTracker {
     return this.#epoch;
   }
 
-  /** A new epoch has begun; epochs do not go back (RangeError). O(1): drift is computed when somebody looks. */
+  /**
+   * Advances to a new epoch. Takes O(1), because decay is computed when a score is read.
+   * @throws RangeError if `epoch` is before the current epoch.
+   */
   beginEpoch(epoch: Epoch): void {
-    if (epoch < this.#epoch) throw new RangeError(`epoch ${epoch} comes after ${this.#epoch}`);
+    if (epoch < this.#epoch) throw new RangeError(`Epoch ${epoch} is before the current epoch, ${this.#epoch}.`);
     this.#epoch = epoch;
   }
 
-  /** False when there is no room for another member. */
+  /** Starts tracking a member at the neutral score. Returns false if `maxMembers` is reached. */
   track(nodeId: NodeId): boolean {
     if (this.#members.has(nodeId)) return true;
     if (this.#members.size >= this.#config.maxMembers) return false;
@@ -108,7 +128,7 @@ export class ReputationTracker {
     return true;
   }
 
-  /** The new score; null for whom nobody tracks. */
+  /** Applies an event and returns the new score, or null if the member is not tracked. */
   record(nodeId: NodeId, event: ReputationEvent): number | null {
     const known = this.#members.get(nodeId);
     if (known === undefined) return null;
@@ -136,24 +156,27 @@ export class ReputationTracker {
       : neutral - decayed(neutral - score, elapsed, halfLifeEpochs * recoveryFactor);
   }
 
-  /** Parts per million, as `WeightedVotingSystem.updateReputation` takes it; null for whom nobody tracks. */
+  /**
+   * Returns a score in parts per million, as `WeightedVotingSystem.updateReputation` expects, or null if the member is
+   * not tracked.
+   */
   scoreOf(nodeId: NodeId): number | null {
     const known = this.#members.get(nodeId);
     return known === undefined ? null : this.#drifted(known);
   }
 
-  /** In the order of their ids. */
+  /** Returns all scores, sorted by member ID. */
   scores(): readonly { readonly nodeId: NodeId; readonly score: number }[] {
     return [...this.#members.keys()].sort().map((nodeId) => ({ nodeId, score: this.scoreOf(nodeId)! }));
   }
 
-  /** False for whom nobody tracks. */
+  /** Stops tracking a member. Returns false if it was not tracked. */
   forget(nodeId: NodeId): boolean {
     this.#dirty.add(nodeId);
     return this.#members.delete(nodeId);
   }
 
-  /** What must be written for this to survive a crash; empty when nothing changed since the last call. */
+  /** Returns the writes that persist all changes since the last call. */
   takeWrites(): StoreOp[] {
     const writes = [...this.#dirty].sort().map((nodeId): StoreOp => {
       const known = this.#members.get(nodeId);
@@ -165,8 +188,8 @@ export class ReputationTracker {
   }
 
   /**
-   * Continues from what the writes built. Throws RangeError for a damaged record: the image is this node's own, and a
-   * guessed reputation would make it disagree with others.
+   * Loads the records written through `takeWrites`.
+   * @throws RangeError if a record is corrupt, because guessing a score would make this node disagree with its peers.
    */
   restore(image: DurableImage): void {
     this.#members.clear();
@@ -175,7 +198,7 @@ export class ReputationTracker {
       if (key < PREFIX || key >= AFTER) continue;
       const standing = decodeStanding(value);
       if (standing === null || this.#members.size >= this.#config.maxMembers)
-        throw new RangeError(`the record ${key} is damaged, or one too many`);
+        throw new RangeError(`Record "${key}" is damaged, or the number of records exceeds maxMembers.`);
       this.#members.set(key.slice(PREFIX.length), standing);
       this.#epoch = Math.max(this.#epoch, standing.epoch);
     }

@@ -5,10 +5,20 @@ import { checkAmount, MAX_AMOUNT, readAmount, shareOf, writeAmount } from '../am
 const WHOLE = 1_000_000;
 
 export interface StakeConfig {
+  /**
+   * The smallest stake that can be registered and that counts as active.
+   * @default 1000n
+   */
   readonly minimumStake: bigint;
-  /** What is withdrawn stays here, and can be slashed, for so many epochs: evidence comes late. */
+  /**
+   * The number of epochs for which withdrawn stake stays locked and can be slashed, because evidence may arrive late.
+   * @default 16
+   */
   readonly unbondingEpochs: number;
-  /** Kept per member, the newest. */
+  /**
+   * The number of recent history records kept per member.
+   * @default 64
+   */
   readonly historyPerMember: number;
   readonly maxMembers: number;
 }
@@ -20,13 +30,15 @@ export const DEFAULT_STAKE: StakeConfig = {
   maxMembers: 10_000,
 };
 
+/** The kind of change to an account. */
 export type StakeChange = 'registered' | 'deposited' | 'unbonding' | 'paid-out' | 'slashed';
 
+/** One entry in an account's history. */
 export interface StakeRecord {
   readonly epoch: Epoch;
   readonly change: StakeChange;
   readonly amount: bigint;
-  /** Of a slash; else empty. */
+  /** The offense for a slash, otherwise empty. */
   readonly offence: string;
 }
 
@@ -37,17 +49,17 @@ interface Unbonding {
 
 interface Account {
   bonded: bigint;
-  /** What counts in the present epoch: what was bonded when it began. */
+  /** The stake that counts in the current epoch: the amount bonded when it started. */
   active: bigint;
   unbonding: Unbonding[];
   history: StakeRecord[];
-  /** Offences that it was slashed for, oldest first. */
+  /** The offenses already slashed, oldest first. */
   slashedFor: string[];
 }
 
 const VERSION = 1;
 const PREFIX = 'stake/';
-/** The first key after all that begin with the prefix: `0` follows `/`. */
+/** The exclusive end of the prefix's key range, because `0` follows `/` in ASCII. */
 const AFTER = 'stake0';
 const CHANGES: readonly StakeChange[] = ['registered', 'deposited', 'unbonding', 'paid-out', 'slashed'];
 const MAX_UNBONDING = 256;
@@ -55,9 +67,9 @@ const MAX_SLASHES = 256;
 const MAX_OFFENCE = 128;
 
 /**
- * The books: who has bonded how much, what leaves when, and what was taken for which proof. Deposits, withdrawals and
- * slashes are operations of the log; they change what counts (`activeStakeOf`) only when the next epoch begins. Exact
- * amounts. Persistence goes through effects, as in `ReputationTracker`.
+ * Tracks each member's bonded stake, pending withdrawals and slashes in exact amounts. Apply deposits, withdrawals and
+ * slashes in log order. They affect `activeStakeOf` from the start of the next epoch. Persistence works as in
+ * `ReputationTracker`.
  */
 export class StakeManager {
   readonly #config: StakeConfig;
@@ -66,16 +78,17 @@ export class StakeManager {
   #epoch: Epoch = 0;
   #writtenEpoch: Epoch = 0;
 
-  /** Throws RangeError for a bad configuration. */
+  /** @throws RangeError if the configuration is invalid. */
   constructor(config: Partial<StakeConfig> = {}) {
     this.#config = { ...DEFAULT_STAKE, ...config };
     checkAmount(this.#config.minimumStake, 'stake.minimumStake');
-    if (this.#config.minimumStake < 1n) throw new RangeError('stake.minimumStake: at least 1, or identities are free');
+    if (this.#config.minimumStake < 1n)
+      throw new RangeError('stake.minimumStake must be at least 1, or new identities would cost nothing.');
     const ranges = { unbondingEpochs: [1, 1_000_000], historyPerMember: [1, 4096], maxMembers: [1, WHOLE] } as const;
     for (const [key, [min, max]] of Object.entries(ranges)) {
       const value = this.#config[key as keyof typeof ranges];
       if (!Number.isInteger(value) || value < min || value > max)
-        throw new RangeError(`stake.${key}: an integer from ${min} to ${max}, not ${value}`);
+        throw new RangeError(`stake.${key} must be an integer from ${min} to ${max}, not ${value}.`);
     }
   }
 
@@ -83,9 +96,12 @@ export class StakeManager {
     return this.#epoch;
   }
 
-  /** Refusals are answers: who asks may be anybody. */
+  /**
+   * Opens an account with an initial stake. A rejection is returned instead of thrown, because the request may be
+   * untrusted.
+   */
   register(nodeId: NodeId, amount: bigint): 'registered' | 'known' | 'stake-too-small' | 'full' {
-    checkAmount(amount, `stake of ${nodeId}`);
+    checkAmount(amount, `The stake of node "${nodeId}"`);
     if (this.#accounts.has(nodeId)) return 'known';
     if (amount < this.#config.minimumStake) return 'stake-too-small';
     if (this.#accounts.size >= this.#config.maxMembers) return 'full';
@@ -96,7 +112,7 @@ export class StakeManager {
   }
 
   deposit(nodeId: NodeId, amount: bigint): 'deposited' | 'unknown' | 'too-much' {
-    checkAmount(amount, `deposit of ${nodeId}`);
+    checkAmount(amount, `The deposit of node "${nodeId}"`);
     const account = this.#accounts.get(nodeId);
     if (account === undefined) return 'unknown';
     if (account.bonded + amount >= MAX_AMOUNT) return 'too-much';
@@ -105,9 +121,12 @@ export class StakeManager {
     return 'deposited';
   }
 
-  /** Leaves at least the minimum, or nothing. What leaves is paid out after `unbondingEpochs`, if it is not slashed by then. */
+  /**
+   * Starts unbonding an amount. The remaining stake must be zero or at least `minimumStake`. The amount, less any
+   * slashes, is paid out after `unbondingEpochs`.
+   */
   withdraw(nodeId: NodeId, amount: bigint): 'unbonding' | 'unknown' | 'too-much' | 'below-minimum' | 'too-many' {
-    checkAmount(amount, `withdrawal of ${nodeId}`);
+    checkAmount(amount, `The withdrawal of node "${nodeId}"`);
     const account = this.#accounts.get(nodeId);
     if (account === undefined) return 'unknown';
     const left = account.bonded - amount;
@@ -121,14 +140,18 @@ export class StakeManager {
   }
 
   /**
-   * Takes a share (parts per million) of all that is here, what is leaving included, and returns how much that was.
-   * `offence` names what was done (kind, epoch, height: 1 to 128 ASCII characters), not the proof: an offence with two
-   * proofs is slashed once.
+   * Slashes a share of a member's bonded and unbonding stake, and returns the amount taken.
+   * @param share In parts per million.
+   * @param offence Identifies the offense, for example by kind, epoch and height, in 1 to 128 printable ASCII
+   * characters. Each offense is slashed once, even if it has several proofs.
    */
   slash(nodeId: NodeId, share: number, offence: string): bigint {
     if (!Number.isInteger(share) || share < 0 || share > WHOLE)
-      throw new RangeError(`slash of ${nodeId}: an integer from 0 to ${WHOLE}, not ${share}`);
-    if (!/^[\x20-\x7e]{1,128}$/.test(offence)) throw new RangeError('an offence has 1 to 128 ASCII characters');
+      throw new RangeError(
+        `The share slashed from node "${nodeId}" must be an integer from 0 to ${WHOLE}, not ${share}.`,
+      );
+    if (!/^[\x20-\x7e]{1,128}$/.test(offence))
+      throw new RangeError('The offense must have 1 to 128 printable ASCII characters.');
     const account = this.#accounts.get(nodeId);
     if (account === undefined || account.slashedFor.includes(offence)) return 0n;
     account.slashedFor.push(offence);
@@ -145,11 +168,12 @@ export class StakeManager {
   }
 
   /**
-   * A new epoch: what is bonded now counts, what is due is paid out, and accounts with nothing left are closed. Epochs do
-   * not go back (RangeError). O(n).
+   * Starts an epoch: activates bonded stake, pays out matured withdrawals and closes empty accounts.
+   * @returns The payouts.
+   * @throws RangeError if `epoch` is before the current epoch.
    */
   beginEpoch(epoch: Epoch): readonly { readonly nodeId: NodeId; readonly amount: bigint }[] {
-    if (epoch < this.#epoch) throw new RangeError(`epoch ${epoch} comes after ${this.#epoch}`);
+    if (epoch < this.#epoch) throw new RangeError(`Epoch ${epoch} is before the current epoch, ${this.#epoch}.`);
     this.#epoch = epoch;
     const paid: { nodeId: NodeId; amount: bigint }[] = [];
     for (const [nodeId, account] of [...this.#accounts].sort(([a], [b]) => (a < b ? -1 : 1))) {
@@ -162,19 +186,19 @@ export class StakeManager {
         this.#note(nodeId, account, 'paid-out', due);
       }
       if (account.bonded > 0n || account.unbonding.length > 0) continue;
-      this.#accounts.delete(nodeId); // nothing is left: its place is free
+      this.#accounts.delete(nodeId); // the account is empty
       this.#dirty.add(nodeId);
     }
     return paid;
   }
 
-  /** What counts in this epoch; 0 below the minimum, and for strangers. */
+  /** Returns the stake that counts in this epoch, or 0 if it is below the minimum or the member is unknown. */
   activeStakeOf(nodeId: NodeId): bigint {
     const active = this.#accounts.get(nodeId)?.active ?? 0n;
     return active < this.#config.minimumStake ? 0n : active;
   }
 
-  /** What will count in the next epoch, as things stand. */
+  /** Returns the bonded stake, which becomes active in the next epoch. */
   bondedOf(nodeId: NodeId): bigint {
     return this.#accounts.get(nodeId)?.bonded ?? 0n;
   }
@@ -183,19 +207,19 @@ export class StakeManager {
     return this.#accounts.get(nodeId)?.unbonding.reduce((sum, { amount }) => sum + amount, 0n) ?? 0n;
   }
 
-  /** Of this epoch. */
+  /** Returns the total active stake in this epoch. */
   totalActive(): bigint {
     let total = 0n;
     for (const nodeId of this.#accounts.keys()) total += this.activeStakeOf(nodeId);
     return total;
   }
 
-  /** Oldest first, as far as kept. */
+  /** Returns a member's retained history, oldest first. */
   historyOf(nodeId: NodeId): readonly StakeRecord[] {
     return this.#accounts.get(nodeId)?.history ?? [];
   }
 
-  /** In the order of their ids. */
+  /** Returns the IDs of all account holders, sorted. */
   members(): readonly NodeId[] {
     return [...this.#accounts.keys()].sort();
   }
@@ -206,7 +230,7 @@ export class StakeManager {
     this.#dirty.add(nodeId);
   }
 
-  /** What must be written for this to survive a crash; empty when nothing changed since the last call. */
+  /** Returns the writes that persist all changes since the last call. */
   takeWrites(): StoreOp[] {
     const writes = [...this.#dirty].sort().map((nodeId): StoreOp => {
       const [key, account] = [`${PREFIX}${nodeId}`, this.#accounts.get(nodeId)];
@@ -219,7 +243,10 @@ export class StakeManager {
     return writes;
   }
 
-  /** Continues from what the writes built. Throws RangeError for a damaged record. */
+  /**
+   * Loads the records written through `takeWrites`.
+   * @throws RangeError if a record is corrupt.
+   */
   restore(image: DurableImage): void {
     this.#accounts.clear();
     this.#dirty.clear();
@@ -228,13 +255,13 @@ export class StakeManager {
       if (key === PREFIX) {
         const reader = new ByteReader(value);
         this.#epoch = reader.varint();
-        if (!reader.done()) throw new RangeError(`the record ${key} is damaged`);
+        if (!reader.done()) throw new RangeError(`Record "${key}" is damaged.`);
         this.#writtenEpoch = this.#epoch;
         continue;
       }
       const account = decodeAccount(value, this.#config.historyPerMember);
       if (account === null || this.#accounts.size >= this.#config.maxMembers)
-        throw new RangeError(`the record ${key} is damaged, or one too many`);
+        throw new RangeError(`Record "${key}" is damaged, or the number of records exceeds maxMembers.`);
       this.#accounts.set(key.slice(PREFIX.length), account);
     }
   }

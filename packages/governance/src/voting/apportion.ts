@@ -1,17 +1,19 @@
-/** Who is to have a part, and how much in proportion to the others (exact, not negative). */
+/** A participant and its non-negative weight before normalization. */
 export interface Claim {
   readonly id: string;
   readonly raw: bigint;
 }
 
 /**
- * Divides `total` units in proportion to the claims, nobody above `cap` units: whoever would exceed the cap gets exactly
- * the cap, and what is left goes to the others in proportion (water-filling). Whole units by largest remainder (Hamilton),
- * ties to the lower id, so the parts sum to `total` exactly and depend on nothing but the claims. Where the cap leaves too
- * little room (`cap * n < total`) all get the same, up to one unit. Claims are sorted by id and not all zero.
+ * Divides `total` units in proportion to the claims, with at most `cap` units each. The claims must be sorted by ID and
+ * not all zero.
  *
- * Time: every pass but the last caps at least one claim, and at most total / cap claims can be capped, so O(n) for a given
- * cap; the odd units at the end are given out by a partial sort.
+ * A claim that would exceed the cap gets exactly the cap, and the rest is divided among the others (water-filling).
+ * Rounding uses the largest remainder method, with ties to the lower ID, so the parts are deterministic and sum to
+ * `total`. If `cap * n <= total`, all claims get equal parts, to within one unit.
+ *
+ * Every pass but the last caps at least one claim, and at most total / cap claims can be capped. For a fixed cap, it
+ * therefore takes O(n) plus one sort of the remainders.
  */
 export function apportion(claims: readonly Claim[], total: number, cap: number): Map<string, number> {
   if (cap * claims.length <= total) return equalParts(claims, total);

@@ -6,21 +6,25 @@ export interface Vote {
   readonly choice: 'yes' | 'no' | 'abstain';
 }
 
+/** The weighted tally of a vote. */
 export interface VoteResult {
-  /** Parts per million of all weight, as are the next three. */
+  /** The weight of the yes votes, in parts per million of the total, like the next three fields. */
   readonly yes: number;
   readonly no: number;
   readonly abstain: number;
   readonly total: number;
-  /** `accepted` and `rejected` are final, whatever votes still come. */
+  /** `accepted` if more than two thirds voted yes, `rejected` if that is no longer possible, otherwise `open`. */
   readonly outcome: 'accepted' | 'rejected' | 'open';
-  /** Voted two ways; neither vote counts. In the order of their ids. */
+  /** Members that cast conflicting votes, sorted by ID. Their votes do not count. */
   readonly equivocators: readonly NodeId[];
-  /** Votes of those who have none. */
+  /** The number of votes from nodes without voting weight. */
   readonly strangers: number;
 }
 
-/** Accepted by strictly more than two thirds of all weight (not of the votes cast). Each member counts once. O(v). */
+/**
+ * Tallies votes in linear time, counting each member once. Acceptance needs strictly more than two thirds of the total
+ * weight, not of the votes cast.
+ */
 export function tallyVotes(table: WeightTable, votes: Iterable<Vote>): VoteResult {
   const choices = new Map<NodeId, Vote['choice'] | 'both'>();
   let strangers = 0;

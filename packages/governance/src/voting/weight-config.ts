@@ -1,23 +1,42 @@
-/** One whole, in parts per million: the unit of shares, scores and weights. */
+/** 100% in parts per million, the unit of shares, scores and weights. */
 export const WHOLE = 1_000_000;
 
-/** How votes are weighed. All shares in parts per million. */
+/**
+ * Settings for computing voting weights. Shares and scores are in parts per million. `DEFAULT_WEIGHTS` has the
+ * defaults.
+ */
 export interface WeightConfig {
-  /** The three shares sum to one whole. */
+  /**
+   * The shares of the total weight that come from stake, reputation and uptime. They must sum to 1,000,000, and default
+   * to 40%, 40% and 20%.
+   */
   readonly stakeShare: number;
   readonly reputationShare: number;
   readonly uptimeShare: number;
-  /** No member has more than this, or than 1/n where that is more. */
+  /**
+   * Maximum weight of one member. With n members, the effective cap is at least 1/n.
+   * @default 150000
+   */
   readonly cap: number;
-  /** Members with less have no vote. */
+  /**
+   * The stake below which a member has no vote.
+   * @default 1000n
+   */
   readonly minimumStake: bigint;
-  /** Reputation and uptime of a newcomer. */
+  /**
+   * The reputation and uptime of a newly registered member.
+   * @default 100000
+   */
   readonly initialReputation: number;
   readonly initialUptime: number;
   /**
-   * How 40 % for reputation and 20 % for uptime are divided. `stake`: in proportion to stake times score, so that a stake
-   * split over many identities weighs what it weighed before. `member`: in proportion to score alone; then every identity
-   * brings weight of its own, and an attacker gains by splitting (test/attacks.test.ts shows how much).
+   * How the reputation and uptime shares are divided among members.
+   *
+   * - `stake`: In proportion to stake times score. Splitting a stake across identities does not increase its uncapped
+   *   weight.
+   * - `member`: In proportion to score alone. Each identity then adds weight, which enables Sybil attacks.
+   *
+   * @default 'stake'
    */
   readonly scoresPer: 'member' | 'stake';
   readonly maxMembers: number;
@@ -35,24 +54,31 @@ export const DEFAULT_WEIGHTS: WeightConfig = {
   maxMembers: 10_000,
 };
 
-/** Defaults filled in. Throws RangeError for shares that are no shares of one whole, and for values out of range. */
+/**
+ * Fills in the defaults.
+ * @throws RangeError if the shares do not sum to 1,000,000 or a value is out of range.
+ */
 export function weightConfig(config: Partial<WeightConfig>): WeightConfig {
   const whole = { ...DEFAULT_WEIGHTS, ...config };
   const shares = ['stakeShare', 'reputationShare', 'uptimeShare', 'initialReputation', 'initialUptime'] as const;
   for (const key of shares) {
-    if (!isShare(whole[key])) throw new RangeError(`weights.${key}: an integer from 0 to ${WHOLE}, not ${whole[key]}`);
+    if (!isShare(whole[key]))
+      throw new RangeError(`weights.${key} must be an integer from 0 to ${WHOLE}, not ${whole[key]}.`);
   }
   if (whole.stakeShare + whole.reputationShare + whole.uptimeShare !== WHOLE)
-    throw new RangeError(`weights: stakeShare, reputationShare and uptimeShare must sum to ${WHOLE}`);
-  if (whole.stakeShare === 0) throw new RangeError('weights.stakeShare: without stake in them, identities are free');
-  if (!isShare(whole.cap) || whole.cap === 0) throw new RangeError(`weights.cap: an integer from 1 to ${WHOLE}`);
-  if (whole.minimumStake < 1n) throw new RangeError('weights.minimumStake: at least 1, or identities are free');
+    throw new RangeError(`weights.stakeShare, reputationShare and uptimeShare must sum to ${WHOLE}.`);
+  if (whole.stakeShare === 0)
+    throw new RangeError('weights.stakeShare must be positive, so that voting weight depends on stake.');
+  if (!isShare(whole.cap) || whole.cap === 0)
+    throw new RangeError(`weights.cap must be an integer from 1 to ${WHOLE}.`);
+  if (whole.minimumStake < 1n)
+    throw new RangeError('weights.minimumStake must be at least 1, or new identities would cost nothing.');
   if (!Number.isInteger(whole.maxMembers) || whole.maxMembers < 1 || whole.maxMembers > WHOLE)
-    throw new RangeError(`weights.maxMembers: an integer from 1 to ${WHOLE}`);
+    throw new RangeError(`weights.maxMembers must be an integer from 1 to ${WHOLE}.`);
   return whole;
 }
 
-/** An integer in parts per million, from none to all. */
+/** Whether a value is an integer from 0 to 1,000,000. */
 export function isShare(value: number): boolean {
   return Number.isInteger(value) && value >= 0 && value <= WHOLE;
 }

@@ -6,13 +6,13 @@ import { apportion, type Claim } from './apportion.ts';
 import { tallyVotes, type Vote, type VoteResult } from './vote-result.ts';
 import { isShare, weightConfig, WHOLE, type WeightConfig } from './weight-config.ts';
 
-/** What a member's weight is made of. Scores and weight in parts per million. */
+/** A member's voting weight and its inputs. Scores and weight are in parts per million. */
 export interface VoteWeight {
   readonly nodeId: NodeId;
   readonly stake: bigint;
   readonly reputation: number;
   readonly uptime: number;
-  /** In force since the last `calculateWeights`; 0 for those whom it left out. */
+  /** The weight from the last `calculateWeights`, or 0 if the member was not eligible then. */
   readonly weight: number;
 }
 
@@ -26,9 +26,9 @@ const VERSION = 1;
 const MAX_ID = 64;
 
 /**
- * Votes weighed by stake, reputation and uptime, with a cap. Inputs change at any time; weights only in
- * `calculateWeights`, to be called at the end of an epoch, on facts that the log decided. Exact integers throughout: the
- * weights sum to exactly one million, nobody exceeds the cap, and every node computes the same.
+ * Computes capped voting weights from stake, reputation and uptime. The inputs can change at any time, but the weights
+ * change only in `calculateWeights`. Call it at the end of an epoch, with inputs taken from the committed log. The
+ * arithmetic is exact, so the weights sum to 1,000,000, respect the cap and are the same on every node.
  */
 export class WeightedVotingSystem {
   readonly #config: WeightConfig;
@@ -36,7 +36,7 @@ export class WeightedVotingSystem {
   #table: WeightTable | null = null;
   readonly #durations: Durations;
 
-  /** Throws RangeError for a bad configuration. */
+  /** @throws RangeError if the configuration is invalid. */
   constructor(config: Partial<WeightConfig> = {}, options: { readonly stopwatch?: Stopwatch } = {}) {
     this.#config = weightConfig(config);
     this.#durations = new Durations(options.stopwatch ?? null);
@@ -50,9 +50,12 @@ export class WeightedVotingSystem {
     return this.#accounts.size;
   }
 
-  /** Refusals are answers, not errors: who asks may be anybody. A new member has no weight before `calculateWeights`. */
+  /**
+   * Registers a member, which has no weight until the next `calculateWeights`. A rejection is returned instead of
+   * thrown, because the request may be untrusted.
+   */
   registerNode(nodeId: NodeId, stake: bigint): 'registered' | 'known' | 'stake-too-small' | 'full' {
-    checkAmount(stake, `stake of ${nodeId}`);
+    checkAmount(stake, `The stake of node "${nodeId}"`);
     if (this.#accounts.has(nodeId)) return 'known';
     if (stake < this.#config.minimumStake) return 'stake-too-small';
     if (this.#accounts.size >= this.#config.maxMembers) return 'full';
@@ -61,42 +64,54 @@ export class WeightedVotingSystem {
     return 'registered';
   }
 
-  /** False for a stranger. Its weight stays in force until `calculateWeights`. */
+  /**
+   * Removes a member, whose weight applies until the next `calculateWeights`. Returns false if it is not registered.
+   */
   unregisterNode(nodeId: NodeId): boolean {
     return this.#accounts.delete(nodeId);
   }
 
-  /** `score` in parts per million; throws RangeError otherwise. False for a stranger. */
+  /**
+   * Sets a member's reputation, in parts per million. Returns false if it is not registered.
+   * @throws RangeError if the score is out of range.
+   */
   updateReputation(nodeId: NodeId, score: number): boolean {
     return this.#update(nodeId, 'reputation', score);
   }
 
-  /** `share` of the time, in parts per million; throws RangeError otherwise. False for a stranger. */
+  /**
+   * Sets a member's uptime, in parts per million. Returns false if it is not registered.
+   * @throws RangeError if the share is out of range.
+   */
   updateUptime(nodeId: NodeId, share: number): boolean {
     return this.#update(nodeId, 'uptime', share);
   }
 
   #update(nodeId: NodeId, key: 'reputation' | 'uptime', value: number): boolean {
-    if (!isShare(value)) throw new RangeError(`${key} of ${nodeId}: an integer from 0 to ${WHOLE}, not ${value}`);
+    if (!isShare(value))
+      throw new RangeError(`The ${key} of node "${nodeId}" must be an integer from 0 to ${WHOLE}, not ${value}.`);
     const account = this.#accounts.get(nodeId);
     if (account !== undefined) account[key] = value;
     return account !== undefined;
   }
 
-  /** The stake as it is now, whoever keeps the books (`StakeManager`). False for a stranger. */
+  /** Sets a member's stake, for example from `StakeManager`. Returns false if it is not registered. */
   updateStake(nodeId: NodeId, stake: bigint): boolean {
-    checkAmount(stake, `stake of ${nodeId}`);
+    checkAmount(stake, `The stake of node "${nodeId}"`);
     const account = this.#accounts.get(nodeId);
     if (account !== undefined) account.stake = stake;
     return account !== undefined;
   }
 
   /**
-   * Takes a share (parts per million) of the stake and returns how much that was. Whoever falls below the minimum has no
-   * vote from the next `calculateWeights` on.
+   * Slashes a share of a member's stake, given in parts per million, and returns the amount taken. A member that falls
+   * below the minimum loses its vote at the next `calculateWeights`.
    */
   slashStake(nodeId: NodeId, share: number): bigint {
-    if (!isShare(share)) throw new RangeError(`slash of ${nodeId}: an integer from 0 to ${WHOLE}, not ${share}`);
+    if (!isShare(share))
+      throw new RangeError(
+        `The share slashed from node "${nodeId}" must be an integer from 0 to ${WHOLE}, not ${share}.`,
+      );
     const account = this.#accounts.get(nodeId);
     if (account === undefined) return 0n;
     const taken = shareOf(account.stake, share);
@@ -104,7 +119,7 @@ export class WeightedVotingSystem {
     return taken;
   }
 
-  /** Puts new weights in force and returns those of all members, in the order of their ids. O(n). */
+  /** Recomputes the weights and returns them for all members, sorted by ID. */
   calculateWeights(): readonly VoteWeight[] {
     return this.#durations.time(() => {
       const claims = this.#claims();
@@ -115,7 +130,10 @@ export class WeightedVotingSystem {
     });
   }
 
-  /** Shares as one fraction each, all over the common denominator S * R * U. */
+  /**
+   * Returns each eligible member's uncapped weight, as a numerator over the common denominator total stake * total
+   * reputation * total uptime.
+   */
   #claims(): Claim[] {
     const { stakeShare, reputationShare, uptimeShare, minimumStake, scoresPer } = this.#config;
     const eligible = [...this.#accounts].filter(([, { stake }]) => stake >= minimumStake);
@@ -125,7 +143,7 @@ export class WeightedVotingSystem {
       return { id, stake, reputation: per * BigInt(reputation), uptime: per * BigInt(uptime) };
     });
     const sum = (key: 'stake' | 'reputation' | 'uptime'): bigint =>
-      facts.reduce((all, fact) => all + fact[key], 0n) || 1n; // where all have none of it, it decides nothing
+      facts.reduce((all, fact) => all + fact[key], 0n) || 1n; // a zero total must not zero the other terms
     const [allStake, allReputation, allUptime] = [sum('stake'), sum('reputation'), sum('uptime')];
     const perStake = BigInt(stakeShare) * allReputation * allUptime;
     const perReputation = BigInt(reputationShare) * allStake * allUptime;
@@ -136,20 +154,27 @@ export class WeightedVotingSystem {
     }));
   }
 
-  /** All members with the weights in force. */
+  /** Returns all members with their current weights, sorted by ID. */
   weights(): readonly VoteWeight[] {
     const sorted = [...this.#accounts].sort(([a], [b]) => (a < b ? -1 : 1));
     return sorted.map(([nodeId, account]) => ({ nodeId, ...account, weight: this.#table?.weightOf(nodeId) ?? 0 }));
   }
 
-  /** The weights in force, as mechanisms take them; null before the first `calculateWeights` and where nobody has a vote. */
+  /**
+   * Returns the current weights as a `WeightTable`, or null before the first `calculateWeights` or if no member has a
+   * vote.
+   */
   weightTable(): WeightTable | null {
     return this.#table;
   }
 
-  /** O(v). Throws RangeError while no weights are in force. */
+  /**
+   * Tallies votes with the current weights, in linear time.
+   * @throws RangeError if there are no weights.
+   */
   calculateVoteResult(votes: Iterable<Vote>): VoteResult {
-    if (this.#table === null) throw new RangeError('no weights are in force: call calculateWeights first');
+    if (this.#table === null)
+      throw new RangeError('There are no voting weights. Register a node and call calculateWeights() first.');
     return tallyVotes(this.#table, votes);
   }
 
@@ -161,26 +186,31 @@ export class WeightedVotingSystem {
       {
         name: 'weighted_voting_total_stake',
         type: 'gauge',
-        help: 'Stake of all registered nodes.',
+        help: 'Total stake of all registered nodes.',
         value: Number(stake),
       },
-      { name: 'weighted_voting_eligible_voters', type: 'gauge', help: 'Nodes that have a vote.', value: voters },
+      {
+        name: 'weighted_voting_eligible_voters',
+        type: 'gauge',
+        help: 'Number of nodes with voting weight.',
+        value: voters,
+      },
       {
         name: 'weighted_voting_avg_weight',
         type: 'gauge',
-        help: 'Average share of a vote, 0 to 1.',
+        help: 'Average fraction of the total voting weight per voter, from 0 to 1.',
         value: voters === 0 ? 0 : 1 / voters,
       },
       {
         name: 'weighted_voting_calc_duration_seconds',
         type: 'histogram',
-        help: 'Time to calculate all weights.',
+        help: 'Time taken to calculate all voting weights, in seconds.',
         value: this.#durations.distribution(),
       },
     ];
   }
 
-  /** Canonical bytes of the whole state. */
+  /** Encodes the state canonically. */
   encode(): Uint8Array {
     return new ByteWriter(64 * this.#accounts.size + 16)
       .u8(VERSION)
@@ -192,7 +222,10 @@ export class WeightedVotingSystem {
       .finish();
   }
 
-  /** False, and unchanged, unless the bytes come from `encode` and fit the configuration. */
+  /**
+   * Restores the state from `encode`. Returns false and changes nothing if the bytes are invalid or do not match the
+   * configuration.
+   */
   restore(bytes: Uint8Array): boolean {
     const reader = new ByteReader(bytes);
     if (reader.u8() !== VERSION) reader.fail();
@@ -226,7 +259,7 @@ export class WeightedVotingSystem {
   }
 }
 
-/** Weights in force sum to one whole, or there are none. */
+/** Decodes the current weights, which must be empty or sum to 1,000,000. */
 function readTable(reader: ByteReader, max: number): WeightTable | null {
   let [previous, sum] = ['', 0];
   const members = reader.list(max, (r) => {
