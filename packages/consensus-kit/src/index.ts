@@ -75,7 +75,7 @@ export {
   readEntries,
   stateOf,
   writeEntries,
-} from './convergence/heritage.ts';
+} from './convergence/state-transfer.ts';
 export { FrontierCut } from './convergence/frontier-cut.ts';
 export { StableOutput } from './convergence/stable-output.ts';
 export { SessionTable } from './convergence/session-table.ts';

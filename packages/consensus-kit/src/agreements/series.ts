@@ -18,7 +18,7 @@ import { ServingBudget } from '../operations/serving-budget.ts';
 import { StateWriter } from '../state-writer.ts';
 import type { Agreement } from './agreement.ts';
 import { AgreementWindow, STOP_ROUND } from './agreement-window.ts';
-import { AskTimer } from './ask-timer.ts';
+import { AskTimer } from './status-timer.ts';
 import { readSeries, writes } from './durable-series.ts';
 import { EpochStop } from './epoch-stop.ts';
 import { decodeSeriesMessage, encodeSeriesMessage, type SeriesMessage } from './messages.ts';

@@ -2,7 +2,7 @@ import type { Epoch, Member, NodeId } from '@hypersync/interface';
 import { signedBytes, type Signed } from '../authenticator.ts';
 import { ByteReader, ByteWriter } from '../codec.ts';
 import { WeightTable } from '../weights.ts';
-import { bundleIdFrom, leavesOf, MAX_OPERATIONS, operationLeaf, type Bundle } from './bundle.ts';
+import { bundleIdFrom, leavesOf, MAX_OPERATIONS, operationLeaf, type Bundle } from './signed-batch.ts';
 import { hashKey } from './hash-key.ts';
 import { pathsOf, rootFrom } from './hash-tree.ts';
 

@@ -16,10 +16,10 @@ export {
   type BundleLimits,
   type Operation,
   type OperationKind,
-} from './bundle.ts';
+} from './signed-batch.ts';
 export { certifierOf, isProven, type DecisionClaim, type ProofRules } from './decision-certificate.ts';
-export { BundlePool } from './bundle-pool.ts';
-export { ClientDesk, type ClientDeskOptions } from './client-desk.ts';
+export { BundlePool } from './signed-batch-pool.ts';
+export { ClientDesk, type ClientDeskOptions } from './request-tracker.ts';
 export { hashKey, hashList } from './hash-key.ts';
 export { decodeStopSign, encodeStopSign, Ledger, ORIGIN_WINDOW, type Applied, type LedgerOptions } from './ledger.ts';
 export { Inbox } from './inbox.ts';

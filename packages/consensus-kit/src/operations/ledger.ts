@@ -2,7 +2,7 @@ import type { Epoch, NodeId, StopSign } from '@hypersync/interface';
 import { ByteReader, ByteWriter } from '../codec.ts';
 import type { StateWriter } from '../state-writer.ts';
 import { hashKey } from './hash-key.ts';
-import { retryKey, retryKeysOf, type Bundle, type Operation } from './bundle.ts';
+import { retryKey, retryKeysOf, type Bundle, type Operation } from './signed-batch.ts';
 import { Sessions } from './sessions.ts';
 
 /**

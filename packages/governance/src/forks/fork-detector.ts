@@ -2,7 +2,7 @@ import type { NodeId } from '@hypersync/interface';
 import { ByteReader, ByteWriter, type StateWriter } from '@hypersync/consensus-kit';
 import { Durations, type Metric, type Stopwatch } from '../metrics.ts';
 import type { ForkInfo, Replay, Vertex } from './branch.ts';
-import { Lane, type LaneLimits, type VertexRefusal } from './lane.ts';
+import { Lane, type LaneLimits, type VertexRefusal } from './fork-tree.ts';
 import { isVertex } from './vertex-tree.ts';
 
 export interface ForkDetectorOptions {

@@ -2,7 +2,7 @@ import type { Epoch, Input, Member, Micros, Misbehaviour, NodeId } from '@hypers
 import type { StateWriter, WeightTable } from '@hypersync/consensus-kit';
 import { AuditTrail, type AuditEntry } from './audit-trail.ts';
 import { guardConfig, type GuardConfig } from './config.ts';
-import { digestOf, Docket, type Conviction } from './docket.ts';
+import { digestOf, Docket, type Conviction } from './evidence-register.ts';
 import {
   decodeEvidence,
   encodeEvidence,
@@ -14,7 +14,7 @@ import {
   type Evidence,
   type SignedStatement,
 } from './evidence.ts';
-import { Inquiries, type Inquiry } from './inquiries.ts';
+import { Inquiries, type Inquiry } from './evidence-checks.ts';
 import { ReplayWindow } from './replay-window.ts';
 import { SilenceWatch } from './silence-watch.ts';
 import { StatementMemory, type Slot } from './statement-memory.ts';

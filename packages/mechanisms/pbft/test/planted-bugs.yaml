@@ -188,7 +188,7 @@
   run: { nodes: 4, attackers: [equivocating], seal: true }
 
 - id: accused-is-convicted
-  file: ../../governance/src/guard/docket.ts
+  file: ../../governance/src/guard/evidence-register.ts
   anchor: "if (valid !== true || this.isConvicted(evidence.culprit)) continue;"
   replacement: "if (this.isConvicted(evidence.culprit)) continue;"
   story: >-

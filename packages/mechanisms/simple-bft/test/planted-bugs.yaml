@@ -121,7 +121,7 @@
   replacement: "s.ballots.forgetUpTo(s.iteration);"
   story: "Ballots of heights that are still open are forgotten with those below the tip: the node votes there once more."
 - id: accused-is-convicted
-  file: ../../governance/src/guard/docket.ts
+  file: ../../governance/src/guard/evidence-register.ts
   anchor: "if (valid !== true || this.isConvicted(evidence.culprit)) continue;"
   replacement: "if (this.isConvicted(evidence.culprit)) continue;"
   story: >-
@@ -135,7 +135,7 @@
     A node ignores its own accusations in the log, so it starts the next epoch with different members than its peers.
   run: { nodes: 4, attackers: [equivocating], seal: true }
 - id: more-said-than-pools-hold
-  file: ../../consensus-kit/src/operations/client-desk.ts
+  file: ../../consensus-kit/src/operations/request-tracker.ts
   anchor: "return this.#nextNumber - oldest < ORIGIN_WINDOW && bytes < ORIGIN_BYTES / 2;"
   replacement: "return this.#nextNumber - oldest < ORIGIN_WINDOW;"
   story: >-

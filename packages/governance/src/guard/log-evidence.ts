@@ -1,7 +1,7 @@
 import type { Epoch, Micros, NodeId } from '@hypersync/interface';
 import type { Authenticator, ClientDesk, EffectsBuilder, Ledger } from '@hypersync/consensus-kit';
 import type { ByzantineGuard } from './byzantine-guard.ts';
-import type { Inquiry } from './inquiries.ts';
+import type { Inquiry } from './evidence-checks.ts';
 
 /** The parts of a total-order mechanism's state that are needed to seal an epoch. */
 export interface Sealing {

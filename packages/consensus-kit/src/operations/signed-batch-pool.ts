@@ -2,7 +2,7 @@ import type { NodeId } from '@hypersync/interface';
 import type { Signed } from '../authenticator.ts';
 import { sameBytes } from '../codec.ts';
 import type { StateWriter } from '../state-writer.ts';
-import { bundleSigned, type Bundle } from './bundle.ts';
+import { bundleSigned, type Bundle } from './signed-batch.ts';
 import { ORIGIN_BYTES, ORIGIN_WINDOW, type Ledger } from './ledger.ts';
 
 /**

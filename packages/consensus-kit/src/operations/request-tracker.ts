@@ -13,7 +13,7 @@ import {
   type Bundle,
   type BundleLimits,
   type Operation,
-} from './bundle.ts';
+} from './signed-batch.ts';
 import { hashKey } from './hash-key.ts';
 import { encodeStopSign, ORIGIN_BYTES, ORIGIN_WINDOW, type Applied, type Ledger } from './ledger.ts';
 
