@@ -14,12 +14,12 @@ export interface AuthorshipOptions {
 }
 
 /** An item created by this node, with its signature. The signature is empty if signing is disabled. */
-export interface Made<T> {
+export interface Authored<T> {
   readonly item: T;
   readonly signature: Uint8Array;
 }
 
-export interface Examined<M> {
+export interface VerifiedMessage<M> {
   readonly from: NodeId;
   readonly message: M;
   readonly isGenuine: boolean;
@@ -40,7 +40,7 @@ interface Held<M> {
 
 /** Per-peer limits on verifications in flight and on the bytes of waiting messages. Excess messages are dropped. */
 const QUEUE = 2_048;
-const MOST_HELD = 16 * 1024 * 1024;
+const MAX_HELD_BYTES = 16 * 1024 * 1024;
 const EMPTY = new Uint8Array(0);
 
 /**
@@ -71,7 +71,7 @@ export class Authorship<T, M> {
   /**
    * Requests a signature for a new item, which `signed` returns later. If signing is disabled, returns the item now.
    */
-  make(port: CryptoPort, item: T, statementOf: (item: T) => Uint8Array): readonly Made<T>[] {
+  make(port: CryptoPort, item: T, statementOf: (item: T) => Uint8Array): readonly Authored<T>[] {
     if (!this.#options.signs) return [{ item, signature: EMPTY }];
     const statement = statementOf(item);
     const token = port.sign(this.#authenticator.signedBytes(statement));
@@ -80,10 +80,10 @@ export class Authorship<T, M> {
   }
 
   /** Handles a `signed` input and returns the items that are now ready, in order. Unknown tokens are ignored. */
-  signed(token: Token, signature: Uint8Array): readonly Made<T>[] {
+  signed(token: Token, signature: Uint8Array): readonly Authored<T>[] {
     if (!this.#waiting.some((waiting) => waiting.token === token)) return [];
     const waiting = this.#waiting.map((each) => (each.token === token ? { ...each, signature } : each));
-    const ready: Made<T>[] = [];
+    const ready: Authored<T>[] = [];
     for (const each of waiting) {
       if (each.signature === null) break;
       ready.push({ item: each.item, signature: each.signature });
@@ -107,7 +107,7 @@ export class Authorship<T, M> {
     const statements = this.#options.signs ? statementsIn(message) : [];
     if (statements.length === 0) return true;
     const held = (this.#heldBytes.get(from) ?? 0) + bytes;
-    const isFlood = held > MOST_HELD || statements.some(({ signature }) => signature.length === 0);
+    const isFlood = held > MAX_HELD_BYTES || statements.some(({ signature }) => signature.length === 0);
     const tag = new ByteWriter(8).varint(this.#nextHeld).finish();
     const verdict = isFlood ? undefined : this.#authenticator.verifyGroup(port, from, tag, statements);
     if (verdict === null) {
@@ -124,7 +124,7 @@ export class Authorship<T, M> {
    * Handles a `verified` input. Returns the held message and its result once all its statements are checked, otherwise
    * null. Unknown tokens are ignored.
    */
-  verified(token: Token, valid: boolean): Examined<M> | null {
+  verified(token: Token, valid: boolean): VerifiedMessage<M> | null {
     const verdict = this.#authenticator.verified(token, valid);
     if (verdict?.kind !== 'group') return null;
     const id = new ByteReader(verdict.tag).varint();

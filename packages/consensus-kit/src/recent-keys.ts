@@ -3,14 +3,14 @@
  * makes each lookup of the first key skip all the deleted slots.
  */
 export class RecentKeys {
-  readonly #most: number;
+  readonly #capacity: number;
   readonly #known = new Set<string>();
   /** The keys in insertion order, starting at index `#first`. */
   #order: string[] = [];
   #first = 0;
 
-  constructor(most: number) {
-    this.#most = most;
+  constructor(capacity: number) {
+    this.#capacity = capacity;
   }
 
   has(key: string): boolean {
@@ -22,9 +22,9 @@ export class RecentKeys {
     if (this.#known.has(key)) return;
     this.#known.add(key);
     this.#order.push(key);
-    if (this.#known.size <= this.#most) return;
+    if (this.#known.size <= this.#capacity) return;
     this.#known.delete(this.#order[this.#first]!);
-    if (++this.#first < this.#most) return;
+    if (++this.#first < this.#capacity) return;
     this.#order = this.#order.slice(this.#first);
     this.#first = 0;
   }
@@ -35,7 +35,7 @@ export class RecentKeys {
   }
 
   clone(): RecentKeys {
-    const copy = new RecentKeys(this.#most);
+    const copy = new RecentKeys(this.#capacity);
     copy.#order = this.#order.slice(this.#first);
     for (const key of copy.#order) copy.#known.add(key);
     return copy;

@@ -3,24 +3,24 @@ import { describe, expect, it } from 'vitest';
 import type { Outcome, Ticket } from '@hypersync/interface';
 import {
   Authenticator,
-  BundlePool,
+  SignedBatchPool,
   ByteReader,
   ByteWriter,
   certifierOf,
-  ClientDesk,
+  RequestTracker,
   EffectsBuilder,
   encodeStopSign,
   Inbox,
   isProven,
   Ledger,
-  makeBundle,
+  makeSignedBatch,
   ORIGIN_WINDOW,
-  readBundle,
+  readSignedBatch,
   ServingBudget,
   StateWriter,
-  writeBundle,
-  type Bundle,
-  type ClientDeskOptions,
+  writeSignedBatch,
+  type SignedBatch,
+  type RequestTrackerOptions,
   type Operation,
 } from '../src/index.ts';
 
@@ -31,8 +31,8 @@ function append(text: string, session = 0, sequence = 0): Operation {
   return { kind: 'append', session, sequence, value: bytes(text) };
 }
 
-function bundle(origin: string, number: number, operations: Operation[], incarnation = 1): Bundle {
-  return makeBundle(origin, incarnation, number, operations, new Uint8Array([number & 0xff]));
+function batch(origin: string, number: number, operations: Operation[], incarnation = 1): SignedBatch {
+  return makeSignedBatch(origin, incarnation, number, operations, new Uint8Array([number & 0xff]));
 }
 
 function fingerprint(part: { writeTo(state: StateWriter): void }): string {
@@ -42,7 +42,7 @@ function fingerprint(part: { writeTo(state: StateWriter): void }): string {
 }
 
 describe('certificates of single operations', () => {
-  /** A mechanism whose proof is the list of bundle ids itself. */
+  /** A mechanism whose proof is the list of batch ids itself. */
   const rules = {
     domain: () => 'test',
     read: (proof: Uint8Array) => ({ bundleIds: new ByteReader(proof).list(9, (r) => r.raw(32)), statements: [] }),
@@ -50,14 +50,14 @@ describe('certificates of single operations', () => {
   const believed = (certificate: Uint8Array, value: Uint8Array): Promise<boolean> =>
     isProven(rules, { epoch: 1, members: [{ id: 'a', weight: 1 }], value, certificate, verify: () => true });
 
-  it('prove each operation of a bundle of any size, and none that is not in it', async () => {
+  it('prove each operation of a batch of any size, and none that is not in it', async () => {
     await fc.assert(
       fc.asyncProperty(fc.integer({ min: 1, max: 40 }), fc.nat(), async (size, any) => {
         const operations = Array.from({ length: size }, (_, i) => append(`value ${i}`, i, i));
         const place = any % size;
-        const one = bundle('a', 3, operations);
+        const one = batch('a', 3, operations);
         const proof = new ByteWriter()
-          .list([bundle('b', 1, [append('x')]), one], (w, { id }) => void w.raw(id))
+          .list([batch('b', 1, [append('x')]), one], (w, { id }) => void w.raw(id))
           .finish();
         const certificate = certifierOf(proof, one)(place);
         expect(await believed(certificate, operations[place]!.value)).toBe(true);
@@ -67,7 +67,7 @@ describe('certificates of single operations', () => {
     );
   });
 
-  it('cost a large bundle about as much as hashing it, not that for each operation', () => {
+  it('cost a large batch about as much as hashing it, not that for each operation', () => {
     const operations = Array.from({ length: 1024 }, (_, i) => append(`value ${i}`));
     const least = (work: () => unknown): number => {
       const times = Array.from({ length: 5 }, () => {
@@ -77,13 +77,13 @@ describe('certificates of single operations', () => {
       });
       return Math.min(...times);
     };
-    const large = bundle('a', 1, operations);
+    const large = batch('a', 1, operations);
     const certifying = least(() => [...operations.keys()].map(certifierOf(bytes('proof'), large)));
-    expect(certifying / least(() => bundle('a', 1, operations))).toBeLessThan(50);
+    expect(certifying / least(() => batch('a', 1, operations))).toBeLessThan(50);
   });
 
   it('are empty where there is no proof, and prove nothing', async () => {
-    expect(certifierOf(new Uint8Array(0), bundle('a', 1, [append('x')]))(0)).toEqual(new Uint8Array(0));
+    expect(certifierOf(new Uint8Array(0), batch('a', 1, [append('x')]))(0)).toEqual(new Uint8Array(0));
     expect(await believed(new Uint8Array(0), bytes('x'))).toBe(false);
   });
 
@@ -98,34 +98,34 @@ describe('certificates of single operations', () => {
 
 describe('bundles', () => {
   it('read back as they were written, with the same id', () => {
-    const original = bundle('a', 7, [append('x', 3, 9), { ...append(''), kind: 'read' }]);
+    const original = batch('a', 7, [append('x', 3, 9), { ...append(''), kind: 'read' }]);
     const writer = new ByteWriter();
-    writeBundle(writer, original);
+    writeSignedBatch(writer, original);
     const reader = new ByteReader(writer.finish());
-    const copy = readBundle(reader, LIMITS);
+    const copy = readSignedBatch(reader, LIMITS);
     expect(reader.done()).toBe(true);
     expect(copy).toEqual(original);
   });
 
   it.each([
     ['a value above the limit', [append('x'.repeat(101))], 1, 'a'],
-    ['more than a bundle may hold', Array.from({ length: 20 }, () => append('x'.repeat(90))), 1, 'a'],
+    ['more than a batch may hold', Array.from({ length: 20 }, () => append('x'.repeat(90))), 1, 'a'],
     ['no operation', [], 1, 'a'],
     ['number zero', [append('x')], 0, 'a'],
     ['no origin', [append('x')], 1, ''],
   ])('refuses %s', (_what, operations, number, origin) => {
     const writer = new ByteWriter();
-    writeBundle(writer, bundle(origin, number, operations));
+    writeSignedBatch(writer, batch(origin, number, operations));
     const reader = new ByteReader(writer.finish());
-    readBundle(reader, LIMITS);
+    readSignedBatch(reader, LIMITS);
     expect(reader.ok).toBe(false);
   });
 });
 
 describe('the ledger', () => {
-  it('delivers a bundle once, however often it is decided', () => {
+  it('delivers a batch once, however often it is decided', () => {
     const ledger = new Ledger({ epoch: 1 });
-    const one = bundle('a', 1, [append('x'), append('y')]);
+    const one = batch('a', 1, [append('x'), append('y')]);
     expect(ledger.apply(one).map(({ index }) => index)).toEqual([1, 2]);
     expect(ledger.apply(one)).toEqual([]);
     expect(ledger.index).toBe(2);
@@ -133,46 +133,46 @@ describe('the ledger', () => {
 
   it('refuses a replay from beyond the window, and takes what is late within it', () => {
     const ledger = new Ledger({ epoch: 1 });
-    const early = bundle('a', 1, [append('early')]);
-    const late = bundle('a', 2, [append('late')]);
+    const early = batch('a', 1, [append('early')]);
+    const late = batch('a', 2, [append('late')]);
     ledger.apply(early);
-    ledger.apply(bundle('a', ORIGIN_WINDOW + 1, [append('far')]));
+    ledger.apply(batch('a', ORIGIN_WINDOW + 1, [append('far')]));
     expect(ledger.apply(late).length).toBe(1);
     expect(ledger.apply(early)).toEqual([]);
-    ledger.apply(bundle('a', ORIGIN_WINDOW + 2, [append('farther')]));
-    expect(ledger.isDecided(bundle('a', 2, [append('other')]))).toBe(true);
+    ledger.apply(batch('a', ORIGIN_WINDOW + 2, [append('farther')]));
+    expect(ledger.isDecided(batch('a', 2, [append('other')]))).toBe(true);
   });
 
   it('voids an older incarnation once a newer one has spoken', () => {
     const ledger = new Ledger({ epoch: 1 });
-    ledger.apply(bundle('a', 1, [append('new')], 2));
-    expect(ledger.apply(bundle('a', 5, [append('old')], 1))).toEqual([]);
-    expect(ledger.apply(bundle('b', 5, [append('other origin')], 1)).length).toBe(1);
+    ledger.apply(batch('a', 1, [append('new')], 2));
+    expect(ledger.apply(batch('a', 5, [append('old')], 1))).toEqual([]);
+    expect(ledger.apply(batch('b', 5, [append('other origin')], 1)).length).toBe(1);
   });
 
   it('recognises a client retry through another origin, but not another value under its name', () => {
     const ledger = new Ledger({ epoch: 1 });
-    ledger.apply(bundle('a', 1, [append('x', 4, 1)]));
-    expect(ledger.apply(bundle('b', 1, [append('x', 4, 1)]))[0]).toMatchObject({ result: 'duplicate', index: 1 });
-    expect(ledger.apply(bundle('b', 2, [append('forged', 4, 1)]))[0]).toMatchObject({ result: 'delivered', index: 2 });
-    expect(ledger.apply(bundle('b', 3, [append('x', 0, 0)]))[0]).toMatchObject({ result: 'delivered' });
+    ledger.apply(batch('a', 1, [append('x', 4, 1)]));
+    expect(ledger.apply(batch('b', 1, [append('x', 4, 1)]))[0]).toMatchObject({ result: 'duplicate', index: 1 });
+    expect(ledger.apply(batch('b', 2, [append('forged', 4, 1)]))[0]).toMatchObject({ result: 'delivered', index: 2 });
+    expect(ledger.apply(batch('b', 3, [append('x', 0, 0)]))[0]).toMatchObject({ result: 'delivered' });
   });
 
-  it('ends at a stop sign: nothing is delivered after it, not even from the same bundle', () => {
+  it('ends at a stop sign: nothing is delivered after it, not even from the same batch', () => {
     const ledger = new Ledger({ epoch: 1 });
     const sign = { nextEpoch: 2, metadata: bytes('m') };
     const stop: Operation = { kind: 'stop', session: 0, sequence: 0, value: encodeStopSign(sign) };
-    const results = ledger.apply(bundle('a', 1, [append('x'), stop, append('y')]));
+    const results = ledger.apply(batch('a', 1, [append('x'), stop, append('y')]));
     expect(results.map(({ result }) => result)).toEqual(['delivered', 'stopped', 'sealed']);
     expect(ledger.sealed).toEqual(sign);
-    expect(ledger.apply(bundle('b', 1, [append('z')]))).toEqual([]);
+    expect(ledger.apply(batch('b', 1, [append('z')]))).toEqual([]);
     expect(ledger.index).toBe(1);
   });
 
   it('refuses a stop sign into the past', () => {
     const ledger = new Ledger({ epoch: 3 });
     const value = encodeStopSign({ nextEpoch: 3, metadata: bytes('') });
-    const [result] = ledger.apply(bundle('a', 1, [{ kind: 'stop', session: 0, sequence: 0, value }]));
+    const [result] = ledger.apply(batch('a', 1, [{ kind: 'stop', session: 0, sequence: 0, value }]));
     expect(result?.result).toBe('invalid');
     expect(ledger.sealed).toBeNull();
   });
@@ -185,21 +185,21 @@ describe('the ledger', () => {
       sequence: 0,
       value: encodeStopSign({ nextEpoch, metadata: bytes('') }),
     });
-    ledger.apply(bundle('a', 1, [stop(2)]));
-    ledger.apply(bundle('a', 2, [stop(2)]));
-    ledger.apply(bundle('b', 1, [stop(3)]));
+    ledger.apply(batch('a', 1, [stop(2)]));
+    ledger.apply(batch('a', 2, [stop(2)]));
+    ledger.apply(batch('b', 1, [stop(3)]));
     expect(ledger.sealed).toBeNull();
-    ledger.apply(bundle('b', 2, [stop(2)]));
+    ledger.apply(batch('b', 2, [stop(2)]));
     expect(ledger.sealed?.nextEpoch).toBe(2);
   });
 
   it('reads back from its canonical encoding and goes on alike', () => {
     const ledger = new Ledger({ epoch: 1, mayStop: (origins) => origins.size >= 2 });
-    ledger.apply(bundle('b', 3, [append('x', 4, 1)]));
-    ledger.apply(bundle('a', 9, [append('y')]));
+    ledger.apply(batch('b', 3, [append('x', 4, 1)]));
+    ledger.apply(batch('a', 9, [append('y')]));
     const copy = Ledger.decode(ledger.encode(), { epoch: 1 })!;
     expect(fingerprint(copy)).toBe(fingerprint(ledger));
-    for (const one of [ledger, copy]) one.apply(bundle('b', 4, [append('x', 4, 1), append('z')]));
+    for (const one of [ledger, copy]) one.apply(batch('b', 4, [append('x', 4, 1), append('z')]));
     expect(copy.encode()).toEqual(ledger.encode());
     expect(Ledger.decode(ledger.encode().slice(1), { epoch: 1 })).toBeNull();
   });
@@ -207,47 +207,47 @@ describe('the ledger', () => {
 
 describe('the pool', () => {
   it('keeps each origin within its own room', () => {
-    const pool = new BundlePool();
+    const pool = new SignedBatchPool();
     const ledger = new Ledger({ epoch: 1 });
     const added = Array.from({ length: 40 }, (_, i) =>
-      pool.add(bundle('flood', i + 1, [append('x'.repeat(2 ** 20))]), ledger),
+      pool.add(batch('flood', i + 1, [append('x'.repeat(2 ** 20))]), ledger),
     );
     expect(added.filter(Boolean).length).toBe(7);
-    expect(pool.add(bundle('honest', 1, [append('y')]), ledger)).toBe(true);
+    expect(pool.add(batch('honest', 1, [append('y')]), ledger)).toBe(true);
   });
 
   it('serves origins in turn, each in its order, and stays within the limits', () => {
-    const pool = new BundlePool();
+    const pool = new SignedBatchPool();
     const ledger = new Ledger({ epoch: 1 });
-    for (const number of [3, 1, 2]) pool.add(bundle('a', number, [append('x')]), ledger);
-    pool.add(bundle('b', 1, [append('x')]), ledger);
-    const name = ({ origin, number }: Bundle): string => `${origin}${number}`;
+    for (const number of [3, 1, 2]) pool.add(batch('a', number, [append('x')]), ledger);
+    pool.add(batch('b', 1, [append('x')]), ledger);
+    const name = ({ origin, number }: SignedBatch): string => `${origin}${number}`;
     expect(pool.select({ bytes: 1000, count: 10 }, new Set()).map(name)).toEqual(['a1', 'b1', 'a2', 'a3']);
     expect(pool.select({ bytes: 1000, count: 10 }, new Set(), 1).map(name)[0]).toBe('b1');
     expect(pool.select({ bytes: 1000, count: 2 }, new Set()).length).toBe(2);
     expect(pool.select({ bytes: 1, count: 2 }, new Set())).toEqual([]);
     expect(
-      pool.select({ bytes: 1000, count: 9 }, new Set([pool.get(bundle('b', 1, [append('x')]).key)!.key])).length,
+      pool.select({ bytes: 1000, count: 9 }, new Set([pool.get(batch('b', 1, [append('x')]).key)!.key])).length,
     ).toBe(3);
   });
 
   it('has room for what an origin says after a restart, whatever it left undecided', () => {
-    const pool = new BundlePool();
+    const pool = new SignedBatchPool();
     const ledger = new Ledger({ epoch: 1 });
-    const large = (number: number, incarnation: number): Bundle =>
-      bundle('a', number, [append('x'.repeat(2 ** 20))], incarnation);
+    const large = (number: number, incarnation: number): SignedBatch =>
+      batch('a', number, [append('x'.repeat(2 ** 20))], incarnation);
     const before = Array.from({ length: 7 }, (_, i) => large(i + 1, 1));
     for (const one of before) expect(pool.add(one, ledger)).toBe(true);
-    expect(pool.add(bundle('a', 1, [append('y')], 2), ledger)).toBe(true);
+    expect(pool.add(batch('a', 1, [append('y')], 2), ledger)).toBe(true);
     expect(pool.size).toBe(8); // what fits beside it stays
     for (let number = 2; number <= 8; number++) expect(pool.add(large(number, 2), ledger)).toBe(true);
     expect(pool.add(before[0]!, ledger)).toBe(false);
     expect(before.some(({ key }) => pool.has(key))).toBe(false);
   });
 
-  it('vouches for a bundle that it holds only under the signature that it was verified with', () => {
-    const pool = new BundlePool();
-    const known = bundle('a', 1, [append('x')]);
+  it('vouches for a batch that it holds only under the signature that it was verified with', () => {
+    const pool = new SignedBatchPool();
+    const known = batch('a', 1, [append('x')]);
     const spoiled = { ...known, signature: new Uint8Array([99]) };
     pool.add(known, new Ledger({ epoch: 1 }));
     expect(pool.unverified([known])).toEqual([]);
@@ -255,9 +255,9 @@ describe('the pool', () => {
   });
 
   it('forgets what is decided and refuses it afterwards', () => {
-    const pool = new BundlePool();
+    const pool = new SignedBatchPool();
     const ledger = new Ledger({ epoch: 1 });
-    const one = bundle('a', 1, [append('x')]);
+    const one = batch('a', 1, [append('x')]);
     pool.add(one, ledger);
     ledger.apply(one);
     pool.prune(ledger);
@@ -266,8 +266,8 @@ describe('the pool', () => {
   });
 });
 
-describe('the client desk', () => {
-  function desk(overrides: Partial<ClientDeskOptions> = {}) {
+describe('the client tracker', () => {
+  function tracker(overrides: Partial<RequestTrackerOptions> = {}) {
     const fx = new EffectsBuilder<'total-order'>();
     const authenticator = new Authenticator<'total-order'>({
       self: 'a',
@@ -286,7 +286,7 @@ describe('the client desk', () => {
       ...overrides,
     };
     const ledger = new Ledger({ epoch: 1 });
-    const subject = new ClientDesk(options);
+    const subject = new RequestTracker(options);
     const outcomes = (): Map<Ticket, Outcome<'total-order'>> =>
       new Map(fx.take().resolve.map(({ ticket, outcome }) => [ticket, outcome]));
     const propose = (ticket: number, text: string, session = 0, sequence = 0, now = 0): void =>
@@ -296,7 +296,7 @@ describe('the client desk', () => {
         { t: 'propose', ticket, op: { kind: 'append', value: bytes(text) }, session, sequence },
         ledger,
       );
-    const bundles = (): Bundle[] => {
+    const batches = (): SignedBatch[] => {
       subject.flush(fx, authenticator);
       return fx.take().crypto.flatMap(({ token }) => {
         const statement = authenticator.signed(fx, token, new Uint8Array([1]));
@@ -304,14 +304,14 @@ describe('the client desk', () => {
         return finished === null ? [] : [finished];
       });
     };
-    return { fx, authenticator, ledger, subject, outcomes, propose, bundles };
+    return { fx, authenticator, ledger, subject, outcomes, propose, batches };
   }
 
-  it('puts what waits into one bundle and answers each ticket with its own index', () => {
-    const { fx, ledger, subject, outcomes, propose, bundles } = desk();
+  it('puts what waits into one batch and answers each ticket with its own index', () => {
+    const { fx, ledger, subject, outcomes, propose, batches } = tracker();
     propose(1, 'x');
     propose(2, 'y');
-    const [one, ...none] = bundles();
+    const [one, ...none] = batches();
     expect(none).toEqual([]);
     subject.applied(fx, one!, ledger.apply(one!));
     const answers = outcomes();
@@ -321,7 +321,7 @@ describe('the client desk', () => {
   });
 
   it('rejects what is too large, too much, unsupported or invalid', () => {
-    const { fx, ledger, subject, outcomes, propose } = desk();
+    const { fx, ledger, subject, outcomes, propose } = tracker();
     propose(1, 'x'.repeat(101));
     for (const ticket of [2, 3, 4, 5, 6]) propose(ticket, 'x');
     subject.accept(fx, 0, { t: 'read', ticket: 7, level: 'causal', key: '' }, ledger);
@@ -335,10 +335,10 @@ describe('the client desk', () => {
   });
 
   it('lets a retry join what is in hand, and answers it at once when it was decided before', () => {
-    const { fx, ledger, subject, outcomes, propose, bundles } = desk();
+    const { fx, ledger, subject, outcomes, propose, batches } = tracker();
     propose(1, 'x', 5, 1);
     propose(2, 'x', 5, 1);
-    const [one] = bundles();
+    const [one] = batches();
     expect(one!.operations.length).toBe(1);
     subject.applied(fx, one!, ledger.apply(one!));
     propose(3, 'x', 5, 1);
@@ -348,10 +348,10 @@ describe('the client desk', () => {
   });
 
   it('answers when the operation was decided through somebody else', () => {
-    const { fx, ledger, subject, outcomes, propose, bundles } = desk();
+    const { fx, ledger, subject, outcomes, propose, batches } = tracker();
     propose(1, 'x', 5, 1);
-    const [own] = bundles();
-    const other = bundle('b', 1, [append('x', 5, 1)]);
+    const [own] = batches();
+    const other = batch('b', 1, [append('x', 5, 1)]);
     subject.applied(fx, other, ledger.apply(other));
     expect(outcomes().get(1)).toMatchObject({ kind: 'committed', position: { index: 1 } });
     subject.applied(fx, own!, ledger.apply(own!));
@@ -360,9 +360,9 @@ describe('the client desk', () => {
   });
 
   it('says unknown when the time is up, and nothing more later', () => {
-    const { fx, ledger, subject, outcomes, propose, bundles } = desk();
+    const { fx, ledger, subject, outcomes, propose, batches } = tracker();
     propose(1, 'x', 0, 0, 500);
-    const [one] = bundles();
+    const [one] = batches();
     expect(subject.nextDeadline()).toBe(1500);
     subject.expire(fx, 1499);
     expect(outcomes().size).toBe(0);
@@ -374,12 +374,12 @@ describe('the client desk', () => {
   });
 
   it('rejects everything open when the epoch is sealed, but still knows what was decided before', () => {
-    const { fx, ledger, subject, outcomes, propose } = desk();
-    const before = bundle('b', 1, [append('x', 5, 1)]);
+    const { fx, ledger, subject, outcomes, propose } = tracker();
+    const before = batch('b', 1, [append('x', 5, 1)]);
     const value = encodeStopSign({ nextEpoch: 2, metadata: bytes('') });
     ledger.apply(before);
     propose(1, 'y');
-    ledger.apply(bundle('b', 2, [{ kind: 'stop', session: 0, sequence: 0, value }]));
+    ledger.apply(batch('b', 2, [{ kind: 'stop', session: 0, sequence: 0, value }]));
     subject.sealed(fx);
     propose(2, 'z');
     propose(3, 'x', 5, 1);
@@ -390,12 +390,12 @@ describe('the client desk', () => {
   });
 
   it('after an installed snapshot: what it contains is committed or unknown, the rest stays open', () => {
-    const { fx, subject, outcomes, propose, bundles } = desk();
+    const { fx, subject, outcomes, propose, batches } = tracker();
     propose(1, 'x', 5, 1);
     propose(2, 'y');
-    const [first] = bundles();
+    const [first] = batches();
     propose(3, 'z');
-    const [second] = bundles();
+    const [second] = batches();
     const theirs = new Ledger({ epoch: 1 });
     theirs.apply(first!);
     subject.installed(fx, theirs);
@@ -408,24 +408,24 @@ describe('the client desk', () => {
 
   it('rejects what would wait in more memory than there is, and takes it once there is room', () => {
     const limits = { maxValueBytes: 2 ** 20, maxBundleBytes: 2 ** 20 + 280 };
-    const { fx, ledger, subject, outcomes, propose, bundles } = desk({ limits, maxPending: 100 });
+    const { fx, ledger, subject, outcomes, propose, batches } = tracker({ limits, maxPending: 100 });
     for (let ticket = 1; ticket <= 40; ticket++) propose(ticket, 'x'.repeat(2 ** 20));
     const refused = outcomes();
     expect(refused.size).toBe(24);
     expect(refused.get(40)).toMatchObject({ kind: 'rejected', reason: 'overloaded', retryable: true });
-    for (const one of bundles()) subject.applied(fx, one, ledger.apply(one));
+    for (const one of batches()) subject.applied(fx, one, ledger.apply(one));
     propose(41, 'x'.repeat(2 ** 20));
     expect(outcomes().get(41)).toBeUndefined();
   });
 
   it('says no more than every pool has room for, and the rest once that is decided', () => {
     const limits = { maxValueBytes: 2 ** 20, maxBundleBytes: 2 ** 20 + 280 };
-    const { fx, ledger, subject, outcomes, propose, bundles } = desk({ limits, maxPending: 100 });
-    const pool = new BundlePool();
+    const { fx, ledger, subject, outcomes, propose, batches } = tracker({ limits, maxPending: 100 });
+    const pool = new SignedBatchPool();
     for (let ticket = 1; ticket <= 12; ticket++) propose(ticket, 'x'.repeat(2 ** 20));
     const committed = new Set<Ticket>();
     for (let round = 0; subject.pending > 0 && round < 20; round++) {
-      for (const one of bundles()) expect(pool.add(one, ledger)).toBe(true);
+      for (const one of batches()) expect(pool.add(one, ledger)).toBe(true);
       const [oldest] = pool.select({ bytes: 2 ** 21, count: 1 }, new Set());
       subject.applied(fx, oldest!, ledger.apply(oldest!));
       pool.prune(ledger);
@@ -435,9 +435,9 @@ describe('the client desk', () => {
   });
 
   it('clones stand alone', () => {
-    const { fx, ledger, subject, propose, bundles } = desk();
+    const { fx, ledger, subject, propose, batches } = tracker();
     propose(1, 'x', 5, 1);
-    const [one] = bundles();
+    const [one] = batches();
     const copy = subject.clone();
     expect(fingerprint(copy)).toBe(fingerprint(subject));
     subject.applied(fx, one!, ledger.apply(one!));
@@ -488,12 +488,12 @@ describe('bounds per peer', () => {
   });
 });
 
-it('a bundle that was read keeps nothing of the message that it came in', () => {
-  const sent = bundle('a', 1, [append('x'.repeat(90)), append(''), append('y'.repeat(80))]);
+it('a batch that was read keeps nothing of the message that it came in', () => {
+  const sent = batch('a', 1, [append('x'.repeat(90)), append(''), append('y'.repeat(80))]);
   const writer = new ByteWriter();
-  writeBundle(writer, sent);
+  writeSignedBatch(writer, sent);
   const message = writer.finish();
-  const read = readBundle(new ByteReader(message), LIMITS);
+  const read = readSignedBatch(new ByteReader(message), LIMITS);
   message.fill(0);
   expect(read).toEqual(sent);
 });

@@ -16,9 +16,15 @@ export {
   type SignedStatement,
 } from './guard/evidence.ts';
 export type { Slot } from './guard/statement-memory.ts';
-export type { Inquiry } from './guard/evidence-checks.ts';
-export { askOpen, decideAccusation, report, tellSealed, type OpenInquiry } from './guard/log-evidence.ts';
-export { decodeConvictions, type Conviction } from './guard/evidence-register.ts';
+export type { EvidenceCheck } from './guard/evidence-checks.ts';
+export {
+  verifyPendingEvidence,
+  decideAccusation,
+  reportMisbehaviour,
+  emitSealed,
+  type PendingEvidenceCheck,
+} from './guard/log-evidence.ts';
+export { decodeProvenFaults, type ProvenFault } from './guard/evidence-register.ts';
 export type { AuditEntry, AuditKind } from './guard/audit-trail.ts';
 export { NONCE_WINDOW } from './guard/replay-window.ts';
 export { WeightedVotingSystem, type VoteWeight } from './voting/weighted-voting-system.ts';
@@ -54,7 +60,7 @@ export type {
 } from './multisig/verification-queue.ts';
 export { ForkDetector, type ForkDetectorOptions, type VertexOutcome } from './forks/fork-detector.ts';
 export type { ChainBranch, ForkInfo, ForkStatus, Replay, Vertex } from './forks/branch.ts';
-export type { LaneLimits, VertexRefusal } from './forks/fork-tree.ts';
+export type { ForkTreeLimits, VertexRefusal } from './forks/fork-tree.ts';
 export {
   DEFAULT_REPUTATION,
   REPUTATION_EVENTS,
@@ -70,3 +76,14 @@ export {
   type StakeRecord,
 } from './standing/stake-manager.ts';
 export { commitmentTo, drawLeader, nextSeed, type SeedContribution } from './draw.ts';
+
+export {
+  type Conviction,
+  decodeConvictions,
+  type Inquiry,
+  type OpenInquiry,
+  askOpen,
+  tellSealed,
+  type LaneLimits,
+  report,
+} from './deprecated.ts';

@@ -4,7 +4,7 @@ import { StateWriter, WeightTable } from '@hypersync/consensus-kit';
 import type { Input } from '@hypersync/interface';
 import {
   ByzantineGuard,
-  decodeConvictions,
+  decodeProvenFaults,
   decodeEvidence,
   encodeEvidence,
   makeEvidence,
@@ -480,7 +480,7 @@ describe('a conviction by the mechanism itself', () => {
     guard.convict(SECOND, { ...conviction, offence: 'another', index: 9 }, proof);
     guard.convict(SECOND, { ...conviction, member: 'stranger' }, proof);
     expect(guard.votingMembers().map(({ id }) => id)).toEqual(['n0', 'n1', 'n3']);
-    expect(decodeConvictions(guard.encodeDecided())).toEqual([conviction]);
+    expect(decodeProvenFaults(guard.encodeDecided())).toEqual([conviction]);
     expect(guard.auditTrail()).toMatchObject([{ member: 'n2', kind: 'convicted', detail: 'amnesia', proof }]);
   });
 

@@ -1,5 +1,5 @@
 import { ByteReader, ByteWriter, sha256, type Signed } from '@hypersync/consensus-kit';
-import type { ConflictRule, Inquiry, SignedStatement } from '../src/index.ts';
+import type { ConflictRule, EvidenceCheck, SignedStatement } from '../src/index.ts';
 
 /** Signatures for tests: what a member's key would make of a payload. Nobody else calls it with that member's name. */
 export function signAs(signer: string, payload: Uint8Array): SignedStatement {
@@ -15,7 +15,7 @@ export function isValid({ signer, payload, signature }: Signed): boolean {
 }
 
 /** The driver's answer to an inquiry. */
-export function check(inquiry: Inquiry): boolean {
+export function check(inquiry: EvidenceCheck): boolean {
   return inquiry.statements.every(isValid);
 }
 

@@ -40,7 +40,7 @@ export class AgreementWindow {
   }
 
   /** Whether statements for `round` are accepted. False if it has been discarded or is too far ahead. */
-  listens(round: number): boolean {
+  accepts(round: number): boolean {
     return this.#agreements.has(round) || round === STOP_ROUND || this.#isAhead(round, this.last);
   }
 
@@ -77,7 +77,7 @@ export class AgreementWindow {
   lacks(peer: number, reports: readonly AgreementReport[]): boolean {
     return reports.some(({ round, said }) => {
       const heard = this.#agreements.get(round)?.heard[peer] ?? 0;
-      return said > heard && this.listens(round);
+      return said > heard && this.accepts(round);
     });
   }
 

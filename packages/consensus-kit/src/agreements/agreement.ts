@@ -12,7 +12,7 @@ export class Agreement {
   readonly protocol: AgreementProtocol;
   readonly #limits: StatementLimits;
   readonly #self: number;
-  readonly #said: Uint8Array[] = [];
+  readonly #sent: Uint8Array[] = [];
   #durable = 0;
   readonly #heard: number[];
 
@@ -29,8 +29,8 @@ export class Agreement {
     return this.#durable;
   }
 
-  get said(): number {
-    return this.#said.length;
+  get sent(): number {
+    return this.#sent.length;
   }
 
   /** The number of statements received from each member. This member's own statements count once they are durable. */
@@ -41,9 +41,9 @@ export class Agreement {
   /** Returns this member's durable statements from number `first`, up to `bytes` in total but at least one. */
   batch(first: number, bytes: number): readonly Uint8Array[] {
     let [end, size] = [first, 0];
-    while (end < this.#durable && (end === first || size + this.#said[end]!.length <= bytes))
-      size += this.#said[end++]!.length;
-    return this.#said.slice(first, end);
+    while (end < this.#durable && (end === first || size + this.#sent[end]!.length <= bytes))
+      size += this.#sent[end++]!.length;
+    return this.#sent.slice(first, end);
   }
 
   /** Replays all of this member's statements from before a restart. */
@@ -51,21 +51,21 @@ export class Agreement {
     for (const [i, statement] of statements.entries())
       if (!this.protocol.recall(statement))
         throw new RangeError(`Statement ${i} of agreement ${this.round} in the durable image is invalid.`);
-    this.#said.push(...statements);
-    this.makeDurable(now, this.#said.length);
+    this.#sent.push(...statements);
+    this.makeDurable(now, this.#sent.length);
   }
 
   /** Takes the protocol's new statements and appends them. Returns them with the number of the first one. */
   collect(): { readonly first: number; readonly statements: readonly Uint8Array[] } {
-    const first = this.#said.length;
+    const first = this.#sent.length;
     const statements = this.protocol.takeStatements();
-    this.#said.push(...statements);
+    this.#sent.push(...statements);
     return { first, statements };
   }
 
   /** Marks this member's first `count` statements as durable and passes them back to the protocol. */
   makeDurable(now: Micros, count: number): void {
-    while (this.#durable < count) this.protocol.hear(now, this.#self, this.#said[this.#durable++]!);
+    while (this.#durable < count) this.protocol.hear(now, this.#self, this.#sent[this.#durable++]!);
     this.#heard[this.#self] = this.#durable;
   }
 
@@ -78,28 +78,28 @@ export class Agreement {
     from: number,
     first: number,
     statements: readonly Uint8Array[],
-  ): { readonly news: number; readonly gap: boolean; readonly bad: number } {
+  ): { readonly added: number; readonly gap: boolean; readonly bad: number } {
     const known = this.#heard[from]!;
-    if (first > known) return { news: 0, gap: true, bad: 0 };
+    if (first > known) return { added: 0, gap: true, bad: 0 };
     let bad = 0;
     const fresh = statements.slice(known - first, this.#limits.statements - first);
     for (const statement of fresh) {
       this.#heard[from]!++;
       if (!this.protocol.hear(now, from, statement)) bad++;
     }
-    return { news: fresh.length, gap: false, bad };
+    return { added: fresh.length, gap: false, bad };
   }
 
   clone(): Agreement {
     const copy = new Agreement(this.round, this.protocol.clone(), this.#heard.length, this.#self, this.#limits);
-    copy.#said.push(...this.#said);
+    copy.#sent.push(...this.#sent);
     copy.#durable = this.#durable;
     for (const [i, count] of this.#heard.entries()) copy.#heard[i] = count;
     return copy;
   }
 
   writeTo(state: StateWriter): void {
-    state.data([this.round, this.#said, this.#durable, this.#heard]);
+    state.data([this.round, this.#sent, this.#durable, this.#heard]);
     this.protocol.writeTo(state);
   }
 }

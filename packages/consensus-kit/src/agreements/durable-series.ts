@@ -32,12 +32,12 @@ function roundKey(round: number): string {
  * Computes a record's checksum. A member that replayed a corrupted record would contradict its earlier statements,
  * which peers cannot distinguish from Byzantine behavior.
  */
-function checkOf(key: string, value: Uint8Array): Uint8Array {
+function checksumOf(key: string, value: Uint8Array): Uint8Array {
   return sha256(new ByteWriter(value.length + 32).string(key).raw(value).finish()).subarray(0, CHECK_BYTES);
 }
 
 function put(key: string, value: Uint8Array): StoreOp {
-  const sealed = new ByteWriter(value.length + CHECK_BYTES).raw(value).raw(checkOf(key, value)).finish();
+  const sealed = new ByteWriter(value.length + CHECK_BYTES).raw(value).raw(checksumOf(key, value)).finish();
   return { op: 'put', key, value: sealed };
 }
 
@@ -60,7 +60,7 @@ export const writes = {
  * @throws RangeError if the image is corrupt or belongs to another member, epoch or configuration.
  */
 export function readSeries(stored: DurableImage, identity: string): DurableSeries {
-  const image = new Map([...stored].map(([key, value]) => [key, unsealed(key, value)]));
+  const image = new Map([...stored].map(([key, value]) => [key, verifyRecord(key, value)]));
   const owner = image.get('owner');
   const statements = new Map<number, Uint8Array[]>();
   for (const [key, value] of image) {
@@ -87,10 +87,10 @@ export function readSeries(stored: DurableImage, identity: string): DurableSerie
   };
 }
 
-function unsealed(key: string, bytes: Uint8Array): Uint8Array {
+function verifyRecord(key: string, bytes: Uint8Array): Uint8Array {
   const value = bytes.slice(0, Math.max(0, bytes.length - CHECK_BYTES));
   const check = bytes.subarray(value.length);
-  const expected = checkOf(key, value);
+  const expected = checksumOf(key, value);
   if (check.length !== CHECK_BYTES || check.some((byte, i) => byte !== expected[i])) throw damaged(key);
   return value;
 }

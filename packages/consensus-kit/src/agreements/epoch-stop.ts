@@ -17,7 +17,7 @@ export class EpochStop {
   readonly #epoch: Epoch;
   #tickets: readonly { readonly ticket: Ticket; readonly sign: StopSign }[] = [];
   #sign: StopSign | null = null;
-  #patience: Micros = 0;
+  #graceDeadline: Micros = 0;
   #sealed = false;
 
   constructor(epoch: Epoch) {
@@ -34,11 +34,11 @@ export class EpochStop {
   }
 
   get deadline(): Micros | null {
-    return this.frozen && !this.#sealed ? this.#patience : null;
+    return this.frozen && !this.#sealed ? this.#graceDeadline : null;
   }
 
   /** Records a `stop` request. Rejects the ticket and returns false if the stop sign is invalid or too large. */
-  ask(fx: EffectsBuilder<G>, ticket: Ticket, sign: StopSign): boolean {
+  request(fx: EffectsBuilder<G>, ticket: Ticket, sign: StopSign): boolean {
     if (sign.nextEpoch <= this.#epoch) fx.reject(ticket, 'invalid');
     else if (sign.metadata.length > STOP_METADATA_BYTES) fx.reject(ticket, 'too-large');
     else {
@@ -50,7 +50,7 @@ export class EpochStop {
 
   freeze(sign: StopSign, now: Micros, retransmit: Micros): void {
     this.#sign = sign;
-    this.#patience = now + GRACE * retransmit;
+    this.#graceDeadline = now + GRACE * retransmit;
   }
 
   /** Restores the sealed state after a restart. */
@@ -60,8 +60,8 @@ export class EpochStop {
   }
 
   /** Whether this member should seal now. */
-  ripe(now: Micros, resting: boolean, othersResting: boolean): boolean {
-    return this.frozen && !this.#sealed && ((resting && othersResting) || now >= this.#patience);
+  shouldSeal(now: Micros, resting: boolean, othersResting: boolean): boolean {
+    return this.frozen && !this.#sealed && ((resting && othersResting) || now >= this.#graceDeadline);
   }
 
   /** Seals the epoch and resolves the pending `stop` requests. */
@@ -87,13 +87,13 @@ export class EpochStop {
     const copy = new EpochStop(this.#epoch);
     copy.#tickets = this.#tickets;
     copy.#sign = this.#sign;
-    copy.#patience = this.#patience;
+    copy.#graceDeadline = this.#graceDeadline;
     copy.#sealed = this.#sealed;
     return copy;
   }
 
   writeTo(state: StateWriter): void {
-    state.data([this.#sealed, this.#patience, this.#sign?.nextEpoch ?? 0, this.#sign?.metadata ?? null]);
+    state.data([this.#sealed, this.#graceDeadline, this.#sign?.nextEpoch ?? 0, this.#sign?.metadata ?? null]);
     state.list(this.#tickets, (writer, { ticket }) => writer.varint(ticket));
   }
 }

@@ -39,7 +39,7 @@ export class Outbox {
     for (const [round, agreement] of agreements) {
       const { first, statements } = agreement.collect();
       if (statements.length === 0) continue;
-      counts.set(round, agreement.said);
+      counts.set(round, agreement.sent);
       for (const [i, value] of statements.entries()) this.#writes.push(writes.statement(round, first + i, value));
       messages.push(encodeSeriesMessage({ kind: 'say', round, first, statements }));
     }

@@ -19,13 +19,13 @@ export class PeerClaims {
   readonly #self: number;
   readonly #claims: Claim[];
   /** When each peer was last sent a status in reply to its own. */
-  readonly #told: Micros[];
+  readonly #lastReply: Micros[];
 
   constructor(members: number, f: number, self: number) {
     this.#f = f;
     this.#self = self;
     this.#claims = Array.from({ length: members }, () => NOTHING);
-    this.#told = Array.from({ length: members }, () => Number.NEGATIVE_INFINITY);
+    this.#lastReply = Array.from({ length: members }, () => Number.NEGATIVE_INFINITY);
   }
 
   learn(member: number, claim: Claim): void {
@@ -48,7 +48,7 @@ export class PeerClaims {
   }
 
   /** The number of peers that are frozen, idle and not beyond agreement `last`. */
-  restingBehind(last: number): number {
+  countIdlePeers(last: number): number {
     return this.#claims.filter(
       (claim, member) => member !== this.#self && claim.frozen && claim.resting && claim.last <= last,
     ).length;
@@ -60,21 +60,21 @@ export class PeerClaims {
   }
 
   /** Rate-limits status replies. Returns true at most once per `window` for each member. */
-  mayTell(member: number, now: Micros, window: Micros): boolean {
-    if (now - this.#told[member]! < window) return false;
-    this.#told[member] = now;
+  mayReply(member: number, now: Micros, window: Micros): boolean {
+    if (now - this.#lastReply[member]! < window) return false;
+    this.#lastReply[member] = now;
     return true;
   }
 
   clone(): PeerClaims {
     const copy = new PeerClaims(this.#claims.length, this.#f, this.#self);
     for (const [i, claim] of this.#claims.entries()) copy.#claims[i] = claim;
-    for (const [i, time] of this.#told.entries()) copy.#told[i] = time;
+    for (const [i, time] of this.#lastReply.entries()) copy.#lastReply[i] = time;
     return copy;
   }
 
   writeTo(state: StateWriter): void {
     for (const { last, oldest, frozen, resting } of this.#claims) state.data([last, oldest, frozen, resting]);
-    state.data(this.#told);
+    state.data(this.#lastReply);
   }
 }

@@ -17,7 +17,7 @@ export interface Reading {
 export class Readings {
   readonly #limit: number;
   #waiting: Reading[] = [];
-  #taking: Reading | null = null;
+  #active: Reading | null = null;
 
   constructor(limit: number) {
     this.#limit = limit;
@@ -32,8 +32,8 @@ export class Readings {
   }
 
   /** The reading used in the current agreement. */
-  get taking(): Reading | null {
-    return this.#taking;
+  get active(): Reading | null {
+    return this.#active;
   }
 
   add(reading: Reading): void {
@@ -43,28 +43,28 @@ export class Readings {
   /** Makes the oldest waiting reading active and returns it, or null if none is waiting. */
   take(): Reading | null {
     const oldest = this.#waiting.shift();
-    this.#taking = oldest === undefined ? null : { ...oldest, used: true };
-    return this.#taking;
+    this.#active = oldest === undefined ? null : { ...oldest, used: true };
+    return this.#active;
   }
 
   /** Removes and returns the active reading. */
   done(): Reading | null {
-    const done = this.#taking;
-    this.#taking = null;
+    const done = this.#active;
+    this.#active = null;
     return done;
   }
 
   /** Returns the active reading to the front of the queue, because this member skipped its agreement. */
   putBack(): void {
-    if (this.#taking !== null) this.#waiting.unshift(this.#taking);
-    this.#taking = null;
+    if (this.#active !== null) this.#waiting.unshift(this.#active);
+    this.#active = null;
   }
 
   /** Removes and returns the readings that have timed out. An active one remains the input of its agreement. */
   expire(now: Micros): readonly Reading[] {
     const over = this.#waiting.filter(({ expires }) => expires <= now);
     if (over.length > 0) this.#waiting = this.#waiting.filter(({ expires }) => expires > now);
-    if (this.#taking === null || this.#taking.expires > now) return over;
+    if (this.#active === null || this.#active.expires > now) return over;
     return [this.done()!, ...over];
   }
 
@@ -76,7 +76,7 @@ export class Readings {
   }
 
   get deadline(): Micros | null {
-    const all = this.#taking === null ? this.#waiting : [this.#taking, ...this.#waiting];
+    const all = this.#active === null ? this.#waiting : [this.#active, ...this.#waiting];
     return all.reduce<Micros | null>(
       (least, { expires }) => (least === null ? expires : Math.min(least, expires)),
       null,
@@ -86,13 +86,13 @@ export class Readings {
   clone(): Readings {
     const copy = new Readings(this.#limit);
     copy.#waiting = [...this.#waiting];
-    copy.#taking = this.#taking;
+    copy.#active = this.#active;
     return copy;
   }
 
   writeTo(state: StateWriter): void {
-    const all = this.#taking === null ? this.#waiting : [this.#taking, ...this.#waiting];
-    state.bool(this.#taking !== null);
+    const all = this.#active === null ? this.#waiting : [this.#active, ...this.#waiting];
+    state.bool(this.#active !== null);
     state.list(all, (writer, { ticket, bytes, expires, used }) => void writer.data([ticket, bytes, expires, used]));
   }
 }

@@ -18,7 +18,7 @@ import { ServingBudget } from '../operations/serving-budget.ts';
 import { StateWriter } from '../state-writer.ts';
 import type { Agreement } from './agreement.ts';
 import { AgreementWindow, STOP_ROUND } from './agreement-window.ts';
-import { AskTimer } from './status-timer.ts';
+import { StatusTimer } from './status-timer.ts';
 import { readSeries, writes } from './durable-series.ts';
 import { EpochStop } from './epoch-stop.ts';
 import { decodeSeriesMessage, encodeSeriesMessage, type SeriesMessage } from './messages.ts';
@@ -56,9 +56,9 @@ export class AgreementSeries implements ConsensusMechanism<G> {
   #standing: Uint8Array;
   #output: Output | null = null;
   #outbox = new Outbox();
-  #asking: AskTimer;
+  #statusTimer: StatusTimer;
   #pauseUntil: Micros = 0;
-  #awake = false;
+  #started = false;
   #dropped = 0;
   #contradictions: number[];
 
@@ -73,7 +73,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     this.#stop = new EpochStop(options.epoch);
     this.#served = new ServingBudget(settings.retransmitMs * 1000, SERVED_BYTES);
     this.#standing = options.origin;
-    this.#asking = new AskTimer(settings.retransmitMs * 1000, settings.heartbeatMs * 1000, now);
+    this.#statusTimer = new StatusTimer(settings.retransmitMs * 1000, settings.heartbeatMs * 1000, now);
     this.#contradictions = Array.from({ length: committee.n }, () => 0);
     this.#restore(image);
   }
@@ -110,30 +110,30 @@ export class AgreementSeries implements ConsensusMechanism<G> {
 
   step(now: Micros, inputs: readonly Input<G>[]): Effects<G> {
     this.#now = Math.max(now, this.#now);
-    if (!this.#awake) this.#wake();
+    if (!this.#started) this.#start();
     for (const input of inputs) this.#handle(input);
     for (const { protocol } of this.#window.all.values())
       if (protocol.deadline !== null && protocol.deadline <= this.#now) protocol.time(this.#now);
     this.#progress();
     for (const input of inputs) if (input.t === 'read') this.#read(input.ticket, input.level);
-    for (const agreement of this.#window.all.values()) this.#accuse(agreement);
+    for (const agreement of this.#window.all.values()) this.#reportContradictions(agreement);
     this.#outbox.flush(this.#fx, this.#window.all);
-    if (this.#asking.due(this.#now, this.#busy)) this.#tell('all');
+    if (this.#statusTimer.due(this.#now, this.#busy)) this.#sendStatus('all');
     return this.#fx.take();
   }
 
   /** Runs in the first step after a start. Redelivers the last output, which the application may have missed. */
-  #wake(): void {
-    this.#awake = true;
+  #start(): void {
+    this.#started = true;
     if (this.#output !== null) this.#fx.deliver(decisionOf(this.#options, this.#output, null));
-    if (this.#stop.sealed) this.#sealAgain();
+    if (this.#stop.sealed) this.#emitSealed();
   }
 
   #handle(input: Input<G>): void {
     if (input.t === 'message') this.#message(input.from, input.bytes);
     else if (input.t === 'durable') this.#outbox.durable(this.#now, input.token, this.#window.all);
     else if (input.t === 'propose') this.#propose(input);
-    else if (input.t === 'stop') this.#askToStop(input);
+    else if (input.t === 'stop') this.#requestStop(input);
   }
 
   #propose({ ticket, op, session, sequence }: Extract<Input<G>, { t: 'propose' }>): void {
@@ -170,21 +170,21 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     const allowed = (round: number): number => (round === STOP_ROUND ? STOP_STATEMENT_BYTES : limits.bytes);
     const message = decodeSeriesMessage(bytes, committee.n, allowed);
     if (member < 0 || member === committee.self || message === null) this.#dropped++;
-    else if (message.kind === 'say') this.#heard(member, message);
-    else this.#learned(member, message);
+    else if (message.kind === 'say') this.#onStatements(member, message);
+    else this.#onStatus(member, message);
   }
 
-  #heard(from: number, { round, first, statements }: Extract<SeriesMessage, { kind: 'say' }>): void {
-    if (!this.#window.listens(round)) return;
-    const { news, bad } = this.#window.open(round).hear(this.#now, from, first, statements);
+  #onStatements(from: number, { round, first, statements }: Extract<SeriesMessage, { kind: 'say' }>): void {
+    if (!this.#window.accepts(round)) return;
+    const { added, bad } = this.#window.open(round).hear(this.#now, from, first, statements);
     this.#dropped += bad;
-    if (news > 0) this.#asking.news();
+    if (added > 0) this.#statusTimer.noteProgress();
   }
 
   /**
    * Handles a peer's status: retransmits what the peer lacks, and replies with our status if it is ahead or far behind.
    */
-  #learned(peer: number, status: Extract<SeriesMessage, { kind: 'status' }>): void {
+  #onStatus(peer: number, status: Extract<SeriesMessage, { kind: 'status' }>): void {
     this.#claims.learn(peer, status);
     const { ids, settings } = this.#options;
     const id = ids[peer]!;
@@ -195,7 +195,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     }
     const behind = status.last + 1 < this.#window.oldest; // needs a discarded agreement
     const ahead = status.last > this.#window.last || this.#window.lacks(peer, status.reports);
-    if ((behind || ahead) && this.#claims.mayTell(peer, this.#now, settings.retransmitMs * 500)) this.#tell(id);
+    if ((behind || ahead) && this.#claims.mayReply(peer, this.#now, settings.retransmitMs * 500)) this.#sendStatus(id);
   }
 
   #progress(): void {
@@ -241,7 +241,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     if (done !== null) this.#fx.resolve(done.ticket, { kind: 'committed', position: this.#position });
     this.#outbox.remember(writes.output(round, value), writes.last(round));
     this.#pauseUntil = this.#now + this.#options.settings.pauseMs * 1000;
-    this.#asking.news();
+    this.#statusTimer.noteProgress();
     this.#forget();
     return true;
   }
@@ -266,19 +266,19 @@ export class AgreementSeries implements ConsensusMechanism<G> {
       this.#outbox.remember(writes.standing(reading.bytes));
     }
     this.#window.open(last + 1).protocol.join(this.#now, this.#standing);
-    this.#asking.news();
+    this.#statusTimer.noteProgress();
   }
 
-  #askToStop({ ticket, sign }: Extract<Input<G>, { t: 'stop' }>): void {
+  #requestStop({ ticket, sign }: Extract<Input<G>, { t: 'stop' }>): void {
     this.#fx.open(ticket);
-    if (!this.#stop.ask(this.#fx, ticket, sign)) return;
+    if (!this.#stop.request(this.#fx, ticket, sign)) return;
     if (this.#stop.sealed) {
       this.#stop.answer(this.#fx, this.#position);
       return;
     }
     const { protocol } = this.#window.open(STOP_ROUND);
     if (!protocol.joined) protocol.join(this.#now, encodeStopSign(sign));
-    this.#asking.news();
+    this.#statusTimer.noteProgress();
   }
 
   #freeze(bytes: Uint8Array): void {
@@ -287,11 +287,11 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     for (const { ticket, used } of this.#readings.drain())
       if (used) this.#fx.resolve(ticket, { kind: 'unknown' });
       else this.#fx.reject(ticket, 'sealed');
-    this.#asking.hurry(this.#now);
+    this.#statusTimer.sendNow(this.#now);
   }
 
   /** True if this member knows of no agreement in progress. */
-  get #resting(): boolean {
+  get #idle(): boolean {
     const { current } = this.#window;
     return current === null || !(current.joined || current.begun);
   }
@@ -299,21 +299,21 @@ export class AgreementSeries implements ConsensusMechanism<G> {
   #seal(): void {
     const { committee } = this.#options;
     const { last } = this.#window;
-    const resting = this.#claims.restingBehind(last) + 1 >= committee.n - committee.f;
-    if (!this.#stop.ripe(this.#now, this.#resting, resting && this.#claims.provenLast <= last)) return;
+    const resting = this.#claims.countIdlePeers(last) + 1 >= committee.n - committee.f;
+    if (!this.#stop.shouldSeal(this.#now, this.#idle, resting && this.#claims.provenLast <= last)) return;
     const taking = this.#readings.done();
     if (taking !== null) this.#fx.resolve(taking.ticket, { kind: 'unknown' });
-    const sign = this.#sealAgain();
+    const sign = this.#emitSealed();
     this.#outbox.remember(writes.sealed(sign));
-    this.#asking.hurry(this.#now);
+    this.#statusTimer.sendNow(this.#now);
   }
 
-  #sealAgain(): StopSign {
+  #emitSealed(): StopSign {
     return this.#stop.seal(this.#fx, this.#position, this.#output?.value ?? new Uint8Array(0));
   }
 
   /** Reports each self-contradicting member once. Links are authenticated but not signed, so there is no proof. */
-  #accuse({ protocol }: Agreement): void {
+  #reportContradictions({ protocol }: Agreement): void {
     const { ids, committee } = this.#options;
     for (const member of protocol.takeContradicting()) {
       if (this.#contradictions[member]!++ > 0 || member === committee.self) continue;
@@ -325,24 +325,24 @@ export class AgreementSeries implements ConsensusMechanism<G> {
   /** True while there is work in progress, or this member is behind. */
   get #busy(): boolean {
     if (this.#stop.sealed) return false;
-    return !this.#resting || this.#stop.frozen || this.#outbox.waiting || this.#claims.provenLast > this.#window.last;
+    return !this.#idle || this.#stop.frozen || this.#outbox.waiting || this.#claims.provenLast > this.#window.last;
   }
 
   /** Sends this member's status, so that peers retransmit what it lacks. */
-  #tell(to: NodeId): void {
+  #sendStatus(to: NodeId): void {
     const { last, oldest } = this.#window;
     const reports = this.#window.reports((round) => this.#claims.allFinished(round));
     const { frozen } = this.#stop;
-    const status = { last, oldest, frozen, resting: this.#resting, reports };
+    const status = { last, oldest, frozen, resting: this.#idle, reports };
     this.#fx.send(to, encodeSeriesMessage({ kind: 'status', ...status }));
   }
 
   nextDeadline(): Micros | null {
-    if (!this.#awake) return this.#now;
+    if (!this.#started) return this.#now;
     const { current } = this.#window;
     const waits = current !== null && !current.joined && current.begun && !this.#stop.sealed;
     const wanted = [
-      this.#asking.deadline,
+      this.#statusTimer.deadline,
       this.#readings.deadline,
       this.#stop.deadline,
       waits ? this.#pauseUntil : null,
@@ -376,10 +376,10 @@ export class AgreementSeries implements ConsensusMechanism<G> {
   fingerprint(): Uint8Array {
     const state = new StateWriter(1024);
     state.data([this.#now, this.#standing, this.#output?.round ?? 0, this.#output?.value ?? null]);
-    state.data([this.#pauseUntil, this.#awake, this.#dropped]);
+    state.data([this.#pauseUntil, this.#started, this.#dropped]);
     state.data(this.#contradictions);
     this.#window.writeTo(state);
-    const parts = [this.#fx, this.#readings, this.#claims, this.#stop, this.#served, this.#outbox, this.#asking];
+    const parts = [this.#fx, this.#readings, this.#claims, this.#stop, this.#served, this.#outbox, this.#statusTimer];
     for (const part of parts) part.writeTo(state);
     return state.digest();
   }
@@ -395,9 +395,9 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     copy.#standing = this.#standing;
     copy.#output = this.#output;
     copy.#outbox = this.#outbox.clone();
-    copy.#asking = this.#asking.clone();
+    copy.#statusTimer = this.#statusTimer.clone();
     copy.#pauseUntil = this.#pauseUntil;
-    copy.#awake = this.#awake;
+    copy.#started = this.#started;
     copy.#dropped = this.#dropped;
     copy.#contradictions = [...this.#contradictions];
     return copy;

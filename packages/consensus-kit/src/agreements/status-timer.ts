@@ -2,10 +2,10 @@ import type { Micros } from '@hypersync/interface';
 import type { StateWriter } from '../state-writer.ts';
 
 /** Without progress, the interval between status messages doubles up to this factor. */
-const MOST_PATIENCE = 8;
+const MAX_BACKOFF = 8;
 
 /** Schedules the status messages in which a member reports what it has, so that peers retransmit what it lacks. */
-export class AskTimer {
+export class StatusTimer {
   readonly #retransmit: Micros;
   readonly #heartbeat: Micros;
   #at: Micros;
@@ -13,9 +13,9 @@ export class AskTimer {
    * The latest time for a busy member's next status, so that a peer cannot postpone it forever by sending statements.
    */
   #limit: Micros = 0;
-  #patience = 1;
+  #backoff = 1;
   #busy = false;
-  #news = false;
+  #progressed = false;
 
   constructor(retransmit: Micros, heartbeat: Micros, now: Micros) {
     this.#retransmit = retransmit;
@@ -28,42 +28,42 @@ export class AskTimer {
   }
 
   /** Records progress, which resets the backoff. */
-  news(): void {
-    this.#news = true;
+  noteProgress(): void {
+    this.#progressed = true;
   }
 
   /** Makes a status message due immediately. */
-  hurry(now: Micros): void {
+  sendNow(now: Micros): void {
     this.#at = now;
-    this.#news = false;
+    this.#progressed = false;
   }
 
   /** Returns true if a status message is due, and then schedules the next one. */
   due(now: Micros, busy: boolean): boolean {
-    if (busy && !this.#busy) this.#limit = now + MOST_PATIENCE * this.#retransmit;
+    if (busy && !this.#busy) this.#limit = now + MAX_BACKOFF * this.#retransmit;
     this.#busy = busy;
-    if (this.#news) {
-      this.#news = false;
-      this.#patience = 1;
+    if (this.#progressed) {
+      this.#progressed = false;
+      this.#backoff = 1;
       this.#at = busy ? Math.min(now + this.#retransmit, this.#limit) : now + this.#heartbeat;
     }
     if (now < this.#at) return false;
-    this.#at = now + (busy ? this.#retransmit * this.#patience : this.#heartbeat);
-    this.#limit = now + MOST_PATIENCE * this.#retransmit;
-    this.#patience = Math.min(MOST_PATIENCE, this.#patience * 2);
+    this.#at = now + (busy ? this.#retransmit * this.#backoff : this.#heartbeat);
+    this.#limit = now + MAX_BACKOFF * this.#retransmit;
+    this.#backoff = Math.min(MAX_BACKOFF, this.#backoff * 2);
     return true;
   }
 
-  clone(): AskTimer {
-    const copy = new AskTimer(this.#retransmit, this.#heartbeat, this.#at);
+  clone(): StatusTimer {
+    const copy = new StatusTimer(this.#retransmit, this.#heartbeat, this.#at);
     copy.#limit = this.#limit;
-    copy.#patience = this.#patience;
+    copy.#backoff = this.#backoff;
     copy.#busy = this.#busy;
-    copy.#news = this.#news;
+    copy.#progressed = this.#progressed;
     return copy;
   }
 
   writeTo(state: StateWriter): void {
-    state.data([this.#at, this.#limit, this.#patience, this.#busy, this.#news]);
+    state.data([this.#at, this.#limit, this.#backoff, this.#busy, this.#progressed]);
   }
 }

@@ -79,15 +79,15 @@ export class EpochEnd<G extends Guarantee> {
    * @param has The events that this member has from each member.
    */
   stop(output: StableOutput<G>, { ticket, sign, lost = [] }: InputOf<'stop'>, has: Vector): boolean {
-    const places = lost.map((id) => this.#members.indexOf(id));
-    const canBe = sign.nextEpoch > this.#epoch && !places.includes(-1) && !places.includes(this.#self);
-    if (!canBe) output.reject(ticket, 'invalid');
+    const lostIndexes = lost.map((id) => this.#members.indexOf(id));
+    const isValid = sign.nextEpoch > this.#epoch && !lostIndexes.includes(-1) && !lostIndexes.includes(this.#self);
+    if (!isValid) output.reject(ticket, 'invalid');
     else if (sign.metadata.length > STOP_METADATA_BYTES) output.reject(ticket, 'too-large');
     else {
       this.#stops = [...this.#stops, { ticket, sign }];
-      const isNews = this.#cut.freeze(this.#self, has, sign, places);
+      const changed = this.#cut.freeze(this.#self, has, sign, lostIndexes);
       this.#limits = this.#knownLimits();
-      return isNews;
+      return changed;
     }
     return false;
   }
@@ -98,11 +98,11 @@ export class EpochEnd<G extends Guarantee> {
    */
   learn(from: number, cut: FrontierCut, has: Vector): boolean {
     if (this.isLost(from)) return false;
-    const news = this.#cut.merge(cut.without(this.#self));
+    const changed = this.#cut.merge(cut.without(this.#self));
     const sign = this.#cut.sign;
     if (sign !== null) this.#cut.freeze(this.#self, has, sign);
-    if (news) this.#limits = this.#knownLimits();
-    return news;
+    if (changed) this.#limits = this.#knownLimits();
+    return changed;
   }
 
   /**

@@ -68,8 +68,8 @@ export class FrontierCut {
 
   #note(member: number, freeze: Freeze): boolean {
     const before = this.#freezes[member]!;
-    const isNews = before === null || freeze.ending.lost.length > before.ending.lost.length;
-    if (!isNews || this.#decided) return false;
+    const isNew = before === null || freeze.ending.lost.length > before.ending.lost.length;
+    if (!isNew || this.#decided) return false;
     this.#freezes = this.#freezes.with(member, freeze);
     return true;
   }
@@ -109,8 +109,8 @@ export class FrontierCut {
   /** Encodes the cut. Each distinct ending is written once, because all members usually share one. */
   writeTo(writer: ByteWriter): void {
     const endings: Ending[] = [];
-    const placeOf = (ending: Ending): number => endings.findIndex((other) => compareEndings(other, ending) === 0);
-    for (const freeze of this.#freezes) if (freeze !== null && placeOf(freeze.ending) < 0) endings.push(freeze.ending);
+    const indexOf = (ending: Ending): number => endings.findIndex((other) => compareEndings(other, ending) === 0);
+    for (const freeze of this.#freezes) if (freeze !== null && indexOf(freeze.ending) < 0) endings.push(freeze.ending);
     endings.sort(compareEndings);
     writer.bool(this.#decided);
     writer.list(endings, (inner, { sign, lost }) => {
@@ -118,7 +118,7 @@ export class FrontierCut {
       inner.list(lost, (one, member) => one.varint(member));
     });
     for (const freeze of this.#freezes) {
-      writer.varint(freeze === null ? 0 : 1 + placeOf(freeze.ending));
+      writer.varint(freeze === null ? 0 : 1 + indexOf(freeze.ending));
       if (freeze !== null) for (const counter of [freeze.counter, ...freeze.known]) writer.varint(counter);
     }
   }
@@ -144,14 +144,14 @@ export class FrontierCut {
 
   /** Merges the freezes known to `other`. Returns true if anything changed. */
   merge(other: FrontierCut): boolean {
-    let news = false;
+    let changed = false;
     if (other.#decided && !this.#decided) {
       [this.#freezes, this.#decided] = [other.#freezes, true];
       return true;
     }
     for (const [member, freeze] of other.#freezes.entries())
-      if (freeze !== null && this.#note(member, freeze)) news = true;
-    return news;
+      if (freeze !== null && this.#note(member, freeze)) changed = true;
+    return changed;
   }
 
   /** Whether this cut has information that `other` lacks. */

@@ -10,14 +10,14 @@ export const KEY_BYTES = LIMITS.keyBytes;
  * Returns the reason to reject a key, or null if it is valid. Mechanisms with keyed state share this rule, so that each
  * can import the state of any other.
  */
-export function keyRefusal(key: string): 'invalid' | 'too-large' | null {
+export function validateKey(key: string): 'invalid' | 'too-large' | null {
   if (!key.isWellFormed()) return 'invalid'; // some storage cannot represent lone surrogates
   // A UTF-16 code unit encodes to at most three bytes, so short keys need not be encoded.
   return 3 * key.length > KEY_BYTES && encodeUtf8(key).length > KEY_BYTES ? 'too-large' : null;
 }
 
 /** Describes how a mechanism exports and imports its state `H` at an epoch boundary. */
-export interface Estate<H> {
+export interface StateFormat<H> {
   /**
    * Identifies the mechanism and format. It prefixes the encoded state, so that a state in another format is rejected.
    */
@@ -37,33 +37,33 @@ export interface Estate<H> {
 }
 
 /** Encodes a state for `Sealed.state`, in the form that the hooks from `stateTransferHooks` read. */
-export function stateOf<H>(estate: Estate<H>, held: H): Uint8Array {
-  const writer = new ByteWriter(1024).string(estate.label);
-  estate.write(writer, held);
+export function encodeFinalState<H>(format: StateFormat<H>, held: H): Uint8Array {
+  const writer = new ByteWriter(1024).string(format.label);
+  format.write(writer, held);
   return writer.finish();
 }
 
 /** Builds a plugin's state export and import hooks (`Heritage`) from a state format. */
-export function heritageOf<H>(estate: Estate<H>): Heritage {
+export function stateTransferHooks<H>(format: StateFormat<H>): Heritage {
   const read = (state: Uint8Array): H | null => {
     const reader = new ByteReader(state);
-    if (reader.string(estate.label.length) !== estate.label) return null;
-    const held = estate.read(reader);
+    if (reader.string(format.label.length) !== format.label) return null;
+    const held = format.read(reader);
     return reader.done() ? held : null;
   };
   return {
     entries(state) {
       const held = read(state);
-      return held === null ? null : estate.entries(held).toSorted(byKey);
+      return held === null ? null : format.entries(held).toSorted(byKey);
     },
     image(inheritance, init) {
       if (inheritance.kind === 'own') {
         const held = read(inheritance.state);
-        return held === null ? null : estate.image(held, init);
+        return held === null ? null : format.image(held, init);
       }
-      const entries = holdable(inheritance.entries);
-      const held = entries === null ? null : estate.adopt(entries, init);
-      return held === null ? null : estate.image(held, init);
+      const entries = importable(inheritance.entries);
+      const held = entries === null ? null : format.adopt(entries, init);
+      return held === null ? null : format.image(held, init);
     },
   };
 }
@@ -72,11 +72,11 @@ export function heritageOf<H>(estate: Estate<H>): Heritage {
  * Sorts entries and drops those without values. Returns null if a key is duplicated or invalid, or a value is too
  * large.
  */
-function holdable(entries: readonly KeyedValues[]): readonly KeyedValues[] | null {
+function importable(entries: readonly KeyedValues[]): readonly KeyedValues[] | null {
   const held = entries.filter(({ values }) => values.length > 0).toSorted(byKey);
   const isFine = ({ key, values }: KeyedValues, i: number): boolean =>
     key !== held[i - 1]?.key &&
-    keyRefusal(key) === null &&
+    validateKey(key) === null &&
     values.every((value) => value.length <= LIMITS.proposalBytes);
   return held.every(isFine) ? held : null;
 }

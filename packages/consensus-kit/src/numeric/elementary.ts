@@ -21,7 +21,7 @@ export const PI = 3.141592653589793;
 const PI_LOW = 1.2246467991473532e-16;
 
 /** `sin` and `cos` return NaN beyond this magnitude, where argument reduction is no longer accurate. */
-const MOST_RADIANS = 1_000_000;
+const MAX_RADIANS = 1_000_000;
 const SQRT_2 = 1.4142135623730951;
 
 const view = new DataView(new ArrayBuffer(8));
@@ -154,14 +154,14 @@ export function log1p(x: number): number {
   return logParts(mantissa - 1, k, lost);
 }
 
-interface Turned {
+interface ReducedAngle {
   /** x = quarter * pi / 2 + r + low, |r| <= pi / 4. */
   readonly quarter: number;
   readonly r: number;
   readonly low: number;
 }
 
-function turned(x: number): Turned {
+function reduceAngle(x: number): ReducedAngle {
   const quarter = Math.round(x / HALF_PI);
   const first = x - quarter * HALF_PI_1;
   const second = quarter * HALF_PI_2;
@@ -185,17 +185,17 @@ function cosOf(r: number, low: number): number {
 
 /** Returns the sine, with an error below 1 ulp, or NaN if |x| > 10^6. */
 export function sin(x: number): number {
-  if (!(Math.abs(x) <= MOST_RADIANS)) return Number.NaN;
+  if (!(Math.abs(x) <= MAX_RADIANS)) return Number.NaN;
   if (Math.abs(x) < 1e-8) return x;
-  const { quarter, r, low } = turned(x);
+  const { quarter, r, low } = reduceAngle(x);
   const value = quarter % 2 === 0 ? sinOf(r, low) : cosOf(r, low);
   return quarter < 2 ? value : -value;
 }
 
 /** Returns the cosine, with an error below 1 ulp, or NaN if |x| > 10^6. */
 export function cos(x: number): number {
-  if (!(Math.abs(x) <= MOST_RADIANS)) return Number.NaN;
-  const { quarter, r, low } = turned(x);
+  if (!(Math.abs(x) <= MAX_RADIANS)) return Number.NaN;
+  const { quarter, r, low } = reduceAngle(x);
   const value = quarter % 2 === 0 ? cosOf(r, low) : sinOf(r, low);
   return quarter === 0 || quarter === 3 ? value : -value;
 }

@@ -39,43 +39,43 @@ export interface Spectrum {
 }
 
 /** A safety bound. Jacobi's method converges quadratically and needs far fewer sweeps. */
-const MOST_SWEEPS = 40;
+const MAX_SWEEPS = 40;
 
 /** Computes the eigendecomposition with the cyclic Jacobi method, until all off-diagonal entries are negligible. */
 export function spectrum(symmetric: Matrix, n: number): Spectrum {
   const a = [...symmetric];
   const q = [...identity(n)];
-  for (let sweep = 0; sweep < MOST_SWEEPS; sweep++) {
-    let turned = false;
+  for (let sweep = 0; sweep < MAX_SWEEPS; sweep++) {
+    let rotated = false;
     for (let p = 0; p < n - 1; p++)
       for (let r = p + 1; r < n; r++)
-        if (isNoticed(a, n, p, r)) {
-          turned = true;
+        if (isSignificant(a, n, p, r)) {
+          rotated = true;
           rotate(a, q, n, p, r);
         } else {
           a[p * n + r] = 0;
           a[r * n + p] = 0;
         }
-    if (!turned) break;
+    if (!rotated) break;
   }
   return { values: Array.from({ length: n }, (_, i) => a[i * n + i]!), vectors: q };
 }
 
-function isNoticed(a: Matrix, n: number, p: number, r: number): boolean {
-  const beside = Math.abs(a[p * n + r]!) * 72_057_594_037_927_936;
-  return beside > Math.abs(a[p * n + p]!) || beside > Math.abs(a[r * n + r]!);
+function isSignificant(a: Matrix, n: number, p: number, r: number): boolean {
+  const offDiagonal = Math.abs(a[p * n + r]!) * 72_057_594_037_927_936;
+  return offDiagonal > Math.abs(a[p * n + p]!) || offDiagonal > Math.abs(a[r * n + r]!);
 }
 
 /** Applies the rotation in the (p, r) plane that makes a[p][r] zero. */
 function rotate(a: number[], q: number[], n: number, p: number, r: number): void {
-  const beside = a[p * n + r]!;
-  const theta = (a[r * n + r]! - a[p * n + p]!) / (2 * beside);
+  const offDiagonal = a[p * n + r]!;
+  const theta = (a[r * n + r]! - a[p * n + p]!) / (2 * offDiagonal);
   const far = Math.abs(theta) > 1e150;
   const t = far ? 0.5 / theta : (theta < 0 ? -1 : 1) / (Math.abs(theta) + Math.sqrt(theta * theta + 1));
   const c = 1 / Math.sqrt(t * t + 1);
   const s = t * c;
-  a[p * n + p]! -= t * beside;
-  a[r * n + r]! += t * beside;
+  a[p * n + p]! -= t * offDiagonal;
+  a[r * n + r]! += t * offDiagonal;
   a[p * n + r] = 0;
   a[r * n + p] = 0;
   for (let k = 0; k < n; k++) {

@@ -59,7 +59,7 @@ export class Compaction {
   #stable: StableSnapshot | null = null;
   #download: Download | null = null;
   /** How many times each peer has lost a download to another peer since it last delivered a partition. */
-  readonly #idle = new Map<NodeId, number>();
+  readonly #stalls = new Map<NodeId, number>();
   /** This node's snapshots that are not stable yet, by index. */
   readonly #pending = new Map<
     number,
@@ -122,7 +122,7 @@ export class Compaction {
   wants(message: CompactionMessage, index: number): boolean {
     if (message.t === 'claim') return message.index > this.stableIndex;
     if (message.t === 'fetch') return this.#stable !== null;
-    if (message.index <= index || message.size === 0 || (message.offset === 0 && !isWhole(message))) return false;
+    if (message.index <= index || message.size === 0 || (message.offset === 0 && !matchesRoot(message))) return false;
     return this.#options.table.hasByzantineQuorum(this.#signers(message).keys());
   }
 
@@ -213,9 +213,9 @@ export class Compaction {
     const current = this.#download;
     const isSame = current !== null && hashKey(current.digest) === hashKey(message.digest);
     const isTurn = current?.from === from;
-    if (!(isSame && isTurn) && (!this.#mayBegin(from, message, now) || message.offset !== 0 || !isWhole(message)))
+    if (!(isSame && isTurn) && (!this.#mayBegin(from, message, now) || message.offset !== 0 || !matchesRoot(message)))
       return null;
-    if (current !== null && !isTurn) this.#idle.set(current.from, (this.#idle.get(current.from) ?? 0) + 1);
+    if (current !== null && !isTurn) this.#stalls.set(current.from, (this.#stalls.get(current.from) ?? 0) + 1);
     const renewed = now + this.#options.patience;
     const until = isTurn ? current.until : renewed;
     const download = isSame ? { ...current, from, until } : this.#begin(from, message, until);
@@ -225,7 +225,7 @@ export class Compaction {
       return null;
     }
     if (isSame && isTurn && added === null && now < until) return null; // a duplicate
-    if (added !== null) this.#idle.delete(from);
+    if (added !== null) this.#stalls.delete(from);
     this.#download = added === null ? download : { ...added, until: renewed };
     const [next] = this.#download.lacking;
     return next === undefined ? null : { t: 'fetch', index: message.index, offset: next * PARTITION };
@@ -239,7 +239,7 @@ export class Compaction {
     if (this.#download === null) return true;
     const { from: current, index: known, until } = this.#download;
     if (from === current) return index > known; // it may have discarded the older snapshot
-    return now >= until + (this.#idle.get(from) ?? 0) * this.#options.patience;
+    return now >= until + (this.#stalls.get(from) ?? 0) * this.#options.patience;
   }
 
   /** Starts a download, reusing matching partitions from local snapshots and from the previous download. */
@@ -283,7 +283,7 @@ export class Compaction {
     const copy = new Compaction(this.#options);
     copy.#stable = this.#stable;
     copy.#download = this.#download === null ? null : { ...this.#download, bytes: this.#download.bytes.slice() };
-    for (const [id, turns] of this.#idle) copy.#idle.set(id, turns);
+    for (const [id, turns] of this.#stalls) copy.#stalls.set(id, turns);
     for (const [index, entry] of this.#pending) copy.#pending.set(index, entry);
     for (const [signer, claims] of this.#claims) copy.#claims.set(signer, claims);
     return copy;
@@ -291,7 +291,7 @@ export class Compaction {
 
   writeTo(state: StateWriter): void {
     const download = this.#download;
-    state.data([this.#stable?.digest, [...this.#pending.keys()], this.#idle]);
+    state.data([this.#stable?.digest, [...this.#pending.keys()], this.#stalls]);
     state.data(download === null ? null : [download.digest, download.from, download.lacking, download.until]);
     state.map(this.#claims, (writer, claims) => {
       writer.data(claims.map(({ index, size, digest, signature }) => [index, size, digest, signature]));
@@ -300,7 +300,7 @@ export class Compaction {
 }
 
 /** Whether the message's partition digests match the signed size and root hash. */
-function isWhole({ size, digest, partitions }: Of<'chunk'>): boolean {
+function matchesRoot({ size, digest, partitions }: Of<'chunk'>): boolean {
   return partitions.length === Math.ceil(size / PARTITION) && hashKey(rootOf(partitions)) === hashKey(digest);
 }
 

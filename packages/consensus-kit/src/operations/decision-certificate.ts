@@ -2,7 +2,7 @@ import type { Epoch, Member, NodeId } from '@hypersync/interface';
 import { signedBytes, type Signed } from '../authenticator.ts';
 import { ByteReader, ByteWriter } from '../codec.ts';
 import { WeightTable } from '../weights.ts';
-import { bundleIdFrom, leavesOf, MAX_OPERATIONS, operationLeaf, type Bundle } from './signed-batch.ts';
+import { computeBatchId, leavesOf, MAX_OPERATIONS, operationLeaf, type SignedBatch } from './signed-batch.ts';
 import { hashKey } from './hash-key.ts';
 import { pathsOf, rootFrom } from './hash-tree.ts';
 
@@ -11,12 +11,12 @@ import { pathsOf, rootFrom } from './hash-tree.ts';
  * consists of the mechanism's proof that the batch was decided and the operation's Merkle path. If `proof` is empty, so
  * are the certificates.
  */
-export function certifierOf(proof: Uint8Array, bundle: Bundle): (place: number) => Uint8Array {
+export function certifierOf(proof: Uint8Array, batch: SignedBatch): (place: number) => Uint8Array {
   if (proof.length === 0) return () => proof;
-  const { origin, incarnation, number, operations } = bundle;
+  const { origin, incarnation, number, operations } = batch;
   let pathOf: ReturnType<typeof pathsOf> | null = null;
   return (place) => {
-    pathOf ??= pathsOf(leavesOf(bundle));
+    pathOf ??= pathsOf(leavesOf(batch));
     const { session, sequence } = operations[place]!;
     return new ByteWriter(proof.length + 512)
       .bytes(proof)
@@ -77,7 +77,7 @@ export async function isProven(rules: ProofRules, claim: DecisionClaim): Promise
   const root = rootFrom(operationLeaf({ kind: 'append', session, sequence, value }), place, count, path);
   const read = root === null ? null : rules.read(proof, members);
   if (root === null || read === null) return false;
-  const id = hashKey(bundleIdFrom({ origin, incarnation, number }, count, root));
+  const id = hashKey(computeBatchId({ origin, incarnation, number }, count, root));
   if (!read.bundleIds.some((other) => hashKey(other) === id)) return false;
   const domain = rules.domain(epoch, members);
   for (const { signer, payload, signature } of read.statements)

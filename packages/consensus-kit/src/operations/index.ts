@@ -3,23 +3,23 @@
  * leaders order the batches, and each is applied once.
  */
 export {
-  BUNDLE_OVERHEAD,
-  bundleSigned,
-  bundleStatement,
-  makeBundle,
+  BATCH_OVERHEAD,
+  batchSignature,
+  batchStatement,
+  makeSignedBatch,
   MAX_OPERATIONS,
   OPERATION_OVERHEAD,
-  readBundle,
+  readSignedBatch,
   retryKey,
-  writeBundle,
-  type Bundle,
-  type BundleLimits,
+  writeSignedBatch,
+  type SignedBatch,
+  type SignedBatchLimits,
   type Operation,
   type OperationKind,
 } from './signed-batch.ts';
 export { certifierOf, isProven, type DecisionClaim, type ProofRules } from './decision-certificate.ts';
-export { BundlePool } from './signed-batch-pool.ts';
-export { ClientDesk, type ClientDeskOptions } from './request-tracker.ts';
+export { SignedBatchPool } from './signed-batch-pool.ts';
+export { RequestTracker, type RequestTrackerOptions } from './request-tracker.ts';
 export { hashKey, hashList } from './hash-key.ts';
 export { decodeStopSign, encodeStopSign, Ledger, ORIGIN_WINDOW, type Applied, type LedgerOptions } from './ledger.ts';
 export { Inbox } from './inbox.ts';

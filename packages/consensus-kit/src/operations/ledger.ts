@@ -2,7 +2,7 @@ import type { Epoch, NodeId, StopSign } from '@hypersync/interface';
 import { ByteReader, ByteWriter } from '../codec.ts';
 import type { StateWriter } from '../state-writer.ts';
 import { hashKey } from './hash-key.ts';
-import { retryKey, retryKeysOf, type Bundle, type Operation } from './signed-batch.ts';
+import { retryKey, retryKeysOf, type SignedBatch, type Operation } from './signed-batch.ts';
 import { Sessions } from './sessions.ts';
 
 /**
@@ -72,18 +72,18 @@ export class Ledger {
    * Whether applying the batch would have no effect, because it was applied, its origin has moved past it, or the epoch
    * is sealed.
    */
-  isDecided(bundle: Pick<Bundle, 'origin' | 'incarnation' | 'number'>): boolean {
-    const window = this.#origins.get(bundle.origin);
+  isDecided(batch: Pick<SignedBatch, 'origin' | 'incarnation' | 'number'>): boolean {
+    const window = this.#origins.get(batch.origin);
     if (this.sealed !== null) return true;
-    if (window === undefined || bundle.incarnation > window.incarnation) return false;
-    if (bundle.incarnation < window.incarnation) return true;
-    return bundle.number <= window.highest - ORIGIN_WINDOW || window.recent.has(bundle.number);
+    if (window === undefined || batch.incarnation > window.incarnation) return false;
+    if (batch.incarnation < window.incarnation) return true;
+    return batch.number <= window.highest - ORIGIN_WINDOW || window.recent.has(batch.number);
   }
 
   /** Whether this batch number was applied. Only numbers within the origin's current window are known. */
-  wasApplied(bundle: Pick<Bundle, 'origin' | 'incarnation' | 'number'>): boolean {
-    const window = this.#origins.get(bundle.origin);
-    return window?.incarnation === bundle.incarnation && window.recent.has(bundle.number);
+  wasApplied(batch: Pick<SignedBatch, 'origin' | 'incarnation' | 'number'>): boolean {
+    const window = this.#origins.get(batch.origin);
+    return window?.incarnation === batch.incarnation && window.recent.has(batch.number);
   }
 
   /** Returns the index of an earlier decision of the same operation, or null. */
@@ -103,14 +103,14 @@ export class Ledger {
   }
 
   /** Applies a decided batch and returns each operation's result. Returns an empty list if `isDecided` is true. */
-  apply(bundle: Bundle): Applied[] {
-    if (this.isDecided(bundle)) return [];
-    this.#note(bundle);
-    const keys = retryKeysOf(bundle);
-    return bundle.operations.map((operation, place) => {
+  apply(batch: SignedBatch): Applied[] {
+    if (this.isDecided(batch)) return [];
+    this.#note(batch);
+    const keys = retryKeysOf(batch);
+    return batch.operations.map((operation, place) => {
       const key = keys[place]!;
       const earlier = key === null || this.sealed !== null ? 0 : this.#earlier(key);
-      const result = earlier === 0 ? this.#applyOne(operation, bundle.origin) : 'duplicate';
+      const result = earlier === 0 ? this.#applyOne(operation, batch.origin) : 'duplicate';
       if (key !== null && result === 'delivered') this.#remember(key, this.index);
       return { operation, place, key, result, index: earlier || this.index };
     });
@@ -129,22 +129,22 @@ export class Ledger {
   #stop(encoded: Uint8Array, origin: NodeId): 'stopped' | 'invalid' {
     const sign = decodeStopSign(encoded);
     if (sign === null || sign.nextEpoch <= this.#options.epoch) return 'invalid';
-    const wish = hashKey(encoded);
-    this.#stops.set(origin, wish);
-    const origins = new Set([...this.#stops].filter(([, other]) => other === wish).map(([id]) => id));
+    const request = hashKey(encoded);
+    this.#stops.set(origin, request);
+    const origins = new Set([...this.#stops].filter(([, other]) => other === request).map(([id]) => id));
     if (this.#options.mayStop?.(origins) ?? true) this.sealed = sign;
     return 'stopped';
   }
 
-  #note(bundle: Bundle): void {
-    let window = this.#origins.get(bundle.origin);
-    if (window?.incarnation !== bundle.incarnation) {
-      window = { incarnation: bundle.incarnation, highest: 0, recent: new Set() };
-      this.#origins.set(bundle.origin, window);
+  #note(batch: SignedBatch): void {
+    let window = this.#origins.get(batch.origin);
+    if (window?.incarnation !== batch.incarnation) {
+      window = { incarnation: batch.incarnation, highest: 0, recent: new Set() };
+      this.#origins.set(batch.origin, window);
     }
-    window.recent.add(bundle.number);
-    if (bundle.number <= window.highest) return;
-    window.highest = bundle.number;
+    window.recent.add(batch.number);
+    if (batch.number <= window.highest) return;
+    window.highest = batch.number;
     const floor = window.highest - ORIGIN_WINDOW;
     for (const number of window.recent) if (number <= floor) window.recent.delete(number);
   }
@@ -163,7 +163,7 @@ export class Ledger {
     });
     this.#sessions.write(writer, this.index);
     const stops = [...this.#stops].sort(([a], [b]) => (a < b ? -1 : 1));
-    writer.list(stops, (w, [id, wish]) => void w.string(id).string(wish));
+    writer.list(stops, (w, [id, request]) => void w.string(id).string(request));
     return writer.finish();
   }
 
@@ -198,7 +198,7 @@ export class Ledger {
     copy.sealed = this.sealed;
     for (const [id, window] of this.#origins) copy.#origins.set(id, { ...window, recent: new Set(window.recent) });
     copy.#sessions = this.#sessions.clone();
-    for (const [id, wish] of this.#stops) copy.#stops.set(id, wish);
+    for (const [id, request] of this.#stops) copy.#stops.set(id, request);
     return copy;
   }
 

@@ -3,15 +3,15 @@ import type { Authenticator, Signed } from '../authenticator.ts';
 import type { EffectsBuilder } from '../effects-builder.ts';
 import type { StateWriter } from '../state-writer.ts';
 import {
-  BUNDLE_OVERHEAD,
-  bundleIdOf,
-  bundleStatement,
-  makeBundle,
+  BATCH_OVERHEAD,
+  batchIdOf,
+  batchStatement,
+  makeSignedBatch,
   MAX_OPERATIONS,
   OPERATION_OVERHEAD,
   retryKey,
-  type Bundle,
-  type BundleLimits,
+  type SignedBatch,
+  type SignedBatchLimits,
   type Operation,
 } from './signed-batch.ts';
 import { hashKey } from './hash-key.ts';
@@ -21,12 +21,12 @@ type Request = Extract<Input<'total-order'>, { t: 'propose' | 'read' | 'stop' }>
 type Fx = EffectsBuilder<'total-order'>;
 
 /** Options for a `RequestTracker`. */
-export interface ClientDeskOptions {
+export interface RequestTrackerOptions {
   readonly self: NodeId;
   readonly epoch: Epoch;
   /** This node's restart counter. It must be durable before the first batch is sent. */
   readonly incarnation: number;
-  readonly limits: BundleLimits;
+  readonly limits: SignedBatchLimits;
   /** Maximum number of undecided operations. Further ones are rejected as `overloaded`. */
   readonly maxPending: number;
   /** Time after which an open ticket is resolved as `unknown`, in microseconds. */
@@ -49,7 +49,7 @@ interface Waiting {
 }
 
 interface Outstanding {
-  readonly bundle: Bundle;
+  readonly batch: SignedBatch;
   readonly waiting: readonly Waiting[];
   signed: boolean;
 }
@@ -58,8 +58,8 @@ interface Outstanding {
  * Tracks the client requests at one node of a total-order mechanism. It groups them into signed batches, applies
  * backpressure, and resolves each ticket exactly once. A retry of a pending operation shares the original's outcome.
  */
-export class ClientDesk {
-  readonly #options: ClientDeskOptions;
+export class RequestTracker {
+  readonly #options: RequestTrackerOptions;
   #queue: Waiting[] = [];
   #queueBytes = 0;
   /** Undecided batches by number, oldest first. */
@@ -70,7 +70,7 @@ export class ClientDesk {
   readonly #retries = new Map<string, Waiting>();
   #nextNumber = 1;
 
-  constructor(options: ClientDeskOptions) {
+  constructor(options: RequestTrackerOptions) {
     this.#options = options;
   }
 
@@ -148,14 +148,14 @@ export class ClientDesk {
    */
   flush(fx: Fx, authenticator: Authenticator<'total-order'>): void {
     const { limits, self, incarnation } = this.#options;
-    while (this.#queue.length > 0 && this.#hasRoom()) {
-      const full = this.#queueBytes + BUNDLE_OVERHEAD >= limits.maxBundleBytes || this.#queue.length >= MAX_OPERATIONS;
+    while (this.#queue.length > 0 && this.#hasCapacity()) {
+      const full = this.#queueBytes + BATCH_OVERHEAD >= limits.maxBundleBytes || this.#queue.length >= MAX_OPERATIONS;
       if (this.#outstanding.size >= PIPELINE && !full) return;
       const waiting = this.#takeBatch();
       const operations = waiting.map(({ operation }) => operation);
-      const bundle = makeBundle(self, incarnation, this.#nextNumber++, operations);
-      this.#outstanding.set(bundle.number, { bundle, waiting, signed: false });
-      authenticator.sign(fx, bundleStatement(bundle.id));
+      const batch = makeSignedBatch(self, incarnation, this.#nextNumber++, operations);
+      this.#outstanding.set(batch.number, { batch, waiting, signed: false });
+      authenticator.sign(fx, batchStatement(batch.id));
     }
   }
 
@@ -163,20 +163,20 @@ export class ClientDesk {
    * Whether every member's pool can accept another batch. Only half of the byte quota is used, because peers may still
    * hold batches that are already decided here.
    */
-  #hasRoom(): boolean {
+  #hasCapacity(): boolean {
     const [oldest = this.#nextNumber] = this.#outstanding.keys();
     let bytes = 0;
-    for (const { bundle } of this.#outstanding.values()) bytes += bundle.size;
+    for (const { batch } of this.#outstanding.values()) bytes += batch.size;
     return this.#nextNumber - oldest < ORIGIN_WINDOW && bytes < ORIGIN_BYTES / 2;
   }
 
   #takeBatch(): Waiting[] {
-    let room = this.#options.limits.maxBundleBytes - BUNDLE_OVERHEAD;
+    let remaining = this.#options.limits.maxBundleBytes - BATCH_OVERHEAD;
     let count = 0;
     for (const { operation } of this.#queue.slice(0, MAX_OPERATIONS)) {
       const bytes = operation.value.length + OPERATION_OVERHEAD;
-      if (bytes > room && count > 0) break;
-      room -= bytes;
+      if (bytes > remaining && count > 0) break;
+      remaining -= bytes;
       this.#queueBytes -= bytes;
       count++;
     }
@@ -187,38 +187,38 @@ export class ClientDesk {
    * Handles one of this node's signatures. Returns the signed batch to broadcast, or null if the statement is not for a
    * pending batch.
    */
-  signed(statement: Signed): Bundle | null {
-    const id = bundleIdOf(statement.payload);
+  signed(statement: Signed): SignedBatch | null {
+    const id = batchIdOf(statement.payload);
     if (id === null) return null;
     const key = hashKey(id);
     for (const entry of this.#outstanding.values()) {
-      if (entry.signed || entry.bundle.key !== key) continue;
-      const { origin, incarnation, number, operations } = entry.bundle;
-      const bundle = makeBundle(origin, incarnation, number, operations, statement.signature);
-      this.#outstanding.set(number, { ...entry, bundle, signed: true });
-      return bundle;
+      if (entry.signed || entry.batch.key !== key) continue;
+      const { origin, incarnation, number, operations } = entry.batch;
+      const batch = makeSignedBatch(origin, incarnation, number, operations, statement.signature);
+      this.#outstanding.set(number, { ...entry, batch, signed: true });
+      return batch;
     }
     return null;
   }
 
   /** This node's batches that are signed but not decided. */
-  get undecided(): readonly Bundle[] {
-    return [...this.#outstanding.values()].filter((entry) => entry.signed).map((entry) => entry.bundle);
+  get undecided(): readonly SignedBatch[] {
+    return [...this.#outstanding.values()].filter((entry) => entry.signed).map((entry) => entry.batch);
   }
 
   /**
    * Handles an applied batch. Resolves this node's operations in it, and pending retries of operations that it
    * contains.
    */
-  applied(fx: Fx, bundle: Bundle, results: readonly Applied[]): void {
-    const entry = this.#ours(bundle);
+  applied(fx: Fx, batch: SignedBatch, results: readonly Applied[]): void {
+    const entry = this.#ours(batch);
     for (const { place, key, index, result } of results) {
       const waiting = entry?.waiting[place];
       if (waiting !== undefined) this.#answer(fx, waiting, result, index);
       const retry = key !== null && result === 'delivered' ? this.#retries.get(key) : undefined;
       if (retry !== undefined) this.#answer(fx, retry, 'duplicate', index);
     }
-    if (entry !== undefined) this.#forget(bundle.number, entry.waiting);
+    if (entry !== undefined) this.#forget(batch.number, entry.waiting);
   }
 
   #forget(number: number, decided: readonly Waiting[]): void {
@@ -226,10 +226,10 @@ export class ClientDesk {
     for (const { key } of decided) if (key !== null) this.#retries.delete(key);
   }
 
-  #ours(bundle: Bundle): Outstanding | undefined {
-    if (bundle.origin !== this.#options.self || bundle.incarnation !== this.#options.incarnation) return undefined;
-    const entry = this.#outstanding.get(bundle.number);
-    return entry?.bundle.key === bundle.key ? entry : undefined;
+  #ours(batch: SignedBatch): Outstanding | undefined {
+    if (batch.origin !== this.#options.self || batch.incarnation !== this.#options.incarnation) return undefined;
+    const entry = this.#outstanding.get(batch.number);
+    return entry?.batch.key === batch.key ? entry : undefined;
   }
 
   #answer(fx: Fx, waiting: Waiting, result: Applied['result'], index: number): void {
@@ -257,8 +257,8 @@ export class ClientDesk {
    * Handles an installed snapshot. Resolves the operations that it covers, as `unknown` if their position is not known.
    */
   installed(fx: Fx, ledger: Ledger): void {
-    for (const [number, { bundle, waiting }] of this.#outstanding) {
-      if (!ledger.wasApplied(bundle)) continue;
+    for (const [number, { batch, waiting }] of this.#outstanding) {
+      if (!ledger.wasApplied(batch)) continue;
       for (const one of waiting) this.#answerInstalled(fx, one, ledger);
       this.#forget(number, waiting);
     }
@@ -295,14 +295,14 @@ export class ClientDesk {
     return { class: 'total-order', epoch: this.#options.epoch, index };
   }
 
-  clone(): ClientDesk {
-    const copy = new ClientDesk(this.#options);
+  clone(): RequestTracker {
+    const copy = new RequestTracker(this.#options);
     const copies = new Map<Waiting, Waiting>();
     const copyOf = (waiting: Waiting): Waiting => {
-      const twin = { ...waiting, tickets: new Set(waiting.tickets) };
-      copies.set(waiting, twin);
-      if (twin.key !== null) copy.#retries.set(twin.key, twin);
-      return twin;
+      const cloned = { ...waiting, tickets: new Set(waiting.tickets) };
+      copies.set(waiting, cloned);
+      if (cloned.key !== null) copy.#retries.set(cloned.key, cloned);
+      return cloned;
     };
     for (const [number, entry] of this.#outstanding) {
       copy.#outstanding.set(number, { ...entry, waiting: entry.waiting.map(copyOf) });
@@ -322,8 +322,8 @@ export class ClientDesk {
       return [kind, session, sequence, value, tickets];
     };
     state.data([this.#nextNumber, this.#queue.map(one)]);
-    state.map(this.#outstanding, (writer, { bundle, waiting, signed }) => {
-      writer.data([bundle.id, signed, waiting.map(one)]);
+    state.map(this.#outstanding, (writer, { batch, waiting, signed }) => {
+      writer.data([batch.id, signed, waiting.map(one)]);
     });
     state.map(this.#deadlines, (writer, { deadline }) => void writer.varint(deadline));
   }

@@ -7,9 +7,9 @@ export const SESSION_WINDOW = 16_384;
 /** Fields per entry: session, sequence number and decision index. */
 const FIELDS = 3;
 /** Initial capacity, in entries. Every capacity is a power of two. */
-const SMALLEST = 64;
+const INITIAL_CAPACITY = 64;
 /** Entries are renumbered at this value, so that their numbers fit in 32 bits. */
-const MOST_NUMBERS = 2 ** 30;
+const MAX_ENTRY_NUMBER = 2 ** 30;
 
 /**
  * A deduplication table that maps (session, sequence number) to a decision index, so that a retry gets the original
@@ -22,13 +22,13 @@ const MOST_NUMBERS = 2 ** 30;
  */
 export class Sessions {
   /** The entries. They are numbered in insertion order, and entry n is stored at n modulo the capacity. */
-  #ring = new Float64Array(FIELDS * SMALLEST);
+  #ring = new Float64Array(FIELDS * INITIAL_CAPACITY);
   /**
    * The hash chains. `#newest` maps a hash to its newest entry, and `#before` maps an entry to the previous one with
    * the same hash. Entries before `#first` have expired.
    */
-  #newest = new Int32Array(SMALLEST);
-  #before = new Int32Array(SMALLEST);
+  #newest = new Int32Array(INITIAL_CAPACITY);
+  #before = new Int32Array(INITIAL_CAPACITY);
   #first = 1;
   #last = 0;
 
@@ -53,7 +53,7 @@ export class Sessions {
     if (session === 0) return;
     const { length } = this.#newest;
     if (this.#last - this.#first + 1 === length) this.#renumber(2 * length);
-    else if (this.#last === MOST_NUMBERS) this.#renumber(length);
+    else if (this.#last === MAX_ENTRY_NUMBER) this.#renumber(length);
     const mask = this.#newest.length - 1;
     const number = ++this.#last;
     const hash = hashOf(session, sequence) & mask;

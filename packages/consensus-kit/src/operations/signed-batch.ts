@@ -29,7 +29,7 @@ export interface Operation {
  * into blocks. The signature stops a faulty leader from forging operations in another node's name, and (incarnation,
  * number) identifies replays. The mechanisms also call a signed batch a bundle.
  */
-export interface Bundle {
+export interface SignedBatch {
   readonly origin: NodeId;
   /** Increases with every restart of the origin. `number` then restarts at 1. */
   readonly incarnation: number;
@@ -48,7 +48,7 @@ export interface Bundle {
 }
 
 /** Size limits for signed batches. */
-export interface BundleLimits {
+export interface SignedBatchLimits {
   /** Maximum size of an operation's value, in bytes. */
   readonly maxValueBytes: number;
   /** Maximum size of a batch, in bytes. One operation with the largest value must fit. */
@@ -58,7 +58,7 @@ export interface BundleLimits {
 /** Maximum number of operations in a batch. */
 export const MAX_OPERATIONS = 1024;
 /** Bytes reserved per batch for its header and signature. */
-export const BUNDLE_OVERHEAD = 256;
+export const BATCH_OVERHEAD = 256;
 /** Bytes reserved per operation in addition to its value. */
 export const OPERATION_OVERHEAD = 24;
 
@@ -66,9 +66,12 @@ const KINDS: readonly OperationKind[] = ['append', 'read', 'stop', 'accuse'];
 const MAX_SIGNATURE = 8192;
 const STATEMENT_TAG = 0x42;
 
-function writeBody(writer: ByteWriter, bundle: Pick<Bundle, 'origin' | 'incarnation' | 'number' | 'operations'>): void {
-  writer.string(bundle.origin).varint(bundle.incarnation).varint(bundle.number);
-  writer.list(bundle.operations, (w, operation) => {
+function writeBody(
+  writer: ByteWriter,
+  batch: Pick<SignedBatch, 'origin' | 'incarnation' | 'number' | 'operations'>,
+): void {
+  writer.string(batch.origin).varint(batch.incarnation).varint(batch.number);
+  writer.list(batch.operations, (w, operation) => {
     w.u8(KINDS.indexOf(operation.kind)).varint(operation.session).varint(operation.sequence).bytes(operation.value);
   });
 }
@@ -77,21 +80,21 @@ function writeBody(writer: ByteWriter, bundle: Pick<Bundle, 'origin' | 'incarnat
  * Creates a batch and computes its ID.
  * @param signature The origin's signature of `batchStatement(id)`, or empty if it has not signed yet.
  */
-export function makeBundle(
+export function makeSignedBatch(
   origin: NodeId,
   incarnation: number,
   number: number,
   operations: readonly Operation[],
   signature: Uint8Array = new Uint8Array(0),
-): Bundle {
+): SignedBatch {
   const writer = new ByteWriter(256);
   writeBody(writer, { origin, incarnation, number, operations });
   const size = writer.length + signature.length + 2;
   const leaves = operations.map(operationLeaf);
-  const id = bundleIdFrom({ origin, incarnation, number }, operations.length, rootOf(leaves));
-  const bundle = { origin, incarnation, number, operations, id, key: hashKey(id), size, signature };
-  LEAVES.set(bundle, concatBytes(leaves));
-  return bundle;
+  const id = computeBatchId({ origin, incarnation, number }, operations.length, rootOf(leaves));
+  const batch = { origin, incarnation, number, operations, id, key: hashKey(id), size, signature };
+  LEAVES.set(batch, concatBytes(leaves));
+  return batch;
 }
 
 const LEAF_TAG = 0;
@@ -103,8 +106,8 @@ export function operationLeaf({ kind, session, sequence, value }: Operation): Ui
 }
 
 /** Computes a batch's ID from its header and the Merkle root of its `count` operations. */
-export function bundleIdFrom(
-  { origin, incarnation, number }: Pick<Bundle, 'origin' | 'incarnation' | 'number'>,
+export function computeBatchId(
+  { origin, incarnation, number }: Pick<SignedBatch, 'origin' | 'incarnation' | 'number'>,
   count: number,
   root: Uint8Array,
 ): Uint8Array {
@@ -115,12 +118,12 @@ export function bundleIdFrom(
 const LEAVES = new WeakMap<object, Uint8Array>();
 
 /** Returns the hash of each operation, in order. */
-export function leavesOf(bundle: Bundle): readonly Uint8Array[] {
-  const leaves = LEAVES.get(bundle) ?? concatBytes(bundle.operations.map(operationLeaf));
-  LEAVES.set(bundle, leaves);
-  return bundle.operations.length === 1
+export function leavesOf(batch: SignedBatch): readonly Uint8Array[] {
+  const leaves = LEAVES.get(batch) ?? concatBytes(batch.operations.map(operationLeaf));
+  LEAVES.set(batch, leaves);
+  return batch.operations.length === 1
     ? [leaves]
-    : bundle.operations.map((_, i) => leaves.subarray(32 * i, 32 * i + 32));
+    : batch.operations.map((_, i) => leaves.subarray(32 * i, 32 * i + 32));
 }
 
 /**
@@ -137,44 +140,44 @@ function detached(operations: readonly Operation[]): readonly Operation[] {
 }
 
 /** Returns the payload that the origin signs for a batch. */
-export function bundleStatement(id: Uint8Array): Uint8Array {
+export function batchStatement(id: Uint8Array): Uint8Array {
   return new ByteWriter(33).u8(STATEMENT_TAG).raw(id).finish();
 }
 
 /** Returns the signed statement to verify before accepting a batch from a peer. */
-export function bundleSigned({ origin, id, signature }: Bundle): Signed {
-  return { signer: origin, payload: bundleStatement(id), signature };
+export function batchSignature({ origin, id, signature }: SignedBatch): Signed {
+  return { signer: origin, payload: batchStatement(id), signature };
 }
 
 /** Extracts the ID from a `batchStatement` payload. Returns null for any other payload. */
-export function bundleIdOf(statement: Uint8Array): Uint8Array | null {
+export function batchIdOf(statement: Uint8Array): Uint8Array | null {
   return statement.length === 33 && statement[0] === STATEMENT_TAG ? statement.slice(1) : null;
 }
 
 /** Encodes a batch with its signature. */
-export function writeBundle(writer: ByteWriter, bundle: Bundle): void {
-  writeBody(writer, bundle);
-  writer.bytes(bundle.signature);
+export function writeSignedBatch(writer: ByteWriter, batch: SignedBatch): void {
+  writeBody(writer, batch);
+  writer.bytes(batch.signature);
 }
 
 /**
  * Decodes a batch and computes its ID. Malformed or oversized input fails the reader. The caller must verify the
  * signature.
  */
-export function readBundle(reader: ByteReader, limits: BundleLimits): Bundle {
+export function readSignedBatch(reader: ByteReader, limits: SignedBatchLimits): SignedBatch {
   const origin = reader.string(64);
   const incarnation = reader.varint();
   const number = reader.varint();
-  let room = limits.maxBundleBytes;
+  let remaining = limits.maxBundleBytes;
   const operations = reader.list(MAX_OPERATIONS, (r) => {
     const operation = readOperation(r, limits.maxValueBytes);
-    room -= operation.value.length + OPERATION_OVERHEAD;
-    if (room < 0) r.fail();
+    remaining -= operation.value.length + OPERATION_OVERHEAD;
+    if (remaining < 0) r.fail();
     return operation;
   });
   const signature = reader.bytes(MAX_SIGNATURE);
   if (operations.length === 0 || number < 1 || origin === '') reader.fail();
-  return makeBundle(origin, incarnation, number, detached(operations), signature);
+  return makeSignedBatch(origin, incarnation, number, detached(operations), signature);
 }
 
 function readOperation(reader: ByteReader, maxValueBytes: number): Operation {
@@ -186,12 +189,12 @@ function readOperation(reader: ByteReader, maxValueBytes: number): Operation {
 }
 
 /** Returns the `retryKey` of each operation in a batch. */
-export function retryKeysOf(bundle: Bundle): readonly (string | null)[] {
-  const leaves = leavesOf(bundle);
-  return bundle.operations.map((operation, i) => (mayRepeat(operation) ? shortKey(leaves[i]!) : null));
+export function retryKeysOf(batch: SignedBatch): readonly (string | null)[] {
+  const leaves = leavesOf(batch);
+  return batch.operations.map((operation, i) => (isDeduplicated(operation) ? shortKey(leaves[i]!) : null));
 }
 
-const mayRepeat = ({ kind, session }: Operation): boolean => session !== 0 && kind === 'append';
+const isDeduplicated = ({ kind, session }: Operation): boolean => session !== 0 && kind === 'append';
 
 /**
  * Returns the deduplication key of an `append`, or null for other kinds and for session 0. It is a truncated hash of
@@ -199,5 +202,5 @@ const mayRepeat = ({ kind, session }: Operation): boolean => session !== 0 && ki
  * count as a retry of another. Suppressing someone else's operation would take a second preimage.
  */
 export function retryKey(operation: Operation): string | null {
-  return mayRepeat(operation) ? shortKey(operationLeaf(operation)) : null;
+  return isDeduplicated(operation) ? shortKey(operationLeaf(operation)) : null;
 }

@@ -2,7 +2,7 @@ import type { NodeId } from '@hypersync/interface';
 import { ByteReader, ByteWriter, type StateWriter } from '@hypersync/consensus-kit';
 import { Durations, type Metric, type Stopwatch } from '../metrics.ts';
 import type { ForkInfo, Replay, Vertex } from './branch.ts';
-import { Lane, type LaneLimits, type VertexRefusal } from './fork-tree.ts';
+import { ForkTree, type ForkTreeLimits, type VertexRefusal } from './fork-tree.ts';
 import { isVertex } from './vertex-tree.ts';
 
 export interface ForkDetectorOptions {
@@ -17,7 +17,7 @@ export interface ForkDetectorOptions {
   /** The first block. Required for a chain and ignored for a DAG. */
   readonly root?: Vertex;
   /** `maxLanes` limits the number of authors in a DAG and defaults to 4096. The other limits apply per author. */
-  readonly limits?: Partial<LaneLimits & { readonly maxLanes: number }>;
+  readonly limits?: Partial<ForkTreeLimits & { readonly maxLanes: number }>;
   readonly stopwatch?: Stopwatch;
 }
 
@@ -43,8 +43,8 @@ const CHAIN = '';
  */
 export class ForkDetector {
   readonly #options: ForkDetectorOptions;
-  readonly #limits: LaneLimits & { readonly maxLanes: number };
-  #lanes = new Map<string, Lane>();
+  readonly #limits: ForkTreeLimits & { readonly maxLanes: number };
+  #trees = new Map<string, ForkTree>();
   /** Forks caused by vertices that conflict with the finalized prefix. */
   #failed: ForkInfo[] = [];
   readonly #durations: Durations;
@@ -64,37 +64,37 @@ export class ForkDetector {
     if (options.layout === 'dag') return;
     if (options.root === undefined || !isVertex(options.root))
       throw new RangeError('forks.root must be a valid vertex when the layout is "chain".');
-    this.#lanes.set(CHAIN, new Lane(options.root, this.#limits));
+    this.#trees.set(CHAIN, new ForkTree(options.root, this.#limits));
   }
 
-  #laneOf(author: NodeId | null): Lane | null {
-    return this.#lanes.get(this.#options.layout === 'chain' ? CHAIN : (author ?? '')) ?? null;
+  #treeOf(author: NodeId | null): ForkTree | null {
+    return this.#trees.get(this.#options.layout === 'chain' ? CHAIN : (author ?? '')) ?? null;
   }
 
   /** Adds a vertex in O(1). If the result is `unknown-parent`, add the parent and retry. */
   addVertex(vertex: Vertex): VertexOutcome {
     if (!isVertex(vertex)) return { kind: 'malformed', fork: null };
-    const lane = this.#laneOf(vertex.author) ?? this.#openLane(vertex.author);
-    if (lane === null) return { kind: 'full', fork: null };
-    const before = lane.forkCount;
-    const kind = lane.insert(vertex);
-    if (lane.forkCount > before) this.#detected++;
-    if (kind === 'contradicts-final') this.#fail(lane, vertex);
-    return { kind, fork: lane.forkOf(vertex.hash) };
+    const tree = this.#treeOf(vertex.author) ?? this.#createTree(vertex.author);
+    if (tree === null) return { kind: 'full', fork: null };
+    const before = tree.forkCount;
+    const kind = tree.insert(vertex);
+    if (tree.forkCount > before) this.#detected++;
+    if (kind === 'contradicts-final') this.#fail(tree, vertex);
+    return { kind, fork: tree.forkOf(vertex.hash) };
   }
 
-  #openLane(author: NodeId): Lane | null {
-    if (this.#options.layout === 'chain' || author === '' || this.#lanes.size >= this.#limits.maxLanes) return null;
-    const lane = new Lane({ hash: '', parent: '', sequence: 0, author, weight: 0 }, this.#limits);
-    this.#lanes.set(author, lane);
-    return lane;
+  #createTree(author: NodeId): ForkTree | null {
+    if (this.#options.layout === 'chain' || author === '' || this.#trees.size >= this.#limits.maxLanes) return null;
+    const tree = new ForkTree({ hash: '', parent: '', sequence: 0, author, weight: 0 }, this.#limits);
+    this.#trees.set(author, tree);
+    return tree;
   }
 
-  #fail(lane: Lane, { sequence, author }: Vertex): void {
+  #fail(tree: ForkTree, { sequence, author }: Vertex): void {
     this.#failures++;
     const known = this.#failed.some((info) => info.sequence === sequence && info.author === author);
     if (known || this.#failed.length >= MAX_FAILED) return;
-    this.#failed.push({ sequence, author, status: 'failed', branches: [], winner: lane.finalAt(sequence) });
+    this.#failed.push({ sequence, author, status: 'failed', branches: [], winner: tree.finalAt(sequence) });
   }
 
   /**
@@ -115,17 +115,17 @@ export class ForkDetector {
    * the weight is out of range.
    */
   support(hash: string, weight: number, author: NodeId | null = null): boolean {
-    return this.#laneOf(author)?.support(hash, weight) ?? false;
+    return this.#treeOf(author)?.support(hash, weight) ?? false;
   }
 
   /**
    * Chooses a fork's winner without switching to it. Returns null if there is no such fork. Takes O(branches * length).
    */
   resolveFork(sequence: number, author: NodeId | null = null): ForkInfo | null {
-    const lane = this.#laneOf(author);
-    if (lane === null) return null;
-    const wasActive = lane.statusOf(sequence) === 'active';
-    const winner = this.#durations.time(() => lane.resolve(sequence));
+    const tree = this.#treeOf(author);
+    if (tree === null) return null;
+    const wasActive = tree.statusOf(sequence) === 'active';
+    const winner = this.#durations.time(() => tree.resolve(sequence));
     if (winner !== null && wasActive) this.#resolved++;
     return winner === null ? null : this.getFork(sequence, author);
   }
@@ -134,13 +134,13 @@ export class ForkDetector {
    * Switches to a fork's winner and returns what the application must undo and apply, or null if there is no such fork.
    */
   reconcileChain(sequence: number, author: NodeId | null = null): Replay | null {
-    return this.resolveFork(sequence, author) === null ? null : this.#laneOf(author)!.reconcile(sequence);
+    return this.resolveFork(sequence, author) === null ? null : this.#treeOf(author)!.reconcile(sequence);
   }
 
   /** Returns the canonical or remembered finalized hash at a sequence number, or null. Takes O(1). */
   getCanonical(sequence: number, author: NodeId | null = null): string | null {
-    const lane = this.#laneOf(author);
-    return lane?.canonicalAt(sequence) ?? lane?.finalAt(sequence) ?? null;
+    const tree = this.#treeOf(author);
+    return tree?.canonicalAt(sequence) ?? tree?.finalAt(sequence) ?? null;
   }
 
   /**
@@ -149,9 +149,9 @@ export class ForkDetector {
    * @throws RangeError if the vertex is unknown.
    */
   finalize(hash: string, author: NodeId | null = null): Replay {
-    const lane = this.#laneOf(author);
-    if (lane === null) throw new RangeError(`The fork detector has no vertices from author "${author}".`);
-    return lane.finalize(hash);
+    const tree = this.#treeOf(author);
+    if (tree === null) throw new RangeError(`The fork detector has no vertices from author "${author}".`);
+    return tree.finalize(hash);
   }
 
   /**
@@ -160,7 +160,7 @@ export class ForkDetector {
    */
   cleanup(before: number): number {
     let cleaned = 0;
-    for (const lane of this.#lanes.values()) cleaned += lane.cleanup(before);
+    for (const tree of this.#trees.values()) cleaned += tree.cleanup(before);
     const kept = this.#failed.filter(({ sequence }) => sequence >= before);
     cleaned += this.#failed.length - kept.length;
     this.#failed = kept;
@@ -169,26 +169,26 @@ export class ForkDetector {
 
   /** Returns the fork at a sequence number, or null if there is none. */
   getFork(sequence: number, author: NodeId | null = null): ForkInfo | null {
-    const lane = this.#laneOf(author);
-    const status = lane?.statusOf(sequence) ?? null;
-    if (lane === null || status === null) return null;
+    const tree = this.#treeOf(author);
+    const status = tree?.statusOf(sequence) ?? null;
+    if (tree === null || status === null) return null;
     const owner = this.#options.layout === 'chain' ? null : author;
-    return { sequence, author: owner, status, branches: lane.branches(sequence), winner: lane.winnerOf(sequence) };
+    return { sequence, author: owner, status, branches: tree.branches(sequence), winner: tree.winnerOf(sequence) };
   }
 
   /** Returns all known forks by author and then sequence number, followed by the failed ones. */
   forks(): readonly ForkInfo[] {
     const all: ForkInfo[] = [];
-    for (const [key, lane] of [...this.#lanes].sort(([a], [b]) => (a < b ? -1 : 1))) {
-      for (const sequence of lane.forks()) all.push(this.getFork(sequence, key)!);
+    for (const [key, tree] of [...this.#trees].sort(([a], [b]) => (a < b ? -1 : 1))) {
+      for (const sequence of tree.forks()) all.push(this.getFork(sequence, key)!);
     }
     return [...all, ...this.#failed];
   }
 
   metrics(): readonly Metric[] {
     let active = 0;
-    for (const lane of this.#lanes.values())
-      active += lane.forks().filter((sequence) => lane.statusOf(sequence) === 'active').length;
+    for (const tree of this.#trees.values())
+      active += tree.forks().filter((sequence) => tree.statusOf(sequence) === 'active').length;
     const counter = (name: string, help: string, value: number): Metric => ({ name, type: 'counter', help, value });
     return [
       counter('fork_detector_forks_detected_total', 'Number of forks detected.', this.#detected),
@@ -210,11 +210,11 @@ export class ForkDetector {
 
   /** Encodes the state canonically, without the metric counters. */
   encode(): Uint8Array {
-    const lanes = [...this.#lanes].sort(([a], [b]) => (a < b ? -1 : 1));
+    const trees = [...this.#trees].sort(([a], [b]) => (a < b ? -1 : 1));
     const writer = new ByteWriter(4096).u8(VERSION);
-    writer.list(lanes, (w, [key, lane]) => {
+    writer.list(trees, (w, [key, tree]) => {
       w.string(key);
-      lane.write(w);
+      tree.write(w);
     });
     return writer
       .list(this.#failed, (w, { sequence, author, winner }) => {
@@ -232,33 +232,33 @@ export class ForkDetector {
   restore(bytes: Uint8Array): boolean {
     const reader = new ByteReader(bytes);
     if (reader.u8() !== VERSION) reader.fail();
-    const lanes = new Map<string, Lane>();
+    const trees = new Map<string, ForkTree>();
     let previous: string | null = null;
     reader.list(this.#limits.maxLanes, (r) => {
       const key = r.string(64);
-      const lane = Lane.read(r, this.#limits);
+      const tree = ForkTree.read(r, this.#limits);
       if (
-        lane === null ||
+        tree === null ||
         (previous !== null && key <= previous) ||
         (key === CHAIN) !== (this.#options.layout === 'chain')
       )
         r.fail();
-      else lanes.set(key, lane);
+      else trees.set(key, tree);
       previous = key;
     });
     const failed = reader.list(MAX_FAILED, (r): ForkInfo => {
       const [sequence, author, winner] = [r.varint(), r.string(64), r.string(128)];
       return { sequence, author, status: 'failed', branches: [], winner: winner === '' ? null : winner };
     });
-    if (!reader.done() || (this.#options.layout === 'chain' && lanes.size !== 1)) return false;
-    this.#lanes = lanes;
+    if (!reader.done() || (this.#options.layout === 'chain' && trees.size !== 1)) return false;
+    this.#trees = trees;
     this.#failed = failed;
     return true;
   }
 
   clone(): ForkDetector {
     const copy = new ForkDetector(this.#options);
-    copy.#lanes = new Map([...this.#lanes].map(([key, lane]) => [key, lane.clone()]));
+    copy.#trees = new Map([...this.#trees].map(([key, tree]) => [key, tree.clone()]));
     copy.#failed = [...this.#failed];
     copy.#detected = this.#detected;
     copy.#resolved = this.#resolved;

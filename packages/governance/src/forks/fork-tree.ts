@@ -6,7 +6,7 @@ import { VertexTree, type TreeLimits, type TreeRefusal } from './vertex-tree.ts'
 export type VertexRefusal = TreeRefusal | 'malformed' | 'too-old' | 'contradicts-final';
 
 /** Memory limits for a chain, or for one author's vertices in a DAG. */
-export interface LaneLimits extends TreeLimits {
+export interface ForkTreeLimits extends TreeLimits {
   /**
    * The number of finalized hashes kept, to distinguish an old vertex from one that conflicts with the finalized
    * prefix.
@@ -30,19 +30,19 @@ interface Fork {
  * All branches that descend from the last finalized vertex, one of which is canonical. Because they all descend from
  * it, none can conflict with it. There is a fork wherever a canonical vertex has more than one child.
  */
-export class Lane {
-  readonly #limits: LaneLimits;
+export class ForkTree {
+  readonly #limits: ForkTreeLimits;
   #tree: VertexTree;
   readonly #canonical = new Map<number, string>();
   readonly #forks = new Map<number, Fork>();
   /** Maps each non-canonical vertex to the sequence number of the fork where its branch leaves the canonical chain. */
-  readonly #left = new Map<string, number>();
+  readonly #forkByVertex = new Map<string, number>();
   /** Finalized hashes before the root, by sequence number, oldest first. */
   readonly #final = new Map<number, string>();
   #head: string;
   #version = 0;
 
-  constructor(root: Vertex, limits: LaneLimits) {
+  constructor(root: Vertex, limits: ForkTreeLimits) {
     this.#limits = limits;
     this.#tree = new VertexTree(root, limits);
     this.#head = root.hash;
@@ -86,13 +86,13 @@ export class Lane {
 
   /** Returns the sequence number of the fork that contains a non-canonical vertex, or null for any other vertex. */
   forkOf(hash: string): number | null {
-    return this.#left.get(hash) ?? null;
+    return this.#forkByVertex.get(hash) ?? null;
   }
 
   /** Adds a vertex in O(1). Returns `forked` if it starts or extends a non-canonical branch. */
   insert(vertex: Vertex): 'extended' | 'forked' | 'known' | VertexRefusal {
     if (this.#tree.has(vertex.hash)) return 'known';
-    if (vertex.sequence <= this.#rootSequence) return this.#judgeOld(vertex);
+    if (vertex.sequence <= this.#rootSequence) return this.#classifyOld(vertex);
     const refusal = this.#tree.insert(vertex);
     if (refusal !== null) return refusal;
     this.#version++;
@@ -101,8 +101,8 @@ export class Lane {
       this.#canonical.set(vertex.sequence, vertex.hash);
       return 'extended';
     }
-    const left = this.#leaves(vertex);
-    this.#left.set(vertex.hash, left);
+    const left = this.#forkFor(vertex);
+    this.#forkByVertex.set(vertex.hash, left);
     const fork = this.#forks.get(left);
     if (fork !== undefined) fork.status = 'active';
     else this.#forks.set(left, { status: 'active', point: vertex.parent, winner: null, version: 0 });
@@ -110,11 +110,11 @@ export class Lane {
   }
 
   /** Returns the fork of a non-canonical vertex: its parent's fork, or else the sequence number after its parent's. */
-  #leaves({ parent }: Vertex): number {
-    return this.#left.get(parent) ?? this.#tree.get(parent).sequence + 1;
+  #forkFor({ parent }: Vertex): number {
+    return this.#forkByVertex.get(parent) ?? this.#tree.get(parent).sequence + 1;
   }
 
-  #judgeOld({ sequence, hash }: Vertex): 'known' | 'too-old' | 'contradicts-final' {
+  #classifyOld({ sequence, hash }: Vertex): 'known' | 'too-old' | 'contradicts-final' {
     const final = this.finalAt(sequence);
     if (final === null) return 'too-old';
     return final === hash ? 'known' : 'contradicts-final';
@@ -124,7 +124,7 @@ export class Lane {
   support(hash: string, weight: number): boolean {
     if (!this.#tree.support(hash, weight)) return false;
     this.#version++;
-    const fork = this.#forks.get(this.#left.get(hash) ?? -1);
+    const fork = this.#forks.get(this.#forkByVertex.get(hash) ?? -1);
     if (fork !== undefined) fork.status = 'active';
     return true;
   }
@@ -140,7 +140,7 @@ export class Lane {
   }
 
   #best(root: string): ChainBranch {
-    const canonical = !this.#left.has(root);
+    const canonical = !this.#forkByVertex.has(root);
     let best: ChainBranch | null = null;
     for (const chain of this.#tree.chains(root)) {
       const branch = { root, ...chain, canonical };
@@ -164,16 +164,16 @@ export class Lane {
   reconcile(sequence: number): Replay | null {
     const winner = this.resolve(sequence);
     if (winner === null) return null;
-    const replay = this.#follow(winner.tip);
+    const replay = this.#switchTo(winner.tip);
     this.#forks.get(sequence)!.status = 'reconciled';
     return replay;
   }
 
   /** Makes the chain that ends in `tip` the canonical one. */
-  #follow(tip: string): Replay {
+  #switchTo(tip: string): Replay {
     const apply: string[] = [];
     let shared = tip;
-    for (; this.#left.has(shared); shared = this.#tree.get(shared).parent) apply.push(shared);
+    for (; this.#forkByVertex.has(shared); shared = this.#tree.get(shared).parent) apply.push(shared);
     apply.reverse();
     const rollback: string[] = [];
     for (let hash = this.#head; hash !== shared; hash = this.#tree.get(hash).parent) {
@@ -184,17 +184,17 @@ export class Lane {
     this.#head = tip;
     const { sequence } = this.#tree.get(shared);
     for (const after of this.#forks.keys()) if (after > sequence) this.#forks.delete(after);
-    this.#remark(shared);
+    this.#recomputeForks(shared);
     return { rollback, apply };
   }
 
   /** Recomputes the forks that descend from a canonical vertex, and marks them as reconciled. */
-  #remark(from: string): void {
+  #recomputeForks(from: string): void {
     for (const { tip: hash } of this.#tree.chains(from)) {
       const vertex = this.#tree.get(hash);
-      if (this.#canonical.get(vertex.sequence) !== hash) this.#left.set(hash, this.#leaves(vertex));
+      if (this.#canonical.get(vertex.sequence) !== hash) this.#forkByVertex.set(hash, this.#forkFor(vertex));
       else {
-        this.#left.delete(hash);
+        this.#forkByVertex.delete(hash);
         if (this.#tree.childrenOf(hash).length > 1)
           this.#forks.set(vertex.sequence + 1, { status: 'reconciled', point: hash, winner: null, version: 0 });
       }
@@ -209,7 +209,7 @@ export class Lane {
   finalize(hash: string): Replay {
     if (!this.#tree.has(hash))
       throw new RangeError(`Cannot finalize vertex "${hash}": it is unknown or conflicts with the finalized prefix.`);
-    const replay = this.#left.has(hash) ? this.#follow(this.#best(hash).tip) : { rollback: [], apply: [] };
+    const replay = this.#forkByVertex.has(hash) ? this.#switchTo(this.#best(hash).tip) : { rollback: [], apply: [] };
     const { sequence } = this.#tree.get(hash);
     for (const old of this.#forks.keys()) if (old <= sequence) this.#forks.delete(old);
     for (const [old, final] of this.#canonical) {
@@ -217,7 +217,7 @@ export class Lane {
       this.#canonical.delete(old);
       this.#remember(old, final);
     }
-    for (const lost of this.#tree.reroot(hash)) this.#left.delete(lost);
+    for (const lost of this.#tree.reroot(hash)) this.#forkByVertex.delete(lost);
     return replay;
   }
 
@@ -235,8 +235,8 @@ export class Lane {
     let cleaned = 0;
     for (const [sequence, { status, point }] of this.#forks) {
       if (sequence >= before || status !== 'reconciled') continue;
-      for (const child of this.#tree.childrenOf(point).filter((hash) => this.#left.has(hash)))
-        for (const lost of this.#tree.prune(child)) this.#left.delete(lost);
+      for (const child of this.#tree.childrenOf(point).filter((hash) => this.#forkByVertex.has(hash)))
+        for (const lost of this.#tree.prune(child)) this.#forkByVertex.delete(lost);
       this.#forks.delete(sequence);
       cleaned++;
     }
@@ -255,21 +255,21 @@ export class Lane {
   }
 
   /** Decodes a tree. Fails the reader and returns null if the input is malformed or exceeds the limits. */
-  static read(reader: ByteReader, limits: LaneLimits): Lane | null {
+  static read(reader: ByteReader, limits: ForkTreeLimits): ForkTree | null {
     const [root, ...rest] = VertexTree.readVertices(reader, limits);
     const head = reader.string(128);
     if (root === undefined) return null;
-    const lane = new Lane(root, limits);
+    const tree = new ForkTree(root, limits);
     for (const vertex of rest) {
-      const taken = lane.insert(vertex);
+      const taken = tree.insert(vertex);
       if (taken !== 'extended' && taken !== 'forked') reader.fail();
     }
-    const isTip = reader.ok && lane.#tree.has(head) && lane.#tree.childrenOf(head).length === 0;
-    if (isTip) lane.#follow(head);
+    const isTip = reader.ok && tree.#tree.has(head) && tree.#tree.childrenOf(head).length === 0;
+    if (isTip) tree.#switchTo(head);
     else reader.fail();
-    lane.#readForks(reader);
-    lane.#readFinal(reader);
-    return reader.ok ? lane : null;
+    tree.#readForks(reader);
+    tree.#readFinal(reader);
+    return reader.ok ? tree : null;
   }
 
   #readForks(reader: ByteReader): void {
@@ -302,13 +302,13 @@ export class Lane {
     });
   }
 
-  clone(): Lane {
-    const copy = new Lane(this.#tree.get(this.#tree.root), this.#limits);
+  clone(): ForkTree {
+    const copy = new ForkTree(this.#tree.get(this.#tree.root), this.#limits);
     copy.#tree = this.#tree.clone();
     copy.#canonical.clear();
     for (const [sequence, hash] of this.#canonical) copy.#canonical.set(sequence, hash);
     for (const [sequence, fork] of this.#forks) copy.#forks.set(sequence, { ...fork });
-    for (const [hash, left] of this.#left) copy.#left.set(hash, left);
+    for (const [hash, left] of this.#forkByVertex) copy.#forkByVertex.set(hash, left);
     for (const [sequence, hash] of this.#final) copy.#final.set(sequence, hash);
     copy.#head = this.#head;
     copy.#version = this.#version;

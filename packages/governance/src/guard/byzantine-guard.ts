@@ -2,7 +2,7 @@ import type { Epoch, Input, Member, Micros, Misbehaviour, NodeId } from '@hypers
 import type { StateWriter, WeightTable } from '@hypersync/consensus-kit';
 import { AuditTrail, type AuditEntry } from './audit-trail.ts';
 import { guardConfig, type GuardConfig } from './config.ts';
-import { digestOf, Docket, type Conviction } from './evidence-register.ts';
+import { digestOf, EvidenceRegister, type ProvenFault } from './evidence-register.ts';
 import {
   decodeEvidence,
   encodeEvidence,
@@ -14,11 +14,11 @@ import {
   type Evidence,
   type SignedStatement,
 } from './evidence.ts';
-import { Inquiries, type Inquiry } from './evidence-checks.ts';
+import { EvidenceChecks, type EvidenceCheck } from './evidence-checks.ts';
 import { ReplayWindow } from './replay-window.ts';
 import { SilenceWatch } from './silence-watch.ts';
 import { StatementMemory, type Slot } from './statement-memory.ts';
-import { SuspicionBook, type Admission, type Standing, type Suspicion } from './suspicion.ts';
+import { SuspicionTracker, type Admission, type Standing, type Suspicion } from './suspicion.ts';
 
 /** Options for a `ByzantineGuard`. */
 export interface GuardOptions {
@@ -59,11 +59,11 @@ export class ByzantineGuard {
   readonly #options: GuardOptions;
   readonly #config: GuardConfig;
   #epoch: Epoch;
-  #suspicion: SuspicionBook;
+  #suspicion: SuspicionTracker;
   #statements: StatementMemory;
   #silence: SilenceWatch;
-  #inquiries: Inquiries;
-  #docket: Docket;
+  #checks: EvidenceChecks;
+  #register: EvidenceRegister;
   #trail: AuditTrail;
   readonly #windows = new Map<NodeId, ReplayWindow>();
   /** Verified evidence, by offender and digest. */
@@ -75,11 +75,11 @@ export class ByzantineGuard {
     this.#options = options;
     this.#config = guardConfig(options.config ?? {});
     this.#epoch = options.epoch;
-    this.#suspicion = new SuspicionBook(this.#config, options.members);
+    this.#suspicion = new SuspicionTracker(this.#config, options.members);
     this.#statements = new StatementMemory(this.#config.statementsPerMember);
     this.#silence = new SilenceWatch(this.#config.silenceMs * 1000);
-    this.#inquiries = new Inquiries();
-    this.#docket = new Docket(options.members, options.conflict, options.maxPayload);
+    this.#checks = new EvidenceChecks();
+    this.#register = new EvidenceRegister(options.members, options.conflict, options.maxPayload);
     this.#trail = new AuditTrail(this.#config.entriesPerMember, this.#maxEvidence);
   }
 
@@ -216,26 +216,26 @@ export class ByzantineGuard {
    * Handles evidence received from a peer and returns the signatures to verify. Returns null if the evidence is invalid
    * (the sender is penalized), already known or about a non-member, or if the sender has too many checks pending.
    */
-  accuse(now: Micros, from: NodeId, bytes: Uint8Array): Inquiry | null {
+  accuse(now: Micros, from: NodeId, bytes: Uint8Array): EvidenceCheck | null {
     const evidence = decodeEvidence(bytes, this.#options.conflict, this.#options.maxPayload);
     if (evidence === null) {
       this.suspect(now, from, 'false-accusation');
       return null;
     }
     if (!this.#options.members.has(evidence.culprit) || this.#isProven(evidence, bytes)) return null;
-    return this.#inquiries.open(from, bytes, signedStatements(evidence));
+    return this.#checks.open(from, bytes, signedStatements(evidence));
   }
 
   /** Completes an evidence check with the result of verification. Returns the evidence if it is valid and new. */
   answer(now: Micros, id: number, valid: boolean): Evidence | null {
-    const asked = this.#inquiries.close(id);
+    const pending = this.#checks.close(id);
     const evidence =
-      asked === null ? null : decodeEvidence(asked.bytes, this.#options.conflict, this.#options.maxPayload);
-    if (asked === null || evidence === null) return null;
-    this.#docket.answer(asked.bytes, valid);
+      pending === null ? null : decodeEvidence(pending.bytes, this.#options.conflict, this.#options.maxPayload);
+    if (pending === null || evidence === null) return null;
+    this.#register.answer(pending.bytes, valid);
     if (valid) return this.#prove(now, evidence) ? evidence : null;
-    this.#trail.note(now, asked.from, 'refuted', evidence.culprit);
-    this.suspect(now, asked.from, 'false-accusation');
+    this.#trail.note(now, pending.from, 'refuted', evidence.culprit);
+    this.suspect(now, pending.from, 'false-accusation');
     return null;
   }
 
@@ -270,30 +270,32 @@ export class ByzantineGuard {
    * order; several may share an index.
    * @returns The check that must complete before the epoch can end, or null if none is needed.
    */
-  decide(now: Micros, index: number, submitter: NodeId, bytes: Uint8Array): Inquiry | null {
-    const accusation = this.#docket.enter(index, submitter, bytes);
+  decide(now: Micros, index: number, submitter: NodeId, bytes: Uint8Array): EvidenceCheck | null {
+    const accusation = this.#register.enter(index, submitter, bytes);
     if (accusation === null) return null;
     this.#trail.note(now, accusation.evidence.culprit, 'decided', accusation.evidence.offence);
-    if (!this.#isProven(accusation.evidence, bytes)) return this.#inquire(submitter, bytes, accusation.evidence);
-    this.#docket.answer(bytes, true);
+    if (!this.#isProven(accusation.evidence, bytes)) return this.#startCheck(submitter, bytes, accusation.evidence);
+    this.#register.answer(bytes, true);
     return null;
   }
 
-  #inquire(from: NodeId, bytes: Uint8Array, evidence: Evidence): Inquiry {
-    return this.#inquiries.openDecided(from, bytes, signedStatements(evidence));
+  #startCheck(from: NodeId, bytes: Uint8Array, evidence: Evidence): EvidenceCheck {
+    return this.#checks.openDecided(from, bytes, signedStatements(evidence));
   }
 
   /**
    * Starts a new check for each committed accusation that is not verified yet. After `restoreDecided`, that is all of
    * them.
    */
-  openInquiries(): readonly Inquiry[] {
-    return this.#docket.unanswered().map(({ submitter, bytes, evidence }) => this.#inquire(submitter, bytes, evidence));
+  openInquiries(): readonly EvidenceCheck[] {
+    return this.#register
+      .unanswered()
+      .map(({ submitter, bytes, evidence }) => this.#startCheck(submitter, bytes, evidence));
   }
 
   /** True if all committed evidence has been checked, so that `endEpoch` may be called. */
   get mayEndEpoch(): boolean {
-    return this.#docket.unanswered().length === 0;
+    return this.#register.unanswered().length === 0;
   }
 
   /**
@@ -302,14 +304,14 @@ export class ByzantineGuard {
    * @returns The newly proven faults, which are the same on every correct node.
    * @throws RangeError unless `mayEndEpoch` is true.
    */
-  endEpoch(now: Micros): readonly Conviction[] {
-    const convictions = this.#docket.endEpoch(this.#epoch);
-    for (const { member, offence } of convictions) this.#trail.note(now, member, 'convicted', offence);
+  endEpoch(now: Micros): readonly ProvenFault[] {
+    const faults = this.#register.endEpoch(this.#epoch);
+    for (const { member, offence } of faults) this.#trail.note(now, member, 'convicted', offence);
     this.#epoch++;
     this.#statements.clear();
     this.#silence.clear();
     this.#windows.clear();
-    return convictions;
+    return faults;
   }
 
   /**
@@ -317,31 +319,31 @@ export class ByzantineGuard {
    * and the chain itself determines when a vote is removed.
    * @param proof Stored in the audit trail, unless it is too large.
    */
-  convict(now: Micros, conviction: Conviction, proof: Uint8Array): void {
-    if (!this.#docket.convict(conviction)) return;
-    const { member, offence } = conviction;
+  convict(now: Micros, fault: ProvenFault, proof: Uint8Array): void {
+    if (!this.#register.addFault(fault)) return;
+    const { member, offence } = fault;
     const kept = proof.length <= this.#maxEvidence ? proof : new Uint8Array(0);
     this.#trail.note(now, member, 'convicted', offence, 1, kept);
   }
 
   /** Whether the log already holds verified evidence against this member, so that more is unnecessary. */
   isDoomed(member: NodeId): boolean {
-    return this.#docket.isDoomed(member);
+    return this.#register.hasVerifiedEvidence(member);
   }
 
   /** All proven faults so far. */
-  get convictions(): readonly Conviction[] {
-    return this.#docket.convictions;
+  get convictions(): readonly ProvenFault[] {
+    return this.#register.faults;
   }
 
   /** Returns the members without a proven fault. Local suspicion does not affect the result. */
   votingMembers(members: readonly Member[] = this.#options.members.members): readonly Member[] {
-    return members.filter(({ id }) => !this.#docket.isConvicted(id));
+    return members.filter(({ id }) => !this.#register.hasProvenFault(id));
   }
 
   /** Encodes the committed state canonically, for snapshots and for transfer to the next epoch. */
   encodeDecided(): Uint8Array {
-    return this.#docket.encode();
+    return this.#register.encode();
   }
 
   /**
@@ -349,7 +351,7 @@ export class ByzantineGuard {
    * bytes are invalid.
    */
   restoreDecided(bytes: Uint8Array): boolean {
-    return this.#docket.restore(bytes, this.#maxEvidence);
+    return this.#register.restore(bytes, this.#maxEvidence);
   }
 
   // ---- Audit trail
@@ -374,8 +376,8 @@ export class ByzantineGuard {
     copy.#suspicion = this.#suspicion.clone();
     copy.#statements = this.#statements.clone();
     copy.#silence = this.#silence.clone();
-    copy.#inquiries = this.#inquiries.clone();
-    copy.#docket = this.#docket.clone();
+    copy.#checks = this.#checks.clone();
+    copy.#register = this.#register.clone();
     copy.#trail = this.#trail.clone();
     for (const [peer, window] of this.#windows) copy.#windows.set(peer, window.clone());
     for (const [culprit, proven] of this.#proven) copy.#proven.set(culprit, new Map(proven));
@@ -386,7 +388,7 @@ export class ByzantineGuard {
   /** Adds the whole state to a fingerprint. */
   writeTo(state: StateWriter): void {
     state.varint(this.#epoch);
-    for (const part of [this.#suspicion, this.#statements, this.#silence, this.#inquiries, this.#docket, this.#trail])
+    for (const part of [this.#suspicion, this.#statements, this.#silence, this.#checks, this.#register, this.#trail])
       part.writeTo(state);
     state.map(this.#windows, (writer, window) => {
       window.writeTo(writer);

@@ -3,7 +3,7 @@ import { ByteReader, ByteWriter, hashKey, sha256, type StateWriter, type WeightT
 import { decodeEvidence, type ConflictRule, type Evidence } from './evidence.ts';
 
 /** Misbehavior proven by evidence that was committed at `index`. The member loses its vote at the end of `epoch`. */
-export interface Conviction {
+export interface ProvenFault {
   readonly member: NodeId;
   readonly offence: string;
   readonly epoch: Epoch;
@@ -26,20 +26,20 @@ export interface DecidedAccusation {
 /** Maximum accusations per submitter and epoch, so that one submitter cannot crowd out the others. */
 export const ACCUSATIONS_PER_SUBMITTER = 16;
 const VERSION = 1;
-const MAX_CONVICTIONS = 1 << 16;
+const MAX_FAULTS = 1 << 16;
 const MAX_ACCUSATIONS = 1 << 16;
 
 /**
  * The register of committed evidence. Its contents depend only on the log and on deterministic signature checks, so all
  * correct nodes find the same members faulty.
  */
-export class Docket {
+export class EvidenceRegister {
   readonly #members: WeightTable;
   readonly #rule: ConflictRule;
   readonly #maxPayload: number;
   /** In log order. */
   #accusations: DecidedAccusation[] = [];
-  #convictions = new Map<NodeId, Conviction>();
+  #faults = new Map<NodeId, ProvenFault>();
 
   constructor(members: WeightTable, rule: ConflictRule, maxPayload: number) {
     this.#members = members;
@@ -47,20 +47,20 @@ export class Docket {
     this.#maxPayload = maxPayload;
   }
 
-  get convictions(): readonly Conviction[] {
-    return [...this.#convictions.values()];
+  get faults(): readonly ProvenFault[] {
+    return [...this.#faults.values()];
   }
 
-  isConvicted(member: NodeId): boolean {
-    return this.#convictions.has(member);
+  hasProvenFault(member: NodeId): boolean {
+    return this.#faults.has(member);
   }
 
   /**
    * Whether the member has a proven fault, or will have one at the end of the epoch because of a verified accusation.
    */
-  isDoomed(member: NodeId): boolean {
+  hasVerifiedEvidence(member: NodeId): boolean {
     const isTrue = ({ evidence, valid }: DecidedAccusation): boolean => valid === true && evidence.culprit === member;
-    return this.isConvicted(member) || this.#accusations.some(isTrue);
+    return this.hasProvenFault(member) || this.#accusations.some(isTrue);
   }
 
   /**
@@ -71,7 +71,7 @@ export class Docket {
   enter(index: number, submitter: NodeId, bytes: Uint8Array): DecidedAccusation | null {
     const evidence = decodeEvidence(bytes, this.#rule, this.#maxPayload);
     if (evidence === null || !this.#members.has(evidence.culprit) || !this.#members.has(submitter)) return null;
-    if (this.isConvicted(evidence.culprit)) return null;
+    if (this.hasProvenFault(evidence.culprit)) return null;
     let submitted = 0;
     for (const other of this.#accusations) {
       if (other.submitter !== submitter) continue;
@@ -88,10 +88,10 @@ export class Docket {
   }
 
   /** Records a fault that the mechanism's chain has established. Returns false for a non-member or a known offender. */
-  convict(conviction: Conviction): boolean {
-    const { member } = conviction;
-    if (!this.#members.has(member) || this.isConvicted(member)) return false;
-    this.#convictions.set(member, conviction);
+  addFault(fault: ProvenFault): boolean {
+    const { member } = fault;
+    if (!this.#members.has(member) || this.hasProvenFault(member)) return false;
+    this.#faults.set(member, fault);
     return true;
   }
 
@@ -104,15 +104,15 @@ export class Docket {
    * Turns the verified accusations into proven faults and starts a new epoch.
    * @throws RangeError if an accusation has not been checked.
    */
-  endEpoch(epoch: Epoch): Conviction[] {
+  endEpoch(epoch: Epoch): ProvenFault[] {
     if (this.unanswered().length > 0)
       throw new RangeError('The epoch cannot end before all committed evidence has been checked.');
-    const found: Conviction[] = [];
+    const found: ProvenFault[] = [];
     for (const { index, evidence, valid } of this.#accusations) {
-      if (valid !== true || this.isConvicted(evidence.culprit)) continue;
-      const conviction = { member: evidence.culprit, offence: evidence.offence, epoch, index };
-      this.#convictions.set(evidence.culprit, conviction);
-      found.push(conviction);
+      if (valid !== true || this.hasProvenFault(evidence.culprit)) continue;
+      const fault = { member: evidence.culprit, offence: evidence.offence, epoch, index };
+      this.#faults.set(evidence.culprit, fault);
+      found.push(fault);
     }
     this.#accusations = [];
     return found;
@@ -121,8 +121,8 @@ export class Docket {
   /** Encodes the register canonically. The bytes are equal on all correct nodes that have applied the same log. */
   encode(): Uint8Array {
     const writer = new ByteWriter(256).u8(VERSION);
-    const convictions = [...this.#convictions.values()].sort((a, b) => (a.member < b.member ? -1 : 1));
-    writer.list(convictions, (w, c) => void w.string(c.member).string(c.offence).varint(c.epoch).varint(c.index));
+    const faults = [...this.#faults.values()].sort((a, b) => (a.member < b.member ? -1 : 1));
+    writer.list(faults, (w, c) => void w.string(c.member).string(c.offence).varint(c.epoch).varint(c.index));
     writer.list(
       this.#accusations,
       (w, { index, submitter, bytes }) => void w.varint(index).string(submitter).bytes(bytes),
@@ -135,9 +135,9 @@ export class Docket {
    * bytes are invalid.
    */
   restore(bytes: Uint8Array, maxEvidence: number): boolean {
-    const copy = new Docket(this.#members, this.#rule, this.#maxPayload);
+    const copy = new EvidenceRegister(this.#members, this.#rule, this.#maxPayload);
     const reader = new ByteReader(bytes);
-    for (const conviction of readConvictions(reader)) copy.#convictions.set(conviction.member, conviction);
+    for (const fault of readFaults(reader)) copy.#faults.set(fault.member, fault);
     let last = 0;
     reader.list(MAX_ACCUSATIONS, (r) => {
       const [index, submitter, evidence] = [r.varint(), r.string(64), r.bytes(maxEvidence)];
@@ -145,14 +145,14 @@ export class Docket {
       last = index;
     });
     if (!reader.done()) return false;
-    this.#convictions = copy.#convictions;
+    this.#faults = copy.#faults;
     this.#accusations = copy.#accusations;
     return true;
   }
 
-  clone(): Docket {
-    const copy = new Docket(this.#members, this.#rule, this.#maxPayload);
-    copy.#convictions = new Map(this.#convictions);
+  clone(): EvidenceRegister {
+    const copy = new EvidenceRegister(this.#members, this.#rule, this.#maxPayload);
+    copy.#faults = new Map(this.#faults);
     copy.#accusations = this.#accusations.map((accusation) => ({ ...accusation }));
     return copy;
   }
@@ -162,14 +162,14 @@ export class Docket {
   }
 }
 
-function readConvictions(reader: ByteReader): Conviction[] {
+function readFaults(reader: ByteReader): ProvenFault[] {
   if (reader.u8() !== VERSION) reader.fail();
   let previous = '';
-  return reader.list(MAX_CONVICTIONS, (r) => {
-    const conviction = { member: r.string(64), offence: r.string(128), epoch: r.varint(), index: r.varint() };
-    if (conviction.member <= previous) r.fail();
-    previous = conviction.member;
-    return conviction;
+  return reader.list(MAX_FAULTS, (r) => {
+    const fault = { member: r.string(64), offence: r.string(128), epoch: r.varint(), index: r.varint() };
+    if (fault.member <= previous) r.fail();
+    previous = fault.member;
+    return fault;
   });
 }
 
@@ -177,12 +177,12 @@ function readConvictions(reader: ByteReader): Conviction[] {
  * Decodes the members that must not vote in the next epoch from the `Sealed.state` of a mechanism that commits
  * evidence. Empty input means that there are none. Returns null if the input is malformed or has pending accusations.
  */
-export function decodeConvictions(bytes: Uint8Array): readonly Conviction[] | null {
+export function decodeProvenFaults(bytes: Uint8Array): readonly ProvenFault[] | null {
   if (bytes.length === 0) return [];
   const reader = new ByteReader(bytes);
-  const convictions = readConvictions(reader);
+  const faults = readFaults(reader);
   const open = reader.varint();
-  return reader.done() && open === 0 ? convictions : null;
+  return reader.done() && open === 0 ? faults : null;
 }
 
 export function digestOf(evidence: Uint8Array): string {

@@ -1,32 +1,32 @@
 import type { Epoch, Micros, NodeId } from '@hypersync/interface';
-import type { Authenticator, ClientDesk, EffectsBuilder, Ledger } from '@hypersync/consensus-kit';
+import type { Authenticator, EffectsBuilder, Ledger, RequestTracker } from '@hypersync/consensus-kit';
 import type { ByzantineGuard } from './byzantine-guard.ts';
-import type { Inquiry } from './evidence-checks.ts';
+import type { EvidenceCheck } from './evidence-checks.ts';
 
 /** The parts of a total-order mechanism's state that are needed to seal an epoch. */
-export interface Sealing {
+export interface SealingState {
   readonly setup: { readonly self: NodeId; readonly epoch: Epoch };
   readonly now: Micros;
   readonly fx: EffectsBuilder<'total-order'>;
   readonly guard: ByzantineGuard;
-  readonly desk: ClientDesk;
+  readonly desk: RequestTracker;
   readonly ledger: Ledger;
   /** True once the `sealed` effect has been emitted since the last restart. */
   sealedTold: boolean;
 }
 
 /** The inbox entry for an evidence check in progress. The mechanism passes its result to `ByzantineGuard.answer`. */
-export interface OpenInquiry {
+export interface PendingEvidenceCheck {
   readonly t: 'inquiry';
   readonly id: number;
 }
 
 /** The state of a mechanism that commits evidence first and has each member verify it afterwards. */
-export interface Court extends Sealing {
+export interface EvidenceState extends SealingState {
   readonly authenticator: Authenticator<'total-order'>;
   /** The mechanism's `Inbox`. */
   readonly inbox: {
-    enter(from: NodeId, message: OpenInquiry, bytes: number): Uint8Array | null;
+    enter(from: NodeId, message: PendingEvidenceCheck, bytes: number): Uint8Array | null;
     leave(tag: Uint8Array): unknown;
   };
 }
@@ -34,38 +34,39 @@ export interface Court extends Sealing {
 /**
  * The inbox quota charged for one check, in bytes. The number of checks is bounded by the log's limit on accusations.
  */
-const INQUIRY_BYTES = 64;
-const NOBODY = new Uint8Array(0);
+const CHECK_BYTES = 64;
+const NO_FAULTS = new Uint8Array(0);
 
 /**
  * Emits the guard's reports as effects. Also submits provable ones to the log, because only committed evidence removes
  * a vote. It skips offenders that were already accused.
  * @param participating Whether this member still takes part in the protocol and may submit operations.
  */
-export function report(s: Court & { readonly accused: Set<NodeId> }, speaks: boolean): void {
+export function reportMisbehaviour(s: EvidenceState & { readonly accused: Set<NodeId> }, participating: boolean): void {
   for (const found of s.guard.takeReports()) {
     s.fx.evidence(found);
     const { culprit, provable, proof } = found;
     const isKnown = s.accused.has(culprit) || s.guard.isDoomed(culprit) || culprit === s.setup.self;
-    if (provable && !isKnown && speaks && s.ledger.sealed === null && s.desk.accuse(proof)) s.accused.add(culprit);
+    if (provable && !isKnown && participating && s.ledger.sealed === null && s.desk.accuse(proof))
+      s.accused.add(culprit);
   }
 }
 
 /** Handles a committed accusation. The epoch cannot end until this member has checked it. */
-export function decideAccusation(s: Court, submitter: NodeId, bytes: Uint8Array): void {
-  const inquiry = s.guard.decide(s.now, s.ledger.index, submitter, bytes);
-  if (inquiry !== null) ask(s, inquiry);
+export function decideAccusation(s: EvidenceState, submitter: NodeId, bytes: Uint8Array): void {
+  const check = s.guard.decide(s.now, s.ledger.index, submitter, bytes);
+  if (check !== null) verifyEvidence(s, check);
 }
 
 /** Verifies the committed accusations that are not checked yet. Call it after restoring a snapshot. */
-export function askOpen(s: Court): void {
-  for (const inquiry of s.guard.openInquiries()) ask(s, inquiry);
+export function verifyPendingEvidence(s: EvidenceState): void {
+  for (const check of s.guard.openInquiries()) verifyEvidence(s, check);
 }
 
 /** Requests verification under this node's own quota, so that a flooding peer cannot block it. */
-function ask(s: Court, { id, statements }: Inquiry): void {
+function verifyEvidence(s: EvidenceState, { id, statements }: EvidenceCheck): void {
   const { self } = s.setup;
-  const tag = s.inbox.enter(self, { t: 'inquiry', id }, INQUIRY_BYTES);
+  const tag = s.inbox.enter(self, { t: 'inquiry', id }, CHECK_BYTES);
   if (tag === null) throw new RangeError('The committed evidence exceeds the capacity of the verification inbox.');
   const verdict = s.authenticator.verifyGroup(s.fx, self, tag, statements);
   if (verdict?.kind !== 'group') return;
@@ -78,7 +79,7 @@ function ask(s: Court, { id, statements }: Inquiry): void {
  * checks, because their results determine who votes in the next epoch. Call it at the end of every step, because a
  * block may contain evidence after the stop sign.
  */
-export function tellSealed(s: Sealing): void {
+export function emitSealed(s: SealingState): void {
   const sign = s.ledger.sealed;
   if (sign === null || s.sealedTold) return;
   s.desk.sealed(s.fx);
@@ -86,5 +87,5 @@ export function tellSealed(s: Sealing): void {
   s.sealedTold = true;
   s.guard.endEpoch(s.now);
   const position = { class: 'total-order' as const, epoch: s.setup.epoch, index: s.ledger.index };
-  s.fx.seal({ sign, position, state: s.guard.convictions.length === 0 ? NOBODY : s.guard.encodeDecided() });
+  s.fx.seal({ sign, position, state: s.guard.convictions.length === 0 ? NO_FAULTS : s.guard.encodeDecided() });
 }

@@ -6,46 +6,46 @@ import type { StateWriter } from '@hypersync/consensus-kit';
  * suspected.
  */
 export class SilenceWatch {
-  readonly #patience: Micros;
-  readonly #owed = new Map<NodeId, Micros>();
+  readonly #timeout: Micros;
+  readonly #deadlines = new Map<NodeId, Micros>();
 
-  constructor(patience: Micros) {
-    this.#patience = patience;
+  constructor(timeout: Micros) {
+    this.#timeout = timeout;
   }
 
   /** Starts a deadline for a peer. An existing deadline is not extended. */
   expect(now: Micros, peer: NodeId): void {
-    if (!this.#owed.has(peer)) this.#owed.set(peer, now + this.#patience);
+    if (!this.#deadlines.has(peer)) this.#deadlines.set(peer, now + this.#timeout);
   }
 
   heard(peer: NodeId): void {
-    this.#owed.delete(peer);
+    this.#deadlines.delete(peer);
   }
 
   nextDeadline(): Micros | null {
     let earliest: Micros | null = null;
-    for (const due of this.#owed.values()) if (earliest === null || due < earliest) earliest = due;
+    for (const due of this.#deadlines.values()) if (earliest === null || due < earliest) earliest = due;
     return earliest;
   }
 
   /** Returns the overdue peers, sorted by ID, and clears their deadlines. */
   due(now: Micros): NodeId[] {
-    const late = [...this.#owed].filter(([, due]) => due <= now).map(([peer]) => peer);
-    for (const peer of late) this.#owed.delete(peer);
+    const late = [...this.#deadlines].filter(([, due]) => due <= now).map(([peer]) => peer);
+    for (const peer of late) this.#deadlines.delete(peer);
     return late.sort();
   }
 
   clear(): void {
-    this.#owed.clear();
+    this.#deadlines.clear();
   }
 
   clone(): SilenceWatch {
-    const copy = new SilenceWatch(this.#patience);
-    for (const [peer, due] of this.#owed) copy.#owed.set(peer, due);
+    const copy = new SilenceWatch(this.#timeout);
+    for (const [peer, due] of this.#deadlines) copy.#deadlines.set(peer, due);
     return copy;
   }
 
   writeTo(state: StateWriter): void {
-    state.data(new Map(this.#owed));
+    state.data(new Map(this.#deadlines));
   }
 }

@@ -8,7 +8,7 @@ export type Slot = string | number;
 /** Stores each member's first statement for its most recent slots, to compare with later statements. */
 export class StatementMemory {
   readonly #perMember: number;
-  readonly #said = new Map<NodeId, Map<Slot, SignedStatement>>();
+  readonly #statements = new Map<NodeId, Map<Slot, SignedStatement>>();
 
   constructor(perMember: number) {
     this.#perMember = perMember;
@@ -16,14 +16,14 @@ export class StatementMemory {
 
   /** Returns the signer's earlier statement for this slot. If there is none, stores this one and returns null. */
   enter(signer: NodeId, slot: Slot, statement: SignedStatement): SignedStatement | null {
-    let said = this.#said.get(signer);
-    if (said === undefined) this.#said.set(signer, (said = new Map()));
-    const earlier = said.get(slot);
+    let bySlot = this.#statements.get(signer);
+    if (bySlot === undefined) this.#statements.set(signer, (bySlot = new Map()));
+    const earlier = bySlot.get(slot);
     if (earlier !== undefined) return earlier;
-    said.set(slot, statement);
-    if (said.size > this.#perMember) {
-      for (const oldest of said.keys()) {
-        said.delete(oldest);
+    bySlot.set(slot, statement);
+    if (bySlot.size > this.#perMember) {
+      for (const oldest of bySlot.keys()) {
+        bySlot.delete(oldest);
         break;
       }
     }
@@ -31,18 +31,18 @@ export class StatementMemory {
   }
 
   clear(): void {
-    this.#said.clear();
+    this.#statements.clear();
   }
 
   clone(): StatementMemory {
     const copy = new StatementMemory(this.#perMember);
-    for (const [signer, said] of this.#said) copy.#said.set(signer, new Map(said));
+    for (const [signer, bySlot] of this.#statements) copy.#statements.set(signer, new Map(bySlot));
     return copy;
   }
 
   writeTo(state: StateWriter): void {
-    state.map(this.#said, (writer, said) => {
-      writer.list([...said], (w, [slot, { payload, signature }]) => void w.data([slot, payload, signature]));
+    state.map(this.#statements, (writer, bySlot) => {
+      writer.list([...bySlot], (w, [slot, { payload, signature }]) => void w.data([slot, payload, signature]));
     });
   }
 }

@@ -48,11 +48,11 @@ interface PeerRecord {
 }
 
 /** Tracks suspicion per member. Each message takes constant time, and only one lookup for an unsuspected member. */
-export class SuspicionBook {
+export class SuspicionTracker {
   readonly #config: GuardConfig;
   readonly #table: WeightTable;
   /** Records exist only for members that have been suspected. */
-  readonly #marked = new Map<NodeId, PeerRecord>();
+  readonly #records = new Map<NodeId, PeerRecord>();
 
   constructor(config: GuardConfig, table: WeightTable) {
     this.#config = config;
@@ -62,7 +62,7 @@ export class SuspicionBook {
   /** Adds points for a member. Returns its new standing if that changed, otherwise null. */
   charge(now: Micros, peer: NodeId, what: Suspicion, count: number): Standing | null {
     const before = this.standingOf(now, peer);
-    const record = this.#broughtUpTo(now, peer);
+    const record = this.#updatedRecord(now, peer);
     const { points, network } = SUSPICIONS[what];
     const mark = network ? 'network' : 'culpable';
     record[mark] = Math.min(MAX_POINTS, record[mark] + points * count);
@@ -87,14 +87,14 @@ export class SuspicionBook {
 
   /** Returns the quarantined peers, sorted by ID. */
   quarantined(now: Micros): NodeId[] {
-    return [...this.#marked]
+    return [...this.#records]
       .filter(([, record]) => record.quarantinedUntil > now)
       .map(([peer]) => peer)
       .sort();
   }
 
   standingOf(now: Micros, peer: NodeId): Standing {
-    const record = this.#marked.get(peer);
+    const record = this.#records.get(peer);
     if (record === undefined) return 'trusted';
     if (record.quarantinedUntil > now) return 'quarantined';
     const points = this.pointsOf(now, peer);
@@ -103,13 +103,15 @@ export class SuspicionBook {
   }
 
   pointsOf(now: Micros, peer: NodeId): number {
-    const record = this.#marked.get(peer);
-    return record === undefined ? 0 : this.#faded(now, record, 'culpable') + this.#faded(now, record, 'network');
+    const record = this.#records.get(peer);
+    return record === undefined
+      ? 0
+      : this.#decayedPoints(now, record, 'culpable') + this.#decayedPoints(now, record, 'network');
   }
 
   /** Decides how to treat a message. Messages from non-members are dropped. */
   admit(now: Micros, peer: NodeId): Admission {
-    const record = this.#marked.get(peer);
+    const record = this.#records.get(peer);
     if (record === undefined) return this.#table.has(peer) ? 'process' : 'drop';
     const standing = this.standingOf(now, peer);
     if (standing === 'trusted') return 'process';
@@ -130,29 +132,32 @@ export class SuspicionBook {
 
   /** Clears all suspicion of a peer. */
   release(peer: NodeId): void {
-    this.#marked.delete(peer);
+    this.#records.delete(peer);
   }
 
   /**
    * Returns the points after decay. A peer leaves quarantine with at most `slowAt` points, so further offenses soon
    * quarantine it again, for longer.
    */
-  #faded(now: Micros, record: PeerRecord, mark: 'culpable' | 'network'): number {
+  #decayedPoints(now: Micros, record: PeerRecord, mark: 'culpable' | 'network'): number {
     const halfLife = this.#config.halfLifeMs * 1000;
     const released = record.quarantinedUntil > 0 && now >= record.quarantinedUntil;
     if (mark === 'network' || !released) return decayed(record[mark], Math.max(0, now - record.since), halfLife);
     return decayed(Math.min(record.culpable, this.#config.slowAt), now - record.quarantinedUntil, halfLife);
   }
 
-  #broughtUpTo(now: Micros, peer: NodeId): PeerRecord {
-    const known = this.#marked.get(peer);
+  #updatedRecord(now: Micros, peer: NodeId): PeerRecord {
+    const known = this.#records.get(peer);
     if (known === undefined) {
       const none = { culpable: 0, network: 0, quarantinedUntil: 0, quarantines: 0, allowance: 0 };
       const record = { ...none, since: now, refilled: now };
-      this.#marked.set(peer, record);
+      this.#records.set(peer, record);
       return record;
     }
-    const [culpable, network] = [this.#faded(now, known, 'culpable'), this.#faded(now, known, 'network')];
+    const [culpable, network] = [
+      this.#decayedPoints(now, known, 'culpable'),
+      this.#decayedPoints(now, known, 'network'),
+    ];
     if (known.quarantinedUntil <= now) known.quarantinedUntil = 0;
     known.culpable = culpable;
     known.network = network;
@@ -160,13 +165,13 @@ export class SuspicionBook {
     return known;
   }
 
-  clone(): SuspicionBook {
-    const copy = new SuspicionBook(this.#config, this.#table);
-    for (const [peer, record] of this.#marked) copy.#marked.set(peer, { ...record });
+  clone(): SuspicionTracker {
+    const copy = new SuspicionTracker(this.#config, this.#table);
+    for (const [peer, record] of this.#records) copy.#records.set(peer, { ...record });
     return copy;
   }
 
   writeTo(state: StateWriter): void {
-    state.map(this.#marked, (writer, record) => void writer.data({ ...record }));
+    state.map(this.#records, (writer, record) => void writer.data({ ...record }));
   }
 }

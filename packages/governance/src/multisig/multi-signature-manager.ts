@@ -120,8 +120,8 @@ export class MultiSignatureManager {
    */
   openAggregation(messageHash: Uint8Array): boolean {
     const key = hashKey(messageHash);
-    const room = this.#collections.size < this.#config.maxOpen && !this.#collections.has(key);
-    if (!room || messageHash.length === 0 || messageHash.length > MAX_HASH) return false;
+    const canOpen = this.#collections.size < this.#config.maxOpen && !this.#collections.has(key);
+    if (!canOpen || messageHash.length === 0 || messageHash.length > MAX_HASH) return false;
     this.#collections.set(key, new Collection(messageHash.slice(), this.#aggregating.now()));
     return true;
   }
@@ -153,7 +153,7 @@ export class MultiSignatureManager {
     if (entry !== 'entered') return entry;
     const message = this.bytesToSign(messageHash);
     const purpose = { kind: 'partial', collection, partial, from } as const;
-    return this.#queue.ask(purpose, { signer, publicKey, message, signature }, this.#verifying.now());
+    return this.#queue.request(purpose, { signer, publicKey, message, signature }, this.#verifying.now());
   }
 
   #refuse(reason: PartialRefusal): PartialRefusal {
@@ -184,7 +184,7 @@ export class MultiSignatureManager {
   }
 
   #suffices({ size, weight }: Collection): boolean {
-    return size >= this.#config.threshold && this.#isHeavy(weight);
+    return size >= this.#config.threshold && this.#hasEnoughWeight(weight);
   }
 
   /**
@@ -199,13 +199,13 @@ export class MultiSignatureManager {
     let weight = 0;
     for (const [i, { signer }] of byWeight.entries()) {
       weight += this.#table.weightOf(signer);
-      if (i + 1 >= this.#config.threshold && this.#isHeavy(weight))
+      if (i + 1 >= this.#config.threshold && this.#hasEnoughWeight(weight))
         return byWeight.slice(0, i + 1).sort((a, b) => (a.signer < b.signer ? -1 : 1));
     }
     return null;
   }
 
-  #isHeavy(weight: number): boolean {
+  #hasEnoughWeight(weight: number): boolean {
     const share = this.#config.weight;
     return share === null || this.#table.exceeds(weight, share.numerator, share.denominator);
   }
@@ -236,17 +236,17 @@ export class MultiSignatureManager {
   verifyAggregatedSignature(
     aggregated: AggregatedSignature,
   ): { readonly id: number; readonly requests: readonly VerificationRequest[] } | AggregateRefusal {
-    const refusal = this.#flawOf(aggregated);
+    const refusal = this.#validate(aggregated);
     if (refusal !== null) return refusal;
     if (this.#queue.aggregates >= this.#config.maxOpen) return 'busy';
     const message = this.bytesToSign(aggregated.messageHash);
     const checks = aggregated.partials.map(({ signer, signature }) => {
       return { signer, publicKey: this.#keys.get(signer)!, message, signature };
     });
-    return this.#queue.askAll(checks, this.#verifying.now());
+    return this.#queue.requestAll(checks, this.#verifying.now());
   }
 
-  #flawOf({ messageHash, committee, partials }: AggregatedSignature): AggregateRefusal | null {
+  #validate({ messageHash, committee, partials }: AggregatedSignature): AggregateRefusal | null {
     if (!sameBytes(committee, this.committee())) return 'other-committee';
     if (messageHash.length === 0 || messageHash.length > MAX_HASH) return 'bad-hash';
     let previous = '';
@@ -257,7 +257,7 @@ export class MultiSignatureManager {
       previous = signer;
     }
     if (partials.length < this.#config.threshold) return 'too-few';
-    return this.#isHeavy(this.#table.tally(partials.map(({ signer }) => signer))) ? null : 'too-light';
+    return this.#hasEnoughWeight(this.#table.tally(partials.map(({ signer }) => signer))) ? null : 'too-light';
   }
 
   /** Encodes an aggregate. With ML-DSA-87, it takes 4,627 bytes per signer plus a small header. */

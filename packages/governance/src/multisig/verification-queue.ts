@@ -43,12 +43,12 @@ type Purpose =
     }
   | { readonly kind: 'aggregate'; readonly id: number };
 
-interface Question {
+interface PendingVerification {
   readonly purpose: Purpose;
   readonly since: number | null;
 }
 
-interface Answered extends Question {
+interface Answered extends PendingVerification {
   /** The result for the whole aggregate, or null unless this verification decided it. */
   readonly verdict: boolean | null;
 }
@@ -56,7 +56,7 @@ interface Answered extends Question {
 /** Tracks pending verifications and the number of results that each aggregate still needs. */
 export class VerificationQueue {
   #next = 1;
-  readonly #questions = new Map<number, Question>();
+  readonly #pending = new Map<number, PendingVerification>();
   readonly #outstanding = new Map<number, number>();
 
   /** The number of aggregates being verified. */
@@ -64,29 +64,29 @@ export class VerificationQueue {
     return this.#outstanding.size;
   }
 
-  ask(purpose: Purpose, what: Omit<VerificationRequest, 'id'>, since: number | null): VerificationRequest {
+  request(purpose: Purpose, what: Omit<VerificationRequest, 'id'>, since: number | null): VerificationRequest {
     const id = this.#next++;
-    this.#questions.set(id, { purpose, since });
+    this.#pending.set(id, { purpose, since });
     return { id, ...what };
   }
 
-  askAll(
+  requestAll(
     checks: readonly Omit<VerificationRequest, 'id'>[],
     since: number | null,
   ): { readonly id: number; readonly requests: readonly VerificationRequest[] } {
     const id = this.#next++;
     this.#outstanding.set(id, checks.length);
-    return { id, requests: checks.map((what) => this.ask({ kind: 'aggregate', id }, what, since)) };
+    return { id, requests: checks.map((what) => this.request({ kind: 'aggregate', id }, what, since)) };
   }
 
   /** Records a result. Returns null if the ID is unknown or was already answered. */
   answer(id: number, valid: boolean): Answered | null {
-    const question = this.#questions.get(id);
-    if (question === undefined) return null;
-    this.#questions.delete(id);
+    const pending = this.#pending.get(id);
+    if (pending === undefined) return null;
+    this.#pending.delete(id);
     return {
-      ...question,
-      verdict: question.purpose.kind === 'aggregate' ? this.#count(question.purpose.id, valid) : null,
+      ...pending,
+      verdict: pending.purpose.kind === 'aggregate' ? this.#count(pending.purpose.id, valid) : null,
     };
   }
 

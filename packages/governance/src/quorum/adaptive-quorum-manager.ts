@@ -70,7 +70,7 @@ export class AdaptiveQuorumManager {
   #stability = WHOLE;
   #levelChanges = 0;
   /** The number of members with evidence in the window, as of the last evaluation. */
-  #guilty = 0;
+  #offenders = 0;
 
   /** @throws RangeError if the configuration is invalid or `WeightTable` rejects the members. */
   constructor(members: readonly Member[], config: Partial<AdaptiveQuorumConfig> = {}) {
@@ -140,21 +140,21 @@ export class AdaptiveQuorumManager {
   }
 
   #forget(before: Epoch): void {
-    this.#guilty = 0;
+    this.#offenders = 0;
     for (const [nodeId, known] of this.#detections) {
       const kept = known.findIndex(({ epoch }) => epoch > before); // the list is sorted by epoch
       if (kept < 0) this.#detections.delete(nodeId);
       else {
         if (kept > 0) known.splice(0, kept);
-        if (this.#table.has(nodeId)) this.#guilty++;
+        if (this.#table.has(nodeId)) this.#offenders++;
       }
     }
   }
 
   #wanted(): ThreatLevel {
     const { elevatedRate, highRate, highMembers } = this.#config;
-    const reaches = (rate: number): boolean => this.#guilty * WHOLE >= rate * this.#table.size;
-    if (reaches(highRate) && this.#guilty >= highMembers) return 'high';
+    const reaches = (rate: number): boolean => this.#offenders * WHOLE >= rate * this.#table.size;
+    if (reaches(highRate) && this.#offenders >= highMembers) return 'high';
     return reaches(elevatedRate) ? 'elevated' : 'normal';
   }
 
@@ -187,8 +187,8 @@ export class AdaptiveQuorumManager {
     return {
       level: this.#level,
       threshold: Math.floor((numerator * WHOLE) / denominator),
-      detectionRate: Math.floor((this.#guilty * WHOLE) / this.#table.size),
-      membersWithEvidence: this.#guilty,
+      detectionRate: Math.floor((this.#offenders * WHOLE) / this.#table.size),
+      membersWithEvidence: this.#offenders,
       detections,
       stability: this.#stability,
       levelChanges: this.#levelChanges,
@@ -229,7 +229,7 @@ export class AdaptiveQuorumManager {
   encode(): Uint8Array {
     const writer = new ByteWriter(256).u8(VERSION).varint(this.#epoch).u8(THREAT_LEVELS.indexOf(this.#level));
     writer.varint(this.#calmSince === null ? 0 : this.#calmSince + 1);
-    writer.varint(this.#stability).varint(this.#levelChanges).varint(this.#guilty);
+    writer.varint(this.#stability).varint(this.#levelChanges).varint(this.#offenders);
     const known = [...this.#detections].sort(([a], [b]) => (a < b ? -1 : 1));
     writer.list(known, (w, [nodeId, detections]) => {
       w.string(nodeId).list(detections, (v, { epoch, violation }) => void v.varint(epoch).string(violation));
@@ -245,7 +245,7 @@ export class AdaptiveQuorumManager {
     const level = THREAT_LEVELS[reader.u8()];
     if (level === undefined) reader.fail();
     const calm = reader.varint(epoch + 1);
-    const [stability, levelChanges, guilty] = [reader.varint(WHOLE), reader.varint(), reader.varint(MAX_MEMBERS)];
+    const [stability, levelChanges, offenders] = [reader.varint(WHOLE), reader.varint(), reader.varint(MAX_MEMBERS)];
     const detections = new Map<NodeId, Detection[]>();
     let previous = '';
     reader.list(MAX_MEMBERS, (r) => {
@@ -263,7 +263,7 @@ export class AdaptiveQuorumManager {
     this.#calmSince = calm === 0 ? null : calm - 1;
     this.#stability = stability;
     this.#levelChanges = levelChanges;
-    this.#guilty = guilty;
+    this.#offenders = offenders;
     this.#detections.clear();
     for (const [nodeId, known] of detections) this.#detections.set(nodeId, known);
     return true;
@@ -276,7 +276,7 @@ export class AdaptiveQuorumManager {
     copy.#calmSince = this.#calmSince;
     copy.#stability = this.#stability;
     copy.#levelChanges = this.#levelChanges;
-    copy.#guilty = this.#guilty;
+    copy.#offenders = this.#offenders;
     for (const [nodeId, known] of this.#detections) copy.#detections.set(nodeId, [...known]);
     return copy;
   }

@@ -133,11 +133,11 @@ export class ReputationTracker {
     const known = this.#members.get(nodeId);
     if (known === undefined) return null;
     const gained = known.epoch === this.#epoch ? known.gained : 0;
-    const score = this.#drifted(known);
+    const score = this.#decayedScore(known);
     const change = REPUTATION_EVENTS[event];
     if ('gain' in change) {
-      const wish = Math.floor((change.gain * (WHOLE - score)) / WHOLE);
-      const gain = Math.min(wish, this.#config.gainPerEpoch - gained);
+      const uncapped = Math.floor((change.gain * (WHOLE - score)) / WHOLE);
+      const gain = Math.min(uncapped, this.#config.gainPerEpoch - gained);
       this.#set(nodeId, score + gain, gained + gain);
     } else this.#set(nodeId, score - Math.ceil((change.loss * score) / WHOLE), gained);
     return this.#members.get(nodeId)!.score;
@@ -148,7 +148,7 @@ export class ReputationTracker {
     this.#dirty.add(nodeId);
   }
 
-  #drifted({ score, epoch }: Standing): number {
+  #decayedScore({ score, epoch }: Standing): number {
     const { neutral, halfLifeEpochs, recoveryFactor } = this.#config;
     const elapsed = this.#epoch - epoch;
     return score >= neutral
@@ -162,7 +162,7 @@ export class ReputationTracker {
    */
   scoreOf(nodeId: NodeId): number | null {
     const known = this.#members.get(nodeId);
-    return known === undefined ? null : this.#drifted(known);
+    return known === undefined ? null : this.#decayedScore(known);
   }
 
   /** Returns all scores, sorted by member ID. */

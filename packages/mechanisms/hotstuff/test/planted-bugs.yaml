@@ -174,10 +174,10 @@
   run: { nodes: 4, attackers: [equivocating], seal: true }
 - id: accuser-convicted-for-the-accused
   file: ../../governance/src/guard/evidence-register.ts
-  anchor: "const conviction = { member: evidence.culprit, offence: evidence.offence, epoch, index };"
+  anchor: "const fault = { member: evidence.culprit, offence: evidence.offence, epoch, index };"
   replacement: >-
     const { submitter } = this.#accusations.find((one) => one.evidence === evidence)!;
-    const conviction = { member: submitter, offence: evidence.offence, epoch, index };
+    const fault = { member: submitter, offence: evidence.offence, epoch, index };
   story: >-
     The member that committed the evidence is convicted instead of the offender.
   run: { nodes: 4, attackers: [equivocating], seal: true }

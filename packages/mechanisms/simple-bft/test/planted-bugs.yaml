@@ -122,8 +122,8 @@
   story: "Ballots of heights that are still open are forgotten with those below the tip: the node votes there once more."
 - id: accused-is-convicted
   file: ../../governance/src/guard/evidence-register.ts
-  anchor: "if (valid !== true || this.isConvicted(evidence.culprit)) continue;"
-  replacement: "if (this.isConvicted(evidence.culprit)) continue;"
+  anchor: "if (valid !== true || this.hasProvenFault(evidence.culprit)) continue;"
+  replacement: "if (this.hasProvenFault(evidence.culprit)) continue;"
   story: >-
     An accused member loses its vote even if the signatures are invalid, so one Byzantine member can remove all others.
   run: { nodes: 4, attackers: [impersonating], seal: true }
