@@ -17,7 +17,7 @@ type G = 'approximate';
 const MS = 1000;
 const READ = { t: 'read', ticket: 90, level: 'eventual', key: '' } as const;
 
-/** Puts out the least of the first n - f readings that it hears; a reading is one byte. */
+/** Outputs the minimum of the first n - f readings that it receives. A reading is one byte. */
 class Least implements AgreementProtocol {
   readonly #quorum: number;
   #readings = new Map<number, number>();
@@ -56,7 +56,7 @@ class Least implements AgreementProtocol {
   }
 
   time(): void {
-    // waits for nothing
+    // no timers
   }
 
   takeStatements(): Uint8Array[] {
@@ -83,7 +83,7 @@ class Least implements AgreementProtocol {
   }
 
   writeTo(): void {
-    // not looked at here
+    // not used by these tests
   }
 }
 
@@ -104,7 +104,7 @@ const OPTIONS: SeriesOptions = {
   origin: Uint8Array.of(100),
 };
 
-/** Member `a`, whose disk keeps what the test lets it keep; the others are what the test says they say. */
+/** Runs member `a`. The test controls its disk and scripts the messages of its peers. */
 class Bench {
   series: AgreementSeries;
   now = 1;
@@ -121,7 +121,7 @@ class Bench {
     return effects;
   }
 
-  /** The disk catches up with all batches but the last `lost`. */
+  /** Makes all batches durable except the last `lost`. */
   flush(lost = 0): Effects<G> {
     const kept = this.#batches.slice(0, this.#batches.length - lost);
     for (const { writes } of kept)
@@ -165,7 +165,7 @@ class Bench {
     return this.step({ t: 'propose', ticket, op, session: 1, sequence: ticket });
   }
 
-  /** One whole agreement in which b and c put in 50. */
+  /** Runs one agreement in which b and c use the input 50. */
   agreement(round: number): Effects<G> {
     this.says('b', round, 0, [1, 50]);
     this.now += 100 * MS;
@@ -183,7 +183,7 @@ const statementsOf = (effects: Effects<G>) =>
 const answers = (effects: Effects<G>) => effects.resolve.map(({ ticket, outcome }) => [ticket, outcome.kind]);
 
 describe('a sequence of agreements', () => {
-  it('says nothing before it is durable, and counts it only then', () => {
+  it('sends and counts a statement only once it is durable', () => {
     const bench = new Bench();
     const said = bench.propose(7);
     expect(sent(said).filter(({ message }) => message.kind === 'say')).toMatchObject([{ to: 'all', after: 1 }]);
@@ -197,7 +197,7 @@ describe('a sequence of agreements', () => {
     expect(answers(done)).toEqual([[7, 'committed']]);
   });
 
-  it('takes part in what others begin, with its last reading or the origin, after a pause', () => {
+  it('joins an agreement started by peers after a pause, with its last reading or the origin', () => {
     const bench = new Bench();
     bench.step({ t: 'time' });
     expect(statementsOf(bench.says('b', 1, 0, [1, 9]))).toEqual([[1, 100]]);
@@ -213,7 +213,7 @@ describe('a sequence of agreements', () => {
     expect(statementsOf(bench.step({ t: 'time' }))).toEqual([[1, 7]]);
   });
 
-  it('gives each reading an agreement of its own, oldest first, and refuses what is none or too much', () => {
+  it('runs one agreement per reading in order, and rejects invalid or excess readings', () => {
     const bench = new Bench({ settings: { ...settings, maxWaiting: 2 } });
     bench.propose(1);
     bench.propose(2);
@@ -228,7 +228,7 @@ describe('a sequence of agreements', () => {
     ]);
   });
 
-  it('answers what has waited too long: "no-quorum" for what was never said, unknown for what was', () => {
+  it('times out an unused reading as no-quorum and a used one as unknown', () => {
     const bench = new Bench();
     bench.propose(1);
     bench.propose(2);
@@ -253,14 +253,14 @@ describe('a sequence of agreements', () => {
 });
 
 describe('links', () => {
-  it('take statements in order, each once, as many as there may be', () => {
+  it('process statements in order, once, and up to the limit', () => {
     const bench = new Bench();
     bench.propose(7);
     bench.says('b', 1, 1, [1, 9]); // number 0 is missing
     bench.says('c', 1, 0, [1, 8], [1, 3]);
     bench.says('c', 1, 0, [1, 0], [1, 0], [9, 9]);
     const status = () => bench.series.status().detail['dropped'];
-    expect(status()).toBe(1); // [9, 9] is no statement
+    expect(status()).toBe(1); // [9, 9] is not a valid statement
     for (let i = 3; i < 20; i++) bench.says('c', 1, i, [1, 1]);
     bench.says('stranger', 1, 0, [1, 1]);
     bench.says('a', 1, 0, [1, 1]);
@@ -272,7 +272,7 @@ describe('links', () => {
     expect(told).toMatchObject([{ kind: 'status', reports: [{ round: 1, said: 0, heard: [0, 0, 10, 0] }] }]);
   });
 
-  it('send again what a peer says it lacks, and ask a peer that knows more', () => {
+  it('retransmit what a peer lacks, and send a status to a peer that is ahead', () => {
     const bench = new Bench();
     bench.propose(7);
     bench.flush();
@@ -282,11 +282,11 @@ describe('links', () => {
     ]);
     const asked = sent(bench.stands('d', 0, { reports: [{ round: 1, said: 1, heard: [1, 0, 0, 0] }] }));
     expect(asked).toMatchObject([{ to: 'd', message: { kind: 'status' } }]);
-    // not so soon
+    // rate-limited
     expect(bench.stands('d', 0, { reports: [{ round: 1, said: 1, heard: [1, 0, 0, 0] }] }).send).toEqual([]);
   });
 
-  it('ask in time however much a peer chatters', () => {
+  it('send a status on time even if a peer keeps sending statements', () => {
     const bench = new Bench({ limits: { statements: 1e6, bytes: 16 } });
     bench.propose(7);
     let [asked, i] = [0, 0];
@@ -298,7 +298,7 @@ describe('links', () => {
     expect(asked).toBeGreaterThan(1);
   });
 
-  it('grow patient where nothing comes', () => {
+  it('back off while nothing arrives', () => {
     const bench = new Bench();
     bench.propose(7);
     const times: number[] = [];
@@ -312,7 +312,7 @@ describe('links', () => {
 });
 
 describe('after a restart', () => {
-  it('says nothing again, puts out its last output again, and goes on', () => {
+  it('repeats no statement, redelivers its last output and continues', () => {
     const bench = new Bench();
     bench.propose(7);
     bench.says('b', 1, 0, [1, 9]);
@@ -325,7 +325,7 @@ describe('after a restart', () => {
     expect(statementsOf(bench.propose(3))).toEqual([[1, 3]]);
   });
 
-  it('keeps the output that only its statements knew, also when those are forgotten', () => {
+  it('keeps an output recovered from its statements after they are discarded', () => {
     const bench = new Bench();
     bench.propose(7);
     bench.says('b', 1, 0, [1, 9]);
@@ -367,13 +367,13 @@ describe('after a restart', () => {
   });
 });
 
-describe('a member that was away', () => {
-  it('goes on where a correct member still can help, and keeps its client waiting', () => {
+describe('a lagging member', () => {
+  it('skips to an agreement that a correct member has finished, and keeps its reading', () => {
     const bench = new Bench();
     bench.propose(7);
     bench.flush();
     bench.stands('b', 30);
-    expect(bench.series.status().detail['last']).toBe(0); // one may lie
+    expect(bench.series.status().detail['last']).toBe(0); // one peer may be Byzantine
     bench.stands('c', 20);
     expect(bench.series.status().detail['last']).toBe(19);
     const done = bench.agreement(20);
@@ -410,7 +410,7 @@ describe('the end of the epoch', () => {
   const sign = { nextEpoch: 2, metadata: Uint8Array.of(5) };
   const stop = (ticket: number, nextEpoch = 2) => ({ t: 'stop', ticket, sign: { ...sign, nextEpoch } }) as const;
 
-  it('comes when the sign is broadcast and enough rest, or after long enough', () => {
+  it('happens when the sign is broadcast and enough members are idle, or after the grace period', () => {
     const bench = new Bench({ committee: { n: 4, f: 1, self: 0 } });
     expect(bench.step(stop(1, 1)).resolve).toMatchObject([{ outcome: { reason: 'invalid' } }]);
     bench.step(stop(2));
@@ -447,7 +447,7 @@ describe('the end of the epoch', () => {
 });
 
 describe('messages of a series', () => {
-  it('come back as they were, and noise is refused', () => {
+  it('round-trip, and malformed bytes are rejected', () => {
     const say = fc.record({
       kind: fc.constant('say' as const),
       round: fc.nat(),

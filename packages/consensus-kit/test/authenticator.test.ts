@@ -51,7 +51,7 @@ describe('Authenticator', () => {
     expect(requests(fx)).toEqual([]);
   });
 
-  it('drops and counts what is bad: signature, stranger, malformed, relayed where that is not allowed', () => {
+  it('drops and counts badly signed, non-member, malformed and disallowed relayed envelopes', () => {
     const { auth, fx } = setUp({ relay: false });
     auth.receive(fx, 'b', envelopeFrom('b'));
     expect(auth.verified(requests(fx)[0]!.token, false)).toBeNull();
@@ -71,7 +71,7 @@ describe('Authenticator', () => {
     expect(requests(fx)).toHaveLength(1);
   });
 
-  it('lets a flooding peer drown only itself', () => {
+  it('drops only the messages of a flooding peer', () => {
     const { auth, fx } = setUp({ queuePerPeer: 2 });
     for (let i = 0; i < 5; i++) auth.receive(fx, 'b', envelopeFrom('b', Uint8Array.of(i)));
     auth.receive(fx, 'c', envelopeFrom('c'));
@@ -92,7 +92,7 @@ describe('Authenticator', () => {
     expect(new Set(messages).size).toBe(3);
   });
 
-  it('judges a certificate as a whole, asking only for what it has not seen', () => {
+  it('verifies a certificate as a group, skipping cached statements', () => {
     const { auth, fx } = setUp();
     const tag = Uint8Array.of(5);
     const statements = ['b', 'c'].map((signer) => ({ signer, payload, signature }));

@@ -13,8 +13,8 @@ function fingerprint(authorship: Authorship<string, string>): Uint8Array {
   return state.digest();
 }
 
-describe('what is made here', () => {
-  it('goes on in the order in which it was made, whatever order signatures come in', () => {
+describe('a local item', () => {
+  it('is released in creation order, whatever the order of signatures', () => {
     const [authorship, fx] = [new Authorship<string, string>(options), new EffectsBuilder()];
     for (const item of ['one', 'two', 'three']) expect(authorship.make(fx, item, bytes)).toEqual([]);
     const [one, two, three] = requests(fx).map(({ token }) => token);
@@ -30,7 +30,7 @@ describe('what is made here', () => {
     expect(fingerprint(copy)).not.toEqual(fingerprint(authorship));
   });
 
-  it('goes on at once where nothing is signed, and so does what others made', () => {
+  it('is released immediately if signing is disabled, as are messages from peers', () => {
     const [authorship, fx] = [new Authorship<string, string>({ ...options, signs: false }), new EffectsBuilder()];
     expect(authorship.make(fx, 'one', bytes)).toEqual([{ item: 'one', signature: new Uint8Array(0) }]);
     expect(authorship.admit(fx, 'b', 'message', 7, () => [signedBy('c', 'x')])).toBe(true);
@@ -38,8 +38,8 @@ describe('what is made here', () => {
   });
 });
 
-describe('a message that brings what others signed', () => {
-  it('waits until all of it is verified, and is dropped when one is a lie', () => {
+describe('a message with signed items', () => {
+  it('is held until all items are verified, and dropped if one is forged', () => {
     const [authorship, fx] = [new Authorship<string, string>(options), new EffectsBuilder()];
     const statements = [signedBy('b', 'x'), signedBy('c', 'y')];
     expect(authorship.admit(fx, 'b', 'good', 7, () => statements)).toBeNull();
@@ -53,7 +53,7 @@ describe('a message that brings what others signed', () => {
     expect(authorship.admit(fx, 'c', 'the same again', 7, () => statements)).toBe(true); // verified before
   });
 
-  it('is refused without a question when it names a stranger, lacks a signature, or there is no room', () => {
+  it('is rejected without verification for a non-member, a missing signature or a full queue', () => {
     const [authorship, fx] = [new Authorship<string, string>(options), new EffectsBuilder()];
     expect(authorship.admit(fx, 'b', '', 7, () => [signedBy('x', 'y')])).toBe(false);
     expect(authorship.admit(fx, 'b', '', 7, () => [{ ...signedBy('c', 'y'), signature: new Uint8Array(0) }])).toBe(
@@ -65,7 +65,7 @@ describe('a message that brings what others signed', () => {
     expect(authorship.admit(fx, 'b', '', large, () => [signedBy('c', '2')])).toBe(false);
     expect(requests(fx)).toEqual([]);
     expect(authorship.dropped).toBe(3);
-    // another peer has room of its own
+    // Each peer has its own quota.
     expect(authorship.admit(fx, 'c', '', large, () => [signedBy('c', '3')])).toBeNull();
     expect(requests(fx)).toHaveLength(1);
   });

@@ -57,7 +57,7 @@ describe('WeightTable', () => {
     expect(table.isByzantineQuorum((2 * W) / 3 + 1)).toBe(true);
   });
 
-  it('counts a member once and a stranger not at all', () => {
+  it('counts a member once and ignores non-members', () => {
     const table = new WeightTable([member('b', 2), member('a', 3)]);
     expect(table.ids).toEqual(['a', 'b']);
     expect(table.tally(['b', 'b', 'b', 'zz'])).toBe(2);
@@ -112,7 +112,7 @@ describe('EffectsBuilder', () => {
     expect(fx.take().send.map(({ after }) => after)).toEqual([undefined, undefined, second, undefined]);
     const copy = fx.clone();
     fx.noteDurable(second);
-    fx.noteDurable(first); // what comes late takes nothing back
+    fx.noteDurable(first); // a late token has no effect
     expect([fx.durable, copy.durable]).toEqual([second, first]);
   });
 

@@ -14,14 +14,14 @@ type Chunk = Extract<CompactionMessage, { t: 'chunk' }>;
 
 const compaction = (self: string): Compaction => new Compaction({ self, table, ledger, patience: PATIENCE });
 
-/** Four partitions and a bit; `pages` says what stands in each of the first four. */
+/** A snapshot of just over four partitions. `pages` gives the fill byte of the first four. */
 function snapshot(index: number, pages: readonly number[]): Snapshot {
   const state = new Uint8Array(4 * PARTITION);
   for (const [place, fill] of pages.entries()) state.fill(fill, place * PARTITION, (place + 1) * PARTITION);
   return { index, place: index, chain: new Uint8Array(32), ledger: new Ledger(ledger), state };
 }
 
-/** Makes it stable, as more than two thirds that claim the same would. */
+/** Makes a snapshot stable with a quorum of matching claims. */
 function settle(one: Compaction, made: Snapshot): void {
   const statement = one.propose(made)!;
   const claim = one.signed({ signer: 'n1', payload: statement, signature: Uint8Array.of(1) })!;
@@ -38,7 +38,7 @@ const asSent = (message: CompactionMessage): CompactionMessage => {
   return read;
 };
 
-/** Runs a transfer to its end; `spoil` may change what travels. Returns the offsets of the pieces that came. */
+/** Runs a transfer, in which `spoil` may corrupt chunks. Returns the offsets of the chunks received. */
 function transfer(from: Compaction, to: Compaction, spoil: (piece: Chunk) => Chunk = (piece) => piece): number[] {
   const offsets: number[] = [];
   let piece = from.offer(0);
@@ -72,14 +72,14 @@ describe('the transfer of a snapshot', () => {
     expect(Buffer.compare(behind.takeDownload()!.snapshot.state, snapshot(16, [1, 2, 9, 4]).state)).toBe(0);
   });
 
-  it('finds out at the piece who sends something else, and goes on with another peer where it stands', () => {
+  it('detects a corrupt partition and resumes from another peer', () => {
     const [ahead, behind] = [compaction('n1'), compaction('n4')];
     settle(ahead, snapshot(8, [1, 2, 3, 4]));
     const liar = (piece: Chunk): Chunk =>
       piece.offset === 2 * PARTITION ? { ...piece, bytes: piece.bytes.map((byte) => byte ^ 1) } : piece;
     expect(transfer(ahead, behind, liar)).toEqual([0, PARTITION, 2 * PARTITION]);
     expect(behind.isComplete).toBe(false);
-    const next = behind.chunk('n2', ahead.offer(0)!, 0); // no patience is lost
+    const next = behind.chunk('n2', ahead.offer(0)!, 0); // no timeout is needed
     expect(next).toEqual({ t: 'fetch', index: 8, offset: 2 * PARTITION });
     let fetch = next;
     while (fetch !== null) fetch = behind.chunk('n2', ahead.answer(fetch)!, 0);
@@ -99,7 +99,7 @@ describe('the transfer of a snapshot', () => {
   });
 });
 
-describe('who holds a download and brings nothing', () => {
+describe('a peer that stalls a download', () => {
   it.each([
     ['repeats its offer', []],
     ['sends bad pieces, too', [new Uint8Array(PARTITION)]],
@@ -117,7 +117,7 @@ describe('who holds a download and brings nothing', () => {
     expect(behind.isComplete).toBe(true);
   });
 
-  it('gains no time by the offer of a newer snapshot, nor takes the turn of another by it', () => {
+  it('cannot extend its deadline or take over a download by offering a newer snapshot', () => {
     const [ahead, behind] = [compaction('n1'), compaction('n4')];
     settle(ahead, snapshot(8, [1]));
     expect(behind.chunk('n1', ahead.offer(0)!, 0)).toMatchObject({ index: 8 });
@@ -127,11 +127,11 @@ describe('who holds a download and brings nothing', () => {
     expect(behind.chunk('n2', ahead.offer(0)!, PATIENCE)).toMatchObject({ index: 16 });
   });
 
-  it('may still go on where nobody else offers anything', () => {
+  it('may continue if no other peer offers a snapshot', () => {
     const [ahead, behind] = [compaction('n1'), compaction('n4')];
     settle(ahead, snapshot(8, [1, 2, 3, 4]));
     expect(behind.chunk('n1', ahead.offer(0)!, 0)).not.toBeNull();
-    expect(behind.chunk('n1', ahead.offer(0)!, PATIENCE - 1)).toBeNull(); // said already
+    expect(behind.chunk('n1', ahead.offer(0)!, PATIENCE - 1)).toBeNull(); // a duplicate offer
     let fetch = behind.chunk('n1', ahead.offer(0)!, 5 * PATIENCE);
     while (fetch !== null) fetch = behind.chunk('n1', ahead.answer(fetch)!, 5 * PATIENCE);
     expect(behind.isComplete).toBe(true);

@@ -20,7 +20,7 @@ function member(self: number, members = 2) {
 }
 
 describe('the end of an epoch', () => {
-  it('waits for every promise, and then for everything that was promised', () => {
+  it('waits for every freeze, and then for all events up to the cut', () => {
     const { output, end, take, ask } = member(0);
     expect(ask(stop(1), [3, 0])).toBe(true);
     expect(end.settle(output, [3, 9], final)).toBe(false); // nobody knows where member 1 froze
@@ -37,7 +37,7 @@ describe('the end of an epoch', () => {
     expect(take().sealed).toBeNull(); // once
   });
 
-  it('takes the word of a member about itself only', () => {
+  it('does not accept its own freeze from a peer', () => {
     const { end } = member(0);
     const rumour = new FrontierCut(2);
     rumour.freeze(0, [1, 0], sign(2)); // somebody claims that this member froze at 1
@@ -46,7 +46,7 @@ describe('the end of an epoch', () => {
     expect(end.cut.cut).toEqual([3, 5]);
   });
 
-  it('keeps the first promise of each, and the least sign of all', () => {
+  it('keeps the first freeze of each member and the smallest stop sign', () => {
     const cut = new FrontierCut(3);
     expect(cut.freeze(0, [4, 0, 0], sign(3))).toBe(true);
     expect(cut.freeze(0, [9, 0, 0], sign(2))).toBe(false);
@@ -56,7 +56,7 @@ describe('the end of an epoch', () => {
     expect(cut.sign).toEqual(sign(2, 6, 1));
   });
 
-  it('refuses a sign that leads nowhere or is too long to tell, and to go on without itself or a stranger', () => {
+  it('rejects a stale or oversized stop sign, and declaring itself or a non-member lost', () => {
     const { end, take, ask } = member(0);
     const bad = [
       { ...stop(1), sign: sign(1) },
@@ -71,7 +71,7 @@ describe('the end of an epoch', () => {
   });
 });
 
-/** Everybody hears everybody but the lost until nothing is new. `has`: each member's events. */
+/** Exchanges cuts among the members in `heard` until nothing changes. `has` holds each member's events. */
 function exchange(ends: readonly EpochEnd<'causal'>[], has: readonly Vector[], heard: readonly number[]): void {
   for (let news = true; news;) {
     news = false;
@@ -81,7 +81,7 @@ function exchange(ends: readonly EpochEnd<'causal'>[], has: readonly Vector[], h
   }
 }
 
-describe('an epoch that ends without a member who is lost for good', () => {
+describe('an epoch that ends without a permanently lost member', () => {
   const HAS = [
     [3, 1, 2, 4],
     [3, 1, 2, 6],
@@ -90,7 +90,7 @@ describe('an epoch that ends without a member who is lost for good', () => {
   ] as const;
   const cluster = () => MEMBERS.map((_, self) => member(self, 4));
 
-  it('counts of its events those that somebody else has, and takes no more of them', () => {
+  it('includes only those of its events that a remaining member has', () => {
     const members = cluster();
     const ends = members.map(({ end }) => end);
     members[0]!.ask(stop(1, 'd'), HAS[0]);
@@ -102,11 +102,11 @@ describe('an epoch that ends without a member who is lost for good', () => {
       expect([end.admits([3, 1, 2, 6]), end.admits([3, 1, 2, 7])]).toEqual([true, false]);
     }
     ends[3]!.learn(0, ends[0]!.cut.clone(), HAS[3]);
-    // the lost one does not go on by itself
+    // a lost member does not seal
     expect(ends[3]!.settle(members[3]!.output, [3, 1, 2, 9], final)).toBe(false);
   });
 
-  it('may have begun to end with it', () => {
+  it('can start ending before the member is declared lost', () => {
     const members = cluster();
     const ends = members.map(({ end }) => end);
     members[0]!.ask(stop(1), HAS[0]);
@@ -116,11 +116,11 @@ describe('an epoch that ends without a member who is lost for good', () => {
     exchange(ends, HAS, [0, 1, 2]);
     for (const end of ends.slice(0, 3)) {
       expect(end.cut.cut).toEqual([3, 1, 2, 6]);
-      expect(end.cut.sign).toEqual(sign(2, 1)); // of who knew that somebody is lost
+      expect(end.cut.sign).toEqual(sign(2, 1)); // the sign that knew of the loss
     }
   });
 
-  it('is one and the same for members who gave up different ones at once', () => {
+  it('has the same cut on members that concurrently declared different members lost', () => {
     const members = cluster();
     const ends = members.map(({ end }) => end);
     members[0]!.ask(stop(1, 'd'), HAS[0]);
@@ -129,7 +129,7 @@ describe('an epoch that ends without a member who is lost for good', () => {
     for (const end of ends.slice(0, 2)) expect(end.cut.cut).toEqual([3, 1, 2, 6]);
   });
 
-  it('is given up by nobody once a member has ended it with everybody', () => {
+  it('keeps the full cut once a member has sealed with it', () => {
     const members = cluster();
     const ends = members.map(({ end }) => end);
     members[0]!.ask(stop(1), HAS[0]);

@@ -70,7 +70,7 @@ describe('symmetric matrices', () => {
     expect(cholesky([Infinity], 1)).toBeNull();
   });
 
-  it('with numbers that are none do not hang', () => {
+  it('with non-finite entries do not hang', () => {
     expect(spectrum([Number.NaN, 1, 1, 2], 2).values).toHaveLength(2);
     expect(spectrum([Infinity, 1, 1, 2], 2).values).toHaveLength(2);
   });

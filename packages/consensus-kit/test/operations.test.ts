@@ -96,7 +96,7 @@ describe('certificates of single operations', () => {
   });
 });
 
-describe('bundles', () => {
+describe('signed batches', () => {
   it('read back as they were written, with the same id', () => {
     const original = batch('a', 7, [append('x', 3, 9), { ...append(''), kind: 'read' }]);
     const writer = new ByteWriter();
@@ -143,7 +143,7 @@ describe('the ledger', () => {
     expect(ledger.isDecided(batch('a', 2, [append('other')]))).toBe(true);
   });
 
-  it('voids an older incarnation once a newer one has spoken', () => {
+  it('ignores batches of an older incarnation once a newer one is decided', () => {
     const ledger = new Ledger({ epoch: 1 });
     ledger.apply(batch('a', 1, [append('new')], 2));
     expect(ledger.apply(batch('a', 5, [append('old')], 1))).toEqual([]);
@@ -206,7 +206,7 @@ describe('the ledger', () => {
 });
 
 describe('the pool', () => {
-  it('keeps each origin within its own room', () => {
+  it('keeps each origin within its quota', () => {
     const pool = new SignedBatchPool();
     const ledger = new Ledger({ epoch: 1 });
     const added = Array.from({ length: 40 }, (_, i) =>
@@ -231,7 +231,7 @@ describe('the pool', () => {
     ).toBe(3);
   });
 
-  it('has room for what an origin says after a restart, whatever it left undecided', () => {
+  it('accepts the batches of a restarted origin even if older ones fill its quota', () => {
     const pool = new SignedBatchPool();
     const ledger = new Ledger({ epoch: 1 });
     const large = (number: number, incarnation: number): SignedBatch =>
@@ -266,7 +266,7 @@ describe('the pool', () => {
   });
 });
 
-describe('the client tracker', () => {
+describe('the request tracker', () => {
   function tracker(overrides: Partial<RequestTrackerOptions> = {}) {
     const fx = new EffectsBuilder<'total-order'>();
     const authenticator = new Authenticator<'total-order'>({
@@ -334,7 +334,7 @@ describe('the client tracker', () => {
     expect([...answers.keys()]).toEqual([1, 6, 7, 8]);
   });
 
-  it('lets a retry join what is in hand, and answers it at once when it was decided before', () => {
+  it('attaches a retry to a pending operation, and resolves it immediately if already decided', () => {
     const { fx, ledger, subject, outcomes, propose, batches } = tracker();
     propose(1, 'x', 5, 1);
     propose(2, 'x', 5, 1);
@@ -359,7 +359,7 @@ describe('the client tracker', () => {
     expect(ledger.index).toBe(1);
   });
 
-  it('says unknown when the time is up, and nothing more later', () => {
+  it('resolves a timed-out ticket as unknown, and only once', () => {
     const { fx, ledger, subject, outcomes, propose, batches } = tracker();
     propose(1, 'x', 0, 0, 500);
     const [one] = batches();
@@ -406,7 +406,7 @@ describe('the client tracker', () => {
     expect(outcomes().get(3)).toMatchObject({ kind: 'committed', position: { index: 3 } });
   });
 
-  it('rejects what would wait in more memory than there is, and takes it once there is room', () => {
+  it('rejects operations while the queue is full, and accepts them once it drains', () => {
     const limits = { maxValueBytes: 2 ** 20, maxBundleBytes: 2 ** 20 + 280 };
     const { fx, ledger, subject, outcomes, propose, batches } = tracker({ limits, maxPending: 100 });
     for (let ticket = 1; ticket <= 40; ticket++) propose(ticket, 'x'.repeat(2 ** 20));
@@ -418,7 +418,7 @@ describe('the client tracker', () => {
     expect(outcomes().get(41)).toBeUndefined();
   });
 
-  it('says no more than every pool has room for, and the rest once that is decided', () => {
+  it('signs no more than the pools can hold, and the rest after a decision', () => {
     const limits = { maxValueBytes: 2 ** 20, maxBundleBytes: 2 ** 20 + 280 };
     const { fx, ledger, subject, outcomes, propose, batches } = tracker({ limits, maxPending: 100 });
     const pool = new SignedBatchPool();
@@ -447,7 +447,7 @@ describe('the client tracker', () => {
 });
 
 describe('bounds per peer', () => {
-  it('an inbox holds so many bytes of one peer and no more', () => {
+  it('an inbox limits the bytes held per peer', () => {
     const inbox = new Inbox<string>(100);
     const tag = inbox.enter('a', 'first', 80);
     expect(inbox.enter('a', 'second', 30)).toBeNull();
@@ -466,7 +466,7 @@ describe('bounds per peer', () => {
     expect(budget.spend('a', 1, 1000)).toBe(true);
   });
 
-  it('whoever has asked for more than its budget gets nothing more in that window, and no answer is made for it', () => {
+  it('a peer over its budget gets nothing more in that window, and no response is built', () => {
     const budget = new ServingBudget(1000, 100);
     const fx = new EffectsBuilder();
     let made = 0;

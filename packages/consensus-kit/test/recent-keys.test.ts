@@ -21,7 +21,7 @@ describe('RecentKeys', () => {
     );
   });
 
-  it('gives copies that go their own way', () => {
+  it('has independent clones', () => {
     const recent = new RecentKeys(2);
     recent.add('a');
     const copy = recent.clone();

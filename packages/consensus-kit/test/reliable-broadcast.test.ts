@@ -13,9 +13,8 @@ const text = (value: string): Uint8Array => Uint8Array.from(value, (letter) => l
 const accepts = (_slot: number, payload: Uint8Array): boolean => payload[0] !== 0;
 
 /**
- * Members 0 .. f-1 lie: for every slot they say random steps with one of two values to random members. Statements
- * between two members keep their order, otherwise any may come next. Returns what each correct member delivered per
- * slot.
+ * Members 0 to f - 1 are Byzantine and send random steps with one of two values to random members. Links are FIFO, and
+ * delivery is otherwise random. Returns what each correct member delivered per slot.
  */
 function run(n: number, f: number, seed: number): (string | null)[][] {
   const random = new Prng(seed);
@@ -71,7 +70,7 @@ describe('reliable broadcast', () => {
     }
   });
 
-  it('is refused where a third may lie', () => {
+  it('requires n > 3f', () => {
     expect(() => new ReliableBroadcast({ n: 3, f: 1, self: 0 }, 3, accepts)).toThrow(RangeError);
     expect(() => new ReliableBroadcast({ n: 6, f: 2, self: 0 }, 6, accepts)).toThrow(RangeError);
   });
@@ -91,7 +90,7 @@ describe('reliable broadcast', () => {
     const member = new ReliableBroadcast({ n: 4, f: 1, self: 0 }, 4, accepts);
     const say = (from: number, step: 'echo' | 'ready') => member.hear(from, { step, slot: 3, payload: text('v') });
     say(1, 'echo');
-    say(1, 'echo'); // counts once, and is no way to behave
+    say(1, 'echo'); // counted once and reported
     say(2, 'echo');
     expect(member.takeStatements()).toEqual([]);
     expect(member.takeContradicting()).toEqual([1]);
@@ -107,7 +106,7 @@ describe('reliable broadcast', () => {
     expect(late.takeStatements()).toEqual([{ step: 'ready', slot: 3, payload: text('v') }]);
   });
 
-  it('does not repeat, or say otherwise, what it said before a restart', () => {
+  it('neither repeats nor contradicts its statements from before a restart', () => {
     const member = new ReliableBroadcast({ n: 4, f: 1, self: 0 }, 4, accepts);
     member.recall({ step: 'echo', slot: 1, payload: text('old') });
     member.recall({ step: 'ready', slot: 1, payload: text('old') });
@@ -139,7 +138,7 @@ describe('reliable broadcast', () => {
 });
 
 describe('broadcast statements', () => {
-  it('come back as they were, and are made of nothing else', () => {
+  it('round-trip, and other bytes are rejected', () => {
     const statement = fc.record({
       step: fc.constantFrom('send' as const, 'echo' as const, 'ready' as const),
       slot: fc.nat(),

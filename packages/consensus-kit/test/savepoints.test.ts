@@ -17,19 +17,19 @@ function executed(decisions: number): Savepoints<{ readonly ledger: Ledger }> {
   return savepoints;
 }
 
-it('keep the way to the present short, and the beginning for whoever looks further back', () => {
+it('keep recent replay points and the start of the log', () => {
   const savepoints = executed(10_000);
   expect(savepoints.before(10_000).ledger.index).toBe(9900);
   expect(savepoints.before(9900).ledger.index).toBe(8800);
   expect(savepoints.before(8800).ledger.index).toBe(0);
 });
 
-it('before a decision is not at it: what stands between two blocks with the same index would be missed', () => {
+it('before a decision are strictly before it, to exclude later blocks with the same index', () => {
   const savepoints = executed(1100);
   expect([1099, 1100, 1101].map((index) => savepoints.before(index).ledger.index)).toEqual([0, 0, 1100]);
 });
 
-it('go with the log that a snapshot replaces, and copies go their own way', () => {
+it('are dropped with the log that a snapshot replaces, and clones are independent', () => {
   const savepoints = executed(5000);
   const copy = savepoints.clone();
   savepoints.rebase(at(4400));

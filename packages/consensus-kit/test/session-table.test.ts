@@ -4,7 +4,7 @@ import { SessionTable } from '../src/index.ts';
 const RECEIPT = Uint8Array.of(1);
 
 describe('the sessions of one member', () => {
-  it('make room in the order of their last use, also after a restart that brings them in another', () => {
+  it('are evicted in LRU order, even if restored in another order', () => {
     const disk = new Map<number, Uint8Array>();
     let table = new SessionTable();
     const use = (session: number, sequence: number): number | null => {

@@ -6,7 +6,7 @@ const at = (counter: number): Position<'convergent'> => {
   return { class: 'convergent', epoch: 1, root: '', frontier: { n1: counter } };
 };
 
-it('steps that have nothing to say take no memory while a disk takes its time', () => {
+it('steps without output use no memory while the disk is slow', () => {
   const output = new StableOutput<'convergent'>(at(0));
   output.open(1);
   output.put('a', new Uint8Array(1));

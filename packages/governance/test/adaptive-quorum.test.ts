@@ -17,7 +17,7 @@ function managerOf(n: number, config: Partial<AdaptiveQuorumConfig> = {}): Adapt
   return new AdaptiveQuorumManager(members(n), config);
 }
 
-/** The level after evidence against so many of n members. */
+/** Returns the level after evidence against `guilty` of `n` members. */
 function levelWith(n: number, guilty: number): ThreatLevel {
   const manager = managerOf(n);
   for (const { id } of members(n).slice(0, guilty)) expect(manager.reportDetection(id, 'double-vote')).toBe(true);
@@ -40,7 +40,7 @@ describe('the threat level', () => {
     expect(levelWith(n, guilty)).toBe(level);
   });
 
-  it('counts members, not reports, and no strangers', () => {
+  it('counts members rather than reports, and ignores non-members', () => {
     const manager = managerOf(100);
     for (let i = 0; i < 1000; i++) manager.reportDetection('n000', 'double-vote');
     expect(manager.reportDetection('stranger', 'double-vote')).toBe(false);
@@ -151,7 +151,7 @@ describe('the quorum', () => {
     );
   });
 
-  it('says how sure it is, whatever was asked for', () => {
+  it('reports the confidence reached, whatever the current level', () => {
     const manager = managerOf(100);
     expect([66, 67, 75, 76, 82, 83].map((weight) => manager.checkQuorum(weight).confidence)).toEqual([
       null,
@@ -164,7 +164,7 @@ describe('the quorum', () => {
   });
 });
 
-describe('what is kept and shown', () => {
+describe('persistence and metrics', () => {
   it('is restored exactly, and from nothing but its own encoding', () => {
     const manager = managerOf(7, { cooldownEpochs: 3 });
     manager.reportDetection('n000', 'x');
@@ -211,7 +211,7 @@ describe('what is kept and shown', () => {
     });
   });
 
-  it('of a copy is its own', () => {
+  it('are independent in a clone', () => {
     const manager = managerOf(7);
     const copy = manager.clone();
     copy.reportDetection('n000', 'x');

@@ -16,10 +16,7 @@ import {
 import { chiSquare, chiSquareBound } from './chi-square.ts';
 import { check, doubleVote, signAs, vote } from './signing.ts';
 
-/**
- * What came of it. Each line: what the attacker tries, what it gets where the defence is missing, and what it gets
- * here.
- */
+/** One row per attack: the attempt, and its result without and with the defense. */
 const results: { attack: string; try: string; undefended: string; defended: string }[] = [];
 
 function record(attack: string, attempt: string, undefended: string, defended: string): void {
@@ -42,9 +39,7 @@ afterAll(() => {
 const percent = (share: number): string => `${(100 * share).toFixed(1)} %`;
 
 describe('Sybil', () => {
-  /**
-   * The attacker's share of the weight, with a fifth of the stake, split over so many identities of full reputation.
-   */
+  /** Returns the weight of an attacker that splits a fifth of the stake across identities with full reputation. */
   function shareOfAttacker(identities: number, config: Partial<WeightConfig>): number {
     const system = new WeightedVotingSystem({ minimumStake: 1000n, ...config });
     const join = (id: string, stake: bigint): void => {
@@ -70,7 +65,8 @@ describe('Sybil', () => {
       );
       expect(defended).toBeLessThanOrEqual(0.2001);
     }
-    expect(shareOfAttacker(200, { scoresPer: 'member' })).toBeGreaterThan(1 / 3); // what it is about
+    // the attack works without the defense
+    expect(shareOfAttacker(200, { scoresPer: 'member' })).toBeGreaterThan(1 / 3);
   });
 
   it('is bounded in identities by the minimum stake', () => {
@@ -101,7 +97,7 @@ describe('Sybil', () => {
     expect(whale(150_000)).toBe(0.15);
   });
 
-  it('has a limit that is ours to state: the cap counts identities, so a capped honest holder makes others heavier', () => {
+  it('is not prevented by the cap, which increases other weights when it limits an honest holder', () => {
     const system = new WeightedVotingSystem({ minimumStake: 1n });
     system.registerNode('honest-whale', 400n);
     for (let i = 0; i < 7; i++) system.registerNode(`honest${i}`, 50n);
@@ -202,7 +198,7 @@ describe('equivocation', () => {
         for (const id of ids) {
           const faces = traitors.includes(id) ? ['a', 'b'] : ['a'];
           for (const guard of guards) {
-            // each honest node sees one face, and some see the other passed on by a neighbour
+            // Each honest node sees one of the two votes, and some also see the other one relayed.
             for (const face of random.sample(faces, random.chance(1, 3) ? 2 : 1)) {
               const evidence = guard.witness(height, id, height, signAs(id, vote(height, face)));
               if (evidence !== null) found.push(evidence);
@@ -210,7 +206,7 @@ describe('equivocation', () => {
           }
         }
       }
-      // traitors answer with accusations of their own
+      // The Byzantine members respond with forged accusations.
       const lies = traitors.map((liar) => {
         const victim = random.pick(honest);
         const statements = [signAs(victim, vote(1, 'a')), signAs(liar, vote(1, 'b'))] as const;
@@ -259,13 +255,13 @@ describe('grinding', () => {
   const places = (seed: Uint8Array, members = table): number =>
     Array.from({ length: PLACES }, (_, place) => drawLeader(seed, place, members)).filter((id) => id === 'attacker')
       .length;
-  /** The share of all places that the attacker has, when it may choose one seed per epoch among some. */
+  /** Returns the fraction of slots that the attacker leads if it can choose among several seeds per epoch. */
   const share = (choices: (epoch: number) => readonly Uint8Array[]): number => {
     let led = 0;
     for (let epoch = 0; epoch < EPOCHS; epoch++) led += Math.max(...choices(epoch).map((seed) => places(seed)));
     return led / (EPOCHS * PLACES);
   };
-  /** What chance exceeds once in a million times, for the number of places led of so many. */
+  /** A fair draw exceeds this fraction of slots with probability 10^-6. */
   const bound = 0.1 + 4.753 * Math.sqrt((0.1 * 0.9) / (EPOCHS * PLACES));
 
   it('aside, the draw is in exact proportion to weight', () => {
@@ -359,7 +355,7 @@ describe('grinding', () => {
     // in whatever order they come
     const two = [contribution, { nodeId: 'b', commitment: commitmentTo('b', other), secret: other }];
     expect(nextSeed(seedFrom(6), 1, two)).toEqual(nextSeed(seedFrom(6), 1, two.toReversed()));
-    // the secret of another member is none of one's own
+    // A member cannot reuse another member's commitment.
     expect(nextSeed(seedFrom(6), 1, [{ ...contribution, nodeId: 'b' }]).withheld).toEqual(['b']);
   });
 

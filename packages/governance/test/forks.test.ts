@@ -146,7 +146,7 @@ function settled(vertices: readonly Vertex[]): ForkDetector {
   return detector;
 }
 
-describe('what is followed', () => {
+describe('the canonical chain', () => {
   it('does not depend on the order in which vertices came', () => {
     fc.assert(
       fc.property(tree, fc.array(fc.nat(), { minLength: 25, maxLength: 25 }), (shape, keys) => {
@@ -198,7 +198,7 @@ describe('what is followed', () => {
   });
 });
 
-describe('what is final', () => {
+describe('the finalized prefix', () => {
   it('is never overridden, however long or heavy the other branch', () => {
     const detector = chain();
     grow(detector, 'root>f1', 'f1>f2', 'f2>f3', 'root>g1:1000');
@@ -316,7 +316,7 @@ describe('a DAG', () => {
     weight: 1,
   });
 
-  it('has a lane per author: vertices of different authors in one round are no fork, two of one author are', () => {
+  it('tracks each author separately, so only vertices of the same author form a fork', () => {
     const detector = dag();
     for (const author of ['a', 'b']) {
       expect(detector.addVertex(vertex(author, 1, `${author}1`, '')).kind).toBe('extended');
@@ -337,7 +337,7 @@ describe('a DAG', () => {
     ]);
   });
 
-  it('has a bounded number of lanes, and notices two first vertices of one author', () => {
+  it('limits the number of authors, and detects two first vertices of one author', () => {
     const detector = new ForkDetector({ layout: 'dag', limits: { maxLanes: 1 } });
     detector.addVertex(vertex('a', 1, 'a1', ''));
     expect(detector.addVertex(vertex('a', 1, 'a1x', '')).kind).toBe('forked');
@@ -345,7 +345,7 @@ describe('a DAG', () => {
   });
 });
 
-describe('what is kept and shown', () => {
+describe('persistence and metrics', () => {
   it('is restored exactly, and from nothing but its own encoding', () => {
     fc.assert(
       fc.property(tree, fc.nat(), fc.boolean(), (shape, final, settle) => {
@@ -419,7 +419,7 @@ describe('what is kept and shown', () => {
     expect(detector.forks()).toHaveLength(256);
   });
 
-  it('of a copy is its own', () => {
+  it('are independent in a clone', () => {
     const detector = chain();
     grow(detector, 'root>z1', 'root>zz1', 'zz1>zz2');
     const copy = detector.clone();

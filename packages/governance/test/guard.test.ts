@@ -33,12 +33,12 @@ function guardOf(n = 4, config: Partial<GuardConfig> = {}): ByzantineGuard {
   });
 }
 
-/** What `culprit` really signed. */
+/** Returns genuine evidence against `culprit`. */
 function realEvidence(culprit: string, height = 5): Evidence {
   return makeEvidence(doubleVote, culprit, signAs(culprit, vote(height, 'a')), signAs(culprit, vote(height, 'b')))!;
 }
 
-/** What a liar makes up about `victim`: the right form, signatures of its own. */
+/** Returns well-formed evidence against `victim` in which one signature is forged. */
 function forgedEvidence(victim: string, liar: string, height = 5): Evidence {
   return makeEvidence(doubleVote, victim, signAs(victim, vote(height, 'a')), signAs(liar, vote(height, 'b')))!;
 }
@@ -73,7 +73,7 @@ describe('equivocation', () => {
     expect(makeEvidence(() => 'always', 'n1', a, b)).toBeNull();
   });
 
-  it('of a stranger concerns nobody, and of an epoch that has ended has been dealt with', () => {
+  it('by a non-member or in an ended epoch is ignored', () => {
     const guard = guardOf();
     guard.witness(0, 'stranger', 5, signAs('stranger', vote(5, 'a')));
     expect(guard.witness(0, 'stranger', 5, signAs('stranger', vote(5, 'b')))).toBeNull();
@@ -135,7 +135,7 @@ describe("this node's own view", () => {
     },
   );
 
-  it('quarantines less than a third of the weight, so that a node cannot talk itself out of its cluster', () => {
+  it('quarantines less than a third of the weight, so that a quorum remains reachable', () => {
     const guard = guardOf(7);
     for (const peer of ['n1', 'n2', 'n3', 'n4']) guard.suspect(0, peer, 'malformed', 100);
     expect(guard.quarantined(0)).toEqual(['n1', 'n2']);
@@ -156,7 +156,7 @@ describe("this node's own view", () => {
     expect(quarantined.filter((answer) => answer === 'process')).toHaveLength(0);
   });
 
-  it('takes a step in turn: suspects after all others, strangers never, and at once what was found out in the same step', () => {
+  it('defers suspects, drops non-members and applies suspicion from earlier in the same step', () => {
     const guard = guardOf(4);
     const message = (from: string): Input => ({ t: 'message', from, bytes: new Uint8Array(0) });
     const inputs = [message('n1'), message('stranger'), message('n2'), message('n1'), { t: 'time' } as const];
@@ -170,7 +170,7 @@ describe("this node's own view", () => {
     expect(refused).toBe(1);
   });
 
-  it('charges the sender, whoever is named in the message, and nobody for what a stranger or the node itself does', () => {
+  it('charges the authenticated sender, and never a non-member or the node itself', () => {
     const guard = guardOf();
     const before = fingerprint(guard);
     guard.suspect(0, 'stranger', 'malformed', 100);
@@ -245,7 +245,7 @@ describe('replays', () => {
     );
   });
 
-  it('refuses another epoch, what is older than five minutes, and strangers; keeps one window per sender', () => {
+  it('rejects other epochs, stale messages and non-members, with one window per sender', () => {
     const guard = guardOf();
     expect(guard.isFresh(0, 'n1', { epoch: 2, nonce: 1, age: 0 })).toBe(false);
     expect(guard.isFresh(0, 'n1', { epoch: 1, nonce: 1, age: 300 * SECOND + 1 })).toBe(false);
@@ -286,7 +286,7 @@ describe('accusations', () => {
     expect(guard.penaltyOf(0, 'n2')).toBe(penalty); // an answer counts once
   });
 
-  it('of a stranger are nothing to us: who passes them on may know other members', () => {
+  it('against a non-member are ignored without penalizing the sender', () => {
     const guard = guardOf();
     expect(guard.accuse(0, 'n2', encodeEvidence(realEvidence('stranger')))).toBeNull();
     expect(guard.penaltyOf(0, 'n2')).toBe(0);
@@ -335,7 +335,7 @@ describe('accusations', () => {
   });
 });
 
-describe('what the log decided', () => {
+describe('committed evidence', () => {
   it('takes a vote away, but only at the end of the epoch', () => {
     const guard = guardOf();
     const inquiry = guard.decide(0, 10, 'n2', encodeEvidence(realEvidence('n1')))!;
@@ -345,7 +345,7 @@ describe('what the log decided', () => {
     expect(guard.votingMembers().map(({ id }) => id)).toEqual(['n0', 'n2', 'n3']);
   });
 
-  it('is checked by every node itself: what liars decide changes nothing', () => {
+  it('is verified by every node, so committed forgeries have no effect', () => {
     const guard = guardOf();
     const inquiry = guard.decide(0, 10, 'n2', encodeEvidence(forgedEvidence('n1', 'n2')))!;
     guard.answer(0, inquiry.id, check(inquiry));
@@ -403,7 +403,7 @@ describe('what the log decided', () => {
     expect(guard.endEpoch(0)).toMatchObject([{ member: 'n1', index }]);
   });
 
-  it('is void about strangers, from strangers, about the convicted, and beyond what one submitter may have', () => {
+  it('is ignored if it involves a non-member or a known offender, or exceeds the limit per submitter', () => {
     const guard = guardOf(25);
     expect(guard.decide(0, 1, 'n2', encodeEvidence(realEvidence('stranger')))).toBeNull();
     expect(guard.decide(0, 1, 'stranger', encodeEvidence(realEvidence('n1')))).toBeNull();
@@ -471,8 +471,8 @@ describe('what the log decided', () => {
   });
 });
 
-describe('a conviction by the mechanism itself', () => {
-  it('takes the vote at once, once, of members only, and is told like any other', () => {
+describe('a fault proven by the mechanism itself', () => {
+  it('removes the vote of a member immediately and once, and is recorded in the audit trail', () => {
     const guard = guardOf();
     const proof = new Uint8Array([1, 2, 3]);
     const conviction = { member: 'n2', offence: 'amnesia', epoch: 1, index: 7 };

@@ -3,7 +3,7 @@ import { WeightTable } from '@hypersync/consensus-kit';
 import { AdaptiveQuorumManager, ForkDetector, MultiSignatureManager, WeightedVotingSystem } from '../src/index.ts';
 
 describe('metrics', () => {
-  it('are the nineteen that operators were promised, under their names, each with type and help', () => {
+  it('have the nineteen documented names, each with a type and help text', () => {
     const members = new WeightTable([{ id: 'a', weight: 1 }]);
     const root = { hash: 'root', parent: '', sequence: 0, author: 'a', weight: 0 };
     const all = [

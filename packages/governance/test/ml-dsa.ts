@@ -15,7 +15,7 @@ export function newMlDsaKey(): MlDsaKey {
   return { publicKey: new Uint8Array(der.subarray(PREFIX.length)), sign: (message) => sign(null, message, privateKey) };
 }
 
-/** The seam, on the main thread: what a pool of worker threads does in the host. */
+/** Verifies on the main thread. The host uses a thread pool. */
 export const verifyMlDsa: SignatureVerifier = ({ publicKey, message, signature }) => {
   const key = createPublicKey({ key: Buffer.concat([PREFIX, publicKey]), format: 'der', type: 'spki' });
   return verify(null, message, key, signature);

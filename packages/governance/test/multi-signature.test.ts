@@ -86,7 +86,7 @@ describe('collecting', () => {
     expect(manager.finalizeAggregation(HASH)).toBeNull();
   });
 
-  it('does not count weight for heads: t signers are needed, however heavy they are', () => {
+  it('requires t signers regardless of their weight', () => {
     const manager = managerOf({ threshold: 3 }, [100, 1, 1, 1]);
     manager.openAggregation(HASH);
     expect(add(manager, 'a')).toMatchObject({ ready: false });
@@ -182,7 +182,7 @@ describe('keys', () => {
     expect(manager.registerPublicKey('b', keyOf('a'))).toBe('in-use');
   });
 
-  it('that are added void what was being collected, since they change what is signed', () => {
+  it('that are added discard open aggregations, because they change what is signed', () => {
     const members = new WeightTable([
       { id: 'a', weight: 1 },
       { id: 'b', weight: 1 },
@@ -281,7 +281,7 @@ describe('the bytes of an aggregate', () => {
   });
 });
 
-describe('what is kept and shown', () => {
+describe('persistence and metrics', () => {
   it('is restored exactly, and from nothing but its own encoding', () => {
     const manager = managerOf();
     manager.openAggregation(HASH);

@@ -1,7 +1,7 @@
 import { ByteReader, ByteWriter, sha256, type Signed } from '@hypersync/consensus-kit';
 import type { ConflictRule, EvidenceCheck, SignedStatement } from '../src/index.ts';
 
-/** Signatures for tests: what a member's key would make of a payload. Nobody else calls it with that member's name. */
+/** Signs a payload with a fake scheme. Tests call it with a member's name only to act as that member. */
 export function signAs(signer: string, payload: Uint8Array): SignedStatement {
   return { payload, signature: signatureOf(signer, payload) };
 }
@@ -14,12 +14,12 @@ export function isValid({ signer, payload, signature }: Signed): boolean {
   return signatureOf(signer, payload).every((byte, i) => byte === signature[i]) && signature.length === 32;
 }
 
-/** The driver's answer to an inquiry. */
-export function check(inquiry: EvidenceCheck): boolean {
-  return inquiry.statements.every(isValid);
+/** Verifies the signatures of an evidence check, as the driver would. */
+export function check(request: EvidenceCheck): boolean {
+  return request.statements.every(isValid);
 }
 
-/** A vote for a value at a height: what the contradictions of these tests are made of. */
+/** Encodes a vote for a value at a height. */
 export function vote(height: number, value: string): Uint8Array {
   return new ByteWriter().u8(7).varint(height).string(value).finish();
 }

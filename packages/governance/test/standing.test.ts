@@ -7,7 +7,7 @@ import { decayed } from '../src/decay.ts';
 
 const WHOLE = 1_000_000;
 
-/** What a disk makes of persist effects. */
+/** Applies writes to an in-memory durable image. */
 function store(image: Map<string, Uint8Array>, writes: readonly StoreOp[]): void {
   for (const write of writes) {
     if (write.op === 'put') image.set(write.key, write.value);
@@ -68,7 +68,7 @@ describe('reputation', () => {
     expect(tracker.scoreOf('bad')).toBe(250_000);
   });
 
-  it('gains no more than the limit in an epoch, whatever a member does for show', () => {
+  it('limits the gain per epoch', () => {
     const tracker = new ReputationTracker();
     tracker.track('a');
     for (let i = 0; i < 1000; i++) tracker.record('a', 'evidence-submitted');
@@ -77,7 +77,7 @@ describe('reputation', () => {
     const before = tracker.scoreOf('a')!;
     for (let i = 0; i < 1000; i++) tracker.record('a', 'evidence-submitted');
     expect(tracker.scoreOf('a')).toBe(before + 50_000);
-    // a loss in between does not make room for more
+    // A loss does not reset the epoch's gain limit.
     tracker.record('a', 'vote-missed');
     const low = tracker.scoreOf('a')!;
     expect(tracker.record('a', 'vote-included')).toBe(low);

@@ -167,7 +167,7 @@ describe('weights', () => {
 });
 
 describe('registration and slashing', () => {
-  it('refuses a stake below the minimum, a second registration, and more members than there is room for', () => {
+  it('rejects a stake below the minimum, a second registration and members beyond the limit', () => {
     const system = new WeightedVotingSystem({ maxMembers: 1 });
     expect(system.registerNode('a', 999n)).toBe('stake-too-small');
     expect(system.registerNode('a', 1000n)).toBe('registered');
@@ -176,7 +176,7 @@ describe('registration and slashing', () => {
     expect(() => system.registerNode('c', -1n)).toThrow(RangeError);
   });
 
-  it('takes exactly the share, rounded up, and the vote of whoever falls below the minimum', () => {
+  it('slashes the share rounded up, and removes the vote of a member below the minimum', () => {
     const system = new WeightedVotingSystem();
     system.registerNode('a', 1001n);
     system.registerNode('b', 5000n);
@@ -278,7 +278,7 @@ describe('votes', () => {
   });
 });
 
-describe('what is kept and shown', () => {
+describe('persistence and metrics', () => {
   it('is restored exactly, and from nothing but its own encoding', () => {
     fc.assert(
       fc.property(members, (all) => {
