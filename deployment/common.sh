@@ -1,9 +1,9 @@
 # shellcheck shell=sh
-# The scripts that source this file set program and accepted, and read the options.
+# The sourcing script sets $program and $accepted, and reads the option variables.
 # shellcheck disable=SC2034,SC2154
-# Shared by deploy.sh, validate.sh and rollback.sh: options, messages, and how to start hyper-install. Sourced, never run.
+# Option parsing, messages and hyper-install helpers. Sourced by deploy.sh, validate.sh and rollback.sh.
 
-# Nodes run as another user, who must be able to read what is installed, however strict root's own umask is.
+# Nodes run as another user, which must be able to read the installation even if root's umask is strict.
 umask 022
 
 root=${HYPERSYNC_ROOT:-/var/lib/hypersync}
@@ -33,12 +33,12 @@ die() {
   exit "$1"
 }
 
-# A value that looks like an option is a forgotten value.
+# A value that starts with -- is the next option, so the value is missing.
 need_value() {
   case ${2:---} in --*) die 64 "$1 needs a value." "$program --help" ;; esac
 }
 
-# Only the options that the calling script lists in $accepted are taken; the others are an error, not ignored.
+# Accepts the common options and those in $accepted. Any other option is a usage error.
 parse_options() {
   while [ "$#" -gt 0 ]; do
     case " $accepted --help --dry-run --root --installer --config-dir --helm --namespace --compose " in
@@ -71,17 +71,17 @@ parse_options() {
   done
 }
 
-# only_options WHERE OPTIONS: one that would mean nothing there is an error, too.
+# only_options TARGET OPTIONS: rejects any given option that does not apply to the target.
 only_options() {
   for option in $given; do
-    case " $2 " in *" $option "*) ;; *) die 64 "$option means nothing $1." "$program --help" ;; esac
+    case " $2 " in *" $option "*) ;; *) die 64 "$option cannot be used $1." "$program --help" ;; esac
   done
 }
 
 need_program() { command -v "$1" >/dev/null 2>&1 || die 78 "$1 is not on the PATH." "install $1"; }
 
-# With --helm or --compose, runs that function of helm.sh or compose.sh and ends the script. Returns where this host is meant.
-hand_over() {
+# With --helm or --compose, runs the named function from helm.sh or compose.sh and exits. Otherwise returns.
+dispatch_to_containers() {
   if [ -n "$release" ]; then
     only_options 'with --helm' '--helm --namespace --values --tier --revision --to'
     # shellcheck source=deployment/helm.sh
@@ -98,27 +98,27 @@ hand_over() {
   exit 0
 }
 
-# The arguments say how to run a command in a container of the image.
+# Checks the installation in a container. The arguments are the command prefix that runs a program there.
 check_installation() {
   if [ "$dry_run" = yes ]; then check=verify; else check=validate; fi
   "$@" node /opt/hyper-install/hyper-install.mjs "$check" --root /var/lib/hypersync
 }
 
-# The installer is a bundle folder, its .mjs, the one-file form, or a command on PATH.
+# Checks that the installer can run. It may be a directory, its .mjs file, a single executable or a command on PATH.
 check_programs() {
   if [ -d "$installer" ]; then installer=$installer/hyper-install.mjs; fi
   case $installer in
     *.mjs)
-      [ -r "$installer" ] || die 78 "there is no installer at $installer." "pass --installer with the folder that your vendor sent"
-      command -v node >/dev/null 2>&1 || die 78 "node is not on the PATH." "use the one-file installer, which brings its own"
+      [ -r "$installer" ] || die 78 "there is no installer at $installer." "pass --installer with the installer directory from your vendor"
+      command -v node >/dev/null 2>&1 || die 78 "node is not on the PATH." "install Node.js, or use the single-executable installer"
       ;;
     *)
       command -v "$installer" >/dev/null 2>&1 || die 78 "cannot run '$installer'." "pass --installer PATH, or set HYPERSYNC_INSTALLER"
       ;;
   esac
-  # Before anything changes: without it the first node to restart would seem not to be ready. A dry run asks no node.
-  if [ "$dry_run" = no ] && [ -n "$(nodes_here)" ] && ! command -v curl >/dev/null 2>&1; then
-    die 78 "curl is not on the PATH, and the nodes here are to be asked whether they are ready." "install curl"
+  # Fail before changing anything: without curl, the first restarted node would look unready. A dry run needs no curl.
+  if [ "$dry_run" = no ] && [ -n "$(local_units)" ] && ! command -v curl >/dev/null 2>&1; then
+    die 78 "curl is not on the PATH. It is needed for the readiness checks of this host's nodes." "install curl"
   fi
 }
 
@@ -129,65 +129,65 @@ hyper_install() {
   esac
 }
 
-# Keeps the configuration as it was, once per second at most; prints where. Twenty backups are kept.
+# Archives the configuration directory under a timestamp with one-second resolution. Keeps the 20 newest backups.
 backup_config() {
-  [ -d "$config_dir" ] || { say "no configuration in $config_dir: nothing to keep"; return 0; }
+  [ -d "$config_dir" ] || { say "$config_dir does not exist; skipping the configuration backup"; return 0; }
   backups=$root/config-backups
   stamp=$(date -u +%Y%m%dT%H%M%SZ)
-  if [ "$dry_run" = yes ]; then say "would keep $config_dir as $backups/$stamp.tar.gz"; return 0; fi
+  if [ "$dry_run" = yes ]; then say "would back up $config_dir to $backups/$stamp.tar.gz"; return 0; fi
   mkdir -p "$backups" || die 73 "cannot create $backups." "check the permissions of $root"
   chmod 700 "$backups"
-  (umask 077 && tar -czf "$backups/.$stamp.partial" -C "$config_dir" .) || die 73 "cannot write a backup to $backups." "free space, then run this again"
+  (umask 077 && tar -czf "$backups/.$stamp.partial" -C "$config_dir" .) || die 73 "cannot write a backup to $backups." "free disk space, then run the command again"
   mv "$backups/.$stamp.partial" "$backups/$stamp.tar.gz"
-  say "kept the configuration as $backups/$stamp.tar.gz"
-  # The names are ours and sort by time.
+  say "backed up the configuration to $backups/$stamp.tar.gz"
+  # The file names are timestamps, so they sort by age.
   find "$backups" -name '*.tar.gz' -type f | sort -r | tail -n +21 | while IFS= read -r old; do rm -f "$old"; done
 }
 
-# The nodes that systemd has on this host; nothing where there is no systemd.
-nodes_here() {
+# Prints this host's active, activating and failed node units. Prints nothing without systemd.
+local_units() {
   command -v systemctl >/dev/null 2>&1 || return 0
   systemctl list-units --plain --no-legend --state=active,activating,failed 'hypersync@*.service' 2>/dev/null | cut -d ' ' -f 1
 }
 
-# Whether a node was started after the present generation came into place.
+# Succeeds if the unit was started after the current generation was activated.
 is_current() {
   switched=$(stat -c %Z "$root/current" 2>/dev/null) || return 0
-  # Only systemd 251 and later can give seconds. In UTC, because date does not know the name of every zone.
+  # Unix timestamps need systemd 251, so parse the date. Use UTC, because date does not know every time zone name.
   started=$(TZ=UTC systemctl show --property ExecMainStartTimestamp --value "$1")
   [ -n "$started" ] && [ "$(date -d "$started" +%s)" -gt "$switched" ]
 }
 
-# One after the other, those that run an older generation, or do not run: the next one only when the last takes part again.
+# Rolling restart of the nodes that are stopped or run an older generation. Waits for each node to become ready.
 restart_nodes() {
-  for unit in $(nodes_here); do
+  for unit in $(local_units); do
     if ! is_current "$unit" || ! systemctl is-active --quiet "$unit"; then
       say "restarting $unit"
-      systemctl restart "$unit" || die 69 "$unit does not start." "journalctl -u $unit, then rollback.sh; the other nodes were left alone"
+      systemctl restart "$unit" || die 69 "$unit failed to start." "journalctl -u $unit, then rollback.sh; the remaining nodes were skipped"
     fi
     wait_until_ready "$unit"
   done
 }
 
-# Changes nothing.
+# Checks that every local node is running and ready.
 check_nodes() {
-  for unit in $(nodes_here); do
-    systemctl is-active --quiet "$unit" || die 69 "$unit does not run." "journalctl -u $unit"
+  for unit in $(local_units); do
+    systemctl is-active --quiet "$unit" || die 69 "$unit is not running." "journalctl -u $unit"
     is_current "$unit" || say "$unit still runs an older generation; next: systemctl restart $unit"
     wait_until_ready "$unit"
   done
 }
 
-# systemd knows that it runs; /readyz, where the node has an API, that it takes part.
+# Polls /readyz if the node has an API address. systemd only reports that the process is running.
 wait_until_ready() {
   address=$(systemctl show --property StatusText --value "$1" | sed -n 's|.*API at \(https\{0,1\}://[^ ;]*\).*|\1|p')
-  # Listening on every address is no address to ask at.
+  # Connect to localhost if the node listens on a wildcard address.
   address=$(printf '%s' "$address" | sed 's|//0\.0\.0\.0:|//localhost:|; s|//\[::\]:|//localhost:|')
   [ -n "$address" ] || return 0
   unit=$1
   node=${unit#hypersync@}
   set -- --fail --silent --output /dev/null --retry 60 --retry-delay 1 --retry-connrefused
   case $address in https:*) set -- "$@" --cacert "$config_dir/${node%.service}/ca.crt" ;; esac
-  curl "$@" "$address/readyz" || die 69 "$unit runs, but is not ready after a minute." "journalctl -u $unit; the other nodes were left alone"
-  say "$unit takes part"
+  curl "$@" "$address/readyz" || die 69 "$unit is running but did not become ready within a minute." "journalctl -u $unit; the remaining nodes were skipped"
+  say "$unit is ready"
 }

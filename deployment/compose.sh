@@ -1,7 +1,8 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154
-# What deploy.sh, validate.sh and rollback.sh do with --compose DIR. Sourced by common.sh, never run.
-# Tier and revision are kept in DIR/.env, where a plain `docker compose up` finds them, too; those before in DIR/.env.previous.
+# Implements --compose DIR for deploy.sh, validate.sh and rollback.sh. Sourced by common.sh.
+# The tier and revision are stored in DIR/.env, which a plain `docker compose up` also reads. The previous pair is
+# stored in DIR/.env.previous.
 
 [ -r "$project/compose.yaml" ] || die 78 "there is no compose.yaml in $project." "pass --compose deployment/container, or a copy of it"
 CDPATH='' cd -- "$project" || exit 78
@@ -12,7 +13,7 @@ else
   need_program docker-compose
   compose() { docker-compose "$@"; }
 fi
-services=$(compose config --services) || die 78 "Compose refuses $project/compose.yaml." "see above"
+services=$(compose config --services) || die 78 "Compose rejected $project/compose.yaml." "fix the error shown above"
 nodes=$(printf '%s\n' "$services" | grep -vx install | sort)
 
 # setting FILE NAME DEFAULT
@@ -26,33 +27,33 @@ settings() { printf 'HYPERSYNC_TIER="%s"\nHYPERSYNC_REVISION=%s\n' "$1" "$2"; }
 deploy_containers() { switch_to "$tier" "${revision:-$(setting .env REVISION 1)}"; }
 
 rollback_containers() {
-  [ -r .env.previous ] || die 78 "$project has nothing to go back to." "deploy.sh --compose $project --tier T --revision N takes any earlier one"
+  [ -r .env.previous ] || die 78 "$project has no previous revision to roll back to." "deploy.sh --compose $project --tier T --revision N deploys a specific revision"
   switch_to "$(setting .env.previous TIER CORE)" "$(setting .env.previous REVISION 1)"
 }
 
 # switch_to TIER REVISION
 switch_to() {
-  if [ "$dry_run" = yes ]; then say "would put $1, revision $2 into place, and restart the nodes that run another"; return 0; fi
+  if [ "$dry_run" = yes ]; then say "would activate $1, revision $2, and restart the nodes that run a different one"; return 0; fi
   export HYPERSYNC_TIER="$1" HYPERSYNC_REVISION="$2" HYPERSYNC_ALLOW_LOSS="$allow_loss"
   compose run --rm -T install
   remember "$1" "$2"
-  # A container left from an earlier revision would bring that back at the next `docker compose start`.
+  # Recreate the install container. A stale one would reactivate its revision at the next `docker compose start`.
   compose up --no-start install
-  # Those that do not run start together: none is ready without a quorum.
+  # Start all stopped nodes together, because no node becomes ready without a quorum.
   # shellcheck disable=SC2086
-  compose up --detach --no-deps --no-recreate $nodes || die 69 "the nodes do not start." "docker compose logs"
+  compose up --detach --no-deps --no-recreate $nodes || die 69 "the nodes failed to start." "docker compose logs"
   for node in $nodes; do
     compose up --detach --no-deps --wait --wait-timeout 180 "$node" ||
-      die 69 "$node is not ready." "docker compose logs $node, then rollback.sh; the other nodes were left alone"
+      die 69 "node $node is not ready." "docker compose logs $node, then rollback.sh; the remaining nodes were skipped"
   done
-  say "$1, revision $2 is in place, and every node takes part"
+  say "$1, revision $2 is active, and every node is ready"
 }
 
 remember() {
   touch .env
   before=$(settings "$(setting .env TIER CORE)" "$(setting .env REVISION 1)")
   if grep -Eq '^HYPERSYNC_(TIER|REVISION)=' .env && [ "$before" != "$(settings "$@")" ]; then printf '%s\n' "$before" >.env.previous; fi
-  # The copy keeps the mode: the operator's other lines may be secret.
+  # Copy first to preserve the file mode, because other lines in .env may hold secrets.
   cp -p .env .env.partial
   { grep -Ev '^HYPERSYNC_(TIER|REVISION)=' .env || true; settings "$@"; } >.env.partial
   mv .env.partial .env
@@ -62,7 +63,7 @@ validate_containers() {
   check_installation compose run --rm -T install
   [ "$dry_run" = no ] || return 0
   for node in $nodes; do
-    [ "$(compose ps --format '{{.Health}}' "$node")" = healthy ] || die 69 "$node is not ready." "docker compose logs $node"
-    say "$node takes part"
+    [ "$(compose ps --format '{{.Health}}' "$node")" = healthy ] || die 69 "node $node is not ready." "docker compose logs $node"
+    say "node $node is ready"
   done
 }

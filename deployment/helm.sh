@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154
-# What deploy.sh, validate.sh and rollback.sh do with --helm RELEASE. Sourced by common.sh, never run.
+# Implements --helm RELEASE for deploy.sh, validate.sh and rollback.sh. Sourced by common.sh.
 
 need_program helm
 
@@ -10,7 +10,7 @@ in_namespace() {
   "$tool" ${namespace:+"--namespace=$namespace"} "$@"
 }
 
-# Values that are not given stay as the release has them; consent to a loss counts once.
+# Reuses the release's values, except allowLoss: consent to removing plugins applies to one run only.
 deploy_containers() {
   set -- upgrade "$release" "$here/helm" --install --reset-then-reuse-values --set-string "tier=$tier" --set "allowLoss=$allow_loss"
   [ -z "$revision" ] || set -- "$@" --set "revision=$revision"
@@ -18,7 +18,7 @@ deploy_containers() {
   change_release "$@"
 }
 
-# Helm counts an upgrade that changed nothing, too: going back is to the last release that differs.
+# Helm also records upgrades that changed nothing, so roll back to the latest revision whose manifest differs.
 rollback_containers() {
   if [ -z "$to" ]; then
     to=$(in_namespace helm get all "$release" --template '{{ .Release.Version }}') || die 78 "cannot read the release $release." "helm list"
@@ -27,18 +27,18 @@ rollback_containers() {
     while [ "$earlier" = "$present" ]; do
       to=$((to - 1))
       if [ "$to" -eq 0 ] || ! earlier=$(in_namespace helm get manifest "$release" --revision "$to"); then
-        die 78 "$release has nothing to go back to." "helm history $release"
+        die 78 "release $release has no earlier revision that differs from the current one." "helm history $release"
       fi
     done
   fi
-  say "back to number $to of 'helm history $release'"
+  say "rolling back to revision $to of 'helm history $release'"
   change_release rollback "$release" "$to"
 }
 
 change_release() {
   if [ "$dry_run" = yes ]; then set -- "$@" --dry-run; else set -- "$@" --wait --timeout 30m; fi
-  in_namespace helm "$@" || die 69 "helm $1 of $release failed." "see above, and kubectl describe statefulset $release; rollback.sh goes back"
-  [ "$dry_run" = no ] || say "a dry run: nothing was changed"
+  in_namespace helm "$@" || die 69 "helm $1 of $release failed." "see above, and kubectl describe statefulset $release; rollback.sh rolls it back"
+  [ "$dry_run" = no ] || say "dry run: nothing was changed"
 }
 
 validate_containers() {

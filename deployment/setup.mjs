@@ -1,5 +1,5 @@
-// Brings a fresh clone to the point where every other script can run. Plain JavaScript on purpose: it is the one
-// program here that the system's own Node (18 or newer) executes; all others run on the Node that the lock file pins.
+// Installs the dependencies of a fresh clone. This is plain JavaScript because it runs on the system's Node (18 or
+// newer). Every other script runs on the Node version that the lock file pins.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmdirSync, statSync, writeFileSync } from 'node:fs';
@@ -34,7 +34,7 @@ function atLeast(version, minimum) {
 function runNpm(args) {
   const cli = process.env.npm_execpath;
   const useCli = cli !== undefined && basename(cli) === 'npm-cli.js' && existsSync(cli);
-  // npm itself runs on the system's Node here, so its warnings that packages want a newer one say nothing: hide them.
+  // npm runs on the system's Node, so its engine warnings are irrelevant. The caller hides them with --loglevel.
   const command = useCli ? process.execPath : process.platform === 'win32' ? 'npm.cmd' : 'npm';
   return spawnSync(command, useCli ? [cli, ...args] : args, {
     cwd: root,
@@ -43,7 +43,7 @@ function runNpm(args) {
   });
 }
 
-/** Two set-ups at once (two terminals, two CI steps) would delete each other's files: the second waits. */
+/** Runs `body` under a lock, because concurrent installations would delete each other's files. */
 function withLock(body) {
   const lock = join(root, '.setup-lock');
   const deadline = Date.now() + 10 * 60_000;
@@ -53,7 +53,7 @@ function withLock(body) {
       break;
     } catch (error) {
       if (error.code !== 'EEXIST')
-        fail(`cannot write in ${root} (${error.code}).`, 'Clone into a folder that you own.');
+        fail(`cannot write in ${root} (${error.code}).`, 'Clone into a directory that you own.');
       const age = Date.now() - (statSync(lock, { throwIfNoEntry: false })?.mtimeMs ?? Date.now());
       if (age > 5 * 60_000 || Date.now() > deadline) rmdirSync(lock);
       else Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
@@ -63,7 +63,7 @@ function withLock(body) {
     try {
       rmdirSync(lock);
     } catch {
-      // Already gone: a waiting set-up took it for stale.
+      // A waiting process considered the lock stale and removed it.
     }
   };
   process.once('SIGINT', () => (release(), process.exit(130)));
@@ -84,7 +84,7 @@ function install() {
   if (result.status !== 0) {
     fail(
       `npm ci failed (status ${result.status ?? result.signal}).`,
-      'Read the lines above; then run the same command again.',
+      'Fix the error shown above, then run the same command again.',
     );
   }
   writeFileSync(stamp, `${lockDigest}\n`);
@@ -97,13 +97,13 @@ function checkNode() {
   if (!found || !atLeast(found, floor)) {
     fail(
       `Node ${floor} or newer is needed; found ${found || 'none'} on ${process.platform}-${process.arch}.`,
-      'The lock file brings one for linux-x64, linux-arm64 and win-x64; elsewhere install it yourself and run this again.',
+      'The lock file provides Node for linux-x64, linux-arm64 and win-x64. On other platforms, install it yourself.',
     );
   }
 }
 
 if (process.platform !== 'win32' && root.includes(':')) {
-  fail(`the path ${root} contains ":", which PATH cannot hold.`, 'Move the clone to a path without a colon.');
+  fail(`the path ${root} contains ":", which is the PATH separator.`, 'Move the clone to a path without a colon.');
 }
 if (!ready()) withLock(install);
 checkNode();

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Verifies every byte of the current generation, lets its runtime decide values with every plugin, and asks the nodes of this
-# host whether they are ready. Changes nothing.
+# Verifies the current generation, runs the self-test of every plugin and checks that this host's nodes are ready.
+# Changes nothing.
 set -eu
 program=validate.sh
 accepted=''
@@ -11,14 +11,15 @@ usage() {
 validate.sh [--root DIR] [--installer PATH] [--dry-run]
 validate.sh (--helm RELEASE [--namespace NAME] | --compose DIR) [--dry-run]
 
-Checks signatures and digests of the installed generation, starts its runtime's self-test, and asks every node that systemd
-runs here whether it is ready.
+Verifies the signatures and digests of the installed generation, runs its self-test, and checks that every node
+that systemd runs on this host is ready.
 
   --root DIR        installation root            (default /var/lib/hypersync, or HYPERSYNC_ROOT)
-  --installer PATH  bundle folder or program     (default hyper-install, or HYPERSYNC_INSTALLER)
-  --helm RELEASE    in Kubernetes, in place of this host; --namespace NAME where it is not the context's
-  --compose DIR     the containers of DIR/compose.yaml, in place of this host
-  --dry-run         verify the bytes only; start nothing
+  --installer PATH  installer directory or file  (default hyper-install, or HYPERSYNC_INSTALLER)
+  --helm RELEASE    target a Helm release instead of this host
+  --namespace NAME  namespace of the Helm release (default: that of the current context)
+  --compose DIR     target the containers of DIR/compose.yaml instead of this host
+  --dry-run         only verify signatures and digests
 
 Exit codes are those of hyper-install: 0 valid, 69 a node is not ready, 78 nothing installed,
 80 trust failure, 81 yanked, 83 no quorum in the self-test.
@@ -28,7 +29,7 @@ TEXT
 # shellcheck source=deployment/common.sh
 . "$here/common.sh"
 parse_options "$@"
-hand_over validate_containers
+dispatch_to_containers validate_containers
 check_programs
 if [ "$dry_run" = yes ]; then
   hyper_install verify --root "$root"

@@ -1,4 +1,4 @@
-# Four nodes on one machine. First make their files, and let the user of the image read them:
+# Four nodes on one machine. First create their certificates and configuration, readable by the image's user:
 #   hypersync certs --mechanism simple-bft --nodes n1=n1:7000,n2=n2:7000,n3=n3:7000,n4=n4:7000 --out cluster
 #   sudo chown -R 10001 cluster          (rootless: podman unshare chown -R 10001 cluster)
 name: hypersync
@@ -13,7 +13,7 @@ x-hardened: &hardened
 x-node: &node
   <<: *hardened
   depends_on: { install: { condition: service_completed_successfully } }
-  # So Compose knows which nodes still run another revision.
+  # Changing this label makes Compose recreate the nodes that still run another revision.
   labels: { hypersync.installation: "${HYPERSYNC_TIER:-CORE}, revision ${HYPERSYNC_REVISION:-1}" }
   restart: unless-stopped
   stop_grace_period: 30s

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Runs before a node starts. Installs once for each tier and revision: a node that restarts comes back with what it had, also
-# while the registry is away; a new revision takes the newest release, and an earlier one the generation that it had.
+# Runs before a node starts and installs once per tier and revision, so a restart does not need the registry.
+# A new revision installs the newest release. An earlier revision restores the generation recorded for it.
 set -eu
 # Lines of "generation:tier, revision N".
 known=$HYPERSYNC_ROOT/container-revisions
@@ -17,7 +17,7 @@ if [ -n "$had" ]; then
 fi
 set -- --tier "$HYPERSYNC_TIER"
 [ -z "${HYPERSYNC_LICENSE:-}" ] || set -- "$@" --license "$HYPERSYNC_LICENSE"
-# Nobody can be asked here: that a smaller tier takes plugins away has to be said beforehand.
+# There is no terminal to prompt on, so removing plugins needs consent in advance.
 [ "${HYPERSYNC_ALLOW_LOSS:-false}" != true ] || set -- "$@" --yes
 hyper_install "$@"
 printf '%s:%s\n' "$(current)" "$wanted" >>"$known"

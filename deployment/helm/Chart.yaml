@@ -1,6 +1,6 @@
 apiVersion: v2
 name: hypersync
-description: A cluster that agrees, with signed mechanisms
+description: A HyperSync consensus cluster with signed mechanism plugins
 type: application
 version: 0.2.0
 appVersion: "0.2.0"

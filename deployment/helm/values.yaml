@@ -1,28 +1,28 @@
-# Made from deployment/container, with your vendor's installer in it. pullSecret: of the type kubernetes.io/dockerconfigjson, where your
-# registry asks who pulls.
+# The image built from deployment/container with your vendor's installer. If your registry requires authentication,
+# set pullSecret to the name of a kubernetes.io/dockerconfigjson Secret.
 image: { repository: hypersync, tag: "0.2.0", pullPolicy: IfNotPresent, pullSecret: "" }
 
-# As many as the Secret has nodes. It counts when the cluster is founded; to grow later: hypersync members add.
+# Must equal the number of nodes in identitiesSecret at bootstrap. To add members later, use hypersync members add.
 replicas: 3
 
-# What hyper-install puts onto each node. Another revision takes the newest release, node by node.
+# The tier to install on each node. A new revision number starts a rolling upgrade to the newest release.
 tier: CORE
 revision: 1
 
-# A smaller tier, or an older release, takes plugins away: only with true.
+# Set to true to allow a change that removes plugins, such as a smaller tier or an older release.
 allowLoss: false
 
-# Secret with license.jwt; CORE needs none.
+# Name of the Secret that contains license.jwt. Not needed for CORE.
 licenseSecret: ""
 
-# Secret with the files that hypersync certs made, as <pod>.<file>, and api.tokens.
+# Name of the Secret that contains api.tokens and the files from hypersync certs, each under the key <pod>.<file>.
 identitiesSecret: hypersync-identities
 
-# Nodes find each other by the names of the pods in DNS. With true they follow the EndpointSlices of their service, too: each
-# pod then has a token for the API of Kubernetes.
+# Nodes discover each other through their pods' DNS names. If true, they also watch their Service's EndpointSlices,
+# and each pod gets a Kubernetes API token.
 endpointSlices: false
 
-# className: "" takes the cluster's default.
+# An empty className selects the default StorageClass.
 storage: { className: "", installation: 1Gi, data: 8Gi }
 
 resources:

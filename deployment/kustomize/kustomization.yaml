@@ -1,10 +1,12 @@
-# For what the chart has no value for, and for those who apply with kubectl or by GitOps. Copy this folder; ../README.md has the commands.
+# For settings that the chart has no value for, and for kubectl or GitOps workflows. Copy this directory and follow
+# ../README.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-# What helm template prints.
+# The output of helm template.
 resources: [chart.yaml]
 patches:
-  # The chart only prefers different machines. This demands three zones, evenly filled: the loss of one leaves a majority.
+  # The chart only prefers separate machines. This requires an even spread over three zones, so that a majority
+  # survives the loss of one zone.
   - target: { kind: StatefulSet }
     patch: |
       - op: add

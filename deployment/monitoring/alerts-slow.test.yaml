@@ -1,4 +1,4 @@
-# As alerts.test.yaml, for the rules that take hours: in steps of 15 seconds they would cost promtool seconds.
+# Like alerts.test.yaml, for rules that span hours. Evaluating them in 15-second steps would be slow.
 rule_files: [alerts.yaml]
 evaluation_interval: 5m
 tests:
@@ -15,18 +15,18 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: hypersync, instance: n1 }
             exp_annotations:
-              summary: "A member contradicted itself, provably (n1)"
-              description: "The event member.misbehaved names it. Take it out of the cluster, keep its disk, and look for who had its key."
+              summary: "A member provably sent conflicting messages (n1)"
+              description: "The member.misbehaved event identifies the member. Remove it from the cluster, preserve its disk, and investigate who had access to its key."
           - exp_labels: { severity: critical, job: hypersync, instance: n2 }
             exp_annotations:
-              summary: "A member contradicted itself, provably (n2)"
-              description: "The event member.misbehaved names it. Take it out of the cluster, keep its disk, and look for who had its key."
+              summary: "A member provably sent conflicting messages (n2)"
+              description: "The member.misbehaved event identifies the member. Remove it from the cluster, preserve its disk, and investigate who had access to its key."
       - { eval_time: 140m, alertname: HyperSyncMemberLies, exp_alerts: [] }
 
   - name: HyperSyncCertificateExpires
     interval: 4m
     input_series:
-      # The clock begins at 0: a second under 14 days, and a second over.
+      # Time starts at 0. The series expire one second before and one second after the 14-day threshold.
       - { series: 'hypersync_certificate_expiry_timestamp_seconds{job="hypersync",instance="n1",certificate="peers"}', values: "1209599x16" }
       - { series: 'hypersync_certificate_expiry_timestamp_seconds{job="hypersync",instance="near",certificate="peers"}', values: "1209601x16" }
     alert_rule_test:
@@ -37,7 +37,7 @@ tests:
           - exp_labels: { severity: warning, job: hypersync, instance: n1, certificate: peers }
             exp_annotations:
               summary: "The certificate peers of n1 expires in 13d 22h 59m 59s"
-              description: "Put the new one in its place and send SIGHUP: no connection is lost."
+              description: "Replace the certificate file and send SIGHUP to the node. Existing connections stay open."
 
   - name: HyperSyncLicenseExpires
     interval: 4m
@@ -52,14 +52,14 @@ tests:
           - exp_labels: { severity: info, job: hypersync, instance: n1 }
             exp_annotations:
               summary: "The license of n1 expires in 29d 22h 59m 59s"
-              description: "The cluster goes on; new installations and larger clusters need the next license."
+              description: "The running cluster is not affected. New installations and adding members require a renewed license."
 
   - name: HyperSyncReleasesDiffer
     interval: 4m
     input_series:
       - { series: 'hypersync_generation_info{job="hypersync",instance="n1",cluster="shop",release="1"}', values: "1x360" }
       - { series: 'hypersync_generation_info{job="hypersync",instance="n2",cluster="shop",release="2"}', values: "1x360" }
-      # One release, though another than the shop has, and in other generations.
+      # This cluster runs a single release in different generations. It differs from the other cluster's release.
       - { series: 'hypersync_generation_info{job="hypersync",instance="n3",cluster="near",release="3",generation="1"}', values: "1x360" }
       - { series: 'hypersync_generation_info{job="hypersync",instance="n4",cluster="near",release="3",generation="2"}', values: "1x360" }
     alert_rule_test:
@@ -69,5 +69,5 @@ tests:
         exp_alerts:
           - exp_labels: { severity: info, job: hypersync, cluster: shop }
             exp_annotations:
-              summary: "Nodes run different releases since a day"
-              description: "An upgrade stopped half-way: hyper-install generations on each host says where."
+              summary: "Nodes have been running different releases for more than a day"
+              description: "An upgrade may be incomplete. Run hyper-install generations on each host to find those on the older release."

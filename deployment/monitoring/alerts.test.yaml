@@ -1,6 +1,6 @@
 # promtool test rules alerts.test.yaml alerts-slow.test.yaml
-# A group for each rule. Series labelled near are just on the good side and never alert: promtool fails on an alert that is not expected.
-# Each rule is asked just before its time is up, too. ../test/monitoring.test.ts fails for a rule without these cases.
+# One group per rule. Series labeled "near" stay just within the threshold; promtool fails if they alert.
+# Each rule is also evaluated just before it is due to fire. ../test/monitoring.test.ts requires these cases.
 rule_files: [alerts.yaml]
 evaluation_interval: 15s
 tests:
@@ -17,8 +17,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: hypersync, instance: n1 }
             exp_annotations:
-              summary: "n1 does not answer"
-              description: "The process is gone or cannot be reached. The others go on while enough of them are left. Look at its log; start it again: it goes on from its own disk."
+              summary: "n1 is down"
+              description: "The process has stopped or is unreachable. The cluster stays available while a quorum remains. Check the node's log and restart it; it recovers from its data directory."
 
   - name: HyperSyncNoQuorum
     interval: 15s
@@ -32,8 +32,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: hypersync, instance: n1 }
             exp_annotations:
-              summary: "n1 sees too few members: nothing is decided"
-              description: "Nothing that was acknowledged is lost. Bring members back, or the network between them; hypersync_peer_connected says whom each one misses."
+              summary: "n1 cannot reach a quorum"
+              description: "The node cannot commit writes. No acknowledged write is lost. Restore the members or the network; hypersync_peer_connected shows which peers are unreachable."
 
   - name: HyperSyncNoSpareMember
     interval: 1m
@@ -42,7 +42,7 @@ tests:
       - { series: 'hypersync_members{job="hypersync",instance="n1"}', values: "3x10" }
       - { series: 'hypersync_quorum_failure_tolerance{job="hypersync",instance="near"}', values: "1x10" }
       - { series: 'hypersync_members{job="hypersync",instance="near"}', values: "3x10" }
-      # Two never have one to spare; who has no quorum is told so by the rule before.
+      # Two members never tolerate a failure, and HyperSyncNoQuorum covers a lost quorum.
       - { series: 'hypersync_quorum_failure_tolerance{job="hypersync",instance="pair"}', values: "0x10" }
       - { series: 'hypersync_members{job="hypersync",instance="pair"}', values: "2x10" }
       - { series: 'hypersync_quorum_failure_tolerance{job="hypersync",instance="stopped"}', values: "-1x10" }
@@ -54,8 +54,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: hypersync, instance: n1 }
             exp_annotations:
-              summary: "If one more member fails, the cluster stops (n1)"
-              description: "Bring back the member that is away, or replace it: a new one joins by a migration with other members."
+              summary: "The cluster cannot tolerate another member failure (n1)"
+              description: "Restore the unreachable member, or replace it with hypersync members add and hypersync members remove."
 
   - name: HyperSyncNotReady
     interval: 15s
@@ -70,7 +70,7 @@ tests:
           - exp_labels: { severity: warning, job: hypersync, instance: n1 }
             exp_annotations:
               summary: "n1 cannot make progress"
-              description: "It sees no leader or no quorum. GET /readyz on the node says which; balancers send it nothing meanwhile."
+              description: "The node has no leader or no quorum; GET /readyz gives the reason. Load balancers that check readiness send it no traffic."
 
   - name: HyperSyncLeaderChangesOften
     interval: 1m
@@ -89,8 +89,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: hypersync, instance: n1 }
             exp_annotations:
-              summary: "The leader of n1 changes again and again"
-              description: "Usually a slow disk, a busy machine or a bad network: compare hypersync_storage_sync_duration_seconds and hypersync_peer_round_trip_seconds with the election timeout."
+              summary: "The leader of n1 changes frequently"
+              description: "The usual cause is a slow disk, an overloaded machine or an unreliable network. Compare hypersync_storage_sync_duration_seconds and hypersync_peer_round_trip_seconds with the election timeout."
 
   - name: HyperSyncMigrationStuck
     interval: 1m
@@ -104,13 +104,13 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: hypersync, instance: n1 }
             exp_annotations:
-              summary: "A migration does not end (n1)"
-              description: "hypersync_migration_lag_members says how many are not in the epoch yet; hypersync migrate status names them."
+              summary: "A migration has been running for more than 15 minutes (n1)"
+              description: "hypersync_migration_lag_members counts the members that have not entered the new epoch. Run hypersync migrate status to list them."
 
   - name: HyperSyncCommitsSlow
     interval: 1m
     input_series:
-      # Eleven in a thousand, and nine.
+      # 1.1 % of commits are slow in one series, and 0.9 % in the other.
       - { series: 'hypersync_commit_duration_seconds_bucket{job="hypersync",instance="n1",le="1"}', values: "0+989x12" }
       - { series: 'hypersync_commit_duration_seconds_bucket{job="hypersync",instance="n1",le="2.5"}', values: "0+1000x12" }
       - { series: 'hypersync_commit_duration_seconds_bucket{job="hypersync",instance="n1",le="+Inf"}', values: "0+1000x12" }
@@ -128,8 +128,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: hypersync, instance: n1 }
             exp_annotations:
-              summary: "One commit in a hundred takes longer than a second on n1"
-              description: "Look at the disk (hypersync_storage_sync_duration_seconds), then at the network, then at the load."
+              summary: "The p99 commit latency exceeds 1 s on n1"
+              description: "Check fsync latency (hypersync_storage_sync_duration_seconds), then the network, then the load."
 
   - name: HyperSyncProposalsUnanswered
     interval: 1m
@@ -144,8 +144,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: hypersync, instance: n1, outcome: unanswered }
             exp_annotations:
-              summary: "Clients of n1 get no answer in time"
-              description: "Their proposals may still take effect; repeated with the same session or Idempotency-Key they do so once."
+              summary: "Proposals to n1 are timing out"
+              description: "A proposal that timed out may still be applied. A retry with the same session or Idempotency-Key is applied only once."
 
   - name: HyperSyncDiskSlow
     interval: 1m
@@ -163,13 +163,13 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: hypersync, instance: n1 }
             exp_annotations:
-              summary: "The disk of n1 takes longer than 100 ms to sync"
-              description: "Every decision waits for it. Give the data folder a disk of its own, with a cache that survives a power cut."
+              summary: "The p99 fsync latency of n1 exceeds 100 ms"
+              description: "Every commit waits for fsync. Put the data directory on a dedicated disk with power-loss protection."
 
   - name: HyperSyncMechanismFailed
     interval: 1m
     input_series:
-      # One stays down; one is up whenever it is asked, and has failed three times.
+      # One plugin stays down. The other is up at every scrape but has failed three times.
       - { series: 'hypersync_mechanism_failed{job="hypersync",instance="n1"}', values: "0x9 1 1" }
       - { series: 'hypersync_mechanism_failed{job="hypersync",instance="n2"}', values: "0x11" }
       - { series: 'hypersync_mechanism_failures_total{job="hypersync",instance="n2"}', values: "0x9 3 3" }
@@ -182,12 +182,12 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: hypersync, instance: n1 }
             exp_annotations:
-              summary: "The plugin of n1 fails"
-              description: "The log has the code (event node.failed); hypersync explain says what it means. The node starts it again by itself, later each time."
+              summary: "The mechanism plugin of n1 is failing"
+              description: "Find the error code in the node.failed log event and look it up with hypersync explain. The node restarts the plugin automatically, with backoff."
           - exp_labels: { severity: critical, job: hypersync, instance: n2 }
             exp_annotations:
-              summary: "The plugin of n2 fails"
-              description: "The log has the code (event node.failed); hypersync explain says what it means. The node starts it again by itself, later each time."
+              summary: "The mechanism plugin of n2 is failing"
+              description: "Find the error code in the node.failed log event and look it up with hypersync explain. The node restarts the plugin automatically, with backoff."
 
   - name: HyperSyncAuditNotWritten
     interval: 15s
@@ -202,4 +202,4 @@ tests:
           - exp_labels: { severity: critical, job: hypersync, instance: n1 }
             exp_annotations:
               summary: "The audit log of n1 cannot be written"
-              description: "Administrative acts are refused until it can. Free space, or check the disk."
+              description: "Administrative operations are rejected until the audit log is writable. Free disk space or check the disk."

@@ -1,4 +1,4 @@
-# Alerts on what a node exports under /metrics. Each says what it means for people and what to do first.
+# Alerting rules for the metrics that nodes export at /metrics. Each description gives the impact and a first step.
 # increase() extrapolates a little, so "more than 5" is written > 5.5.
 # promtool check rules alerts.yaml; promtool test rules alerts*.test.yaml
 groups:
@@ -9,24 +9,24 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
-          description: "The process is gone or cannot be reached. The others go on while enough of them are left. Look at its log; start it again: it goes on from its own disk."
+          summary: "{{ $labels.instance }} is down"
+          description: "The process has stopped or is unreachable. The cluster stays available while a quorum remains. Check the node's log and restart it; it recovers from its data directory."
 
       - alert: HyperSyncNoQuorum
         expr: hypersync_quorum_failure_tolerance < 0
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} sees too few members: nothing is decided"
-          description: "Nothing that was acknowledged is lost. Bring members back, or the network between them; hypersync_peer_connected says whom each one misses."
+          summary: "{{ $labels.instance }} cannot reach a quorum"
+          description: "The node cannot commit writes. No acknowledged write is lost. Restore the members or the network; hypersync_peer_connected shows which peers are unreachable."
 
       - alert: HyperSyncNoSpareMember
         expr: hypersync_quorum_failure_tolerance == 0 and hypersync_members > 2
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "If one more member fails, the cluster stops ({{ $labels.instance }})"
-          description: "Bring back the member that is away, or replace it: a new one joins by a migration with other members."
+          summary: "The cluster cannot tolerate another member failure ({{ $labels.instance }})"
+          description: "Restore the unreachable member, or replace it with hypersync members add and hypersync members remove."
 
       - alert: HyperSyncNotReady
         expr: hypersync_ready == 0
@@ -34,9 +34,9 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} cannot make progress"
-          description: "It sees no leader or no quorum. GET /readyz on the node says which; balancers send it nothing meanwhile."
+          description: "The node has no leader or no quorum; GET /readyz gives the reason. Load balancers that check readiness send it no traffic."
 
-      # Not where members take turns by design, nor just after a migration from there.
+      # Excludes mechanisms that rotate the leader by design, also just after a migration away from one.
       - alert: HyperSyncLeaderChangesOften
         expr: >-
           increase(hypersync_leader_changes_total[15m]) > 5.5
@@ -44,20 +44,20 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The leader of {{ $labels.instance }} changes again and again"
-          description: "Usually a slow disk, a busy machine or a bad network: compare hypersync_storage_sync_duration_seconds and hypersync_peer_round_trip_seconds with the election timeout."
+          summary: "The leader of {{ $labels.instance }} changes frequently"
+          description: "The usual cause is a slow disk, an overloaded machine or an unreliable network. Compare hypersync_storage_sync_duration_seconds and hypersync_peer_round_trip_seconds with the election timeout."
 
       - alert: HyperSyncMigrationStuck
         expr: hypersync_migration_active == 1
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "A migration does not end ({{ $labels.instance }})"
-          description: "hypersync_migration_lag_members says how many are not in the epoch yet; hypersync migrate status names them."
+          summary: "A migration has been running for more than 15 minutes ({{ $labels.instance }})"
+          description: "hypersync_migration_lag_members counts the members that have not entered the new epoch. Run hypersync migrate status to list them."
 
   - name: hypersync-speed
     rules:
-      # Proof of stake needs several slots of a second for every commit.
+      # Excludes proof-of-stake, where every commit takes several one-second slots.
       - alert: HyperSyncCommitsSlow
         expr: >-
           histogram_quantile(0.99, rate(hypersync_commit_duration_seconds_bucket[5m])) > 1
@@ -65,24 +65,24 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "One commit in a hundred takes longer than a second on {{ $labels.instance }}"
-          description: "Look at the disk (hypersync_storage_sync_duration_seconds), then at the network, then at the load."
+          summary: "The p99 commit latency exceeds 1 s on {{ $labels.instance }}"
+          description: "Check fsync latency (hypersync_storage_sync_duration_seconds), then the network, then the load."
 
       - alert: HyperSyncProposalsUnanswered
         expr: rate(hypersync_proposals_total{outcome="unanswered"}[5m]) > 0.1
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Clients of {{ $labels.instance }} get no answer in time"
-          description: "Their proposals may still take effect; repeated with the same session or Idempotency-Key they do so once."
+          summary: "Proposals to {{ $labels.instance }} are timing out"
+          description: "A proposal that timed out may still be applied. A retry with the same session or Idempotency-Key is applied only once."
 
       - alert: HyperSyncDiskSlow
         expr: histogram_quantile(0.99, rate(hypersync_storage_sync_duration_seconds_bucket[5m])) > 0.1
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "The disk of {{ $labels.instance }} takes longer than 100 ms to sync"
-          description: "Every decision waits for it. Give the data folder a disk of its own, with a cache that survives a power cut."
+          summary: "The p99 fsync latency of {{ $labels.instance }} exceeds 100 ms"
+          description: "Every commit waits for fsync. Put the data directory on a dedicated disk with power-loss protection."
 
   - name: hypersync-faults
     rules:
@@ -91,18 +91,18 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "The plugin of {{ $labels.instance }} fails"
-          description: "The log has the code (event node.failed); hypersync explain says what it means. The node starts it again by itself, later each time."
+          summary: "The mechanism plugin of {{ $labels.instance }} is failing"
+          description: "Find the error code in the node.failed log event and look it up with hypersync explain. The node restarts the plugin automatically, with backoff."
 
-      # The counter is there only where members may lie: after a migration to there, its first sample may be 1 already.
+      # The counter exists only under Byzantine mechanisms, so its first sample after a migration may already be 1.
       - alert: HyperSyncMemberLies
         expr: >-
           increase(fork_detector_forks_detected_total[1h]) > 0
           or (fork_detector_forks_detected_total > 0 unless last_over_time(fork_detector_forks_detected_total[1d] offset 1h))
         labels: { severity: critical }
         annotations:
-          summary: "A member contradicted itself, provably ({{ $labels.instance }})"
-          description: "The event member.misbehaved names it. Take it out of the cluster, keep its disk, and look for who had its key."
+          summary: "A member provably sent conflicting messages ({{ $labels.instance }})"
+          description: "The member.misbehaved event identifies the member. Remove it from the cluster, preserve its disk, and investigate who had access to its key."
 
       - alert: HyperSyncAuditNotWritten
         expr: hypersync_audit_failing == 1
@@ -110,7 +110,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The audit log of {{ $labels.instance }} cannot be written"
-          description: "Administrative acts are refused until it can. Free space, or check the disk."
+          description: "Administrative operations are rejected until the audit log is writable. Free disk space or check the disk."
 
   - name: hypersync-expiry
     rules:
@@ -120,7 +120,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The certificate {{ $labels.certificate }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          description: "Put the new one in its place and send SIGHUP: no connection is lost."
+          description: "Replace the certificate file and send SIGHUP to the node. Existing connections stay open."
 
       - alert: HyperSyncLicenseExpires
         expr: hypersync_license_expiry_timestamp_seconds - time() < 30 * 86400
@@ -128,13 +128,13 @@ groups:
         labels: { severity: info }
         annotations:
           summary: "The license of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          description: "The cluster goes on; new installations and larger clusters need the next license."
+          description: "The running cluster is not affected. New installations and adding members require a renewed license."
 
-      # Where one job scrapes several clusters, give their targets a label cluster.
+      # If one job scrapes several clusters, add a "cluster" label to their targets.
       - alert: HyperSyncReleasesDiffer
         expr: count by (job, cluster) (count by (job, cluster, release) (hypersync_generation_info)) > 1
         for: 1d
         labels: { severity: info }
         annotations:
-          summary: "Nodes run different releases since a day"
-          description: "An upgrade stopped half-way: hyper-install generations on each host says where."
+          summary: "Nodes have been running different releases for more than a day"
+          description: "An upgrade may be incomplete. Run hyper-install generations on each host to find those on the older release."

@@ -1,4 +1,6 @@
-/** @file The source of grafana-dashboard.json, so that the compiler holds it against Grafana's schema. `npm run docs` writes it. */
+/**
+ * @file The source of grafana-dashboard.json, type-checked against Grafana's schema. `npm run docs` writes the JSON.
+ */
 import { writeFileSync } from 'node:fs';
 import type * as Grafana from '@grafana/schema';
 import { DATASOURCE, layOut, series, stat, type Json, type Line, type Query } from './panels.ts';
@@ -12,12 +14,13 @@ const rate = (metric: string): string => `rate(${of(metric)}[$__rate_interval])`
 const increase = (metric: string): string => `increase(${of(metric)}[$__rate_interval])`;
 const quantiles = (histogram: string): readonly Query[] => [
   [`histogram_quantile(0.5, ${rate(`${histogram}_bucket`)})`, `${NODE} median`],
-  [`histogram_quantile(0.99, ${rate(`${histogram}_bucket`)})`, `${NODE} 99 %`],
+  [`histogram_quantile(0.99, ${rate(`${histogram}_bucket`)})`, `${NODE} p99`],
 ];
 
 const NOW = [
-  stat('More may fail', [`min(${of('hypersync_quorum_failure_tolerance')})`, 'members'], {
-    description: 'As the node sees it that sees the fewest. Below 0 nothing is decided.',
+  stat('Remaining fault tolerance', [`min(${of('hypersync_quorum_failure_tolerance')})`, 'members'], {
+    description:
+      'Additional member failures that the cluster tolerates, as the minimum over all nodes. Below 0, there is no quorum.',
     steps: [
       { color: 'red', value: null },
       { color: 'orange', value: 0 },
@@ -28,9 +31,9 @@ const NOW = [
     description: 'Nodes whose mechanism can make progress.',
   }),
   stat('Leader', [`${of('hypersync_leader')} == 1`, NODE], {
-    description: 'Each node says whether it leads; two at once for a moment means that one has not heard yet.',
+    description: 'Nodes that report being the leader. Two may appear briefly during a leader change.',
     text: 'name',
-    without: 'nobody now',
+    without: 'no leader',
   }),
   stat('Mechanism', [`count by (mechanism, version) (${of('hypersync_node_info')})`, '{{mechanism}} {{version}}'], {
     text: 'name',
@@ -44,19 +47,19 @@ const NOW = [
 ];
 
 const CLUSTER: readonly Line[] = [
-  'The cluster',
+  'Cluster',
   { height: 4, panels: NOW },
   {
     height: 8,
     panels: [
-      series('Decisions a second', [[rate('hypersync_decisions_total'), NODE]], {
+      series('Decisions per second', [[rate('hypersync_decisions_total'), NODE]], {
         unit: 'ops',
         description: 'Every node delivers every decision.',
       }),
       series(
-        'Proposals a second, by how they ended',
+        'Proposals per second, by outcome',
         [[`sum by (outcome) (${rate('hypersync_proposals_total')})`, '{{outcome}}']],
-        { unit: 'ops', description: 'Unanswered ones may still take effect.' },
+        { unit: 'ops', description: 'Unanswered proposals timed out and may still be applied.' },
       ),
     ],
   },
@@ -65,7 +68,7 @@ const CLUSTER: readonly Line[] = [
     panels: [
       series('Commit latency', quantiles('hypersync_commit_duration_seconds'), {
         unit: 's',
-        description: 'From a proposal to its answer.',
+        description: 'Time from receiving a proposal to responding.',
       }),
       series('Read latency', quantiles('hypersync_read_duration_seconds'), { unit: 's' }),
     ],
@@ -74,17 +77,19 @@ const CLUSTER: readonly Line[] = [
   {
     height: 7,
     panels: [
-      series('Term or view', [[of('hypersync_term'), NODE]], { description: 'Grows when leadership may change.' }),
-      series('Changes of leader', [[increase('hypersync_leader_changes_total'), NODE]], {
-        description: 'Where members take turns, they are many.',
+      series('Term or view', [[of('hypersync_term'), NODE]], {
+        description: 'Increases with each election or view change.',
+      }),
+      series('Leader changes', [[increase('hypersync_leader_changes_total'), NODE]], {
+        description: 'Frequent changes are normal for mechanisms that rotate the leader.',
       }),
       series(
         'Members not yet in the epoch',
         [
           [of('hypersync_migration_lag_members'), NODE],
-          [of('hypersync_migration_active'), `${NODE} migrates`],
+          [of('hypersync_migration_active'), `${NODE} migrating`],
         ],
-        { description: 'More than 0 only during a migration.' },
+        { description: 'Above 0 only during a migration.' },
       ),
     ],
   },
@@ -95,36 +100,36 @@ const MEMBERS: readonly Line[] = [
   {
     height: 8,
     panels: [
-      series('Suspicion (phi; 8 is suspect)', [[of('hypersync_peer_suspicion_phi'), `${NODE} of {{peer}}`]], {
-        description: 'Of the failure detector.',
+      series('Failure detector suspicion (phi)', [[of('hypersync_peer_suspicion_phi'), `${NODE} of {{peer}}`]], {
+        description: 'A peer is suspected at phi 8 or above.',
       }),
-      series('Round trip', [[of('hypersync_peer_round_trip_seconds'), TO_PEER]], { unit: 's' }),
+      series('Round-trip time', [[of('hypersync_peer_round_trip_seconds'), TO_PEER]], { unit: 's' }),
     ],
   },
   {
     height: 7,
     panels: [
-      series('Sent to members', [[`sum by (instance) (${rate('hypersync_peer_sent_bytes_total')})`, NODE]], {
+      series('Traffic sent to peers', [[`sum by (instance) (${rate('hypersync_peer_sent_bytes_total')})`, NODE]], {
         unit: 'Bps',
       }),
-      series('Waiting to leave', [[of('hypersync_peer_queued_bytes'), TO_PEER]], { unit: 'bytes' }),
+      series('Send queue size', [[of('hypersync_peer_queued_bytes'), TO_PEER]], { unit: 'bytes' }),
       series(
-        'Dropped messages a second',
+        'Dropped messages per second',
         [
           [rate('hypersync_peer_dropped_messages_total'), TO_PEER],
           [rate('hypersync_inbox_dropped_messages_total'), `${NODE} inbox`],
         ],
-        { unit: 'ops', description: 'Mechanisms repeat what they need.' },
+        { unit: 'ops', description: 'Mechanisms retransmit dropped messages as needed.' },
       ),
     ],
   },
-  'The machine',
+  'Resources',
   {
     height: 7,
     panels: [
-      series('Sync of the log', quantiles('hypersync_storage_sync_duration_seconds'), {
+      series('Log fsync latency', quantiles('hypersync_storage_sync_duration_seconds'), {
         unit: 's',
-        description: 'Every decision waits for it.',
+        description: 'Every commit waits for fsync.',
       }),
       series('Memory', [[of('hypersync_process_resident_memory_bytes'), NODE]], { unit: 'bytes' }),
       series('CPU', [[rate('hypersync_process_cpu_seconds_total'), NODE]], { unit: 'percentunit' }),
@@ -132,19 +137,20 @@ const MEMBERS: readonly Line[] = [
   },
 ];
 
-const DANGERS: readonly Line[] = [
-  'Where members may lie',
+const SECURITY: readonly Line[] = [
+  'Byzantine faults',
   {
     height: 7,
     panels: [
-      series('Contradictions and other misbehaviour', [
+      series('Equivocation and other misbehavior', [
         [increase('fork_detector_forks_detected_total'), `${NODE} provable`],
         [increase('hypersync_misbehaviour_total'), `${NODE} reported`],
       ]),
-      series('Bad signatures a second', [[rate('multisig_signatures_rejected_total'), NODE]], { unit: 'ops' }),
-      series('Agreement asked for', [[of('adaptive_quorum_threshold'), NODE]], {
+      series('Rejected signatures per second', [[rate('multisig_signatures_rejected_total'), NODE]], { unit: 'ops' }),
+      series('Adaptive quorum threshold', [[of('adaptive_quorum_threshold'), NODE]], {
         unit: 'percentunit',
-        description: 'Two thirds always suffice in the end.',
+        description:
+          'Share of the voting weight that a certificate waits for. It falls back to two thirds after a timeout.',
       }),
     ],
   },
@@ -165,7 +171,7 @@ const DANGERS: readonly Line[] = [
         },
       ),
       stat('License', [`${of('hypersync_license_expiry_timestamp_seconds')} - time()`, NODE], {
-        description: 'A running cluster goes on without one.',
+        description: 'A running cluster keeps working after its license expires.',
         unit: 's',
         without: 'none',
         steps: [
@@ -177,10 +183,13 @@ const DANGERS: readonly Line[] = [
   },
 ];
 
-/** The first three keys are the Prometheus data source's own. Not each new term: where members take turns, that is every moment. */
+/**
+ * Marks each new epoch. Terms are not marked, because they change constantly under leader rotation. The first three
+ * keys are specific to the Prometheus data source.
+ */
 const EPOCHS: Json<Grafana.AnnotationQuery> & { expr: string; titleFormat: string; step: string } = {
   expr: `max(changes(${of('hypersync_epoch')}[1m])) > 0`,
-  titleFormat: 'Another epoch',
+  titleFormat: 'New epoch',
   step: '30s',
   name: 'Migrations',
   datasource: DATASOURCE,
@@ -191,7 +200,7 @@ const EPOCHS: Json<Grafana.AnnotationQuery> & { expr: string; titleFormat: strin
 export const dashboard: Json<Grafana.Dashboard> = {
   title: 'HyperSync',
   uid: 'hypersync',
-  description: 'A cluster and its nodes. Every query uses names that a node exports under /metrics.',
+  description: 'Health and performance of a HyperSync cluster, from the metrics that its nodes export at /metrics.',
   tags: ['hypersync'],
   schemaVersion: 39,
   version: 1,
@@ -220,7 +229,7 @@ export const dashboard: Json<Grafana.Dashboard> = {
     ],
   },
   links: [],
-  panels: layOut([...CLUSTER, ...MEMBERS, ...DANGERS]),
+  panels: layOut([...CLUSTER, ...MEMBERS, ...SECURITY]),
 };
 
 if (import.meta.main)

@@ -1,9 +1,9 @@
-/** @file The kinds of panel that the dashboard has, in the types that Grafana makes of its own schema. */
+/** @file Builders for the dashboard's panels, typed with Grafana's schema. */
 import type * as Grafana from '@grafana/schema';
 import type * as Stat from '@grafana/schema/dist/esm/raw/composable/stat/panelcfg/x/StatPanelCfg_types.gen';
 import type * as TimeSeries from '@grafana/schema/dist/esm/raw/composable/timeseries/panelcfg/x/TimeSeriesPanelCfg_types.gen';
 
-/** As JSON has it: a member of an enumeration is its text. */
+/** The JSON form of a type: enum members become their string values. */
 export type Json<T> = T extends string ? `${T}` : T extends object ? { readonly [K in keyof T]: Json<T[K]> } : T;
 
 export type Panel = Json<Grafana.Panel>;
@@ -11,7 +11,7 @@ export type Query = readonly [expr: string, legend: string];
 
 export const DATASOURCE: Grafana.DataSourceRef = { type: 'prometheus', uid: '${datasource}' };
 
-/** Grafana's schema leaves what a query says to the data source; promtool reads `expr`. */
+/** Builds a panel's queries. Grafana's schema does not cover `expr`, so the tests check it with promtool. */
 function targets(
   queries: readonly Query[],
   more: { readonly instant?: true } = {},
@@ -22,22 +22,22 @@ function targets(
   });
 }
 
-interface Look {
+interface PanelStyle {
   readonly description?: string;
   readonly unit?: string;
 }
 
-interface StatLook extends Look {
-  /** `name`: the legend in place of the number. */
+interface StatStyle extends PanelStyle {
+  /** Set to `name` to show the legend instead of the value. */
   readonly text?: 'name';
-  /** The lowest first, whose value is null. */
+  /** Color thresholds in ascending order. The first has the value null. */
   readonly steps?: readonly Grafana.Threshold[];
-  /** In place of "No data", where that is nothing to worry about. */
+  /** Text to show instead of "No data" when missing data is normal. */
   readonly without?: string;
 }
 
-/** What holds now. */
-export function stat(title: string, query: Query, look: StatLook = {}): Panel {
+/** A panel that shows the current value. */
+export function stat(title: string, query: Query, look: StatStyle = {}): Panel {
   const { description = '', unit = 'none', text = 'auto', steps = [{ color: 'text', value: null }], without } = look;
   const options = {
     reduceOptions: { calcs: ['lastNotNull'], fields: '', values: false },
@@ -67,11 +67,11 @@ export function stat(title: string, query: Query, look: StatLook = {}): Panel {
   };
 }
 
-/** What held when. */
+/** A time series panel. */
 export function series(
   title: string,
   queries: readonly Query[],
-  { description = '', unit = 'short' }: Look = {},
+  { description = '', unit = 'short' }: PanelStyle = {},
 ): Panel {
   const options = {
     legend: { displayMode: 'list', placement: 'bottom', showLegend: true, calcs: [] },
@@ -94,12 +94,12 @@ export function series(
   };
 }
 
-/** A heading, or panels side by side in equal shares of the width. */
+/** A row heading, or a row of equally wide panels. */
 export type Line = string | { readonly height: number; readonly panels: readonly Panel[] };
 
 const WIDTH = 24;
 
-/** From the top down, and numbered. */
+/** Positions the panels from top to bottom and assigns their IDs. */
 export function layOut(lines: readonly Line[]): readonly (Panel | Json<Grafana.RowPanel>)[] {
   const placed: (Panel | Json<Grafana.RowPanel>)[] = [];
   let y = 0;

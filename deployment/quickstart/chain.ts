@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { chmodSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { PLACE } from './place.ts';
+import { WORK_DIR } from './work-dir.ts';
 import { CHECKOUT, runProgram, type Finished } from './programs.ts';
 
-/** The programs of the chain, with the flags that this run uses everywhere. Each call is a real process. */
+/** Runs the publisher, installer and runtime as child processes, with the quick start's common flags. */
 export interface Chain {
   publish(...args: string[]): Promise<string>;
   install(root: string, ...args: string[]): Promise<Finished>;
@@ -18,25 +18,25 @@ export interface Chain {
 export class StepFailed extends Error {
   readonly finished: Finished;
   constructor(what: string, finished: Finished) {
-    super(`${what} ended with ${finished.status}:\n${finished.stderr}${finished.stdout}`);
+    super(`${what} exited with code ${finished.status}:\n${finished.stderr}${finished.stdout}`);
     this.finished = finished;
   }
 }
 
 export function makeChain(): Chain {
-  const passphrase = join(PLACE, 'passphrase');
+  const passphrase = join(WORK_DIR, 'passphrase');
   writeFileSync(passphrase, `${randomBytes(24).toString('base64url')}\n`, { mode: 0o600 });
-  const workspace = join(PLACE, 'vendor');
-  const bundle = join(PLACE, 'hyper-install');
+  const workspace = join(WORK_DIR, 'vendor');
+  const bundle = join(WORK_DIR, 'hyper-install');
   return {
     workspace,
     bundle,
     tree: join(workspace, 'tree'),
-    license: join(PLACE, 'license.jwt'),
+    license: join(WORK_DIR, 'license.jwt'),
     publish: async (...args) => {
       const program = join(CHECKOUT, 'packages/publisher/src/main.ts');
       const finished = await runProgram(program, [...args, '--workspace', workspace, '--passphrase-file', passphrase]);
-      return mustEnd(`hyper-publish ${args[0]}`, finished, 0).stdout;
+      return expectExit(`hyper-publish ${args[0]}`, finished, 0).stdout;
     },
     install: async (root, ...args) =>
       runProgram(join(bundle, 'hyper-install.mjs'), [...args, '--root', root, '--output', 'json']),
@@ -45,23 +45,26 @@ export function makeChain(): Chain {
   };
 }
 
-/** The process must have ended with this exit code, or the step failed and says all that was printed. */
-export function mustEnd(what: string, finished: Finished, status: number): Finished {
+/**
+ * Checks a process's exit code.
+ * @throws StepFailed with the process's output if the code differs.
+ */
+export function expectExit(what: string, finished: Finished, status: number): Finished {
   if (finished.status !== status) throw new StepFailed(what, finished);
   return finished;
 }
 
-/** What `--output json` printed. */
+/** Parses the output of a command run with `--output json`. */
 // oxlint-disable-next-line typescript/no-explicit-any
 export function json(finished: Finished): any {
   return JSON.parse(finished.stdout);
 }
 
-/** An attacker's edit: one bit of the installed plugin, in place. Returns the file and how to undo it. */
+/** Simulates tampering by flipping one bit of an installed plugin. Returns the file and a function that restores it. */
 export function flipOneBit(root: string, mechanism: string): { file: string; undo: () => void } {
   const folder = join(root, 'current/plugins', mechanism);
   const name = readdirSync(folder).find((entry) => entry === 'plugin.mjs');
-  if (name === undefined) throw new Error(`no plugin.mjs in ${folder}`);
+  if (name === undefined) throw new Error(`${folder} does not contain plugin.mjs.`);
   const file = join(folder, name);
   const genuine = readFileSync(file);
   const changed = Buffer.from(genuine);

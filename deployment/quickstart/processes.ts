@@ -1,15 +1,15 @@
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { freePort } from '../../packages/network/src/primitives/free-port.ts';
-import { json, mustEnd, type Chain } from './chain.ts';
-import { PLACE } from './place.ts';
+import { json, expectExit, type Chain } from './chain.ts';
+import { WORK_DIR } from './work-dir.ts';
 import { startServer } from './programs.ts';
-import type { Stage } from './stage.ts';
+import type { Progress } from './progress.ts';
 
 const NODES = ['a', 'b', 'c'];
 
-/** Three processes of the installed runtime that know each other by certificates: written to, one killed, moved to paxos. */
-export async function realCluster(stage: Stage, chain: Chain, root: string): Promise<void> {
+/** Runs three node processes with mutual TLS, writes a value, kills the leader and migrates to paxos. */
+export async function realCluster(progress: Progress, chain: Chain, root: string): Promise<void> {
   const processes = new Map<string, ChildProcess>();
   const apis = new Map<string, string>();
   const ask = async (node: string, path: string, body?: object): Promise<Record<string, unknown>> => {
@@ -21,7 +21,7 @@ export async function realCluster(stage: Stage, chain: Chain, root: string): Pro
   };
   const colorAt = async (node: string): Promise<string> =>
     JSON.stringify(((await ask(node, '/v1/values/color'))['values'] as readonly string[])[0]);
-  /** Whom that one follows; an election may be under way. */
+  /** Polls a node until it reports a leader, since an election may be in progress. */
   const leading = async (node: string): Promise<string> => {
     for (;;) {
       const { leader } = await ask(node, '/v1/cluster');
@@ -29,19 +29,19 @@ export async function realCluster(stage: Stage, chain: Chain, root: string): Pro
     }
   };
 
-  await stage.step('three processes of it agree over mutual TLS, each with a disk of its own', async (note) => {
+  await progress.step('run a three-process cluster with mutual TLS and separate data directories', async (note) => {
     const addresses = await Promise.all(NODES.map(async (node) => `${node}=127.0.0.1:${await freePort()}`));
-    const certs = ['certs', '--nodes', addresses.join(), '--mechanism', 'raft', '--out', join(PLACE, 'cluster')];
-    json(mustEnd('hypersync certs', await chain.runtime(root, ...certs), 0));
+    const certs = ['certs', '--nodes', addresses.join(), '--mechanism', 'raft', '--out', join(WORK_DIR, 'cluster')];
+    json(expectExit('hypersync certs', await chain.runtime(root, ...certs), 0));
     for (const node of NODES) apis.set(node, `127.0.0.1:${await freePort()}`);
     const started = NODES.map(async (node) => {
-      const config = join(PLACE, 'cluster', node, 'node.yaml');
+      const config = join(WORK_DIR, 'cluster', node, 'node.yaml');
       const args = [
         'serve',
         '--config',
         config,
         '--data-dir',
-        join(PLACE, 'data', node),
+        join(WORK_DIR, 'data', node),
         '--api-address',
         apis.get(node)!,
       ];
@@ -49,25 +49,25 @@ export async function realCluster(stage: Stage, chain: Chain, root: string): Pro
     });
     await Promise.all(started);
     await ask('a', '/v1/proposals', { key: 'color', value: 'blue', timeoutMs: 30_000 });
-    note(`a wrote color = "blue"; c reads ${await colorAt('c')}`);
+    note(`node a wrote color = "blue"; node c reads ${await colorAt('c')}`);
   });
-  await stage.step('the leader is killed; the others go on', async (note) => {
+  await progress.step('kill the leader and keep writing', async (note) => {
     const leader = await leading('a');
     processes.get(leader)!.kill('SIGKILL');
     const [one, other] = NODES.filter((node) => node !== leader) as [string, string];
     const start = performance.now();
     await ask(one, '/v1/proposals', { key: 'color', value: 'green', timeoutMs: 30_000 });
     note(
-      `${leader} is gone; ${one} wrote again after ${Math.round(performance.now() - start)} ms, ${other} reads ${await colorAt(other)}`,
+      `killed node ${leader}; node ${one} committed a write after ${Math.round(performance.now() - start)} ms; node ${other} reads ${await colorAt(other)}`,
     );
     apis.delete(leader);
   });
-  await stage.step('the running cluster moves from raft to paxos', async (note) => {
+  await progress.step('migrate the running cluster from raft to paxos', async (note) => {
     const [one, other] = [...apis.keys()] as [string, string];
     await ask(one, '/v1/cluster/migration', { mechanism: 'paxos' });
     const { mechanism, epoch } = await ask(one, '/v1/cluster');
     note(
-      `epoch ${String(epoch)} is one of ${(mechanism as { id: string }).id}; ${other} still reads ${await colorAt(other)}`,
+      `epoch ${String(epoch)} runs ${(mechanism as { id: string }).id}; node ${other} still reads ${await colorAt(other)}`,
     );
   });
   for (const child of processes.values()) child.kill('SIGTERM');

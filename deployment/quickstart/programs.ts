@@ -5,14 +5,14 @@ import { fileURLToPath } from 'node:url';
 
 export const CHECKOUT = fileURLToPath(new URL('../..', import.meta.url)).replace(/\/$/, '');
 
-/** How a program ended. */
+/** The exit code and output of a process. */
 export interface Finished {
   readonly status: number;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-/** One of our programs, or the vendor's bundle, as a real process. `file` is run by this process's own Node. */
+/** Runs `file` in a child process, with the same Node executable as this process, and waits for it to exit. */
 export async function runProgram(
   file: string,
   args: readonly string[],
@@ -30,7 +30,7 @@ export async function runProgram(
     stderr += `${line}\n`;
     options.onLine?.(line);
   });
-  child.stdin.on('error', () => {}); // it may end without reading
+  child.stdin.on('error', () => {}); // The child may exit without reading its input.
   child.stdin.end(options.input ?? '');
   const [status, signal] = (await once(child, 'close')) as [number | null, string | null];
   running.delete(child);
@@ -40,8 +40,8 @@ export async function runProgram(
 const READY_WITHIN_MS = 30_000;
 
 /**
- * A server: resolves when `ready` matches a line that it prints; rejects with its words when it ends before.
- * It has a session of its own, so that one that is released outlives the terminal too.
+ * Starts a server and resolves when it prints a line that matches `ready`. Rejects with its output if it exits or times
+ * out first. The server runs in its own session, so that it can outlive the terminal after {@link release}.
  */
 export async function startServer(file: string, args: readonly string[], ready: RegExp): Promise<ChildProcess> {
   const child = spawn(process.execPath, [file, ...args], {
@@ -51,17 +51,17 @@ export async function startServer(file: string, args: readonly string[], ready: 
     detached: true,
   });
   running.add(child);
-  const words: string[] = [];
+  const lines: string[] = [];
   await new Promise<void>((resolve, reject) => {
     const look = (line: string): void => {
-      words.push(line);
+      lines.push(line);
       if (ready.test(line)) resolve();
     };
     createInterface(child.stdout).on('line', look);
     createInterface(child.stderr).on('line', look);
-    child.once('exit', (code) => reject(new Error(`${file} ended with ${code}:\n${words.join('\n')}`)));
+    child.once('exit', (code) => reject(new Error(`${file} exited with code ${code}:\n${lines.join('\n')}`)));
     AbortSignal.timeout(READY_WITHIN_MS).addEventListener('abort', () =>
-      reject(new Error(`${file} was not ready after ${READY_WITHIN_MS / 1000} s:\n${words.join('\n')}`)),
+      reject(new Error(`${file} was not ready after ${READY_WITHIN_MS / 1000} s:\n${lines.join('\n')}`)),
     );
   });
   child.unref();
@@ -70,13 +70,13 @@ export async function startServer(file: string, args: readonly string[], ready: 
 
 const running = new Set<ChildProcess>();
 
-/** Nothing outlives an interrupted quick start. */
+/** Sends SIGTERM to every child process that has not been released. */
 export function stopAll(): void {
   for (const child of running) child.kill('SIGTERM');
   running.clear();
 }
 
-/** Lets a server go on when this process ends. */
+/** Lets a server keep running after this process exits. */
 export function release(child: ChildProcess): void {
   running.delete(child);
   child.stdout?.destroy();
@@ -84,7 +84,7 @@ export function release(child: ChildProcess): void {
   child.unref();
 }
 
-/** The user's own settings must not leak into a demonstration: another root, license or registry. */
+/** The environment without HyperSync settings, so that the user's own root, license or registry is never used. */
 function cleanEnvironment(): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(HYPERSYNC_|CONSENSUS_)/.test(name)));
 }

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { COMPOSE, outputOf, ROOM } from './programs.ts';
+import { COMPOSE, outputOf, PACKAGE_DIR } from './programs.ts';
 
 const STAND_IN = `#!/bin/sh
 case "$*" in
@@ -22,7 +22,7 @@ let box = '';
 beforeEach(() => {
   box = mkdtempSync(join(tmpdir(), 'container scripts '));
   for (const name of ['docker', 'helm', 'kubectl']) writeFileSync(join(box, name), STAND_IN, { mode: 0o755 });
-  writeFileSync(join(box, 'compose.yaml'), readFileSync(join(ROOM, 'container/compose.yaml')));
+  writeFileSync(join(box, 'compose.yaml'), readFileSync(join(PACKAGE_DIR, 'container/compose.yaml')));
 });
 afterEach(() => rmSync(box, { recursive: true }));
 
@@ -30,7 +30,7 @@ afterEach(() => rmSync(box, { recursive: true }));
 function run([script = '', ...args]: readonly string[], fails = 'nothing') {
   const env = { PATH: `${box}:/usr/bin:/bin`, CALLS: join(box, 'calls'), FAILS: fails };
   writeFileSync(env.CALLS, '');
-  const { status } = spawnSync('sh', [join(ROOM, script), ...args], { env });
+  const { status } = spawnSync('sh', [join(PACKAGE_DIR, script), ...args], { env });
   return { status, calls: readFileSync(env.CALLS, 'utf8').split('\n').slice(0, -1) };
 }
 

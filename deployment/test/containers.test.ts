@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { NODE_SETTINGS } from '../../packages/manifest/src/node-setting-names.ts';
-import { CHART, COMPOSE, isInstalled, outputOf, ROOM } from './programs.ts';
+import { CHART, COMPOSE, isInstalled, outputOf, PACKAGE_DIR } from './programs.ts';
 
-const read = (path: string): string => readFileSync(join(ROOM, path), 'utf8');
+const read = (path: string): string => readFileSync(join(PACKAGE_DIR, path), 'utf8');
 const variables = new Set([
   'CONSENSUS_CONFIG',
   ...NODE_SETTINGS.map(({ name }) => `CONSENSUS_${name.toUpperCase().replaceAll('-', '_')}`),
@@ -175,7 +175,13 @@ describe('the containers', () => {
   it.skipIf(COMPOSE === null)(
     'have no rights, and write only to volumes (needs the conda-forge package docker-compose)',
     () => {
-      const text = outputOf([...COMPOSE!, '--file', join(ROOM, 'container/compose.yaml'), 'config', '--format=json']);
+      const text = outputOf([
+        ...COMPOSE!,
+        '--file',
+        join(PACKAGE_DIR, 'container/compose.yaml'),
+        'config',
+        '--format=json',
+      ]);
       const { services } = JSON.parse(text) as { readonly services: Readonly<Record<string, Service>> };
       expect(Object.keys(services)).toEqual(['install', 'n1', 'n2', 'n3', 'n4']);
       const installation = { source: 'installation', target: '/var/lib/hypersync', read_only: true };
@@ -203,7 +209,7 @@ describe('install.sh', () => {
   afterEach(() => rmSync(box, { recursive: true }));
   const run = (env: Record<string, string> = {}) => {
     rmSync(join(box, 'calls'), { force: true });
-    const { status, stderr } = spawnSync('sh', [join(ROOM, 'container/install.sh')], {
+    const { status, stderr } = spawnSync('sh', [join(PACKAGE_DIR, 'container/install.sh')], {
       encoding: 'utf8',
       env: {
         PATH: `${box}/bin:${process.env['PATH']}`,

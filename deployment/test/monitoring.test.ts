@@ -59,7 +59,7 @@ describe('monitoring', () => {
     expect(asked.filter((name) => !exported.has(name))).toEqual([]);
   });
 
-  it('ships the dashboard that the compiler has held against the schema of Grafana (npm run docs writes it)', () => {
+  it('ships the dashboard that was type-checked against the Grafana schema (npm run docs writes it)', () => {
     expect(dashboard).toEqual(source);
   });
 

@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-export const ROOM = fileURLToPath(new URL('..', import.meta.url));
-export const CHART = join(ROOM, 'helm');
+export const PACKAGE_DIR = fileURLToPath(new URL('..', import.meta.url));
+export const CHART = join(PACKAGE_DIR, 'helm');
 
 export const isInstalled = (program: string): boolean =>
   (process.env['PATH'] ?? '').split(delimiter).some((folder) => existsSync(join(folder, program)));

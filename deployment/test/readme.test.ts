@@ -6,8 +6,8 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 
-const ROOM = fileURLToPath(new URL('..', import.meta.url));
-const read = (path: string): string => readFileSync(join(ROOM, path), 'utf8');
+const PACKAGE_DIR = fileURLToPath(new URL('..', import.meta.url));
+const read = (path: string): string => readFileSync(join(PACKAGE_DIR, path), 'utf8');
 const README = read('README.md');
 const compose = parse(read('container/compose.yaml'), { merge: true }) as {
   readonly services: Readonly<Record<string, { readonly image: string; readonly volumes: readonly string[] }>>;
@@ -20,7 +20,7 @@ beforeEach(() => {
   for (const folder of ['etc/systemd/system', 'bin', 'var/lib/hypersync/bin', 'hyper-install'])
     mkdirSync(join(box, folder), { recursive: true });
   for (const folder of ['container', 'helm', 'systemd'])
-    cpSync(join(ROOM, folder), join(box, 'deployment', folder), { recursive: true });
+    cpSync(join(PACKAGE_DIR, folder), join(box, 'deployment', folder), { recursive: true });
   writeFileSync(join(box, 'license.jwt'), 'x.y.z\n');
   const program = (path: string, text: string): void =>
     writeFileSync(join(box, path), `#!/bin/sh\n${text}\n`, { mode: 0o755 });

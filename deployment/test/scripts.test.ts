@@ -118,7 +118,7 @@ describe('deploy.sh', () => {
   });
 
   it.each([
-    [[], 64, 'which tier'],
+    [[], 64, '--tier is required'],
     [['--tier'], 64, '--tier'],
     [['--teir', 'PRO'], 64, "unknown option '--teir'"],
     [['--tier', 'PRO', '--license', '/no/such/file'], 78, 'cannot read the license'],
@@ -155,8 +155,8 @@ describe('rollback.sh', () => {
 
 describe('where systemd runs nodes', () => {
   /**
-   * Two nodes; a has an API for everybody, b one for this machine. `started` is the time in seconds when both were started. The host
-   * is in a time zone whose name `date` does not know.
+   * Two nodes; a has an API for everybody, b one for this machine. `started` is the time in seconds when both were
+   * started. The host is in a time zone whose name `date` does not know.
    */
   const nodes = (started: number): Record<string, string> => {
     const bin = join(box, 'bin');

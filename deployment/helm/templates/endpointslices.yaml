@@ -1,5 +1,5 @@
 {{- if .Values.endpointSlices }}
-# Whom the pods are to the API of Kubernetes: somebody who may follow the EndpointSlices of this namespace, and nothing else.
+# The pods' service account may only list and watch the EndpointSlices of this namespace.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

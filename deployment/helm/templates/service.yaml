@@ -1,4 +1,4 @@
-# Each pod has a name of its own here, such as {{ .Release.Name }}-0.{{ .Release.Name }}-peers: members and clients use these.
+# Headless Service that gives each pod a DNS name, such as {{ .Release.Name }}-0.{{ .Release.Name }}-peers, for members and clients.
 apiVersion: v1
 kind: Service
 metadata:

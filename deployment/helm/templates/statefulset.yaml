@@ -6,7 +6,7 @@ metadata:
 spec:
   serviceName: {{ .Release.Name }}-peers
   replicas: {{ .Values.replicas }}
-  # All at once in the beginning: none is ready before there is a quorum. Updates still go pod by pod.
+  # Start pods in parallel, because none is ready without a quorum. Updates still roll one pod at a time.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name | quote }} }
@@ -38,7 +38,7 @@ spec:
                 labelSelector:
                   matchLabels: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name | quote }} }
       initContainers:
-        # The node itself sees its own keys only.
+        # Copies this pod's keys out of the shared Secret, so the node container never sees other nodes' keys.
         - name: identity
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
@@ -52,7 +52,7 @@ spec:
               install -m 0400 /identities/api.tokens /etc/hypersync/api.tokens
           env:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
-          # A quota wants them of every container. They run one after the other, so the pod asks for no more by that.
+          # A ResourceQuota requires these on every container. Init containers run in sequence, so they add nothing.
           resources: &needed
             {{- toYaml .Values.resources | nindent 12 }}
           securityContext: &confined
@@ -87,7 +87,7 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           command: [hypersync, serve]
           env:
-            # With tokens it may listen to others: the kubelet asks from outside of the pod.
+            # The kubelet probes from outside the pod. Listening on a non-loopback address requires API tokens.
             - { name: CONSENSUS_API_ADDRESS, value: "0.0.0.0:8443" }
             - { name: CONSENSUS_API_TOKENS, value: /etc/hypersync/api.tokens }
             {{- if .Values.endpointSlices }}
@@ -97,7 +97,7 @@ spec:
             - { name: peers, containerPort: 7000 }
             - { name: clients, containerPort: 7100 }
             - { name: api, containerPort: 8443 }
-          # Half an hour: a newcomer to a running cluster waits until somebody takes it in.
+          # Allows 30 minutes, because a node that joins a running cluster waits until it is added as a member.
           startupProbe:
             httpGet: { path: /startupz, port: api, scheme: HTTPS }
             periodSeconds: 2
@@ -118,7 +118,7 @@ spec:
             - { name: identity, mountPath: /etc/hypersync, readOnly: true }
             - { name: tmp, mountPath: /tmp }
       volumes:
-        # 288 is 0440.
+        # defaultMode 288 is octal 0440.
         - { name: identity, emptyDir: { medium: Memory } }
         - { name: tmp, emptyDir: {} }
         - { name: identities, secret: { secretName: {{ .Values.identitiesSecret | quote }}, defaultMode: 288 } }

@@ -1,5 +1,5 @@
-// `npx node deployment/test/kubernetes/main.ts`: the chart, the scripts and discovery against a real control plane. Too slow for
-// `npm test`; .ci/run runs it. No container runs: this program says in place of a kubelet that pods are ready.
+// `npx node deployment/test/kubernetes/main.ts`: the chart, the scripts and discovery against a real control plane. Too
+// slow for `npm test`; .ci/run runs it. No container runs: this program says in place of a kubelet that pods are ready.
 import assert from 'node:assert/strict';
 import { copyFileSync, cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { discover } from '../../../packages/network/src/discovery/discovery.ts';
 import type { DiscoveredPeer } from '../../../packages/network/src/discovery/source.ts';
 import { kubernetesSource } from '../../../packages/network/src/discovery/kubernetes.ts';
-import { CHART, isInstalled, ROOM } from '../programs.ts';
+import { CHART, isInstalled, PACKAGE_DIR } from '../programs.ts';
 import { ControlPlane, eventually } from './control-plane.ts';
 
 const PACKAGES = {
@@ -61,7 +61,7 @@ async function playKubelet(): Promise<void> {
 }
 
 async function script(name: string, ...args: string[]): Promise<void> {
-  const ended = plane.run([join(ROOM, name), '--helm', 'hs', '--namespace', 'ours', ...args]);
+  const ended = plane.run([join(PACKAGE_DIR, name), '--helm', 'hs', '--namespace', 'ours', ...args]);
   while ((await Promise.race([ended, sleep(300, null)])) === null) await playKubelet();
 }
 
@@ -109,7 +109,7 @@ for (const options of [[], ['--values', values]]) {
 passed('strict validation, without a warning');
 
 const overlay = join(folder, 'overlay');
-cpSync(join(ROOM, 'kustomize'), overlay, { recursive: true });
+cpSync(join(PACKAGE_DIR, 'kustomize'), overlay, { recursive: true });
 writeFileSync(
   join(overlay, 'chart.yaml'),
   await plane.run(['helm', 'template', 'hs', CHART, '--namespace=ours', '--values', values]),

@@ -1,13 +1,16 @@
 import { styleText } from 'node:util';
 
-/** What a person watches: numbered steps, one line each while it runs, a few lines of what was seen. */
-export interface Stage {
+/** Progress output: numbered steps, each followed by its notes. */
+export interface Progress {
   step<T>(title: string, body: (note: (text: string) => void) => Promise<T>): Promise<T>;
   say(text: string): void;
 }
 
-/** With a terminal, the running step's line is overwritten; elsewhere every step is printed once, when it ends. */
-export function makeStage(output: NodeJS.WriteStream, total: number): Stage {
+/**
+ * Creates the progress output. A terminal shows the running step and then overwrites it. Other outputs get each step
+ * once, when it ends.
+ */
+export function createProgress(output: NodeJS.WriteStream, total: number): Progress {
   let number = 0;
   const live = output.isTTY && process.env['TERM'] !== 'dumb';
   const paint = (style: Parameters<typeof styleText>[0], text: string): string =>

@@ -2,28 +2,28 @@ import { chmodSync, existsSync, lstatSync, mkdirSync, readdirSync, readFileSync,
 import { join } from 'node:path';
 import { CHECKOUT } from './programs.ts';
 
-/** Everything that the quick start makes lies in one folder of the checkout; each run begins with an empty one. */
-export const PLACE = join(CHECKOUT, '.quickstart');
-const PID_FILE = join(PLACE, 'registry.pid');
+/** The directory for all files that the quick start creates. Each run empties it first. */
+export const WORK_DIR = join(CHECKOUT, '.quickstart');
+const PID_FILE = join(WORK_DIR, 'registry.pid');
 
-export function freshPlace(): void {
+export function resetWorkDir(): void {
   stopKeptRegistry();
-  if (existsSync(PLACE)) {
-    openFolders(PLACE);
-    rmSync(PLACE, { recursive: true, force: true });
+  if (existsSync(WORK_DIR)) {
+    makeWritable(WORK_DIR);
+    rmSync(WORK_DIR, { recursive: true, force: true });
   }
-  mkdirSync(PLACE, { mode: 0o700 });
+  mkdirSync(WORK_DIR, { mode: 0o700 });
 }
 
-/** Installed trees are read-only; whoever is not root cannot delete from a folder without the right to write in it. */
-function openFolders(path: string): void {
+/** Makes directories writable recursively. Installed trees are read-only, so only root could delete them otherwise. */
+function makeWritable(path: string): void {
   const stat = lstatSync(path);
   if (!stat.isDirectory()) return;
   chmodSync(path, 0o700);
-  for (const name of readdirSync(path)) openFolders(join(path, name));
+  for (const name of readdirSync(path)) makeWritable(join(path, name));
 }
 
-/** A registry that an earlier `--keep` left running: stopped by its number, if that is still the same program. */
+/** Stops a registry left running by `--keep`, after checking that its PID has not been reused. */
 export function stopKeptRegistry(): boolean {
   if (!existsSync(PID_FILE)) return false;
   const pid = Number(readFileSync(PID_FILE, 'utf8'));
@@ -35,7 +35,7 @@ export function stopKeptRegistry(): boolean {
     process.kill(pid, 'SIGTERM');
     return true;
   } catch {
-    return false; // it ended by itself
+    return false; // The process has already exited.
   }
 }
 
