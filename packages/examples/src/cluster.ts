@@ -7,10 +7,10 @@ interface Configuration {
   readonly consensus: { readonly client_address: string };
 }
 
-/** A client for each node, by its name: it asks that node, and the others only when that one is gone. */
+/** One client per node, keyed by node name. Each prefers its own node and fails over to the others. */
 export type Clients = ReadonlyMap<string, Client>;
 
-/** Connects to a cluster on this machine by the files that `hypersync certs --clients app=... --out <folder>` made. */
+/** Connects to a local cluster, using the files created by `hypersync certs --clients app=... --out <folder>`. */
 export function connectToAll(folder: string): Clients {
   const nodes = readdirSync(folder).filter((name) => existsSync(join(folder, name, 'node.yaml')));
   const file = (...path: readonly string[]): string => readFileSync(join(folder, ...path), 'utf8');
@@ -33,11 +33,11 @@ export function connectToAll(folder: string): Clients {
   );
 }
 
-/** Runs an example for the folder that its command line names. */
+/** Runs an example against the cluster directory given on the command line. */
 export async function runExample(example: (clients: Clients, folder: string) => Promise<void>): Promise<void> {
   const [folder] = process.argv.slice(2);
   if (folder === undefined) {
-    process.stderr.write('Name the folder that hypersync certs made.\n');
+    process.stderr.write('Pass the directory that hypersync certs created.\n');
     process.exitCode = 64;
     return;
   }

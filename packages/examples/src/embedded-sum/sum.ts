@@ -1,10 +1,10 @@
 import type { StateMachine } from '@hypersync/host';
 
-/** Adds up whole numbers. Every member sees the same numbers in the same order, and has the same sum. */
+/** Sums integers. Every member applies the same commands in the same order, so all compute the same sum. */
 export class Sum implements StateMachine {
   #sum = 0;
 
-  /** What it returns is what `propose` answers. */
+  /** The return value becomes the result of `propose`. */
   apply(command: Uint8Array): Uint8Array {
     this.#sum += Math.trunc(Number(Buffer.from(command).toString())) || 0;
     return this.snapshot();
@@ -20,7 +20,7 @@ export class Sum implements StateMachine {
 
   restore(snapshot: Uint8Array): void {
     const sum = Number(Buffer.from(snapshot).toString());
-    if (!Number.isSafeInteger(sum)) throw new RangeError('these bytes are no sum');
+    if (!Number.isSafeInteger(sum)) throw new RangeError('The snapshot is not a valid sum.');
     this.#sum = sum;
   }
 }

@@ -1,4 +1,5 @@
-// Three stations count animals and write one report, each at its own node and all at once. Nobody waits for the others, and nothing gets lost.
+// Three stations concurrently count animals and edit one report, each through its own node. No write waits for another
+// station, and none is lost.
 import type { Client } from '@hypersync/client';
 import { decodeValue, encodeMutation, type CrdtValue, type Mutation } from '@hypersync/mechanism-crdt/types';
 import { runExample } from '../cluster.ts';
@@ -26,7 +27,8 @@ await runExample(async (stations) => {
       await change(client, 'report', { type: 'text', action: 'insert', index: 0, text: `${name}: ${wolves} wolves. ` });
     }),
   );
-  // Each station has its own writes at once, and those of the others when they arrive; the report came last, so who has it has all.
+  // Other stations' writes arrive asynchronously. Each station wrote the report last, so a complete report means that
+  // all writes have arrived.
   for (const [name, client] of stations) {
     let report = '';
     while ([...SEEN.keys()].some((station) => !report.includes(station))) {
@@ -36,6 +38,6 @@ await runExample(async (stations) => {
     const [wolves, species] = await Promise.all([valueOf(client, 'wolves'), valueOf(client, 'species')]);
     const total = wolves?.type === 'g-counter' ? wolves.total : 0;
     const kinds = species?.type === 'or-set' ? species.elements.join(', ') : '';
-    console.log(`${name}: ${total} wolves; ${kinds}; a report of ${report.length} letters`);
+    console.log(`${name}: ${total} wolves; ${kinds}; report of ${report.length} characters`);
   }
 });

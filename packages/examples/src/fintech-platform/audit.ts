@@ -1,4 +1,4 @@
-// An auditor has the members' public keys and a receipt. No node is asked, and none has to be believed.
+// Verifies a receipt with the members' public keys, without contacting or trusting any node.
 import { createPublicKey, verify, type KeyObject } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { asDecided, type Writable, type Written } from '@hypersync/client';
@@ -9,7 +9,7 @@ interface Configuration {
   readonly consensus: { readonly peers: readonly { readonly id: string; readonly public_key: string }[] };
 }
 
-/** The members and their keys, out of the configuration of any of them. */
+/** Reads the members' public keys from any member's configuration file. */
 function membersIn(configuration: string): Map<string, KeyObject> {
   const { consensus } = parse(readFileSync(configuration, 'utf8')) as Configuration;
   const keyOf = (hex: string): KeyObject =>
@@ -20,8 +20,8 @@ function membersIn(configuration: string): Map<string, KeyObject> {
   return new Map(consensus.peers.map(({ id, public_key: key }) => [id, keyOf(key)]));
 }
 
-/** Whether the cluster decided that the key has this value, by the receipt alone. */
-export async function isTrue(
+/** Whether the receipt proves that the cluster committed this value for this key. */
+export async function verifyReceipt(
   configuration: string,
   { position, certificate }: Pick<Written<unknown>, 'position' | 'certificate'>,
   [key, value]: readonly [string, Writable],

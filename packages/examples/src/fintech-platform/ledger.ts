@@ -1,7 +1,7 @@
 import type { Client } from '@hypersync/client';
 
 export interface Transfer {
-  /** Given by whoever orders it: the same order may come twice. */
+  /** Chosen by the requester and used to detect duplicate requests. */
   readonly id: string;
   readonly from: string;
   readonly to: string;
@@ -23,15 +23,19 @@ export async function readBook(client: Client): Promise<Book> {
   return (await client.read(KEY)).value?.json() as Book;
 }
 
-/** Books a transfer, whoever else books meanwhile. False when it was booked before. Throws RangeError for too little money. */
+/**
+ * Books a transfer. Safe to call concurrently.
+ * @returns False if the transfer was already booked.
+ * @throws RangeError if the balance is insufficient.
+ */
 export async function transfer(client: Client, { id, from, to, cents }: Transfer): Promise<boolean> {
   for (;;) {
     const expected = (await client.read(KEY)).value!.text();
     const { balances, booked } = JSON.parse(expected) as Book;
     if (booked.includes(id)) return false;
-    if (balances[from]! < cents) throw new RangeError(`${from} has less than ${cents} cents`);
+    if (balances[from]! < cents) throw new RangeError(`Account "${from}" has less than ${cents} cents.`);
     const moved = { ...balances, [from]: balances[from]! - cents, [to]: balances[to]! + cents };
-    // Only if the book is still the one that was read: otherwise another teller was quicker, and we look again.
+    // Compare-and-swap: if another teller changed the ledger since the read, retry.
     const { success } = await client.propose(KEY, { balances: moved, booked: [...booked, id] }, { expected });
     if (success) return true;
   }

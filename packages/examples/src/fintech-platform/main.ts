@@ -1,8 +1,8 @@
-// Four tellers book transfers with raft; while they work, the cluster goes on with pbft, which also withstands members that lie.
+// Four tellers book transfers while the cluster migrates from raft to pbft, which tolerates Byzantine members.
 import { join } from 'node:path';
 import type { Client } from '@hypersync/client';
 import { runExample } from '../cluster.ts';
-import { isTrue } from './audit.ts';
+import { verifyReceipt } from './audit.ts';
 import { open, readBook, transfer, type Transfer } from './ledger.ts';
 
 const ACCOUNTS = ['ada', 'bob', 'cleo'] as const;
@@ -22,7 +22,7 @@ await runExample(async (clients, folder) => {
   await open(first, { ada: 10_000, bob: 10_000, cleo: 10_000 });
   const before = await mechanismOf(first);
 
-  // Each order comes to two tellers, as it does when a customer has no answer and asks again elsewhere.
+  // Each request goes to two tellers, as if a customer had retried after a timeout.
   const work = tellers.map(async (teller, i) => {
     let booked = 0;
     for (const [n, order] of TRANSFERS.entries()) {
@@ -35,14 +35,14 @@ await runExample(async (clients, folder) => {
 
   const { balances } = await readBook(first);
   const total = Object.values(balances).reduce((sum, cents) => sum + cents);
-  console.log(`${2 * TRANSFERS.length} orders for ${TRANSFERS.length} transfers: ${booked} booked`);
-  console.log(`${before} at first, ${await mechanismOf(first)} now`);
+  console.log(`${2 * TRANSFERS.length} requests for ${TRANSFERS.length} transfers: ${booked} booked`);
+  console.log(`migrated from ${before} to ${await mechanismOf(first)}`);
   for (const [name, cents] of Object.entries(balances)) console.log(`${name} has ${(cents / 100).toFixed(2)}`);
-  console.log(`together ${(total / 100).toFixed(2)}, as in the beginning`);
+  console.log(`total: ${(total / 100).toFixed(2)}`);
 
   const receipt = await first.propose('closing', balances);
   const audit = (claim: typeof balances): Promise<boolean> =>
-    isTrue(join(folder, 'n1/node.yaml'), receipt, ['closing', claim]);
-  console.log(`the auditor believes that: ${await audit(balances)}`);
-  console.log(`and that ada has a million: ${await audit({ ...balances, ada: 100_000_000 })}`);
+    verifyReceipt(join(folder, 'n1/node.yaml'), receipt, ['closing', claim]);
+  console.log(`receipt verifies for these balances: ${await audit(balances)}`);
+  console.log(`receipt verifies for forged balances: ${await audit({ ...balances, ada: 100_000_000 })}`);
 });

@@ -1,4 +1,5 @@
-// Four laboratories measure the same state, one with a broken detector, and agree on a point among the sound measurements.
+// Four laboratories measure the same state, one with a faulty detector. They agree on a point within the range of the
+// correct measurements.
 import { runExample } from '../cluster.ts';
 
 /** Polar angle and phase of a qubit, in radians. */
@@ -12,7 +13,8 @@ const READINGS = new Map([
 await runExample(async (labs) => {
   const submitAll = () =>
     Promise.all([...labs].map(([name, client]) => client.submit(JSON.stringify(READINGS.get(name)))));
-  // An agreement begins with the first reading and takes a late one as zero: only the second has all of them for certain.
+  // An agreement starts with the first reading and treats late readings as zero. Submit twice, because only the second
+  // agreement is sure to include every reading.
   await submitAll();
   await submitAll();
 

@@ -1,10 +1,11 @@
-// Four robots share out pallets and stop together. Each is a node; simple-bft holds even if one of them lies.
+// Four robots divide up pallets and stop together. Each robot is a node, and simple-bft tolerates one Byzantine robot.
 import { runExample } from '../cluster.ts';
 
 const PALLETS = Array.from({ length: 8 }, (_, i) => `pallet/${i + 1}`);
 
 await runExample(async (robots) => {
-  // All reach for everything at once. Only the first finds the key empty, so no pallet has two robots.
+  // Every robot claims every pallet concurrently. Only the first claim finds the key empty, so each pallet gets one
+  // owner.
   const taken = await Promise.all(
     [...robots].map(async ([name, client]) => {
       const claims = PALLETS.map((pallet) => client.propose(pallet, name, { expected: null }));
@@ -17,12 +18,12 @@ await runExample(async (robots) => {
       return (await Promise.all(owners)).join();
     }),
   );
-  console.log(`${taken.reduce((sum, count) => sum + count)} of ${PALLETS.length} pallets are taken, each once`);
-  console.log(`${robots.size} robots have ${new Set(maps).size} map of who takes what`);
+  console.log(`${taken.reduce((sum, count) => sum + count)} successful claims for ${PALLETS.length} pallets`);
+  console.log(`all ${robots.size} robots see the same assignment: ${new Set(maps).size === 1}`);
 
   await robots.get('r3')?.propose('stop', 'person in aisle 2');
   for (const [name, client] of robots) {
     const { value } = await client.read('stop');
-    console.log(`${name} ${value === undefined ? 'drives on' : `stands still: ${value.text()}`}`);
+    console.log(`${name} ${value === undefined ? 'keeps driving' : `stopped: ${value.text()}`}`);
   }
 });

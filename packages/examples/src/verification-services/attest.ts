@@ -1,5 +1,5 @@
-// A decision as a document: two of the three services sign it with ML-DSA-87, and whoever has their public keys can check it later, without
-// the cluster, and also when there are quantum computers. The private keys never leave their services; the cluster holds only what they publish.
+// Produces an attestation: a decision signed by two of the three services with ML-DSA-87, a post-quantum signature
+// scheme. Anyone with the public keys can verify it offline. The cluster stores only public keys and signatures.
 import { createHash, createPrivateKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -23,7 +23,9 @@ export class Attestor {
     this.#committee = committee;
   }
 
-  /** Each service publishes its key; the first one that is written under a name counts, and nobody can put another in its place. */
+  /**
+   * Publishes each service's public key and creates its attestor. The write succeeds only if no key is published yet.
+   */
   static async joinAll(clients: ReadonlyMap<string, Client>, folder: string): Promise<Attestor[]> {
     const drivers = [...clients.keys()].map((service) => multiSignatureDriver(keyIn(join(folder, `${service}.key`))));
     const services = [...clients].map(([service, client], i) => ({ service, client, driver: drivers[i]! }));
@@ -41,7 +43,7 @@ export class Attestor {
     await this.#client.propose(`${id}/signed/${this.#service}`, signature);
   }
 
-  /** Whatever is no signature of its service is left out. Null while too few have signed. */
+  /** Aggregates the published signatures, ignoring invalid ones. Returns null if too few services have signed. */
   async collect(id: string, decision: Uint8Array, services: readonly string[]): Promise<Uint8Array | null> {
     const hash = hashOf(decision);
     this.#committee.openAggregation(hash);
@@ -55,8 +57,8 @@ export class Attestor {
     return whole && this.#committee.encodeAggregated(whole);
   }
 
-  /** Needs nothing but the keys. */
-  async holds(attestation: Uint8Array, decision: Uint8Array): Promise<boolean> {
+  /** Verifies an attestation of a decision, using only the public keys. */
+  async verify(attestation: Uint8Array, decision: Uint8Array): Promise<boolean> {
     const read = this.#committee.decodeAggregated(attestation);
     if (read === null || Buffer.compare(read.messageHash, hashOf(decision)) !== 0) return false;
     const asked = this.#committee.verifyAggregatedSignature(read);
@@ -68,7 +70,7 @@ export class Attestor {
   }
 }
 
-/** Made at the first start, and kept: readable for its owner only. */
+/** Loads a private key, or generates it on first use and saves it with mode 0600. */
 function keyIn(file: string): KeyObject {
   if (existsSync(file)) return createPrivateKey(readFileSync(file));
   const { privateKey } = generateKeyPairSync('ml-dsa-87');

@@ -7,7 +7,7 @@ export interface Claim {
   readonly reported: string;
 }
 
-/** One service for each way to look at a claim. */
+/** The check that each service performs, keyed by service name. */
 export const CHECKS: Readonly<Record<string, (claim: Claim) => boolean>> = {
   arithmetic: ({ parts, total }) => parts.reduce((sum, part) => sum + part, 0) === total,
   chronology: ({ happened, reported }) => happened <= reported,

@@ -1,4 +1,4 @@
-// Three services examine claims, each in its own way and on its own node. Together they come to one decision for each claim.
+// Three services, each on its own node, apply different checks to claims and reach exactly one decision per claim.
 import type { Client } from '@hypersync/client';
 import { runExample } from '../cluster.ts';
 import { Attestor } from './attest.ts';
@@ -11,7 +11,10 @@ interface Decision {
 
 const SERVICES = Object.keys(CHECKS);
 
-/** Puts down what this service found. Whoever sees all findings decides; that may be several at once, and only one counts. */
+/**
+ * Records this service's finding and proposes the decision if all findings are present. Several services may propose
+ * it; returns true for the one that succeeds.
+ */
 async function examine(client: Client, service: string, claim: Claim): Promise<boolean> {
   await client.propose(`${claim.id}/${service}`, CHECKS[service]!(claim));
   const findings = await Promise.all(
@@ -34,15 +37,17 @@ await runExample(async (clients, folder) => {
     const decided = await Promise.all(SERVICES.map((service, i) => examine(nodes[i % nodes.length]!, service, claim)));
     const { value } = await nodes[0]!.read(`${claim.id}/decision`);
     const { accepted, objections } = value!.json() as Decision;
-    const words = accepted ? 'accepted' : `refused for ${objections.join(' and ')}`;
-    console.log(`${claim.id}: ${words}; decided by ${decided.filter(Boolean).length} of ${SERVICES.length} services`);
+    const verdict = accepted ? 'accepted' : `rejected (${objections.join(', ')})`;
+    console.log(
+      `${claim.id}: ${verdict}; decision written by ${decided.filter(Boolean).length} of ${SERVICES.length} services`,
+    );
 
     await Promise.all(attestors.map((one) => one.sign(claim.id, value!.bytes)));
     const attestation = await attestors[0]!.collect(claim.id, value!.bytes, SERVICES);
     const opposite = Buffer.from(JSON.stringify({ accepted: !accepted, objections }));
-    const [holds, forged] = await Promise.all(
-      [value!.bytes, opposite].map((one) => attestors[1]!.holds(attestation!, one)),
+    const [valid, forged] = await Promise.all(
+      [value!.bytes, opposite].map((one) => attestors[1]!.verify(attestation!, one)),
     );
-    console.log(`  signed by two of them; whoever has their keys believes it: ${holds}, and the opposite: ${forged}`);
+    console.log(`  attestation verifies for this decision: ${valid}; for the opposite: ${forged}`);
   }
 });
