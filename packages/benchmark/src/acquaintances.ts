@@ -1,11 +1,11 @@
 import type { NodeId } from '@hypersync/interface';
 
-/** Whom the members of a cluster know, and under which names. Members are numbers, names are places in the list. */
+/** Each member's view of the cluster. Members are numbered, and a name is an index into `names`. */
 export interface Acquaintances {
-  /** The list of members that each of them is given. */
+  /** The member list that every member is configured with. */
   readonly names: readonly NodeId[];
   nameOf(member: number): number;
-  /** Whom this member means by that name. */
+  /** The member that `name` refers to in this member's view. */
   meant(member: number, name: number): number;
 }
 
@@ -13,15 +13,15 @@ function namesOf(count: number): NodeId[] {
   return Array.from({ length: count }, (_, i) => `n${String(i).padStart(5, '0')}`);
 }
 
-/** Everybody knows everybody. */
+/** A full view: every member knows every other. */
 export function allOf(size: number): Acquaintances {
   return { names: namesOf(size), nameOf: (member) => member, meant: (_member, name) => name };
 }
 
 /**
- * Each knows `names` - 1 others, drawn at random, and is known by them. In a network of ten thousand nobody keeps a list of all, and
- * ten thousand such lists would take forty gigabytes here. Members share names, `size / names` each; between two names it is drawn
- * who means whom, one to one, so that answers find their way back.
+ * A random, symmetric partial view in which each member knows `names` - 1 others. Full views for 10,000 members would
+ * take 40 GB. Each name is shared by `size / names` members. For each pair of names, a random one-to-one matching
+ * decides who is connected, so that replies reach the sender.
  */
 export function someOf(size: number, names: number, draw: (low: number, high: number) => number): Acquaintances {
   const namesakes = size / names;

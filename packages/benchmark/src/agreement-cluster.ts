@@ -3,7 +3,7 @@ import type { ConsensusMechanism, Effects, Input, MechanismPlugin, Micros } from
 type G = 'approximate';
 
 const HOP: Micros = 1000;
-/** A message takes 1 to so many hops, so that members go on from different values; links keep their order. */
+/** Maximum message delay in hops. Random delays make members proceed from different values. Links are FIFO. */
 const MOST_LATENCY = 8;
 /** Longer than any agreement takes without faults. */
 const MOST_HOPS = 20_000;
@@ -13,23 +13,23 @@ interface Flight {
   readonly bytes: Uint8Array;
 }
 
-/** What one agreement took. */
+/** The cost of one agreement. */
 export interface Agreed {
-  /** Processor time of all members together, milliseconds. */
+  /** Total CPU time of all members, in ms. */
   readonly cpu: number;
-  /** Of it, what went by until all had gone on to round 1. */
+  /** The part of `cpu` spent until all members reached round 1. */
   readonly firstRound: number;
   /** `status().detail.round` of each member at its end. */
   readonly rounds: readonly number[];
 }
 
-/** Members of approximate agreement in one process, in virtual time: a disk without delay, links that are now fast, now slow. */
+/** An in-process cluster for approximate agreement, with virtual time, instant storage and variable link delays. */
 export class AgreementCluster {
   readonly #ids: readonly string[];
   readonly #nodes: ReadonlyMap<string, ConsensusMechanism<G>>;
-  /** By hop of arrival, and by member. */
+  /** In-flight messages by arrival hop and recipient. */
   readonly #air = new Map<number, Map<string, Flight[]>>();
-  /** By link, the hop of its last arrival. */
+  /** The latest arrival hop on each link. */
   readonly #lastOn = new Map<string, number>();
   readonly #draw: (most: number) => number;
   #hops = 0;
@@ -52,7 +52,7 @@ export class AgreementCluster {
     this.#nodes = new Map(this.#ids.map((id) => [id, plugin.create(init(id), new Map())]));
   }
 
-  /** Each member puts in its reading; until all have an answer. */
+  /** Submits one reading per member and runs until all have a result. */
   agree(readings: readonly (readonly number[])[]): Agreed {
     const start = process.cpuUsage();
     for (const [i, id] of this.#ids.entries()) {

@@ -8,12 +8,12 @@ type Plugin = MechanismPlugin<'approximate'>;
 
 const SIZES = [4, 7, 10, 13];
 const DIMENSIONS = [1, 2, 3, 4, 5];
-/** Agreements measured of each size, after so much processor time to warm up. */
+/** Number of agreements measured per cluster size, after `WARM_UP_MS` of CPU time. */
 const AGREEMENTS = 3;
 const WARM_UP_MS = 400;
 const GRAINS = 1 << 20;
 
-/** Each manifold in a few of its sizes: velocities have so many coordinates. */
+/** The manifolds to measure. `velocity` is the number of coordinates of a tangent vector. */
 const MANIFOLDS: readonly { readonly manifold: string; readonly dimension: number; readonly velocity: number }[] = [
   { manifold: 'euclidean', dimension: 2, velocity: 2 },
   { manifold: 'euclidean', dimension: 16, velocity: 16 },
@@ -29,9 +29,8 @@ const MANIFOLDS: readonly { readonly manifold: string; readonly dimension: numbe
 const RADIUS = 0.7;
 
 /**
- * Processor time of one member per round, messages and all, against the number of members and the dimension; without
- * faults, with links of changing speed and readings all over the allowed range. A round of geometric-consensus is the first one, with all
- * values apart (where all got the same, those after have nothing to compute); of riemannian-barycenter one whole agreement on a centre, or one step of the plain iteration. Also writes a page each.
+ * Measures CPU time per member and round by cluster size and dimension, and writes a page per mechanism. Runs have no
+ * faults, variable link delays, and readings spread over the allowed range.
  */
 export async function approximateRows(): Promise<readonly BenchmarkRow[]> {
   const geometric = geometricCurves((await pluginOf('geometric-consensus')) as Plugin);
@@ -53,7 +52,7 @@ export async function approximateRows(): Promise<readonly BenchmarkRow[]> {
 
 function geometricCurves(plugin: Plugin): Curves {
   const curve = (validity: 'hull' | 'box', dimension: number) => {
-    // a hull in d dimensions withstands a lie among d + 3
+    // Tolerating one Byzantine member with a convex hull in d dimensions takes d + 3 members.
     const sizes = SIZES.filter((nodes) => validity === 'box' || nodes >= dimension + 3);
     const config = { dimension, validity, maxRounds: 256 };
     return {
@@ -67,7 +66,7 @@ function geometricCurves(plugin: Plugin): Curves {
     id: plugin.descriptor.id,
     title: 'Geometric Consensus',
     round:
-      'the first round: all broadcast a value, report whose they have, and move to the middle of the safe area; where all have got the same values, later rounds have little to compute',
+      'Only the first round is timed. In it, members broadcast their values, report which values they received, and move to the\ncenter of the safe area. If all received the same values, later rounds have little to compute.',
     lines: [...hull, ...box],
   };
 }
@@ -89,12 +88,13 @@ function riemannianCurves(plugin: Plugin): Curves {
   return {
     id: plugin.descriptor.id,
     title: 'Riemannian Barycenter',
-    round: 'agree: one agreement on the set of readings and its median; iterate: one step towards all others',
+    round:
+      'In `agree` mode, a round is one agreement on the set of readings and its median. In `iterate` mode, it is one step\ntowards the values of the other members.',
     lines: [...agree, ...iterate],
   };
 }
 
-/** What is divided by what: the first round of all members, whole agreements, or all the steps there were. */
+/** The unit of work that CPU time is reported for. */
 type Per = 'first round' | 'agreement' | 'step';
 
 function measure(
@@ -119,7 +119,9 @@ function measure(
 
 let state = 9;
 
-/** The same in every run (Lehmer 1951, with the factor of Park and Miller): a whole number from 0 to most - 1. */
+/**
+ * Returns a deterministic pseudorandom integer from 0 to `most` - 1 (Lehmer generator with the Park-Miller multiplier).
+ */
 function draw(most: number): number {
   state = (state * 48_271) % 2_147_483_647;
   return state % most;

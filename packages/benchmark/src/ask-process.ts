@@ -1,7 +1,10 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 
-/** What a forked process sends back as `{ answer }`. One question at a time; a process that dies fails the run. */
+/**
+ * Sends one request to a forked process and returns its `{ answer }`. Rejects if the process exits. Calls must not
+ * overlap.
+ */
 export async function askProcess(child: ChildProcess, question: object): Promise<unknown> {
   const gone = new AbortController();
   const died = once(child, 'exit', { signal: gone.signal }).then(() => {

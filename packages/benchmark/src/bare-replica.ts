@@ -1,12 +1,13 @@
 /**
- * @file Replication with nothing but what its parts ask for: `bare-replica.ts <file> <way> <port> [<ports of followers>]` passes on what it is sent,
- * writes all that waits with one sync, and answers a byte for every 256 that are on a majority of the disks. No protocol, no plugin, no state.
+ * @file A replication baseline without protocol, plugin or state. `bare-replica.ts <file> <way> <port> [<follower
+ * ports>]` forwards its input, writes all pending bytes with one sync, and replies with one byte for every 256 that a
+ * majority has stored.
  */
 import { constants, openSync, write, writeSync } from 'node:fs';
 import { dialBare, listenBare, type BareStream } from './bare-streams.ts';
 
 const VALUE_BYTES = 256;
-/** Written round and round, and filled before, as the host's log is. */
+/** The log is preallocated and reused, like the host's write-ahead log. */
 const LOG_BYTES = 16 * 1024 * 1024;
 
 const [file = '', way = '-', port, ...followerPorts] = process.argv.slice(2);
@@ -37,7 +38,8 @@ function serve(sender: BareStream): void {
     });
   };
 
-  for (const stream of [sender, ...followers.map((one) => one.stream)]) stream.on('error', () => {}); // they are ended without a word
+  // Peers are killed without closing their connections.
+  for (const stream of [sender, ...followers.map((one) => one.stream)]) stream.on('error', () => {});
   for (const follower of followers) {
     follower.stream.on('data', ({ length }: Buffer) => {
       follower.held += length;

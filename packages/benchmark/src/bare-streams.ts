@@ -1,4 +1,4 @@
-/** @file Streams of bytes on loopback with nothing of ours in them: plain TCP, or grpc-js with mutual TLS, which are the parts of the host. */
+/** @file Baseline byte streams on loopback: plain TCP, or grpc-js with mutual TLS as the host uses it. */
 import { readFileSync } from 'node:fs';
 import { createConnection, createServer } from 'node:net';
 import { join } from 'node:path';

@@ -7,17 +7,19 @@ import { setTimeout } from 'node:timers/promises';
 import { median } from './result.ts';
 
 const REPLICAS = [0, 1, 2, 3];
-/** Java compiles what runs often, later than V8 does. */
+/** The JVM's JIT compiler takes longer to warm up than V8's. */
 const WARM_UP_MS = 45_000;
 const MEASURED_MS = 8000;
-/** The first replica tells its rate after each so many operations. */
+/** The first replica prints its throughput at this interval, in operations. */
 const OPERATIONS_PER_SAMPLE = 1000;
-/** Of each client: more than it gets through, and no more than it has room to note. */
+/** Operations per client: more than a run completes, but few enough for the client to record. */
 const ENOUGH = 5000;
 
 /**
- * Operations per second of four replicas of BFT-SMaRt without signatures, by its own benchmark, clients in a closed loop. `home`: its
- * `config` (four replicas on loopback, as it comes), and in `jars` the library and all that it needs.
+ * Measures the operations per second of four BFT-SMaRt replicas without signatures, using its own closed-loop
+ * benchmark.
+ * @param home Directory with the default `config` (four replicas on loopback), and the library and its dependencies in
+ * `jars`.
  */
 export async function bftSmartRate(
   home: string,

@@ -1,7 +1,7 @@
 /**
- * @file A client as a process that stays, as an application's does: a new one for each round would measure how fast its code is compiled. It is
- * forked with the kind of its cluster and carries out one `Order` at a time. `hypersync` speaks our client protocol; `etcd` the v3 API by plain
- * HTTP/2, one stream a request, which is less work for this process than a gRPC library's. `bare` sends the bytes alone, to `bare-replica.ts`.
+ * @file A long-lived load generator, so that JIT warm-up is not measured. It is forked with the kind of cluster and
+ * runs one `Order` at a time. `hypersync` uses our client protocol. `etcd` uses the v3 API over plain HTTP/2, one
+ * stream per request, which costs less than a gRPC library. `bare` sends raw bytes to `bare-replica.ts`.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { connect as connectHttp2, type ClientHttp2Session } from 'node:http2';
@@ -62,7 +62,7 @@ function call(session: ClientHttp2Session, method: string, message: Buffer): Pro
       if (headers['grpc-status'] === '0') resolve();
       else if (headers['grpc-status'] !== undefined) reject(new Error(String(headers['grpc-message'])));
     };
-    // a refusal comes with the headers, and nothing after them
+    // An error arrives in the headers, without trailers.
     stream.on('response', end).on('trailers', end);
     stream
       .on('error', reject)
@@ -71,7 +71,7 @@ function call(session: ClientHttp2Session, method: string, message: Buffer): Pro
   });
 }
 
-/** The last requests are waited for and counted, so that none of them is in the way of the next contestant. */
+/** Runs the load and waits for the last requests, so that they do not affect the next measurement. */
 async function measure(request: Target['write'], depth: number, ms: number): Promise<Measured> {
   const delays: number[] = [];
   const start = performance.now();
@@ -88,7 +88,10 @@ async function measure(request: Target['write'], depth: number, ms: number): Pro
   return { rate: requests / seconds, p99: Float64Array.from(delays).sort()[Math.floor(0.99 * requests)]!, requests };
 }
 
-/** Asks again and again: a server may keep a request until it gives up, and take one that comes later at once. */
+/**
+ * Kills the leader and times the next successful write. Keeps sending, because an early request may hang while a later
+ * one succeeds.
+ */
 async function failover({ write }: Target, pid: number): Promise<number> {
   await write('key');
   process.kill(pid, 'SIGKILL');

@@ -7,24 +7,24 @@ import { pairedRatio } from './paired.ts';
 import { median, type BenchmarkRow } from './result.ts';
 
 const DEPTHS = [1, 16, 64, 256, 1024];
-/** Short and many: the speed of a shared machine changes within seconds. */
+/** Many short rounds, because the speed of a shared machine changes within seconds. */
 const ROUNDS = 7;
 const ROUND_MS = 1000;
 const FAILOVERS = 3;
-/** Before anything is measured. What runs once a batch is compiled only after thousands of batches, which deep queues do not make. */
+/** Warm-up load. Per-batch code is JIT-compiled only after thousands of batches, which takes a shallow queue. */
 const WARM_UP: readonly Load[] = [
   { action: 'write', depth: 64, ms: 5000 },
   { action: 'write', depth: 1, ms: 10_000 },
 ];
-/** By the names that Linux knows them under. */
+/** Row labels by Linux thread name. */
 const THREADS = {
   MainThread: 'network, clients and state',
   WorkerThread: 'plugin',
-  V8Worker: 'collector and compiler',
+  V8Worker: 'GC and JIT compiler',
   'libuv-worker': 'disk',
 };
 
-/** Raft through the whole host against etcd: every write synced by a majority; ours with mutual TLS. */
+/** Compares raft end to end with etcd. A majority syncs every write, and HyperSync uses mutual TLS. */
 export function clusterRows(): Promise<readonly BenchmarkRow[]> {
   return withLab(async ({ folder, installer, licenses }) => {
     const root = join(folder, 'cluster-host');
@@ -54,7 +54,7 @@ export function clusterRows(): Promise<readonly BenchmarkRow[]> {
   });
 }
 
-/** Of one cluster; they share the requests in flight. */
+/** The client processes of one cluster, which share the in-flight requests. */
 type Clients = readonly ClientProcess[];
 
 async function warm(all: readonly Clients[]): Promise<readonly Clients[]> {
@@ -68,7 +68,7 @@ async function measureShared(clients: Clients, load: Load): Promise<Omit<Measure
   return { rate: each.reduce((sum, { rate }) => sum + rate, 0), p99: Math.max(...each.map(({ p99 }) => p99)) };
 }
 
-/** Round by round, of each cluster. */
+/** Measures the clusters in alternation and returns each one's per-round results. */
 async function inTurns(all: readonly Clients[], action: Load['action'], depth: number): Promise<Rounds[]> {
   const measured = all.map((): Rounds => ({ rates: [], p99s: [] }));
   for (let round = 0; round < ROUNDS; round++) {
@@ -90,11 +90,11 @@ async function rateRow(all: readonly Clients[], action: Load['action'], depth: n
   const [mine, theirs] = (await inTurns(all, action, depth)) as [Rounds, Rounds?];
   const { length } = all[0]!;
   const whom = length === 1 ? '' : `, ${length} client processes`;
-  const what = `${action === 'write' ? 'writes' : 'linearizable reads'} of 256 B through the whole host, ${depth} in flight${whom}, p99 ${median(mine.p99s).toFixed(1)} ms`;
+  const what = `${action === 'write' ? 'writes' : 'linearizable reads'} of 256 B end to end, ${depth} in flight${whom}, p99 ${median(mine.p99s).toFixed(1)} ms`;
   return versus(what, '/s', mine.rates, theirs?.rates, { words: 'ahead of etcd', isMet: (ratio) => ratio > 1 });
 }
 
-/** What a host could make at the very most, with its libraries and without: beside ours, and beside etcd. */
+/** Compares HyperSync and etcd with the upper bound set by bare replication over gRPC and TCP. */
 async function ceilingRows(
   all: readonly Clients[],
   ceilings: readonly Clients[],
@@ -104,15 +104,15 @@ async function ceilingRows(
   const ways = Object.entries({ 'grpc-js with mutual TLS': grpc!, 'plain TCP': tcp! });
   return ways.flatMap(([way, { rates }]) => {
     const row = { group: 'cluster', unit: '/s', budget: null };
-    const what = `writes beside bare replication by ${way}, ${depth} in flight`;
+    const what = `writes vs. bare replication over ${way}, ${depth} in flight`;
     return [
       { ...row, what, ours: median(mine!.rates), peer: beside('bare', mine!.rates, rates) },
-      versus(`bare replication by ${way} itself, ${depth} in flight`, '/s', rates, theirs?.rates, null),
+      versus(`bare replication over ${way}, ${depth} in flight`, '/s', rates, theirs?.rates, null),
     ];
   });
 }
 
-/** Of the last of three, which finds the others at work. */
+/** Measures the startup time of the third node while the other two are running. */
 async function startRow(all: readonly Contestant[]): Promise<BenchmarkRow> {
   const delays: number[] = [];
   for (const { processes, start } of all) {
@@ -126,7 +126,7 @@ async function startRow(all: readonly Contestant[]): Promise<BenchmarkRow> {
   const peer = theirs === undefined ? null : { name: 'etcd', value: theirs, ratio: ms / theirs };
   return {
     group: 'cluster',
-    what: 'a node with nine plugins, from nothing to ready',
+    what: 'startup time of a node with nine plugins',
     unit: 'ms',
     ours: ms,
     peer,
@@ -134,14 +134,14 @@ async function startRow(all: readonly Contestant[]): Promise<BenchmarkRow> {
   };
 }
 
-/** Which threads the time goes to. */
+/** Breaks down CPU time per write by thread. */
 async function profileRows(mine: Contestant, client: ClientProcess, depth: number): Promise<readonly BenchmarkRow[]> {
   const leader = await mine.leader();
   const members = Object.entries({ leader, follower: (leader + 1) % 3 });
   const clocks = members.flatMap(([role, place]) =>
     Object.entries(THREADS).map(([thread, work]) => {
       const read = (): number => microsecondsOf(mine.processes[place]!.pid!, thread);
-      return { what: `processor time of a write, ${depth} in flight, ${role}: ${work}`, read, before: read() };
+      return { what: `CPU time per write, ${depth} in flight, ${role}: ${work}`, read, before: read() };
     }),
   );
   const { requests } = await client.measure({ action: 'write', depth, ms: ROUNDS * ROUND_MS });
@@ -159,7 +159,7 @@ function microsecondsOf(pid: number, thread: string): number {
 function memoryRows(all: readonly Contestant[]): readonly BenchmarkRow[] {
   const budget = { words: 'below etcd', isMet: (ratio: number) => ratio < 1 };
   const picks = { middle: median, largest: (sizes: readonly number[]) => Math.max(...sizes) };
-  return Object.entries({ 'at its most': 'VmHWM', 'after the reads': 'VmRSS' }).flatMap(([when, field]) =>
+  return Object.entries({ 'at peak': 'VmHWM', 'after the reads': 'VmRSS' }).flatMap(([when, field]) =>
     Object.entries(picks).map(([which, pick]) => {
       const [mine, theirs] = all.map(({ processes }) => [pick(processes.map(({ pid }) => megabytesOf(pid!, field)))]);
       return versus(`resident memory ${when}, the ${which} node`, 'MB', mine!, theirs, budget);
@@ -184,7 +184,7 @@ async function failoverRow(all: readonly Contestant[]): Promise<BenchmarkRow> {
   }
   const [mine, theirs] = [...delays.values()] as [number[], number[]?];
   const budget = { words: 'half of etcd', isMet: (ratio: number) => ratio <= 0.5 };
-  return versus('from the death of the leader to the next write', 'ms', mine, theirs, budget);
+  return versus('failover time, from killing the leader to the next write', 'ms', mine, theirs, budget);
 }
 
 interface Wanted {

@@ -9,13 +9,13 @@ const IN_FLIGHT = 64;
 const ROUNDS = 12;
 const COSTS = new URL('../../host/test/confinement-cost.ts', import.meta.url);
 
-/** Of `packages/host/test/confinement-cost.ts`: what it needs is the host's own, and nobody else's. */
+/** The signature of the measurement in `packages/host/test/confinement-cost.ts`, which needs host internals. */
 type ConfinementCost = (
   mechanism: string,
   options: { readonly nodes: number; readonly inFlight: number; readonly rounds: number },
 ) => Promise<{ readonly confined: readonly number[]; readonly free: readonly number[] }>;
 
-/** What it costs a whole host that plugins have no way out. */
+/** Measures the end-to-end CPU overhead of the plugin sandbox. */
 export async function confinementRows(): Promise<readonly BenchmarkRow[]> {
   const { confinementCost } = (await import(COSTS.href)) as { confinementCost: ConfinementCost };
   const rows: BenchmarkRow[] = [];
@@ -24,10 +24,10 @@ export async function confinementRows(): Promise<readonly BenchmarkRow[]> {
     const ratio = pairedRatio(confined, free);
     rows.push({
       group: 'confinement',
-      what: `processor time of a write, ${mechanism}, ${nodes} nodes with mutual TLS and synced disks`,
+      what: `CPU time per write, ${mechanism}, ${nodes} nodes with mutual TLS and fsync`,
       unit: 'µs',
       ours: median(confined),
-      peer: { name: 'plugins in the same workers, not confined', value: median(free), ratio },
+      peer: { name: 'without the sandbox', value: median(free), ratio },
       budget: { words: 'at most 10 % more', met: ratio <= 1.1 },
     });
   }
@@ -36,7 +36,7 @@ export async function confinementRows(): Promise<readonly BenchmarkRow[]> {
 
 type RecordingCost = (...load: Parameters<ConfinementCost>) => Promise<readonly [readonly number[], readonly number[]]>;
 
-/** What it costs a whole host to keep a record for `hypersync replay`. */
+/** Measures the end-to-end CPU overhead of recording for `hypersync replay`. */
 export async function recordRows(): Promise<readonly BenchmarkRow[]> {
   const { recordingCost } = (await import(COSTS.href)) as { recordingCost: RecordingCost };
   const rows: BenchmarkRow[] = [];
@@ -44,10 +44,10 @@ export async function recordRows(): Promise<readonly BenchmarkRow[]> {
     const [recorded, plain] = await recordingCost(mechanism, { nodes, inFlight: IN_FLIGHT, rounds: ROUNDS });
     rows.push({
       group: 'record',
-      what: `processor time of a write, ${mechanism}, ${nodes} nodes that record`,
+      what: `CPU time per write, ${mechanism}, ${nodes} nodes with recording`,
       unit: 'µs',
       ours: median(recorded),
-      peer: { name: 'without a record', value: median(plain), ratio: pairedRatio(recorded, plain) },
+      peer: { name: 'without recording', value: median(plain), ratio: pairedRatio(recorded, plain) },
       budget: null,
     });
   }

@@ -26,15 +26,15 @@ const NODES = ['n1', 'n2', 'n3'];
 export interface Contestant {
   readonly kind: 'hypersync' | 'etcd' | 'bare';
   readonly processes: ChildProcess[];
-  /** Until it answers. */
+  /** Starts the member with this index and waits until it responds. */
   readonly start: (place: number) => Promise<ChildProcess>;
-  /** The place of who leads. */
+  /** Returns the leader's index. */
   readonly leader: () => Promise<number>;
-  /** Where clients find these members, and what lets them in. */
+  /** Returns these members' client addresses and the directory with the credentials. */
   readonly target: (places: readonly number[]) => readonly [addresses: string, folder: string];
 }
 
-/** Raft, out of the installation in `root`. */
+/** A raft cluster run from the installation in `root`. */
 export function ours(root: string, folder: string, names = NODES): Contestant {
   const program = join(root, 'bin/hypersync');
   const nodes = names.map((node, i) => `${node}=127.0.0.1:${PORTS.peers + i}`).join();
@@ -65,7 +65,7 @@ export function ours(root: string, folder: string, names = NODES): Contestant {
   };
 }
 
-/** Of ours, with the certificate in a member's folder. */
+/** Connects a HyperSync client with the certificate in a member's directory. */
 export function clientOf(addresses: readonly string[], folder: string): Client {
   const file = (name: string): string => readFileSync(join(folder, name), 'utf8');
   const credentials = { ca: file('ca.crt'), certificate: file('node.crt'), key: file('node.key') };
@@ -110,7 +110,7 @@ export function etcd(folder: string): Contestant {
   };
 }
 
-/** What disk, loopback and the way over it allow. The last one leads, and has to be started last. */
+/** The bare replication baseline. The last member is the leader and must be started last. */
 export function bare(folder: string, way: Way): Contestant {
   const last = NODES.length - 1;
   const first = way === '-' ? PORTS.bareTcp : PORTS.bareGrpc;
@@ -129,7 +129,7 @@ export function bare(folder: string, way: Way): Contestant {
   };
 }
 
-/** So many requests of 256 bytes in flight for so long; reads are linearizable. */
+/** Keeps `depth` requests of 256 bytes in flight for `ms` milliseconds. Reads are linearizable. */
 export interface Load {
   readonly action: 'write' | 'read';
   readonly depth: number;
@@ -156,12 +156,15 @@ export class ClientProcess implements Disposable {
     this.#child = fork(LOAD, [cluster.kind]);
   }
 
-  /** At the leader: by chance, one side would pay for forwarding. */
+  /** Sends the load to the leader, so that neither system pays for forwarding. */
   async measure(load: Load): Promise<Measured> {
     return (await this.#order(load, [await this.#cluster.leader()])) as Measured;
   }
 
-  /** Kills that member; milliseconds until the others take a write. This process is good for nothing else afterwards. */
+  /**
+   * Kills a member and returns the milliseconds until the others accept a write. This client cannot be reused
+   * afterwards.
+   */
   async failover(place: number): Promise<number> {
     const others = [...NODES.keys()].filter((other) => other !== place);
     return (await this.#order({ action: 'failover', pid: this.#cluster.processes[place]!.pid! }, others)) as number;

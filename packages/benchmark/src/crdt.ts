@@ -3,7 +3,7 @@ import { inTurn, pairedRatio } from './paired.ts';
 import { importPeer, nameOfPeer, type Peer } from './peers.ts';
 import { median, type BenchmarkRow } from './result.ts';
 
-/** What is measured of each library: documents that tell each other of changes in bytes. */
+/** A common interface to the CRDT libraries: documents that exchange binary updates. */
 interface Library {
   readonly name: string;
   document(self: number, members: number): Document;
@@ -17,7 +17,7 @@ interface Document {
   apply(update: Uint8Array): void;
   size(): number;
   text(): string;
-  /** All others have everything. */
+  /** Discards history, given that the other documents have received every update. */
   compact(others: readonly Document[]): void;
   save(): Uint8Array;
 }
@@ -29,7 +29,7 @@ const INSERTS = 6_000;
 
 const AUTOMERGE: Peer = '@automerge/automerge';
 
-/** The types alone, against the two libraries that JavaScript programs use; in turn, in one process. */
+/** Compares the data types with yjs and automerge, alternating in one process. */
 export async function crdtRows(): Promise<readonly BenchmarkRow[]> {
   const ours = await hypersync();
   const peers = [await yjs(), await automerge()];
@@ -42,7 +42,7 @@ export async function crdtRows(): Promise<readonly BenchmarkRow[]> {
 }
 
 interface Workload {
-  /** Not timed; returns what is. */
+  /** Does the untimed setup and returns the function to time. */
   (library: Library): () => void;
 }
 
@@ -90,7 +90,7 @@ function insertAtRandom(library: Library): () => void {
 const WRITTEN = 6_000;
 const LEFT = 600;
 
-/** A text of which all but a little has been deleted, in pieces and by two members, and all know. */
+/** Builds a text that two members have mostly deleted in small pieces, fully synchronized. */
 function deletedText(library: Library, written: number = WRITTEN): readonly Document[] {
   const documents = [library.document(0, 2), library.document(1, 2)];
   const draw = sequence();
@@ -116,7 +116,7 @@ function deletedText(library: Library, written: number = WRITTEN): readonly Docu
 
 const MOST_BYTES = 16;
 
-/** The bytes of a saved document for each character that is still to be seen; and that they do not grow with what is gone. */
+/** Measures saved bytes per visible character, and checks that they do not grow with deleted history. */
 function sizes(ours: Library, peers: readonly Library[]): BenchmarkRow[] {
   const measure = (library: Library, written: number): number => {
     const [first] = deletedText(library, written);
@@ -134,8 +134,9 @@ function sizes(ours: Library, peers: readonly Library[]): BenchmarkRow[] {
   });
   const own = measure(ours, WRITTEN);
   const longer = measure(ours, 4 * WRITTEN);
-  // A character alone among deleted ones is a run of its own: flags, author, counter, unit and at most its neighbour's dot.
-  const words = `at most ${MOST_BYTES} B, whatever the history`;
+  // A character alone among deleted ones is a run of its own: flags, author, counter, unit and at most its neighbour's
+  // dot.
+  const words = `at most ${MOST_BYTES} B for any history length`;
   const proportional = { words, met: longer <= MOST_BYTES };
   return [
     ...peers.map((peer) => row(WRITTEN, own, peer.name, measure(peer, WRITTEN), null)),
@@ -145,7 +146,7 @@ function sizes(ours: Library, peers: readonly Library[]): BenchmarkRow[] {
 
 const COPIES = 6;
 
-/** On the heap; automerge keeps its documents elsewhere. */
+/** Measures heap use. Excludes automerge, which stores documents outside the JavaScript heap. */
 function memory(ours: Library, peer: Library): BenchmarkRow[] {
   const measure = (library: Library): number => {
     collectGarbage();
@@ -155,7 +156,7 @@ function memory(ours: Library, peer: Library): BenchmarkRow[] {
     const bytes = (process.memoryUsage().heapUsed - before) / COPIES / held[0]!.text().length;
     return held.length === COPIES ? bytes : Number.NaN;
   };
-  measure(ours); // what is made once only
+  measure(ours); // Warm up, to exclude one-time allocations.
   measure(peer);
   const [own, theirs] = [measure(ours), measure(peer)];
   return [
@@ -172,7 +173,10 @@ function memory(ours: Library, peer: Library): BenchmarkRow[] {
 
 const letter = (index: number): string => String.fromCharCode(97 + index);
 
-/** The same edits for all: whole numbers below a bound (Lehmer 1951, with the factor of Park and Miller). */
+/**
+ * A deterministic generator of integers below a bound (Lehmer, Park-Miller multiplier), so all libraries get the same
+ * edits.
+ */
 function sequence(): (bound: number) => number {
   let state = 7;
   return (bound) => {
@@ -190,7 +194,7 @@ interface OurDocument {
   save(): Uint8Array;
 }
 
-/** By name only: this room knows no mechanism. */
+/** Imports the mechanism dynamically, because this package must not depend on one. */
 async function hypersync(): Promise<Library> {
   const id = 'crdt';
   const { CrdtDocument } = (await import(`@hypersync/mechanism-${id}`)) as {
@@ -280,7 +284,7 @@ async function yjs(): Promise<Library> {
       return this.#document.getText('text').toJSON();
     }
     compact(): void {
-      // It collects as it goes.
+      // yjs collects garbage automatically.
     }
     save(): Uint8Array {
       return Y.encodeStateAsUpdate(this.#document);
@@ -305,7 +309,7 @@ interface Automerge {
 
 async function automerge(): Promise<Library> {
   const A = (await importPeer(AUTOMERGE)) as Automerge;
-  const origin = A.save(A.from({ map: {}, text: '' })); // all begin with the same objects, or theirs would be different ones
+  const origin = A.save(A.from({ map: {}, text: '' })); // All documents must share their root objects to be mergeable.
   class Theirs implements Document {
     #state = A.load(origin);
     #change(edit: (draft: Record<string, unknown>) => void): Uint8Array {
@@ -331,7 +335,7 @@ async function automerge(): Promise<Library> {
       return String(this.#state['text']);
     }
     compact(): void {
-      // It keeps the history.
+      // automerge always keeps the full history.
     }
     save(): Uint8Array {
       return A.save(this.#state);

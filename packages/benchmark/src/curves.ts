@@ -10,23 +10,23 @@ import type { BenchmarkRow } from './result.ts';
 import { lineChart } from './svg.ts';
 
 const SIZES = [4, 8, 16, 32];
-/** The three whose growth the literature argues about go further. */
+/** Larger cluster sizes for the three BFT protocols whose message complexity is usually compared. */
 const FAR = [4, 16, 64, 100];
 const FAR_MECHANISMS: readonly string[] = ['pbft', 'tendermint', 'hotstuff'];
-/** Two runs with so many operations: their difference is what decisions cost, without what an idle cluster sends. */
+/** Operation counts of two runs. Subtracting one run from the other removes idle traffic. */
 const OPERATIONS = [20, 40] as const;
-/** Rumours go with messages that are sent anyway: what a second of all that costs, per decision in it. */
-const AT_ITS_OWN_PACE = 'gossip';
+/** Gossip piggybacks updates on periodic messages, so its idle traffic is included. */
+const INCLUDES_IDLE_TRAFFIC = 'gossip';
 /**
- * Long enough for a first leader, and else short: what an idle cluster sends must not outweigh what is measured. Slots of seconds take their
- * time.
+ * Simulated time in µs: long enough to elect a leader, but short so that idle traffic does not dominate. Proof of stake
+ * needs longer for its slots.
  */
 const DURATION = { usual: 1_000_000, 'proof-of-stake': 60_000_000 } as const;
 const PAGES = fileURLToPath(new URL('../../docs/benchmarks/', import.meta.url));
 /** The same figures as data, for `hypersync compare` and `recommend`. */
 const COSTS = new URL('../../../manifests/measured-costs.yaml', import.meta.url);
 
-/** What n to the power of it a declared order allows, with room for what grows beside it (log n, names, certificates). */
+/** The largest growth exponent accepted for each declared complexity, with a margin for lower-order terms. */
 const ALLOWED: Readonly<Record<Complexity, number>> = {
   'O(1)': 0.35,
   'O(log n)': 0.6,
@@ -43,8 +43,8 @@ interface Point {
 }
 
 /**
- * Messages and bytes per decision against the number of nodes, in the simulator without faults. One row per mechanism: the
- * exponent of the growth of its messages, held against what its descriptor declares. Each also becomes a page with a picture.
+ * Measures messages and bytes per decision by cluster size, in the simulator without faults. Returns one row per
+ * mechanism, which compares the growth exponent with the declared complexity, and writes a page with charts for each.
  */
 export async function curveRows(): Promise<readonly BenchmarkRow[]> {
   const rows: BenchmarkRow[] = [];
@@ -61,7 +61,7 @@ export async function curveRows(): Promise<readonly BenchmarkRow[]> {
     const budget = { words, met: exponent <= ALLOWED[normal] };
     rows.push({
       group: 'curves',
-      what: `${id}: messages per decision grow as n^`,
+      what: `${id}: growth exponent of messages per decision`,
       unit: '',
       ours: exponent,
       peer: null,
@@ -95,11 +95,11 @@ type Totals = Pick<SimulationReport, 'decisions' | 'messages' | 'messageBytes'>;
 function measure<G extends Guarantee>(plugin: MechanismPlugin<G>, nodes: number): Point {
   const { id } = plugin.descriptor;
   const few = run(plugin, nodes, OPERATIONS[0]);
-  if (id === AT_ITS_OWN_PACE)
+  if (id === INCLUDES_IDLE_TRAFFIC)
     return { nodes, messages: few.messages / few.decisions, bytes: few.messageBytes / few.decisions };
   const many = run(plugin, nodes, OPERATIONS[1]);
   const decisions = many.decisions - few.decisions;
-  if (decisions <= 0) throw new TypeError(`${id} decided nothing more with more operations`);
+  if (decisions <= 0) throw new TypeError(`Mechanism ${id} made no additional decisions when given more operations.`);
   const per = (count: (totals: Totals) => number): number => (count(many) - count(few)) / decisions;
   return { nodes, messages: per(({ messages }) => messages), bytes: per(({ messageBytes }) => messageBytes) };
 }
@@ -110,11 +110,13 @@ function run<G extends Guarantee>(plugin: MechanismPlugin<G>, nodes: number, max
   const options = { plugin, nodes, seed: 1, faults: 'none', duration } as const;
   const report = runSimulation({ ...options, workload: workload as never });
   if (report.violation !== null)
-    throw new TypeError(`${plugin.descriptor.id} broke a promise with ${nodes} nodes: ${report.violation.message}`);
+    throw new TypeError(
+      `Mechanism ${plugin.descriptor.id} violated an invariant with ${nodes} nodes: ${report.violation.message}`,
+    );
   return report;
 }
 
-/** Where mutations are all there is (crdt): a counter, add 1, in the encoding that the mechanism documents. */
+/** For a mechanism that supports only mutations (crdt), a workload that increments a counter. */
 export function mutations(plugin: MechanismPlugin): { operation?: () => ConvergentOp } {
   if (plugin.descriptor.operations.join() !== 'mutate') return {};
   return { operation: () => ({ kind: 'mutate', key: 'counter', value: Uint8Array.of(1, 1, 0, 1) }) };
@@ -133,16 +135,16 @@ function writePage(id: string, title: string, declared: Complexity, exponent: nu
       `| ${nodes} | ${messages.toFixed(1)} | ${Math.round(bytes).toLocaleString('en-US')} |`,
   );
   const text = [
-    '<!-- Made by `npm run bench -- curves`; do not edit. -->',
-    `# ${title}: what a decision costs`,
+    '<!-- Generated by `npm run bench -- curves`; do not edit. -->',
+    `# ${title}: cost per decision`,
     '',
-    `Messages and bytes sent by all nodes together, per decision, in the simulator without faults: four clients, 16-byte values, one seed. What an`,
-    `idle cluster sends (heartbeats, anti-entropy) is ${id === AT_ITS_OWN_PACE ? 'in it' : 'taken out: the difference of two runs'}. Declared: ${declared} messages; measured growth: n^${exponent.toFixed(2)}.`,
+    'Messages and bytes that all nodes send per decision, measured in the simulator with no faults, four clients, 16-byte values',
+    `and one seed. Idle traffic (heartbeats, anti-entropy) is ${id === INCLUDES_IDLE_TRAFFIC ? 'included' : 'excluded by taking the difference of two runs'}.\n\nThe declared message complexity is ${declared}. The measured growth is n^${exponent.toFixed(2)}.`,
     '',
-    `![messages per decision against nodes](${id}.svg)`,
-    `![bytes per decision against nodes](${id}-bytes.svg)`,
+    `![Messages per decision by cluster size](${id}.svg)`,
+    `![Bytes per decision by cluster size](${id}-bytes.svg)`,
     '',
-    '| nodes | messages per decision | bytes per decision |',
+    '| Nodes | Messages per decision | Bytes per decision |',
     '|---|---|---|',
     ...table,
     '',

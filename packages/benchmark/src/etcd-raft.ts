@@ -8,7 +8,10 @@ const CACHE = fileURLToPath(new URL('../../../node_modules/.cache/hypersync-peer
 /** Where Debian's golang-etcd-server-dev puts the library. */
 const GOPATH = '/usr/share/gocode';
 
-/** The library of etcd as a program, which tells its proposals per second of processor time; null where Debian's packages are missing. */
+/**
+ * Builds the etcd raft benchmark and returns a function that measures proposals per CPU second. Returns null if the
+ * Debian packages are missing.
+ */
 export function buildEtcdRaft(): ((proposals: number, warmUp: number, valueBytes: number) => number) | null {
   mkdirSync(CACHE, { recursive: true });
   const program = join(CACHE, 'etcd-raft');

@@ -6,18 +6,18 @@ import { median, type BenchmarkRow } from './result.ts';
 type G = 'convergent';
 
 const SECOND = 1_000_000;
-/** Every message takes as long, so that time counts hops. */
+/** The delay of every message, so that elapsed time counts hops. */
 const HOP: Micros = 1_000;
 const SIZES = [10, 100, 1000, 10_000];
-/** Beyond, members know only so many. */
+/** Above this cluster size, members have a partial view of `KNOWN` names. */
 const LISTED = 1000;
 const KNOWN = 100;
 const SPREADS = 5;
 const FANOUT = 6;
-/** No push-pull meanwhile. */
+/** Settings that keep anti-entropy from running during the measurement. */
 const MESH_ALONE = { antiEntropyIntervalMs: 600_000, idleIntervalMs: 600_000 };
 
-/** How fast rumours spread, against the theory, and what Lifeguard does for failure detection. Virtual time: no clock has a say. */
+/** Compares dissemination speed with theory, and failure detection with and without Lifeguard, in virtual time. */
 export async function gossipRows(): Promise<readonly BenchmarkRow[]> {
   const plugin = (await pluginOf('gossip')) as MechanismPlugin<G>;
   return [...SIZES.map((size) => spreadRow(plugin, size)), ...lifeguardRows(plugin)];
@@ -30,10 +30,10 @@ export async function gossipRows(): Promise<readonly BenchmarkRow[]> {
 function spreadRow(plugin: MechanismPlugin<G>, size: number): BenchmarkRow {
   const listed = size <= LISTED;
   const cluster = new Lab(plugin, listed ? allOf(size) : someOf(size, KNOWN, sequence()), size, MESH_ALONE);
-  cluster.run(4 * SECOND); // four heartbeats: the mesh is as it stays
+  cluster.run(4 * SECOND); // Four heartbeats let the mesh stabilize.
   const rounds: number[] = [];
   for (let spread = 0; spread < SPREADS; spread++) {
-    const origin = (Math.floor((spread * size) / SPREADS) + spread) % size; // each of another name
+    const origin = (Math.floor((spread * size) / SPREADS) + spread) % size; // Each origin has a different name.
     const start = cluster.now;
     cluster.publish(origin, Uint8Array.of(spread));
     while (cluster.lacking > 0 && cluster.now < start + SECOND) cluster.run(HOP);
@@ -45,7 +45,7 @@ function spreadRow(plugin: MechanismPlugin<G>, size: number): BenchmarkRow {
   const ours = median(rounds);
   return {
     group: 'gossip',
-    what: `rounds until all of ${size} have a rumour${listed ? '' : `, each knowing ${KNOWN - 1} others`}`,
+    what: `rounds to reach all ${size} nodes${listed ? '' : `, each knowing ${KNOWN - 1} others`}`,
     unit: 'rounds',
     ours,
     peer: { name: 'theory', value: theory, ratio: ours / theory },
@@ -61,13 +61,15 @@ const SUSPICION = { suspicionMultiplier: 1 };
 const PLAIN_SWIM = { ...SUSPICION, suspicionStretch: 1, maxSelfDoubt: 0 };
 
 /**
- * Lifeguard's own experiment (Dadgar et al. 2018, section V): some members are starved of processor time again and again, and
- * accuse the others when they wake. Counted is how often anybody declares a member dead that was never stalled.
+ * Lifeguard's own experiment (Dadgar et al. 2018, section V): some members are starved of processor time again and
+ * again, and accuse the others when they wake. Counted is how often anybody declares a member dead that was never
+ * stalled.
  */
 function lifeguardRows(plugin: MechanismPlugin<G>): readonly BenchmarkRow[] {
   const [withIt, without] = [SUSPICION, PLAIN_SWIM].map((config) => falsePositives(plugin, config)) as [number, number];
   const [fast, plain] = [SUSPICION, PLAIN_SWIM].map((config) => detectionTime(plugin, config)) as [number, number];
-  if (without === 0) throw new TypeError('the stalls have confused nobody: they measure nothing');
+  if (without === 0)
+    throw new TypeError('The stalls caused no false positives without Lifeguard, so there is nothing to compare.');
   const row = (
     what: string,
     unit: string,
@@ -82,10 +84,10 @@ function lifeguardRows(plugin: MechanismPlugin<G>): readonly BenchmarkRow[] {
     peer: { name: 'without Lifeguard', value, ratio: ours / value },
     budget,
   });
-  const words = 'at most a tenth of without';
+  const words = 'at most a tenth of plain SWIM';
   return [
     row('healthy members declared dead under stalls', 'times', withIt, without, { words, met: withIt <= without / 10 }),
-    row('median time until a crash is known as such', 's', fast, plain, null),
+    row('median time to detect a crash', 's', fast, plain, null),
   ];
 }
 
@@ -106,7 +108,7 @@ function falsePositives(plugin: MechanismPlugin<G>, config: Readonly<Record<stri
   return lab.deaths.filter(({ of }) => of >= STALLED).length;
 }
 
-/** The same stalls in every run: whole numbers in [low, high] (Lehmer 1951, with the factor of Park and Miller). */
+/** A deterministic generator of integers in [low, high] (Lehmer, Park-Miller multiplier). */
 function sequence(): (low: number, high: number) => number {
   let state = 9;
   return (low, high) => {
@@ -115,7 +117,7 @@ function sequence(): (low: number, high: number) => number {
   };
 }
 
-/** From the crash of one member until each other one has it as dead, median, seconds. */
+/** The median time, in seconds, for the other members to declare a crashed member dead. */
 function detectionTime(plugin: MechanismPlugin<G>, config: Readonly<Record<string, number>>): number {
   const lab = new Lab(plugin, allOf(MEMBERS), MEMBERS, config);
   lab.run(10 * SECOND);
@@ -137,7 +139,7 @@ class Lab {
   readonly #known: Acquaintances;
   readonly #nodes: readonly ConsensusMechanism<G>[];
   readonly #places: ReadonlyMap<string, number>;
-  /** By hop of arrival, and by member. */
+  /** In-flight messages by arrival hop and recipient. */
   readonly #air = new Map<number, Map<number, Flight[]>>();
   readonly #stalledUntil: Micros[];
   readonly #backlog: Flight[][];
@@ -172,7 +174,10 @@ class Lab {
     return this.#lacking.size;
   }
 
-  /** Its namesakes are not waited for: they take the rumour for their own. */
+  /**
+   * Publishes a value. Members that share the publisher's name are not waited for, since they treat the value as their
+   * own.
+   */
   publish(member: number, value: Uint8Array): void {
     const name = this.#known.nameOf(member);
     this.#lacking.clear();
@@ -182,7 +187,7 @@ class Lab {
     this.#step(member, [{ t: 'propose', ticket: ++this.#ticket, op, session: 0, sequence: 0 }]);
   }
 
-  /** The member does nothing until then; what comes for it waits. */
+  /** Pauses a member until the given time and queues its incoming messages. */
   stall(member: number, until: Micros): void {
     this.#stalledUntil[member] = until;
   }
@@ -197,7 +202,7 @@ class Lab {
         const waiting = this.#backlog[member]!;
         const isDue = this.#due[member]! <= this.now;
         if ((waiting.length === 0 && !isDue) || this.#stalledUntil[member]! > this.now) continue;
-        // As an event loop has it: who wakes from a stall sees its timers first, and the answers after.
+        // As in an event loop, a member that resumes handles its timers before its queued messages.
         if (isDue) this.#step(member, [{ t: 'time' }]);
         const flights = waiting.splice(0);
         if (flights.length === 0) continue;
@@ -238,7 +243,7 @@ class Lab {
     flights.push({ from, bytes });
   }
 
-  /** Views are told as `name=health@incarnation`, in the order of the names. */
+  /** Records newly declared deaths. A view lists `name=health@incarnation` in name order. */
   #observe(member: number, view: string): void {
     const before = this.#views[member]!;
     if (view === before) return;

@@ -12,10 +12,10 @@ import {
 import { growth, heapOf, secondsOf, type Sample } from './growth.ts';
 import type { BenchmarkRow } from './result.ts';
 
-/** A measured exponent is noisy; anything of the next higher order (n log n aside) lies well above. */
+/** Tolerance for noise in a measured exponent. The next higher order, apart from n log n, is well above it. */
 const SLACK = 0.3;
 
-/** What the client's document promises of governance: how each operation grows, and what each thing holds in memory. */
+/** Checks the time complexity and memory use of the governance operations against their targets. */
 export async function governanceRows(): Promise<readonly BenchmarkRow[]> {
   return [...weightRows(), ...quorumRows(), ...signatureRows(), ...forkRows(), ...guardRows()];
 }
@@ -113,7 +113,7 @@ function signatureRows(): BenchmarkRow[] {
     const verifying = (): boolean => verify(null, hash, native.publicKey, signature);
     return { manager, partials: members.ids.map(() => signature), verifying };
   };
-  /** Our part alone: all signatures are taken for good. */
+  /** Excludes cryptography by treating every signature as valid. */
   const aggregate = measure([64, 128, 256, 512], (s) => {
     const { manager, partials } = committee(s);
     return () => {
@@ -142,7 +142,7 @@ function signatureRows(): BenchmarkRow[] {
     };
   });
   return [
-    ...grows('aggregation, our part', 's', 1, aggregate),
+    ...grows('aggregation, excluding cryptography', 's', 1, aggregate),
     ...grows('verification of an aggregate, native ML-DSA-87 on one core', 's', 1, verifyAll),
     { ...plain('an aggregate of 3 of 4, on the wire', 'B', encodedSize(4, 3)), budget: null },
   ];
@@ -167,7 +167,7 @@ function encodedSize(n: number, t: number): number {
 
 const ROOT: Vertex = { hash: 'root', parent: '', sequence: 0, author: 'genesis', weight: 0 };
 
-/** Branches of so many vertices each, all on the root; the first is the canonical one. */
+/** Builds branches of `length` vertices each from the root. The first branch is canonical. */
 function forked(branches: number, length: number): ForkDetector {
   const limits = { maxBranches: 256, maxVertices: 1 << 20 };
   const detector = new ForkDetector({ layout: 'chain', root: ROOT, limits });
@@ -187,7 +187,7 @@ function* verticesOf(branches: number, length: number): Generator<Vertex> {
 function forkRows(): BenchmarkRow[] {
   const lengths = [1000, 2000, 4000, 8000];
   const inserting = lengths.map((length) => secondsOf(() => void forked(2, length)));
-  // A Map's own entries cost more the fewer of them the processor's caches hold; that is not the detector's doing.
+  // Normalize by a Map of the same size, to factor out CPU cache effects.
   const plainly = lengths.map((length) =>
     secondsOf(() => new Map(Array.from(verticesOf(2, length), (vertex) => [vertex.hash, vertex]))),
   );
@@ -199,7 +199,7 @@ function forkRows(): BenchmarkRow[] {
     return () => detector.resolveFork(1);
   });
   return [
-    exponent('detectFork: one vertex, measured in entries of a Map as large', '1', 0, insert),
+    exponent('detectFork: one vertex, relative to a Map insertion', '1', 0, insert),
     plain(`detectFork: one vertex, size ${longest}`, 'us', (inserting.at(-1)! / (2 * longest)) * 1e6),
     ...grows('resolveFork', 'b x l', 1, resolve),
     holds('fork detector, per active fork (two branches of four)', 2048, 2000, () => {
@@ -274,7 +274,7 @@ function exponent(what: string, order: string, promised: number, samples: readon
   };
 }
 
-/** Bytes each of what `build` makes so many of, held against "about" so many. */
+/** Measures heap bytes per item for the `count` items that `build` creates. The budget is `about` plus 25 %. */
 function holds(what: string, about: number, count: number, build: () => unknown): BenchmarkRow {
   const bytes = heapOf(build) / count;
   return { ...plain(what, 'B', bytes), budget: { words: `about ${about} B`, met: bytes <= 1.25 * about } };

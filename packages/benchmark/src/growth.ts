@@ -8,8 +8,8 @@ export interface Sample {
 }
 
 /**
- * The exponent k of cost ~ size^k: the slope of a straight line through the logarithms (least squares). 1 is linear, 0 does
- * not depend on the size.
+ * The exponent k of cost ~ size^k: the slope of a straight line through the logarithms (least squares). 1 is linear, 0
+ * does not depend on the size.
  */
 export function growth(samples: readonly Sample[]): number {
   const points = samples.map(({ size, cost }) => ({ x: Math.log(size), y: Math.log(cost) }));
@@ -20,7 +20,7 @@ export function growth(samples: readonly Sample[]): number {
   return covariance / mean((point) => (point.x - x) ** 2);
 }
 
-/** Processor time of one call, seconds: the least of several rounds, since whatever else the machine does only adds. */
+/** CPU seconds per call. Takes the minimum over several rounds, because interference only adds time. */
 export function secondsOf(body: () => void, rounds = 9, secondsPerRound = 0.03): number {
   let [calls, least] = [1, Number.POSITIVE_INFINITY];
   for (let round = 0; round < rounds;) {
@@ -38,7 +38,7 @@ export function secondsOf(body: () => void, rounds = 9, secondsPerRound = 0.03):
   return least;
 }
 
-/** Bytes of heap that what `build` returns holds on to. */
+/** The heap bytes retained by the result of `build`. */
 export function heapOf(build: () => unknown): number {
   const measure = (): number => {
     collectGarbage();

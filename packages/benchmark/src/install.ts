@@ -7,7 +7,10 @@ import { median, type BenchmarkRow } from './result.ts';
 const ROUNDS = 5;
 const OURS = 'hyper-install';
 const PNPM = 'pnpm install --frozen-lockfile';
-/** Without the wrapper in Node that pnpm's package starts with where install scripts are off: what a global installation runs. */
+/**
+ * pnpm's native binary, as a global installation runs it. With install scripts disabled, the package uses a Node
+ * wrapper instead.
+ */
 const PNPM_BINARY = 'pnpm install, native binary';
 const NPM = 'npm ci';
 const FLOOR = 'curl + sha512sum + tar';
@@ -37,7 +40,7 @@ export function installRows(): Promise<readonly BenchmarkRow[]> {
       ...(timings.has(PNPM_BINARY) ? [against(PNPM_BINARY, null)] : []),
       against(NPM, null),
       against(FLOOR, 2),
-      row('the self-test of that, apart', selfTest, null, null),
+      row('self-test of that installation', selfTest, null, null),
     ];
   });
 }
@@ -128,7 +131,7 @@ function npm(lab: Lab): Contender {
   });
 }
 
-/** What nobody can go below: fetch in parallel on one connection pool, check the digests, unpack. Nothing is synced. */
+/** The lower bound: download in parallel, check digests and unpack, without fsync. */
 function floor(lab: Lab): Contender {
   const folder = join(lab.folder, 'floor');
   mkdirSync(folder);

@@ -13,7 +13,7 @@ export interface Served {
 
 /** What `test/clients/lab.ts` prints: a vendor with everything published, both registries running, stock clients. */
 export interface Lab {
-  /** Temporary; gone with the lab. */
+  /** A temporary directory, removed when the lab stops. */
   readonly folder: string;
   readonly tree: string;
   readonly installer: string;
@@ -30,14 +30,14 @@ export async function withLab<T>(body: (lab: Lab) => Promise<T>): Promise<T> {
   const ended = once(child, 'close');
   try {
     for await (const line of createInterface(child.stdout)) return await body(JSON.parse(line) as Lab);
-    throw new Error('the lab ended without saying where it is');
+    throw new Error('test/clients/lab.ts exited without printing its configuration.');
   } finally {
     child.stdin.end();
     await ended;
   }
 }
 
-/** Neither the user's settings nor hooks into Node are part of what is measured. */
+/** The environment without HyperSync settings or NODE_OPTIONS, which would distort measurements. */
 function cleanEnvironment(): NodeJS.ProcessEnv {
   const foreign = /^(HYPERSYNC_|CONSENSUS_|NODE_OPTIONS$)/;
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !foreign.test(name)));
@@ -48,7 +48,7 @@ export interface RunOptions {
   readonly env?: NodeJS.ProcessEnv;
 }
 
-/** A program to its end, blocking, so that this process does nothing meanwhile. Returns stdout; throws on failure. */
+/** Runs a program synchronously, so that this process stays idle. Returns its stdout, or throws if it fails. */
 export function mustRun([program = '', ...args]: readonly string[], options: RunOptions = {}): string {
   const result = spawnSync(program, args, {
     cwd: CHECKOUT,

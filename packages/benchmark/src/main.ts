@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// `npm run bench [group ...]`: measures, prints one table, and with `--json FILE` writes the rows for machines.
+// `npm run bench [group ...]` runs benchmarks and prints a table. `--json FILE` also writes the rows as JSON.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
@@ -38,7 +38,9 @@ if (unknown.length > 0 || (at >= 0 && file === null)) {
 
 const names = args.length > 0 ? Object.keys(GROUPS).filter((name) => args.includes(name)) : Object.keys(GROUPS);
 const rows = names.length === 1 ? await measure(names[0]!) : names.flatMap(inOwnProcess);
-console.log(`Node ${process.version}, ${availableParallelism()} cores. Medians; ratios are taken pair by pair.\n`);
+console.log(
+  `Node ${process.version}, ${availableParallelism()} cores. Figures are medians; ratios are computed per round.\n`,
+);
 console.log(renderTable(rows));
 if (file !== null) writeFileSync(file, `${JSON.stringify({ schemaVersion: 1, kind: 'benchmark', rows }, null, 2)}\n`);
 
@@ -47,7 +49,7 @@ function measure(name: string): Promise<readonly BenchmarkRow[]> {
   return GROUPS[name]!();
 }
 
-/** What an earlier group had the engine compile, and left in memory, would slow the next one down by up to a third. */
+/** Runs a group in a new process. JIT state and heap left by an earlier group would slow it by up to a third. */
 function inOwnProcess(name: string): readonly BenchmarkRow[] {
   const folder = mkdtempSync(join(tmpdir(), 'bench-'));
   try {

@@ -52,7 +52,7 @@ export async function merkleTreeRows(): Promise<readonly BenchmarkRow[]> {
   return [...(await buildRows(library, peer)), ...(await proofRows(library, peer)), ...differenceRows(library.default)];
 }
 
-/** By name only: this room knows no mechanism. */
+/** The package name for a dynamic import, because this package must not depend on a mechanism. */
 function nameOf(id: string): string {
   return `@hypersync/mechanism-${id}`;
 }
@@ -80,13 +80,13 @@ function shuffled<T>(items: readonly T[]): readonly T[] {
   return all;
 }
 
-/** The peer takes whatever function it is given: here Node's own, as everybody calls it, and in its fastest form. */
+/** Hash functions for merkletreejs: the commonly used `createHash`, and Node's faster one-shot `hash`. */
 const usual = (data: Uint8Array): Buffer => createHash('sha256').update(data).digest();
 const fastest = (data: Uint8Array): Buffer => hash('sha256', data, 'buffer');
 
 /**
- * From pairs of key and value to the root; both hash every pair with SHA-256. Of pairs in no order replicas need a root that does not depend
- * on it: then both sort. The last row is for whoever needs no such root.
+ * Measures building a root from key-value pairs with SHA-256. For unsorted input, both libraries sort, because replicas
+ * need an order-independent root. The last row lets merkletreejs skip sorting.
  */
 async function buildRows({ treeOf, rootHash }: Library, { MerkleTree }: Peer): Promise<readonly BenchmarkRow[]> {
   const rows = makeRows();
@@ -115,10 +115,13 @@ async function buildRows({ treeOf, rootHash }: Library, { MerkleTree }: Peer): P
     };
   };
   return [
-    row('build from 100,000 pairs, keys in order, peer with createHash', 'in order', 'usual'),
-    row("build, keys in order, peer with Node's one-shot hash", 'in order', 'fastest'),
-    row('build, keys in no order, both sort, peer with the one-shot hash', 'in no order', 'sorting'),
-    { ...row('the same where only we sort: its root depends on the order', 'in no order', 'fastest'), budget: null },
+    row('build from 100,000 pairs, sorted keys, peer with createHash', 'in order', 'usual'),
+    row("build, sorted keys, peer with Node's one-shot hash", 'in order', 'fastest'),
+    row('build, unsorted keys, both sort, peer with the one-shot hash', 'in no order', 'sorting'),
+    {
+      ...row('build, unsorted keys, peer does not sort (order-dependent root)', 'in no order', 'fastest'),
+      budget: null,
+    },
   ];
 }
 
@@ -155,7 +158,7 @@ async function proofRows(library: Library, { MerkleTree }: Peer): Promise<readon
   return [
     {
       group: 'merkle-tree',
-      what: `${PROOFS} proofs of inclusion, made and verified`,
+      what: `create and verify ${PROOFS} inclusion proofs`,
       unit: 'ms',
       ours: median(mine),
       peer: { name: PEER, value: median(peer), ratio: pairedRatio(mine, peer) },
@@ -169,8 +172,8 @@ const PUTS_PER_STEP = 5_000;
 const ROOM = { maxStateBytes: 536_870_912, maxTransferBytes: 1_073_741_824 };
 
 /**
- * Two members with the same million keys; then one writes a hundred of them while the other hears nothing. Counted is all that
- * passes between them from the next digest until their sets are one again. Once more with a thousand.
+ * Measures repair traffic between two members with a million keys, after one misses 100 and then 1,000 writes. Counts
+ * all messages from the next digest until they converge.
  */
 function differenceRows(plugin: MechanismPlugin<G>): readonly BenchmarkRow[] {
   const pair = new Pair(plugin);
@@ -189,7 +192,7 @@ function differenceRows(plugin: MechanismPlugin<G>): readonly BenchmarkRow[] {
   return [
     {
       ...row('bytes to repair 100 of a million', 'B', few.bytes, 'at most a fiftieth', few.bytes <= pair.bytes / 50),
-      peer: { name: 'sending all', value: pair.bytes, ratio: few.bytes / pair.bytes },
+      peer: { name: 'full transfer', value: pair.bytes, ratio: few.bytes / pair.bytes },
     },
     row('bytes per difference, 100 of a million', 'B', few.bytes / 100, 'at most 8 KiB', few.bytes / 100 <= 8_192),
     row('bytes per difference, 1,000 of a million', 'B', many.bytes / 1_000, 'no more than with 100', growth <= 10),
@@ -209,7 +212,7 @@ class Pair {
   #letters: Letter[] = [];
   #now = 0;
   #ticket = 0;
-  /** Of the messages that brought the million. */
+  /** Bytes sent to replicate the initial million keys. */
   bytes = 0;
 
   constructor(plugin: MechanismPlugin<G>) {
@@ -232,7 +235,7 @@ class Pair {
   /** Rounds are the reader's requests, each answered once. */
   repair(differences: number): { readonly bytes: number; readonly rounds: number } {
     this.#put(Array.from({ length: differences }, (_, i) => (i * 611_953 + 17) % KEYS));
-    this.#letters = []; // b hears nothing of it
+    this.#letters = []; // Drop the updates, so that b misses them.
     let [bytes, rounds] = [0, 0];
     this.#until(
       () => this.#areEqual(),
@@ -263,7 +266,7 @@ class Pair {
 
   #until(done: () => boolean, seen: (letter: Letter) => void = () => undefined): void {
     for (let steps = 0; !done(); steps++) {
-      if (steps > 10_000) throw new TypeError('the two members do not come together');
+      if (steps > 10_000) throw new TypeError('The two members did not converge.');
       const letter = this.#letters.shift();
       if (letter !== undefined) {
         seen(letter);

@@ -7,9 +7,9 @@ import { median, type BenchmarkRow } from './result.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4'];
 const IN_FLIGHT = 16;
-/** There and back. Of so few, the 99th percentile is the worst. */
+/** Number of round trips. With so few samples, the maximum stands in for p99. */
 const ROUNDS = 10;
-/** Of load before the first migration, and after each. */
+/** Duration of load before the first migration and after each one. */
 const SETTLE_MS = 2000;
 
 /** Four processes with mutual TLS and synced disks go from raft to pbft and back, while a client writes. */
@@ -36,7 +36,7 @@ async function thereAndBack(clients: readonly Client[]): Promise<readonly Benchm
   counters.takeGap();
   for (let round = 0; round < ROUNDS; round++) {
     for (const [mechanism, measured] of Object.entries(gaps)) {
-      // Members of pbft may lie, so the word of one does not end it.
+      // Leaving pbft needs the request at two members, because one may be Byzantine.
       const asked = clients.slice(0, mechanism === 'raft' ? 2 : 1);
       await Promise.all(asked.map((client) => client.admin('migrate', { mechanism, allowWeaker: true })));
       await setTimeout(SETTLE_MS);
@@ -47,14 +47,16 @@ async function thereAndBack(clients: readonly Client[]): Promise<readonly Benchm
   const row = { group: 'migration', peer: null };
   const rows = Object.entries(gaps).map(([mechanism, measured]) => {
     const worst = Math.max(...measured);
-    const what = `time without a write, worst of ${ROUNDS} to ${mechanism}, ${IN_FLIGHT} in flight, median ${median(measured).toFixed(0)} ms`;
+    const what = `write pause, worst of ${ROUNDS} migrations to ${mechanism}, ${IN_FLIGHT} in flight, median ${median(measured).toFixed(0)} ms`;
     return { ...row, what, unit: 'ms', ours: worst, budget: { words: 'at most 250 ms', met: worst <= 250 } };
   });
   const budget = { words: 'none', met: lost === 0 };
-  return [...rows, { ...row, what: `lost or repeated, of ${written} writes`, unit: 'writes', ours: lost, budget }];
+  return [...rows, { ...row, what: `lost or duplicated, of ${written} writes`, unit: 'writes', ours: lost, budget }];
 }
 
-/** Each writer counts a key up by compare-and-set: a write that is lost, or takes effect twice, makes a comparison fail. */
+/**
+ * Each writer counts a key up by compare-and-set: a write that is lost, or takes effect twice, makes a comparison fail.
+ */
 class Counters {
   readonly #writers: Promise<unknown>;
   #isStopped = false;

@@ -4,9 +4,9 @@ import { dirname, join } from 'node:path';
 import { sha256Hex } from '@hypersync/base';
 
 /**
- * The folder in which what `manifest` (a package.json) depends on is installed, by npm and outside every dependency of the
- * project; installed on the first call ever, into `cache`. No lock file: some list binaries of platforms that registries do
- * not all carry, and `npm ci` refuses such a lock; versions are exact. Install scripts do not run.
+ * Installs the dependencies of `manifest` (a package.json) into `cache` on first use and returns the directory. Install
+ * scripts do not run. Versions are exact, and there is no lock file, because `npm ci` rejects a lock that lists
+ * platform binaries the registry lacks.
  */
 export function installedOnDemand(cache: string, manifest: Uint8Array): string {
   const home = join(cache, sha256Hex(manifest).slice(0, 16));
@@ -15,7 +15,7 @@ export function installedOnDemand(cache: string, manifest: Uint8Array): string {
 }
 
 function install(home: string, manifest: Uint8Array): void {
-  process.stderr.write('fetching programs to compare with, once ...\n');
+  process.stderr.write('Installing the packages to compare with (first run only) ...\n');
   const partial = `${home}.partial-${process.pid}`;
   mkdirSync(partial, { recursive: true });
   writeFileSync(join(partial, 'package.json'), manifest);
@@ -24,7 +24,7 @@ function install(home: string, manifest: Uint8Array): void {
   const result = existsSync(npm)
     ? spawnSync(process.execPath, [npm, ...args], { cwd: partial, encoding: 'utf8' })
     : spawnSync('npm', args, { cwd: partial, encoding: 'utf8' });
-  if (result.status !== 0) throw new TypeError(`npm could not install what is compared with:\n${result.stderr}`);
+  if (result.status !== 0) throw new TypeError(`npm could not install the packages to compare with:\n${result.stderr}`);
   writeFileSync(join(partial, 'ready'), '');
   try {
     renameSync(partial, home);

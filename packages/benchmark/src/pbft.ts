@@ -20,9 +20,9 @@ const FOUR: ClusterRun = {
   durationMs: 8 * SECOND,
   execArgv: HEAP,
 };
-/** Beside every replica so few that no queue forms: what one request takes, not how many wait before it. */
+/** A load light enough that no queue forms, so that latency excludes queueing. */
 const UNHURRIED: ClusterRun = { ...FOUR, clients: 16 };
-/** Ten processes take longer to run compiled code. */
+/** Ten processes need a longer JIT warm-up. */
 const TEN: ClusterRun = { ...FOUR, nodes: 10, clients: 20, warmUpMs: 12 * SECOND };
 const MACS = { sessionMacs: true, config: { authentication: 'channel' } } as const;
 
@@ -121,7 +121,7 @@ function tenRows(signed: readonly ClusterFigures[], maced: readonly ClusterFigur
     row('n=10, 256 B, every message signed', 'op/s', median(signed.map(PER_SECOND)), null, versus(PER_SECOND)),
     row('n=10, 256 B, p99', 'ms', slow, { words: 'below 500', met: slow < 500 }, versus(P99)),
     row('n=10, 256 B, CPU of all ten', 'us/op', median(signed.map(CPU)), null, versus(CPU)),
-    row('n=10, 256 B, processors that they were given', '', median(signed.map(PROCESSORS)), null, versus(PROCESSORS)),
+    row('n=10, 256 B, average CPU cores used', '', median(signed.map(PROCESSORS)), null, versus(PROCESSORS)),
   ];
 }
 
@@ -139,7 +139,7 @@ async function peerRows(): Promise<BenchmarkRow[]> {
   const value = median(pairs.map(({ theirs }) => theirs));
   return [
     row(
-      `n=4, 256 B, ${clients} clients, every message signed, beside a peer that signs none`,
+      `n=4, 256 B, ${clients} clients, every message signed, vs. a peer without signatures`,
       'op/s',
       median(pairs.map(({ ours }) => ours)),
       null,
@@ -159,7 +159,10 @@ async function wireRows(): Promise<BenchmarkRow[]> {
   ];
 }
 
-/** The same code with a guard that lets everything pass, and with a member that says all sixteen times, badly signed. */
+/**
+ * Measures the Byzantine guard against a disabled guard, without an attack and with a member that floods invalid
+ * signatures.
+ */
 async function guardRows(): Promise<BenchmarkRow[]> {
   const attacked = { ...FOUR, attack: true };
   const [calm, bare, guarded, open] = await inTurns([
@@ -178,7 +181,7 @@ async function guardRows(): Promise<BenchmarkRow[]> {
       against('no guard', guarded!, open!, CPU),
     ),
     row(
-      'n=4, guard, the same: rate',
+      'n=4, guard, one of four floods with bad signatures: throughput',
       'op/s',
       median(guarded!.map(PER_SECOND)),
       null,

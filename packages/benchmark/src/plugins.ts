@@ -1,7 +1,7 @@
 import type { MechanismPlugin } from '@hypersync/interface';
 import type { ComplianceOptions } from '@hypersync/testkit/consensus';
 
-/** By name only: this room knows no mechanism. Null for one that does not exist. */
+/** Imports a mechanism dynamically, because this package must not depend on one. Returns null if it does not exist. */
 export async function pluginOf(id: string): Promise<MechanismPlugin | null> {
   try {
     return ((await import(`@hypersync/mechanism-${id}`)) as { default: MechanismPlugin }).default;
@@ -11,7 +11,7 @@ export async function pluginOf(id: string): Promise<MechanismPlugin | null> {
   }
 }
 
-/** How its compliance suite simulates it. */
+/** Loads the simulation options of a mechanism's compliance suite. */
 export async function simulationOf(id: string): Promise<ComplianceOptions> {
   const path = new URL(`../../mechanisms/${id}/test/simulation.ts`, import.meta.url);
   return ((await import(path.href)) as { simulation: ComplianceOptions }).simulation;

@@ -5,7 +5,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { askProcess } from './ask-process.ts';
 import type { Contact } from './replica-links.ts';
 
-/** What one replica is told at its start. */
+/** A replica's startup configuration. */
 export interface Setup {
   readonly self: string;
   readonly place: number;
@@ -15,7 +15,7 @@ export interface Setup {
   readonly sessionMacs: boolean;
   /** False takes the Byzantine guard out, to see what it costs. */
   readonly guard: boolean;
-  /** This one says everything sixteen times, with broken signatures. */
+  /** Whether this replica sends every message sixteen times with invalid signatures. */
   readonly attacks: boolean;
 }
 
@@ -26,7 +26,7 @@ export type Command =
   | { readonly t: 'rest' }
   | { readonly t: 'measure' };
 
-/** Of one replica since its start, but for the latencies, which are since the last question. */
+/** A replica's counters since it started. `latencies` covers only the time since the previous query. */
 export interface Figures {
   readonly signed: number;
   readonly verified: number;
@@ -58,7 +58,7 @@ export interface ClusterRun {
   readonly clients: number;
   readonly valueBytes: number;
   readonly warmUpMs: number;
-  /** Ends after so long, or so many operations, whichever comes first. */
+  /** The run ends after this time or after `operations`, whichever comes first. */
   readonly durationMs: number;
   readonly operations?: number;
   /** Flags for the processes, `--cpu-prof` for example. */
@@ -74,7 +74,7 @@ export interface ClusterFigures {
   readonly p99: number;
   /** CPU of all processes together. */
   readonly cpuMicrosPerOperation: number;
-  /** Processors that they had on average: on a machine that others use, too, less than there are. */
+  /** Average number of CPU cores used. On a shared machine, fewer may be available than it has. */
   readonly processors: number;
   readonly wireBytes: number;
   /** What the payloads alone take, once to each other replica. */

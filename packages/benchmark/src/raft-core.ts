@@ -4,7 +4,7 @@ import { pluginOf } from './plugins.ts';
 import { median, type BenchmarkRow } from './result.ts';
 
 const NODES = ['a', 'b', 'c'];
-/** A median of several rounds, since the machine is not always ours. */
+/** Take the median of several rounds, because the machine may be shared. */
 const ROUNDS = 7;
 const PROPOSALS = 50_000;
 /** Until the engine has compiled everything. */
@@ -17,9 +17,9 @@ const COMPACT_EVERY = 5000;
 type G = 'total-order';
 
 /**
- * The bare core beside etcd's library: three nodes in one process, no disk, no network, one proposal at a time, each brought to
- * the end on all three before the next. Theirs hands messages over as they are, ours writes and reads them. Theirs knows no
- * retries; ours does, where proposals have a session, which is measured beside it.
+ * Compares the raft core with etcd's library: three nodes in one process, no disk or network, and each proposal applied
+ * on all three before the next. Only ours serializes messages. etcd's library does not deduplicate retries, so ours is
+ * measured with and without a session.
  */
 export async function raftCoreRows(): Promise<readonly BenchmarkRow[]> {
   const plugin = (await pluginOf('raft')) as MechanismPlugin<G>;
@@ -44,7 +44,7 @@ export async function raftCoreRows(): Promise<readonly BenchmarkRow[]> {
     { ...row, what: 'core, three nodes, no disk, batches of one', ours, peer: etcd === null ? null : peer, budget },
     {
       ...row,
-      what: 'the same in a session, so that retries are recognised',
+      what: 'core with a session, which deduplicates retries',
       ours: inSession,
       peer: null,
       budget: null,
@@ -115,7 +115,7 @@ class Trio {
     this.#sent = 0;
   }
 
-  /** Memory is a disk that is done at once. */
+  /** Steps a node and reports its writes as durable immediately. */
   #step(index: number, input: Input<G>): void {
     const node = this.#nodes[index]!;
     let effects = node.step(this.#now, [input]);
@@ -126,7 +126,7 @@ class Trio {
     }
   }
 
-  /** Plain loops, and letters in the places of old ones: this program should cost little beside the core. */
+  /** Uses plain loops and reuses message slots to keep the harness overhead low. */
   #absorb(index: number, { send, resolve, deliver }: Effects<G>): void {
     for (let i = 0; i < send.length; i++)
       this.#letters[this.#sent++] = { from: index, to: this.#ids.get(send[i]!.to)!, bytes: send[i]!.bytes };

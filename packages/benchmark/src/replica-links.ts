@@ -25,9 +25,9 @@ interface Session {
 }
 
 /**
- * A full mesh of TCP connections on loopback: frames of four bytes of length and a message. With session keys each frame
- * ends in an HMAC-SHA-256 tag of 128 bits over its number and content, under a key that only its two ends have: what
- * Castro and Liskov's authenticators give each receiver, and the records of a TLS session too.
+ * A full mesh of TCP connections on loopback: frames of four bytes of length and a message. With session keys each
+ * frame ends in an HMAC-SHA-256 tag of 128 bits over its number and content, under a key that only its two ends have:
+ * what Castro and Liskov's authenticators give each receiver, and the records of a TLS session too.
  */
 export class ReplicaLinks {
   readonly #self: string;

@@ -1,5 +1,5 @@
-// One replica as a process of its own: drives a mechanism over TCP with real signatures, and puts load on it. A child of
-// process-cluster.ts, which speaks to it over IPC.
+// One replica as a process of its own: drives a mechanism over TCP with real signatures, and puts load on it. A child
+// of process-cluster.ts, which speaks to it over IPC.
 import { createPublicKey, generateKeyPairSync, sign, verify, type KeyObject } from 'node:crypto';
 import type { ConsensusMechanism, Effects, Input, MechanismPlugin, Send } from '@hypersync/interface';
 import { ByzantineGuard } from '@hypersync/governance';
@@ -12,7 +12,7 @@ type G = 'total-order';
 /** The application: a running sum of what it was given, snapshot now and then at indexes all replicas agree on. */
 const COMPACT_EVERY = 20_000;
 const MICROS = 1000;
-/** An attacker says everything so often, with a broken signature. */
+/** How many copies of each message an attacker sends, with invalid signatures. */
 const ECHOES = 16;
 
 class ReplicaProcess {
@@ -175,7 +175,7 @@ function now(): number {
   return Math.floor(performance.now() * MICROS);
 }
 
-/** For the price of the guard: the same code, with a guard that lets everything pass. */
+/** Makes the Byzantine guard accept everything, to measure its cost. */
 function disableGuard(): void {
   Object.assign(ByzantineGuard.prototype, { admit: () => 'process', standingOf: () => 'trusted', suspect: () => {} });
 }
@@ -218,7 +218,7 @@ class Load {
       this.#latencies.push(performance.now() - asked.since);
       return this.next(asked.client);
     }
-    // What was refused is tried again; the client has waited since its first attempt.
+    // Retry a rejected proposal. Its latency counts from the first attempt.
     this.#rejected++;
     setTimeout(() => this.next(asked.client, asked.since), 2);
   }

@@ -1,11 +1,14 @@
-/** One measured line. `ours` and `peer` are medians in `unit`; the ratio is ours over peer, pair by pair, where both ran. */
+/**
+ * One row of results. `ours` and `peer.value` are medians in `unit`. `peer.ratio` is the median per-round ratio of ours
+ * to the peer's.
+ */
 export interface BenchmarkRow {
   readonly group: string;
   readonly what: string;
   readonly unit: string;
   readonly ours: number;
   readonly peer: { readonly name: string; readonly value: number; readonly ratio: number } | null;
-  /** What DESIGN 10 asks for, in words and as a check; null where nothing is asked. */
+  /** The performance target and whether it was met, or null if the row has none. */
   readonly budget: { readonly words: string; readonly met: boolean } | null;
 }
 
@@ -16,18 +19,20 @@ export function median(values: readonly number[]): number {
   return sorted.length % 2 === 1 ? (sorted[middle] ?? 0) : ((sorted[middle - 1] ?? 0) + (sorted[middle] ?? 0)) / 2;
 }
 
-/** Peers that a machine may lack, by the names that rows give them. Without one, its ratios and their budgets are in no row. */
+/**
+ * Comparison systems that may not be installed, named as in the rows. Without one, its ratios and budgets are omitted.
+ */
 const OPTIONAL_PEERS = [
   { group: 'raft', name: "etcd's library", how: "install Debian's golang-go and golang-etcd-server-dev" },
   { group: 'cluster', name: 'etcd', how: "install Debian's etcd-server" },
   {
     group: 'pbft',
     name: 'BFT-SMaRt',
-    how: 'build github.com/bft-smart/library, and set BFT_SMART_HOME to a folder with its config and, in jars, the library and what it needs',
+    how: 'build github.com/bft-smart/library, and set BFT_SMART_HOME to a directory that has its config/, and the library and its dependencies in jars/',
   },
 ];
 
-/** Text for people: one table, and below it, plainly, what is not reached and who was not run. */
+/** Renders the results as a table, followed by the missed budgets and the comparisons that were skipped. */
 export function renderTable(rows: readonly BenchmarkRow[]): string {
   const head = ['what', 'ours', 'peer', 'ratio', 'budget', ''];
   const body = rows.map((row) => [
@@ -50,7 +55,7 @@ export function renderTable(rows: readonly BenchmarkRow[]): string {
   const verdict =
     missed.length === 0
       ? 'Every budget in the table is met.'
-      : `Not reached: ${missed.map((row) => `${row.group}: ${row.what}`).join('; ')}.`;
+      : `Budgets not met: ${missed.map((row) => `${row.group}: ${row.what}`).join('; ')}.`;
   const table = [line(head), line(widths.map((width) => '-'.repeat(width))), ...body.map(line)];
   return [...table, '', verdict, ...notRun(rows), ''].join('\n');
 }
@@ -59,7 +64,9 @@ function notRun(rows: readonly BenchmarkRow[]): string[] {
   return OPTIONAL_PEERS.filter(({ group, name }) => {
     const measured = rows.filter((row) => row.group === group);
     return measured.length > 0 && !measured.some(({ peer }) => peer?.name === name);
-  }).map(({ group, name, how }) => `Not run: ${name}, so nothing of ${group} is held against it. To run it, ${how}.`);
+  }).map(
+    ({ group, name, how }) => `Not run: ${name}, so the ${group} group has no comparison with it. To run it, ${how}.`,
+  );
 }
 
 function figure(value: number, unit: string): string {

@@ -16,7 +16,7 @@ const VERDACCIO = 'Verdaccio';
 
 /** What the server costs, in its own CPU time: wall time would measure the client. */
 export async function serverRows(): Promise<readonly BenchmarkRow[]> {
-  if (!existsSync('/proc/self/stat')) throw new Error('the group server reads /proc, which only Linux has');
+  if (!existsSync('/proc/self/stat')) throw new Error('The server group needs Linux, because it reads /proc.');
   return withLab(async (lab) => [await perRequest(lab), ...(await manyHosts(lab))]);
 }
 
@@ -36,7 +36,7 @@ async function perRequest(lab: Lab): Promise<BenchmarkRow> {
   };
 }
 
-/** The nine tarballs again and again, each answer read to its end and its digest looked at once. */
+/** A load that downloads the nine tarballs repeatedly and checks each digest once. */
 function loadOf(lab: Lab, name: string, server: Served): { contender: Contender; cpu: number[] } {
   const cpu: number[] = [];
   const headers = { authorization: `Bearer ${readFileSync(server.tokenFile, 'utf8').trim()}` };
@@ -82,12 +82,12 @@ async function manyHosts(lab: Lab): Promise<readonly BenchmarkRow[]> {
     row('failures', 'hosts', failures.length, { words: 'none', met: failures.length === 0 }),
     row('time, all clients in one process', 'ms', milliseconds, null),
     row('server CPU', 'ms', (cpuSeconds(pid) - cpu) * 1000, null),
-    row('server memory at most', 'MB', peak / 1e6, null),
+    row('peak server memory', 'MB', peak / 1e6, null),
     row('server memory before', 'MB', memory / 1e6, null),
   ];
 }
 
-/** All that an installation asks a registry for, checked as it checks: catalog, tier manifest, nine plugins, runtime. */
+/** Fetches and verifies what an installation does: catalog, tier manifest, nine plugins and the runtime. */
 async function oneHost(lab: Lab): Promise<void> {
   const { address } = lab.registry;
   const agent = new Agent({ keepAlive: true, maxSockets: 4 });

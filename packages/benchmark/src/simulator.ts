@@ -36,7 +36,9 @@ function measure(simulation: ComplianceOptions): { events: number; decisions: nu
   return { events: sum((report) => report.events), decisions: sum((report) => report.decisions), seconds };
 }
 
-/** With the configuration and the space that the mechanism is simulated in; no invariants, which would be measured with it. */
+/**
+ * Simulates a mechanism with its compliance configuration. Its own invariants are left out, so that they are not timed.
+ */
 function simulateFaultFree<G extends Guarantee>(simulation: ComplianceOptions<G>, seed: number): SimulationReport {
   const { plugin, config = {}, space } = simulation;
   const workload = { clients: 8, think: [1000, 5000], maxOperations: 2000, ...mutations(plugin) } as const;
@@ -50,6 +52,6 @@ function simulateFaultFree<G extends Guarantee>(simulation: ComplianceOptions<G>
     workload: workload as never,
   });
   if (report.violation !== null)
-    throw new TypeError(`${plugin.descriptor.id} broke a promise in a benchmark, seed ${seed}`);
+    throw new TypeError(`Mechanism ${plugin.descriptor.id} violated an invariant with seed ${seed}.`);
   return report;
 }

@@ -5,10 +5,12 @@ import { median, type BenchmarkRow } from './result.ts';
 
 const ROUNDS = 15;
 const EMPTY = 'node -e 0';
-const NOTHING = 'nothing to do: hyper-install --tier PRO again';
+const NOTHING = 'hyper-install --tier PRO, already up to date';
 const HELP = 'hyper-install --help';
 
-/** What a start costs, in empty Nodes: the same program does nothing, and says how to use it. */
+/**
+ * Measures the installer's startup time relative to an empty Node process, for a no-op installation and for `--help`.
+ */
 export function startupRows(): Promise<readonly BenchmarkRow[]> {
   return withLab(async (lab) => {
     const install = [...installer(lab), '--tier', 'PRO', '--root', join(lab.folder, 'host'), '--output', 'json'];
@@ -40,5 +42,6 @@ export function startupRows(): Promise<readonly BenchmarkRow[]> {
 const installer = (lab: Lab): readonly string[] => [process.execPath, lab.installer];
 
 function nothingChanged(stdout: string): void {
-  if ((JSON.parse(stdout) as { changed: boolean }).changed) throw new Error('there was something to do');
+  if ((JSON.parse(stdout) as { changed: boolean }).changed)
+    throw new Error('The repeated installation changed something.');
 }

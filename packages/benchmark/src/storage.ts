@@ -7,19 +7,19 @@ import { inTurn, pairedRatio, type Timings } from './paired.ts';
 import { median, type BenchmarkRow } from './result.ts';
 
 const ROUNDS = 9;
-/** Batches of a round that wait for the disk one by one, and those that share a sync by the thousand. */
+/** Batches per round: `ALONE` with one fsync each, and `TOGETHER` with one fsync per `GROUP`. */
 const ALONE = 300;
 const TOGETHER = 20_000;
 const GROUP = 1000;
 const VALUE = new Uint8Array(200).fill(7);
-/** As a mechanism with a log does: keys grow, and what is old goes. */
+/** Number of entries retained. Older ones are deleted, as in a compacted log. */
 const KEPT = 10_000;
 const keyOf = (index: number): string => `log/${String(index).padStart(12, '0')}`;
 
-/** Something that keeps one row a batch; resolves when all of them are durable. */
+/** Writes one row per batch and resolves when all are durable. */
 type Keep = (from: number, count: number) => Promise<void>;
 
-/** What it costs to make a mechanism's batches durable: our log, and node:sqlite as it must be set to lose nothing. */
+/** Compares the cost of durable writes in the write-ahead log and in node:sqlite with full durability. */
 export async function storageRows(): Promise<readonly BenchmarkRow[]> {
   const folder = mkdtempSync(join(tmpdir(), 'hypersync-bench-storage-'));
   const disk = await openDisk({ directory: join(folder, 'log') });
@@ -30,9 +30,9 @@ export async function storageRows(): Promise<readonly BenchmarkRow[]> {
     const alone = await measure(ours, peer, ALONE, 1);
     const together = await measure(ours, peer, TOGETHER, GROUP);
     return [
-      row('one batch, synced alone', ALONE, alone.wall),
-      row('one batch of a thousand that share a sync', TOGETHER, together.wall),
-      row('the same, processor time', TOGETHER, together.cpu),
+      row('time per batch, one fsync each', ALONE, alone.wall),
+      row('time per batch, 1,000 per fsync', TOGETHER, together.wall),
+      row('CPU time per batch, 1,000 per fsync', TOGETHER, together.cpu),
     ];
   } finally {
     await disk.close();

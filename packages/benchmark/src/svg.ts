@@ -9,7 +9,10 @@ export interface Chart {
 const [WIDTH, HEIGHT] = [560, 320];
 const MARGIN = { left: 64, right: 24, top: 40, bottom: 48 };
 
-/** One line, with marks and values, as an SVG picture that reads on light and dark pages alike. Both axes are logarithmic. */
+/**
+ * One line, with marks and values, as an SVG picture that reads on light and dark pages alike. Both axes are
+ * logarithmic.
+ */
 export function lineChart({ title, x, y, points }: Chart): string {
   const across = scale(
     points.map((point) => point.x),

@@ -20,7 +20,7 @@ const PRO = [
 ];
 const ROUNDS = 30;
 
-/** What checking costs: one plugin at installation, and all nine again at every start of the host. */
+/** Measures verification time for one plugin at installation, and for all nine at host startup. */
 export async function verificationRows(): Promise<readonly BenchmarkRow[]> {
   // Comments of the size that real plugins have; incompressible enough not to flatter the archive.
   const padding = Array.from({ length: 60_000 }, (_, index) => String.fromCharCode(97 + ((index * 7919) % 26))).join(
@@ -57,7 +57,10 @@ export async function verificationRows(): Promise<readonly BenchmarkRow[]> {
     const load = median(loads);
     return [
       row('one plugin: digests, signature, statement', single / manifest.plugins.length, null),
-      row('nine plugins and runtime at load, from the anchor down', load, { words: 'below 50 ms', met: load < 50 }),
+      row('nine plugins and runtime at load, full chain from the trust root', load, {
+        words: 'below 50 ms',
+        met: load < 50,
+      }),
     ];
   } finally {
     rmSync(root, { recursive: true, force: true });
