@@ -200,7 +200,7 @@ describe('registration and slashing', () => {
 
   it.each([
     [{ stakeShare: 500_000 }, /sum/],
-    [{ stakeShare: 0, reputationShare: 800_000 }, /identities are free/],
+    [{ stakeShare: 0, reputationShare: 800_000 }, /stakeShare must be positive/],
     [{ cap: 0 }, /cap/],
     [{ minimumStake: 0n }, /minimumStake/],
     [{ initialReputation: 0.5 }, /initialReputation/],
