@@ -7,18 +7,18 @@ import type { Job } from './worker.ts';
 const WORKER = fileURLToPath(new URL('worker.ts', import.meta.url));
 
 const UNHURRIED = Number.MAX_SAFE_INTEGER;
-/** Seeds that a bug found by a look at the state must slip through, to show that the look is needed. */
+/** To show that a state check is needed, its bug must go undetected in this many ordinary runs. */
 const SEEDS_BESIDE_A_LOOK = 20;
 
 type Caught = Finding['caught'];
 
-/** What became of one planted bug. */
+/** The results for one planted bug. */
 export interface Verdict {
   readonly bug: PlantedBug;
   readonly finding: Finding;
-  /** What the code as it is shows on the same seeds: null when it is silent, as it must be. */
+  /** The violation that the unmodified code shows on the same seeds. It must be null. */
   readonly clean: Caught;
-  /** What still catches it on the same seeds when the check that caught it is switched off; null when it slips through. */
+  /** The violation found on the same seeds when the check that caught the bug is disabled. Null if there is none. */
   readonly without: Caught;
 }
 
@@ -26,14 +26,14 @@ export interface HuntOptions {
   readonly mechanism: string;
   readonly limits: SearchLimits;
   readonly jobs: number;
-  /** False leaves out the search without the check that found a bug. */
+  /** If false, skips the second search, in which the check that caught the bug is disabled. */
   readonly switchingOff?: boolean;
   readonly onFinding?: (bug: PlantedBug, finding: Finding) => void;
 }
 
 /**
- * Plants each bug in a process of its own and searches for it; then once more without the check that found it; then runs the
- * code as it is over the same seeds with the same options, where nothing may be found.
+ * Plants each bug in a separate process and searches for it. Then repeats the search without the check that caught it,
+ * and finally runs the unmodified code with the same seeds and options, which must pass.
  */
 export async function hunt(bugs: readonly PlantedBug[], options: HuntOptions): Promise<readonly Verdict[]> {
   const problems = bugs.map(anchorProblem).filter((problem) => problem !== null);
@@ -54,7 +54,7 @@ export async function hunt(bugs: readonly PlantedBug[], options: HuntOptions): P
   return found.map((one, i) => ({ ...one, without: without[i]!, clean: clean[i]! }));
 }
 
-/** Bugs with the same options share one search in the code as it is, as long as the longest of them. */
+/** Runs the unmodified code. Bugs with the same options share one search, which covers the seeds of all of them. */
 async function cleanRuns(
   found: readonly Pick<Verdict, 'bug' | 'finding'>[],
   { mechanism, jobs }: HuntOptions,
@@ -72,9 +72,12 @@ async function cleanRuns(
   return found.map(({ bug }) => results.get(bug) ?? null);
 }
 
-/** Runs one worker to its end; throws with what it wrote to stderr when it does not end well. */
+/**
+ * Runs a job in a worker process.
+ * @throws An error with the worker's stderr if it fails.
+ */
 export async function work(job: Job): Promise<readonly Finding[]> {
-  const name = job.bug?.id ?? 'the code as it is';
+  const name = job.bug?.id ?? 'unmodified code';
   const child = spawn(process.execPath, ['--disable-warning=ExperimentalWarning', WORKER, JSON.stringify(job)], {
     stdio: ['ignore', 'pipe', 'pipe'],
   });
@@ -82,7 +85,7 @@ export async function work(job: Job): Promise<readonly Finding[]> {
   let complaint = '';
   child.stdout.setEncoding('utf8').on('data', (text: string) => (output += text));
   child.stderr.setEncoding('utf8').on('data', (text: string) => (complaint += text));
-  // a bug that makes a step go round for ever never comes back to look at the clock
+  // A bug can make a step loop forever, in which case the worker never checks its own time limit.
   const most = job.searches.reduce((sum, { limits }) => sum + Math.min(limits.cpuSeconds, 600), 30);
   const timer = setTimeout(() => child.kill('SIGKILL'), 8 * most * 1000);
   const { promise, resolve, reject } = Promise.withResolvers<number | string>();
@@ -90,11 +93,12 @@ export async function work(job: Job): Promise<readonly Finding[]> {
   const status = await promise;
   clearTimeout(timer);
   if (status === 0) return JSON.parse(output) as readonly Finding[];
-  if (status === 'SIGKILL') throw new Error(`${name}: stopped after ${8 * most} s; a step may be going round for ever`);
-  throw new Error(`${name}: the search ended with ${status}\n${complaint.trim()}`);
+  if (status === 'SIGKILL')
+    throw new Error(`${name}: The search was killed after ${8 * most} s. A step may be in an infinite loop.`);
+  throw new Error(`${name}: The search exited with status ${status}.\n${complaint.trim()}`);
 }
 
-/** At most `jobs` at a time; results in the order of the list. */
+/** Maps over a list with at most `jobs` concurrent calls, preserving its order. */
 async function inParallel<T, R>(list: readonly T[], jobs: number, one: (item: T) => Promise<R>): Promise<R[]> {
   const results: R[] = [];
   let next = 0;

@@ -1,5 +1,5 @@
-// `npm run planted-bugs -- --mechanism raft`: puts deliberate bugs into the shipped code, one at a time, and shows that the
-// simulator's judges catch each within the limits while the code as it is stays silent on the same seeds.
+// Implements `npm run planted-bugs`, a mutation test of the simulator's checks. Each planted bug must be caught within
+// the limits, and the unmodified code must pass on the same seeds.
 import { parseArgs } from 'node:util';
 import { mechanismsWithBugs, plantedBugs } from './catalogue.ts';
 import { hunt, type Verdict } from './hunt.ts';
@@ -9,15 +9,15 @@ import { simulationOfMechanism } from '../sim/simulations.ts';
 
 const USAGE = `usage: npm run planted-bugs -- [--mechanism ID]... [options]
 
-  --mechanism ID   one mechanism (repeatable); default: all that have test/planted-bugs.yaml
-  --bug ID         one bug of it (repeatable)
-  --seeds N        seeds per bug at most (1000)
-  --seconds N      seconds of processor time per bug at most (60)
-  --jobs N         processes at a time (2)
-  --ledger         write what was found to planted-bugs.ledger.json beside the bugs, and the table of all mechanisms
+  --mechanism ID   mechanism to test, repeatable (default: all that have test/planted-bugs.yaml)
+  --bug ID         bug to plant, repeatable (default: all)
+  --seeds N        maximum seeds per bug (default: 1000)
+  --seconds N      maximum CPU seconds per bug (default: 60)
+  --jobs N         number of worker processes (default: 2)
+  --ledger         record the results in the mechanism's planted-bugs.ledger.json and in test/planted-bugs/ledger.md
 
-Ends with 0 when every bug is caught, the code as it is stays silent on the same seeds, and (all bugs of a mechanism searched)
-each of its invariants is needed: some bug slips through the same seeds without it. Else 1.
+Exits with 0 if every bug is caught and the unmodified code passes on the same seeds, and otherwise with 1. Without
+--bug, each of the mechanism's invariants must also be needed: some bug must go undetected when it is disabled.
 `;
 
 interface Options {
@@ -44,10 +44,11 @@ function parse(args: readonly string[]): Options | 'help' {
   });
   if (values.help) return 'help';
   const count = (key: 'seeds' | 'seconds' | 'jobs'): number => {
-    if (!/^[1-9]\d{0,8}$/.test(values[key])) throw new Error(`--${key} must be a whole number from 1`);
+    if (!/^[1-9]\d{0,8}$/.test(values[key])) throw new Error(`--${key} must be a positive integer.`);
     return Number(values[key]);
   };
-  if (values.ledger && values.bug !== undefined) throw new Error('--ledger needs all bugs of a mechanism, not --bug');
+  if (values.ledger && values.bug !== undefined)
+    throw new Error('--ledger cannot be combined with --bug, because it records all bugs of a mechanism.');
   return {
     ledger: values.ledger,
     mechanisms: values.mechanism ?? mechanismsWithBugs(),
@@ -62,7 +63,9 @@ function chosen(mechanism: string, ids: readonly string[]): readonly PlantedBug[
   const all = plantedBugs(mechanism);
   const unknown = ids.filter((id) => !all.some((bug) => bug.id === id));
   if (unknown.length > 0)
-    throw new Error(`${mechanism} has no bug ${unknown.join(', ')}; it has ${all.map((bug) => bug.id).join(', ')}`);
+    throw new Error(
+      `Mechanism "${mechanism}" has no planted bug ${unknown.join(', ')}. Its bugs are ${all.map((bug) => bug.id).join(', ')}.`,
+    );
   return ids.length === 0 ? all : all.filter((bug) => ids.includes(bug.id));
 }
 
@@ -100,14 +103,16 @@ function report(ledger: Ledger, verdicts: readonly Verdict[]): boolean {
   const { mechanism, mutants, caught, medianSeeds, neededChecks, decorative } = ledger;
   const loud = verdicts.filter(({ clean }) => clean !== null);
   for (const { bug, clean } of loud)
-    process.stdout.write(`  ${bug.id}: the code as it is fails too, with seed ${clean!.seed}: ${clean!.message}\n`);
+    process.stdout.write(`  ${bug.id}: The unmodified code also fails, with seed ${clean!.seed}: ${clean!.message}\n`);
   for (const [check, bug] of Object.entries(neededChecks))
-    process.stdout.write(`  without "${check}", ${bug} slips through\n`);
+    process.stdout.write(`  Without check "${check}", bug ${bug} goes undetected.\n`);
   for (const { bug, finding, without } of verdicts)
     if (without !== null)
-      process.stdout.write(`  without "${finding.caught!.check}", ${bug.id} is caught by "${without.check}"\n`);
-  for (const check of decorative) process.stdout.write(`  DECORATIVE: no planted bug needs "${check}"\n`);
-  process.stdout.write(`${mechanism}: ${mutants} mutants, ${caught} caught, median ${medianSeeds} seeds\n`);
+      process.stdout.write(
+        `  Without check "${finding.caught!.check}", bug ${bug.id} is caught by "${without.check}".\n`,
+      );
+  for (const check of decorative) process.stdout.write(`  UNNEEDED: No planted bug needs check "${check}".\n`);
+  process.stdout.write(`${mechanism}: ${mutants} planted bugs, ${caught} caught, median ${medianSeeds} seeds\n`);
   return caught === mutants && loud.length === 0 && decorative.length === 0;
 }
 

@@ -9,12 +9,12 @@ import {
   type StateCheck,
 } from '@hypersync/testkit/consensus';
 
-/** `run` of a planted bug: narrows the search, merged over the mechanism's `simulation`. */
+/** The `run` key of a planted bug. It narrows the search by overriding the mechanism's simulation options. */
 export interface RunOverrides {
   readonly nodes?: number;
   readonly members?: readonly { readonly id: string; readonly weight: number }[];
   readonly config?: Readonly<Record<string, unknown>>;
-  /** `own` is the attacker that the mechanism's simulation brings along. */
+  /** Attacker names. `own` is the mechanism's `ownAttacker`. */
   readonly attackers?: readonly (AttackerName | 'own')[];
   readonly faults?: FaultPlan | 'swarm' | 'none';
   readonly duration?: number;
@@ -23,7 +23,7 @@ export interface RunOverrides {
   readonly diskLatency?: readonly [number, number];
   readonly workload?: NonNullable<SimulationOptions['workload']>;
   readonly seal?: boolean;
-  /** Search every order of a small world instead of seeds. */
+  /** Runs the explorer on this scenario instead of simulating seeds. */
   readonly explorer?: {
     readonly nodes: number;
     readonly budget?: Readonly<Record<string, number>>;
@@ -33,7 +33,7 @@ export interface RunOverrides {
     readonly order?: 'any' | 'links' | 'prompt';
     readonly maxStates?: number;
   };
-  /** Look at the state of one mechanism instead of running seeds. */
+  /** Runs this state check instead of simulating seeds. */
   readonly check?: StateCheck;
 }
 
@@ -42,12 +42,14 @@ type Rule = (value: JsonValue) => string | null;
 
 const whole = (least: number): Rule => {
   return (value) =>
-    typeof value === 'number' && Number.isSafeInteger(value) && value >= least ? null : `a whole number from ${least}`;
+    typeof value === 'number' && Number.isSafeInteger(value) && value >= least
+      ? null
+      : `an integer of at least ${least}`;
 };
 const pair: Rule = (value) =>
   Array.isArray(value) && value.length === 2 && value.every((one) => whole(0)(one) === null)
     ? null
-    : 'two whole numbers [least, most]';
+    : 'two non-negative integers [min, max]';
 const oneOf = (names: readonly string[]): Rule => {
   return (value) => (typeof value === 'string' && names.includes(value) ? null : `one of ${names.join(', ')}`);
 };
@@ -55,7 +57,7 @@ const isMapping = (value: JsonValue): value is Readonly<Record<string, JsonValue
   typeof value === 'object' && value !== null && !Array.isArray(value);
 const listOf = (rule: Rule): Rule => {
   return (value) => {
-    if (!Array.isArray(value) || value.length === 0) return 'a list that is not empty';
+    if (!Array.isArray(value) || value.length === 0) return 'a non-empty list';
     const bad = value.map(rule).find((problem) => problem !== null);
     return bad === undefined ? null : `a list of: ${bad}`;
   };
@@ -72,7 +74,7 @@ const mapping = (rules: Readonly<Record<string, Rule>>): Rule => {
     return null;
   };
 };
-const number: Rule = (value) => (typeof value === 'number' && value >= 0 ? null : 'a number from 0');
+const number: Rule = (value) => (typeof value === 'number' && value >= 0 ? null : 'a non-negative number');
 const anyMapping: Rule = (value) => (isMapping(value) ? null : 'a mapping');
 const flag: Rule = (value) => (typeof value === 'boolean' ? null : 'true or false');
 const faults: Rule = (value) =>
@@ -82,7 +84,7 @@ const faults: Rule = (value) =>
 
 const RULES: Readonly<Record<keyof RunOverrides, Rule>> = {
   nodes: whole(1),
-  members: listOf(mapping({ id: (value) => (typeof value === 'string' ? null : 'a text'), weight: whole(1) })),
+  members: listOf(mapping({ id: (value) => (typeof value === 'string' ? null : 'a string'), weight: whole(1) })),
   config: anyMapping,
   attackers: listOf(oneOf([...Object.keys(ATTACKERS), 'own'])),
   faults,
@@ -115,28 +117,28 @@ const RULES: Readonly<Record<keyof RunOverrides, Rule>> = {
     }),
     proposers: listOf(whole(0)),
     timers: listOf(whole(0)),
-    atOnce: listOf((value) => (typeof value === 'string' ? null : 'a text')),
+    atOnce: listOf((value) => (typeof value === 'string' ? null : 'a string')),
     order: oneOf(['any', 'links', 'prompt']),
     maxStates: whole(1),
   }),
   check: oneOf(STATE_CHECKS),
 };
 
-/** Checks `run` key by key; what it returns may be used only when nothing was complained about. */
+/** Validates the `run` key, calling `complain` for each problem. The result is valid only if there was none. */
 export function parseRun(value: JsonValue, complain: Complain): RunOverrides {
   if (!isMapping(value)) {
-    complain('"run" must be a mapping');
+    complain('"run" must be a mapping.');
     return {};
   }
   for (const [key, one] of Object.entries(value)) {
     if (!Object.hasOwn(RULES, key)) {
-      complain(`"run" has no key "${key}"; there are ${Object.keys(RULES).join(', ')}`);
+      complain(`"run" has no key "${key}". Valid keys are ${Object.keys(RULES).join(', ')}.`);
       continue;
     }
     const problem = RULES[key as keyof RunOverrides](one);
-    if (problem !== null) complain(`"run.${key}" must be ${problem}`);
+    if (problem !== null) complain(`"run.${key}" must be ${problem}.`);
   }
   if (value['nodes'] !== undefined && value['members'] !== undefined)
-    complain('"run" gives both nodes and members; one of them says the size');
+    complain('"run" must not set both nodes and members.');
   return value;
 }

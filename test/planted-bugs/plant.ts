@@ -1,37 +1,44 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-// types only: a worker installs its hook before it loads anything of the mechanism
+// Import only types, because a worker must install its load hook before any mechanism code is loaded.
 import type { RunOverrides } from './overrides.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
-/** One deliberate fault in shipped code: `anchor` stands exactly once in `file` and is read as `replacement`. */
+/**
+ * A deliberate bug. `anchor` occurs exactly once in `file`, and is replaced by `replacement` when the file is loaded.
+ */
 export interface PlantedBug {
   readonly id: string;
-  /** Relative to the checkout, with `/`. */
+  /** The path relative to the repository root, with forward slashes. */
   readonly file: string;
   readonly anchor: string;
   readonly replacement: string;
-  /** Which real bug or warning it stands for, and what goes wrong. */
+  /** The real bug or published warning that this one reproduces, and its consequence. */
   readonly story: string;
   readonly run: RunOverrides;
 }
 
-/** Null when the anchor stands exactly once in the file as it is now; else what is wrong. */
+/** Returns null if the anchor occurs exactly once in the file, and otherwise an error message. */
 export function anchorProblem(bug: PlantedBug): string | null {
   const path = join(ROOT, bug.file);
-  if (!existsSync(path)) return `${bug.id}: there is no ${bug.file}`;
+  if (!existsSync(path)) return `${bug.id}: there is no file ${bug.file}.`;
   const count = readFileSync(path, 'utf8').split(bug.anchor).length - 1;
   if (count === 1) return null;
-  return `${bug.id}: the anchor stands ${count} times in ${bug.file}, it must stand there once`;
+  return `${bug.id}: The anchor occurs ${count} times in ${bug.file}, but must occur exactly once.`;
 }
 
-/** The source with the bug in it; throws unless the anchor stands there once. */
+/**
+ * Returns the source with the bug applied.
+ * @throws Unless the anchor occurs exactly once.
+ */
 export function plant(bug: PlantedBug, source: string): string {
   const parts = source.split(bug.anchor);
   if (parts.length !== 2)
-    throw new Error(`${bug.id}: the anchor stands ${parts.length - 1} times in ${bug.file}, it must stand there once`);
+    throw new Error(
+      `${bug.id}: The anchor occurs ${parts.length - 1} times in ${bug.file}, but must occur exactly once.`,
+    );
   return parts.join(bug.replacement);
 }
 

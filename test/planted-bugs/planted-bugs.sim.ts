@@ -4,11 +4,11 @@ import { mechanismsWithBugs, plantedBugs } from './catalogue.ts';
 import { hunt } from './hunt.ts';
 import { readLedger } from './ledger.ts';
 
-/** The whole search is a script (`npm run planted-bugs`); the quickest of a mechanism is searched here. */
+/** This test searches only for the bug that is caught fastest. `npm run planted-bugs` searches for all of them. */
 const BUGS_PER_MECHANISM = 1;
 const MECHANISMS = mechanismsWithBugs().filter((_, place) => IS_STRICT || place % 4 === 0);
 
-describe('planted bugs that are caught quickly are caught now, and the code as it is stays silent', () => {
+describe('the fastest planted bug is caught, and the unmodified code passes', () => {
   it.each(MECHANISMS)('%s', async (mechanism) => {
     const effort = new Map(readLedger(mechanism)?.bugs.map(({ id, seeds }) => [id, seeds]));
     const quickest = plantedBugs(mechanism)
@@ -23,8 +23,8 @@ describe('planted bugs that are caught quickly are caught now, and the code as i
     });
     expect(verdicts.length).toBeGreaterThan(0);
     for (const { bug, finding, clean } of verdicts) {
-      expect(finding.caught, `${bug.id} was not caught within ${finding.seeds} seeds`).not.toBeNull();
-      expect(clean, `the code as it is fails where ${bug.id} does`).toBeNull();
+      expect(finding.caught, `Bug ${bug.id} was not caught within ${finding.seeds} seeds.`).not.toBeNull();
+      expect(clean, `The unmodified code fails on the seeds that catch bug ${bug.id}.`).toBeNull();
     }
   });
 });

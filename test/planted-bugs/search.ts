@@ -13,39 +13,39 @@ import {
 } from '@hypersync/testkit/consensus';
 import type { RunOverrides } from './overrides.ts';
 
-/** How far a search may go. */
+/** The limits of one search. */
 export interface SearchLimits {
   readonly seeds: number;
   readonly cpuSeconds: number;
 }
 
-/** What to run, and which checks to do without (see `SimulationOptions.ignore`). */
+/** One search, with the checks to disable (see `SimulationOptions.ignore`). */
 export interface Search {
   readonly run: RunOverrides;
   readonly limits: SearchLimits;
   readonly ignore?: readonly string[];
 }
 
-/** What a search found; `seeds` were run in all, the last of them is the one that showed it. */
+/** The result of a search. `seeds` is the number of seeds run. If the bug was caught, the last seed caught it. */
 export interface Finding {
   readonly caught: {
-    /** `Violation.check`, or the name of the look at the state. */
+    /** `Violation.check`, or the name of the state check. */
     readonly check: string;
     readonly message: string;
     readonly seed: number;
   } | null;
   readonly seeds: number;
   readonly cpuSeconds: number;
-  /** Simulator events, or transitions of the explorer. */
+  /** The number of simulator events or explorer transitions. */
   readonly events: number;
 }
 
-/** The run of one seed: what the campaign draws for it, with the bug's own wishes over that. */
+/** Returns the options that `campaignRun` draws for a seed, with the bug's overrides applied. */
 export function runOf(simulation: ComplianceOptions, overrides: RunOverrides, seed: number): SimulationOptions {
   const { nodes, members, config, attackers, workload, explorer: _e, check: _c, ...rest } = overrides;
   const drawn = campaignRun(simulation, seed).options;
   const { nodes: _n, members: _m, attackers: drawnAttackers, ...base } = drawn;
-  // a size of the bug's own does not carry the attackers that were drawn for another one
+  // If the bug sets the cluster size, drop the attackers that were drawn for a different size.
   const isSized = nodes !== undefined || members !== undefined;
   const foes = attackers?.map((name) => attackerOf(simulation, name)) ?? (isSized ? undefined : drawnAttackers);
   return {
@@ -61,11 +61,11 @@ export function runOf(simulation: ComplianceOptions, overrides: RunOverrides, se
 function attackerOf({ ownAttacker, plugin }: ComplianceOptions, name: AttackerName | 'own'): Attacker {
   if (name !== 'own') return ATTACKERS[name];
   if (ownAttacker === undefined)
-    throw new Error(`the simulation of ${plugin.descriptor.id} has no attacker of its own`);
+    throw new Error(`The simulation options of mechanism "${plugin.descriptor.id}" have no ownAttacker.`);
   return ownAttacker;
 }
 
-/** The bug's own size, else what its attackers need, else what was drawn. */
+/** Returns the bug's cluster size, or else the size that its attackers require, or else the drawn size. */
 function sizeOf(
   simulation: ComplianceOptions,
   { nodes, members, attackers }: RunOverrides,
@@ -77,7 +77,7 @@ function sizeOf(
   return drawn.members === undefined ? { nodes: drawn.nodes! } : { members: drawn.members };
 }
 
-/** Runs seeds 1, 2, ... until one shows a violation or a limit is reached. */
+/** Runs seeds from 1 until one shows a violation or a limit is reached. */
 export function search(simulation: ComplianceOptions, { run, limits, ignore = [] }: Search): Finding {
   const start = process.cpuUsage();
   const spent = (): number => {

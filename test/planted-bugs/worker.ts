@@ -1,10 +1,10 @@
-// One search in a process of its own, since a module that was loaded with a bug stays loaded: `node worker.ts JOB`, the job
-// as JSON. The bug is put into the text as it is read, never on disk. Prints the findings as one line of JSON.
+// Usage: `node worker.ts JOB`, where JOB is JSON. Prints the findings as one line of JSON. Each bug needs its own
+// process, because a module cannot be unloaded. The bug is applied as the file is loaded and is never written to disk.
 import { registerHooks } from 'node:module';
 import { fileUrl, plant, type PlantedBug } from './plant.ts';
 import type { Finding, Search } from './search.ts';
 
-/** What a worker is asked to do: plant `bug` (null: the code as it is) and make these searches, in order. */
+/** A worker's job: plant `bug` (null for the unmodified code) and run the searches in order. */
 export interface Job {
   readonly mechanism: string;
   readonly bug: PlantedBug | null;
@@ -26,11 +26,11 @@ if (job.bug !== null) {
   });
 }
 
-// imported only now, so that the hook sees the files of mechanism and kit
+// Import these after registering the hook, so that it applies to the mechanism and its libraries.
 const { search } = await import('./search.ts');
 const { simulationOfMechanism } = await import('../sim/simulations.ts');
 const simulation = await simulationOfMechanism(job.mechanism);
-if (!planted) throw new Error(`${job.bug?.file ?? ''} is not loaded by the simulation of ${job.mechanism}`);
+if (!planted) throw new Error(`The simulation of mechanism "${job.mechanism}" does not load ${job.bug?.file ?? ''}.`);
 const findings: Finding[] = job.searches.map((one) => search(simulation, one));
 process.stdout.write(`${JSON.stringify(findings)}\n`);
 

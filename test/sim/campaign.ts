@@ -4,17 +4,17 @@ import { fileURLToPath } from 'node:url';
 import { addTotals, type CampaignTotals } from '@hypersync/testkit/consensus';
 
 const WORKER = fileURLToPath(new URL('worker.ts', import.meta.url));
-/** Seeds in one piece: enough that handing them over is nothing beside them, few enough that lanes stay even. */
+/** Seeds per chunk: enough to make the IPC overhead negligible, and few enough to balance the workers. */
 const MOST_SEEDS_AT_ONCE = 100;
 
-/** What one process simulates at a time. */
+/** A range of seeds that one worker process simulates. */
 export interface Range {
   readonly mechanism: string;
   readonly from: number;
   readonly seeds: number;
 }
 
-/** Processes that simulate, each one range after the other: to start one takes as long as some seeds. */
+/** A pool of worker processes. They are reused because starting one takes as long as simulating several seeds. */
 export class Simulators implements Disposable {
   readonly size: number;
   readonly #idle: ChildProcess[] = [];
@@ -29,7 +29,11 @@ export class Simulators implements Disposable {
     const { promise, resolve, reject } = Promise.withResolvers<CampaignTotals>();
     const { mechanism, from, seeds } = range;
     const ended = (why: unknown): void =>
-      reject(new Error(`${mechanism}, seeds ${from} to ${from + seeds - 1}: their process ended with ${String(why)}`));
+      reject(
+        new Error(
+          `The worker for mechanism "${mechanism}", seeds ${from} to ${from + seeds - 1}, exited with ${String(why)}.`,
+        ),
+      );
     child.once('error', ended).once('exit', ended);
     child.once('message', (totals) => resolve(totals as CampaignTotals));
     child.send(range);
@@ -48,7 +52,7 @@ export interface CampaignOptions extends Range {
   readonly onProgress?: (done: number) => void;
 }
 
-/** Runs the seeds in all simulators; the sum does not depend on how many they are. Ends early when a seed breaks a promise. */
+/** Distributes the seeds over the pool, and stops early on a violation. The totals do not depend on the pool size. */
 export async function campaign(simulators: Simulators, options: CampaignOptions): Promise<CampaignTotals> {
   const { mechanism, from, seeds } = options;
   const chunk = Math.min(MOST_SEEDS_AT_ONCE, Math.ceil(seeds / simulators.size));
@@ -67,11 +71,11 @@ export async function campaign(simulators: Simulators, options: CampaignOptions)
     }
   };
   await Promise.all(Array.from({ length: Math.min(simulators.size, starts.length) }, lane));
-  // chunks after one that broke may be missing
+  // Chunks after one with a violation may be missing.
   return parts.filter((part) => part !== undefined).reduce((sum, part) => addTotals(sum, part));
 }
 
-/** One hash over the hashes of all seeds, in order. */
+/** Hashes the trace hashes of all seeds, in order. */
 export function hashOf(totals: Pick<CampaignTotals, 'hashes'>): string {
   return createHash('sha256').update(totals.hashes.join('\n')).digest('hex');
 }

@@ -13,11 +13,14 @@ const CHANGES = 4;
 const FACTORS = [0.01, 0.1, 0.25, 0.5, 2, 4, 10, 100];
 const SMALL = [0, 1, 2];
 
-/** Whatever a plugin accepts, it must be right with. How soon it answers is the operator's choice, so nobody is held to that here. */
-describe('configurations that nobody tried', () => {
+/**
+ * A plugin must be safe with every configuration that it accepts. Liveness is not checked, because it depends on the
+ * timeouts.
+ */
+describe('extreme configurations', () => {
   const { mechanisms } = loadCatalog();
 
-  it.each(simulatedMechanisms())('%s keeps its promises with all that it accepts', async (id) => {
+  it.each(simulatedMechanisms())('%s is safe with configurations that it accepts', async (id) => {
     const simulation = await simulationOfMechanism(id);
     const { defaults } = mechanisms.find((mechanism) => mechanism.id === id)!;
     let decisions = 0;
@@ -35,7 +38,7 @@ describe('configurations that nobody tried', () => {
   });
 });
 
-/** So many times one of the numbers becomes far larger or smaller, each time within what the plugin accepts. */
+/** Makes `CHANGES` large random changes to numeric settings, keeping only changes that the plugin accepts. */
 function drawConfig(plugin: MechanismPlugin, usual: Config, nodes: number, random: Prng): Config {
   const numbers = Object.keys(usual).filter((key) => typeof usual[key] === 'number');
   let config = usual;

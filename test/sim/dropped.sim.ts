@@ -6,7 +6,9 @@ import { simulationOfMechanism } from './simulations.ts';
 
 const value = encodeMutation({ type: 'g-counter', action: 'add', amount: 1 });
 
-/** `counter`: its name in the status. Proof of stake has no epoch on the wire: there the signature does not hold. */
+/**
+ * `counter` is the key in `status.detail`. Proof-of-stake messages carry no epoch, so there the signature check fails.
+ */
 const CASES: readonly { mechanism: string; counter: string; op: Op }[] = [
   { mechanism: 'paxos', counter: 'dropped', op: { kind: 'append', value } },
   { mechanism: 'crdt', counter: 'malformed', op: { kind: 'mutate', key: 'k', value } },
@@ -18,7 +20,7 @@ describe.for(CASES)('$mechanism', async ({ mechanism, counter, op }) => {
   const { plugin } = await simulationOfMechanism(mechanism);
   const clusterOf = (epoch: number) => new Cluster(plugin, ['a', 'b', 'c', 'd'], { epoch, clockError: 5000 });
 
-  /** The first that b tells a once it has been given an operation. */
+  /** Returns the first message that node b sends to node a after a proposal. */
   function messageOf(epoch: number): Uint8Array {
     const cluster = clusterOf(epoch);
     cluster.log = [];
@@ -34,15 +36,15 @@ describe.for(CASES)('$mechanism', async ({ mechanism, counter, op }) => {
     return cluster.site('a').mechanism.status().detail[counter];
   }
 
-  it('does not count a good message as dropped', () => {
+  it('does not count a valid message as dropped', () => {
     expect(countAfter(messageOf(1))).toBe(0);
   });
 
-  it('counts a message that cannot be read', () => {
+  it('counts a malformed message', () => {
     expect(countAfter(messageOf(1).subarray(0, -1))).toBe(1);
   });
 
-  it('counts a message of another epoch', () => {
+  it('counts a message from another epoch', () => {
     expect(countAfter(messageOf(2))).toBe(1);
   });
 });

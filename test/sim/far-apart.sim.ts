@@ -3,14 +3,14 @@ import { simulate } from '@hypersync/testkit/consensus';
 import { describe, expect, it } from 'vitest';
 import { simulatedMechanisms, simulationOfMechanism } from './simulations.ts';
 
-/** Between continents, over links of 10 Mbit/s that lose messages, while members come and go. */
+/** Intercontinental links with 10 Mbit/s. The faults add message loss and a long absence of one member. */
 const FAR_APART = { latency: [80_000, 100_000], bandwidth: 1_250_000, duration: 10_000_000 } as const;
 const TROUBLE = { loss: 0.3, absence: 0.5 };
 
-describe('far apart, with the defaults that are shipped', () => {
+describe('wide-area network with the default settings', () => {
   const { mechanisms } = loadCatalog();
 
-  it.each(simulatedMechanisms())('%s serves, and brings everybody up to date', async (id) => {
+  it.each(simulatedMechanisms())('%s serves requests and brings every node up to date', async (id) => {
     const { plugin, workload, invariants, space } = await simulationOfMechanism(id);
     const { defaults: config, profile } = mechanisms.find((mechanism) => mechanism.id === id)!;
     for (const seed of [1, 2, 3]) {

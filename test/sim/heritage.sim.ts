@@ -10,13 +10,13 @@ import vectorClock from '@hypersync/mechanism-vector-clock';
 import { Cluster } from '@hypersync/testkit/log-cluster';
 
 const PLUGINS = [quorum, vectorClock, crdt, gossip, merkleTree] as readonly MechanismPlugin[];
-/** They keep several values of a key. */
+/** The mechanisms that keep several values per key. */
 const KEEPS_SIBLINGS: readonly string[] = ['vector-clock', 'gossip'];
 const BEFORE = ['n1', 'n2', 'n3'];
-/** One stays, two are new. */
+/** The members of the next epoch: one continuing member and two new ones. */
 const AFTER = ['m0', 'm9', 'n2'];
 
-/** Sets `key` as a driver does that knows nothing of the mechanism. */
+/** Returns the mechanism's operation for setting `key` to `value`. */
 function write({ descriptor: { id } }: MechanismPlugin, key: string, value: Uint8Array): Op {
   if (id === 'quorum') return { kind: 'write', key, value };
   if (id === 'vector-clock') return { kind: 'put', key, value, context: null };
@@ -29,13 +29,14 @@ function levelOf({ descriptor }: MechanismPlugin): ReadLevel {
   return descriptor.reads[0]!;
 }
 
-/** What a client at that member is shown under the key, in hex. */
+/** Reads a key at a member and returns the values in hex. */
 function read(plugin: MechanismPlugin, cluster: Cluster<never>, id: string, key: string): readonly string[] {
   const ticket = cluster.read(id, key, levelOf(plugin));
   const answer = (): unknown => cluster.site(id).outcomes.get(ticket);
   cluster.until(() => answer() !== undefined);
   const outcome = cluster.site(id).outcomes.get(ticket)!;
-  if (outcome.kind !== 'values') throw new Error(`no values of ${key}: ${JSON.stringify(outcome)}`);
+  if (outcome.kind !== 'values')
+    throw new Error(`The read of key "${key}" returned no values: ${JSON.stringify(outcome)}`);
   if (plugin !== crdt) return outcome.values.map(toHex);
   return outcome.values.map((bytes) => {
     const value = decodeValue(bytes);
@@ -58,7 +59,7 @@ function begin(plugin: MechanismPlugin, inheritance: Inheritance): Cluster<never
 
 const hex = (entries: readonly KeyedValues[]) => entries.map(({ key, values }) => [key, values.map(toHex)] as const);
 
-/** What a mechanism shows of what it is given by key. */
+/** Returns what a mechanism should read back after importing these entries. */
 function kept({ descriptor }: MechanismPlugin, entries: readonly KeyedValues[]) {
   return hex(entries).map(([key, values]) => {
     return [key, KEEPS_SIBLINGS.includes(descriptor.id) ? values : values.slice(-1)] as const;
@@ -70,13 +71,13 @@ const writes = fc.array(
     at: fc.constantFrom(...BEFORE),
     key: fc.constantFrom('value', 'k', 'ключ', 'n1', 'x'.repeat(240)),
     value: fc.uint8Array({ maxLength: 6 }),
-    /** Before the others hear of it. */
+    /** If true, the next write happens before this one has been replicated. */
     alone: fc.boolean(),
   }),
   { minLength: 1, maxLength: 8 },
 );
 
-/** An epoch of that mechanism with these writes, to its end; what each member leaves. */
+/** Runs an epoch with these writes, seals it, and returns each member's final state. */
 function epochWith(plugin: MechanismPlugin, drawn: typeof writes extends fc.Arbitrary<infer T> ? T : never) {
   const cluster = new Cluster<never>(plugin as MechanismPlugin<never>, BEFORE);
   for (const { at, key, value, alone } of drawn) {
@@ -87,8 +88,8 @@ function epochWith(plugin: MechanismPlugin, drawn: typeof writes extends fc.Arbi
   return seal(cluster, 2);
 }
 
-describe.each(PLUGINS.map((plugin) => [plugin.descriptor.id, plugin] as const))('an epoch of %s', (_, from) => {
-  it('leaves its values to every mechanism, with other members', () => {
+describe.each(PLUGINS.map((plugin) => [plugin.descriptor.id, plugin] as const))('state transfer with %s', (_, from) => {
+  it('transfers its values to every mechanism, with different members', () => {
     fc.assert(
       fc.property(writes, (drawn) => {
         const states = epochWith(from, drawn);
@@ -114,7 +115,7 @@ describe.each(PLUGINS.map((plugin) => [plugin.descriptor.id, plugin] as const))(
     );
   });
 
-  it('is begun with any inheritance, and covers it with its first writes, also across crashes', () => {
+  it('overwrites imported values with its first writes, also across crashes', () => {
     const old = Uint8Array.of(1);
     const entries = ['a', 'value'].map((key) => ({ key, values: [old, old] }));
     const next = begin(from, { kind: 'keyed', entries });
@@ -133,7 +134,7 @@ describe.each(PLUGINS.map((plugin) => [plugin.descriptor.id, plugin] as const))(
     }
   });
 
-  it('is not begun with bytes that are not of its own', () => {
+  it("rejects another mechanism's state and malformed state", () => {
     const { entries, image } = from.heritage!;
     const init = { self: 'm0', members: [{ id: 'm0', weight: 1 }], epoch: 2, seed: 1, now: 0, config: {}, applied: 0 };
     const isRefused = (state: Uint8Array): boolean =>
@@ -148,17 +149,17 @@ describe.each(PLUGINS.map((plugin) => [plugin.descriptor.id, plugin] as const))(
     fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 200 }), damaged), (bytes) => {
         const image = isRefused(bytes) ? null : from.heritage!.image({ kind: 'own', state: bytes }, init)!;
-        if (image !== null) from.create(init, image); // what is taken over can be gone on with
+        if (image !== null) from.create(init, image); // Any state that is accepted must be usable.
       }),
       { numRuns: 500 },
     );
   });
 
-  it('ends without a member who is lost, all the same while that one goes on writing', () => {
+  it('seals without a lost member, even if that member keeps writing', () => {
     const others = ['n1', 'n2', 'n3'];
     const step = fc.record({
       at: fc.constantFrom('n1', 'n2', 'n4', 'n4'),
-      /** Who hears the lost one for a while. */
+      /** The members that receive messages from the lost member during this step. */
       hears: fc.subarray(others),
       micros: fc.integer({ min: 1, max: 60_000 }),
     });
@@ -179,14 +180,14 @@ describe.each(PLUGINS.map((plugin) => [plugin.descriptor.id, plugin] as const))(
         for (const one of after) live(one);
         cluster.until(() => others.every((id) => cluster.site(id).sealed !== null));
         const states = others.map((id) => toHex(cluster.site(id).sealed!.state));
-        // Of registers, members may keep different writes that nobody was told had succeeded.
+        // Register replicas may differ in writes that were never acknowledged.
         if (from !== quorum) expect(new Set(states).size).toBe(1);
       }),
       { numRuns: 60 },
     );
   });
 
-  it('takes no key twice, and neither keys nor values that are too long', () => {
+  it('rejects duplicate keys and oversized keys or values', () => {
     const init = { self: 'm0', members: [{ id: 'm0', weight: 1 }], epoch: 2, seed: 1, now: 0, config: {}, applied: 0 };
     const image = (...entries: KeyedValues[]) => from.heritage!.image({ kind: 'keyed', entries }, init);
     const values = [new Uint8Array(LIMITS.proposalBytes)];

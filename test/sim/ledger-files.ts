@@ -1,19 +1,22 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { mechanismPath, simulatedMechanisms } from './simulations.ts';
 
-/** The lines of a page over the ledgers of all mechanisms. */
+/** Formats the lines of a summary page from the results of all mechanisms. */
 type Render<Ledger> = (ledgers: readonly (readonly [mechanism: string, ledger: Ledger])[]) => readonly string[];
 
 /**
- * What long searches of one kind leave behind: a file in each mechanism's room, and a page over all of them in this folder.
- * Nothing in them depends on the machine: the same code gives the same ledger.
+ * The recorded results of one kind of long search: a JSON file per mechanism and a summary page in this directory. The
+ * results depend only on the code, not on the machine.
  */
 export class LedgerFiles<Ledger> {
   readonly #name: string;
   readonly #render: Render<Ledger>;
   readonly page: URL;
 
-  /** `name`: of the file in a mechanism's `test/`. `page`: of the page. */
+  /**
+   * @param name The name of the JSON file in each mechanism's `test/` directory.
+   * @param page The file name of the summary page.
+   */
   constructor(name: string, page: string, render: Render<Ledger>) {
     this.#name = name;
     this.#render = render;
@@ -24,7 +27,7 @@ export class LedgerFiles<Ledger> {
     return mechanismPath(mechanism, 'test', this.#name);
   }
 
-  /** Null when no long search of this mechanism was committed yet. */
+  /** Reads a mechanism's recorded results. Returns null if there are none. */
   read(mechanism: string): Ledger | null {
     const path = this.#path(mechanism);
     return existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as Ledger) : null;
@@ -35,7 +38,7 @@ export class LedgerFiles<Ledger> {
     writeFileSync(this.page, this.text());
   }
 
-  /** What the page has to say. */
+  /** Returns the content of the summary page. */
   text(): string {
     const ledgers = simulatedMechanisms().flatMap((mechanism) => {
       const ledger = this.read(mechanism);

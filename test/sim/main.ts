@@ -1,5 +1,5 @@
-// `npm run sim -- --mechanism raft --seeds 10000`: a long search through seeds. Each draws a cluster size, a mix of faults, attackers
-// within the declared bound and sealing; every promise of the mechanism's class and every invariant of its own is held.
+// Implements `npm run sim`, which simulates many seeds and checks each mechanism's guarantee and invariants. A seed
+// determines the cluster size, the faults, the attackers and whether the epoch is sealed.
 import { parseArgs } from 'node:util';
 import { campaignRun, simulate, unmet, type CampaignTotals } from '@hypersync/testkit/consensus';
 import { campaign, hashOf, Simulators } from './campaign.ts';
@@ -8,18 +8,18 @@ import { simulatedMechanisms, simulationOfMechanism } from './simulations.ts';
 
 const USAGE = `usage: npm run sim -- [--mechanism ID]... [options]
 
-  --mechanism ID  one mechanism (repeatable); default: all
-  --seeds N       how many seeds (1000)
-  --from N        the first one (1)
-  --jobs N        processes at a time (2)
-  --hash-only     print one line: mechanism, seeds, hash over all traces; for comparing two machines or two versions of Node
-  --ledger        write what was done to simulation.ledger.json of the mechanism, and the table of all mechanisms
+  --mechanism ID  mechanism to simulate, repeatable (default: all)
+  --seeds N       number of seeds (default: 1000)
+  --from N        first seed (default: 1)
+  --jobs N        number of worker processes (default: 2)
+  --hash-only     print only the mechanism, seeds and hash of all traces, to compare machines or Node versions
+  --ledger        record the results in the mechanism's simulation.ledger.json and in test/sim/ledger.md
 
-Ends with 0 when no promise was broken and, from 500 seeds on, every kind of fault happened and every situation worth meeting was
-met. A broken promise is told as a story, with the fewest faults that show it and the command that replays it.
+Exits with 0 if no violation is found. A search of 500 or more seeds must also reach every fault kind and coverage
+goal. A violation is reported with a shrunk execution trace and a command that replays it.
 `;
 
-/** From so many seeds on, what was never met rejects the search. */
+/** A search with at least this many seeds fails if it misses a fault kind or a coverage goal. */
 const COVERAGE_FROM = 500;
 
 interface Options {
@@ -46,7 +46,7 @@ function parse(args: readonly string[]): Options | 'help' {
   });
   if (values.help) return 'help';
   const count = (key: 'seeds' | 'from' | 'jobs'): number => {
-    if (!/^[1-9]\d{0,8}$/.test(values[key])) throw new Error(`--${key} must be a whole number from 1`);
+    if (!/^[1-9]\d{0,8}$/.test(values[key])) throw new Error(`--${key} must be a positive integer.`);
     return Number(values[key]);
   };
   return {
@@ -72,7 +72,9 @@ async function search(mechanism: string, options: Options, simulators: Simulator
     const { seed } = totals.broken;
     const replay = (again: number): string => `npm run sim -- --mechanism ${mechanism} --from ${again} --seeds 1`;
     simulate({ ...campaignRun(simulation, seed).options, replay });
-    throw new Error(`seed ${seed} failed in its own process and passes here: ${totals.broken.violation.message}`);
+    throw new Error(
+      `Seed ${seed} failed in a worker process but passed when replayed: ${totals.broken.violation.message}`,
+    );
   }
   if (hashOnly) {
     process.stdout.write(`${mechanism} ${from}..${from + seeds - 1} ${hashOf(totals)}\n`);
@@ -80,9 +82,12 @@ async function search(mechanism: string, options: Options, simulators: Simulator
   }
   printTotals(mechanism, from, totals, (performance.now() - start) / 1000);
   const missing = unmet(simulation, totals);
-  if (missing.length > 0) process.stdout.write(`  never met: ${missing.join(', ')}\n`);
+  if (missing.length > 0) process.stdout.write(`  never reached: ${missing.join(', ')}\n`);
   const rejected = missing.length > 0 && seeds >= COVERAGE_FROM;
-  if (rejected) process.stdout.write(`  rejected: a search that never met them proves nothing about them\n`);
+  if (rejected)
+    process.stdout.write(
+      `  FAILED: A search of ${COVERAGE_FROM} or more seeds must reach every fault kind and coverage goal.\n`,
+    );
   if (options.ledger && !rejected) seedLedgers.write(mechanism, ledgerOf(mechanism, from, totals));
   return !rejected;
 }
@@ -97,12 +102,12 @@ function printTotals(mechanism: string, from: number, totals: CampaignTotals, se
   const numbers = [events, decisions, acknowledged].map((one) => one.toLocaleString('en'));
   process.stdout.write(
     [
-      `${mechanism}: seeds ${from} to ${from + seeds - 1}, no promise broken`,
+      `${mechanism}: seeds ${from} to ${from + seeds - 1}, no violations`,
       `  ${numbers[0]} events, ${numbers[1]} decisions, ${numbers[2]} acknowledged; ${seconds.toFixed(1)} s, ${rate} events/s`,
-      `  mixes: ${counts(totals.mixes)}`,
+      `  runs per fault mix: ${counts(totals.mixes)}`,
       `  faults: ${counts(totals.faults)}`,
-      `  runs that met: ${counts(totals.coverage)}`,
-      `  hash over all traces: ${hashOf(totals)}`,
+      `  runs per coverage goal: ${counts(totals.coverage)}`,
+      `  hash of all traces: ${hashOf(totals)}`,
       '',
     ].join('\n'),
   );

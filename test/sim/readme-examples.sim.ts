@@ -7,10 +7,10 @@ function blocksOf(readme: string, language: string): string[] {
   return [...readme.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\`$`, 'gms'))].map(([, text]) => text!);
 }
 
-it.each(simulatedMechanisms())('the example in the README of %s runs, and prints what is shown', (mechanism) => {
+it.each(simulatedMechanisms())('the README example of %s runs and prints the documented output', (mechanism) => {
   const readme = readFileSync(mechanismPath(mechanism, 'README.md'), 'utf8');
   const programs = blocksOf(readme, 'ts');
-  // A second block would be one that nobody runs.
+  // A second block would be untested.
   expect(programs).toHaveLength(1);
   expect(programs[0]).toContain(`from '@hypersync/mechanism-${mechanism}'`);
   const { status, stdout, stderr } = spawnSync(process.execPath, ['--input-type=module-typescript'], {

@@ -5,12 +5,12 @@ import type { ComplianceOptions } from '@hypersync/testkit/consensus';
 
 const MECHANISMS = fileURLToPath(new URL('../../packages/mechanisms', import.meta.url));
 
-/** A file or folder of a mechanism's room. */
+/** Returns a path under packages/mechanisms. */
 export function mechanismPath(...rest: string[]): string {
   return join(MECHANISMS, ...rest);
 }
 
-/** Mechanisms that say how they are simulated, sorted. */
+/** Returns the ids of the mechanisms that have a test/simulation.ts, sorted. */
 export function simulatedMechanisms(): string[] {
   return readdirSync(MECHANISMS)
     .filter((id) => existsSync(simulationPath(id)))
@@ -21,11 +21,13 @@ function simulationPath(mechanism: string): string {
   return mechanismPath(mechanism, 'test', 'simulation.ts');
 }
 
-/** The mechanism's own description of how to simulate it, as its compliance suite uses it. */
+/** Loads a mechanism's simulation options, which its compliance suite also uses. */
 export async function simulationOfMechanism(mechanism: string): Promise<ComplianceOptions> {
   const path = simulationPath(mechanism);
   if (!existsSync(path))
-    throw new Error(`there is no simulation of "${mechanism}"; there are ${simulatedMechanisms().join(', ')}`);
+    throw new Error(
+      `Mechanism "${mechanism}" has no simulation. These mechanisms have one: ${simulatedMechanisms().join(', ')}.`,
+    );
   const { simulation } = (await import(pathToFileURL(path).href)) as { readonly simulation: ComplianceOptions };
   return simulation;
 }

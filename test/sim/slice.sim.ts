@@ -4,16 +4,19 @@ import { seedLedgers } from './ledger.ts';
 import { simulatedMechanisms, simulationOfMechanism } from './simulations.ts';
 import { worldsOf } from './worlds.ts';
 
-/** Not the seeds of the compliance suites. */
+/** The first seed, chosen to avoid the seeds of the compliance suites. */
 const FROM = 1_000_000;
-/** Signatures and more nodes make Byzantine runs the dearer ones, geometry the dearest. */
+/**
+ * Seeds per mechanism. Byzantine runs are slower because of signatures and larger clusters, and geometric runs are
+ * slowest.
+ */
 const SEEDS = { crash: 6, byzantine: 2, approximate: 1 } as const;
 
 const rows: string[] = [];
 const struck = new Set<string>();
 
-describe('a slice of the long search', () => {
-  it.each(simulatedMechanisms())('%s keeps its promises', async (mechanism) => {
+describe('a sample of the long searches', () => {
+  it.each(simulatedMechanisms())('%s has no violations', async (mechanism) => {
     const simulation = await simulationOfMechanism(mechanism);
     const { guarantee, faults: bounds } = simulation.plugin.descriptor;
     const seeds = SEEDS[guarantee === 'approximate' ? guarantee : bounds.model];
@@ -28,24 +31,21 @@ describe('a slice of the long search', () => {
     rows.push(`${mechanism.padEnd(24)}${numbers.join('')}`);
   });
 
-  it.each(simulatedMechanisms())(
-    '%s gives the trace that another process wrote into the ledger of its long search',
-    async (mechanism) => {
-      const ledger = seedLedgers.read(mechanism);
-      const { hashes } = runCampaign(await simulationOfMechanism(mechanism), ledger?.from ?? 1, 1);
-      const searches = `npm run sim, explore, fuzz, planted-bugs, each with -- --mechanism ${mechanism} --ledger`;
-      expect(hashes, `the protocol has changed since the last long search: ${searches}`).toEqual([ledger?.first]);
-    },
-  );
+  it.each(simulatedMechanisms())('%s reproduces the trace hash recorded by its last long search', async (mechanism) => {
+    const ledger = seedLedgers.read(mechanism);
+    const { hashes } = runCampaign(await simulationOfMechanism(mechanism), ledger?.from ?? 1, 1);
+    const searches = `npm run sim, explore, fuzz and planted-bugs, each with -- --mechanism ${mechanism} --ledger`;
+    expect(hashes, `The protocol has changed since the last long search. Rerun ${searches}`).toEqual([ledger?.first]);
+  });
 
-  it.each(simulatedMechanisms())('%s keeps its promises in the first of its small worlds', async (mechanism) => {
+  it.each(simulatedMechanisms())('%s has no violations in its first explorer scenario', async (mechanism) => {
     const simulation = await simulationOfMechanism(mechanism);
     const { states, violation } = explore({ ...worldOf(simulation, worldsOf(simulation)[0]!), maxStates: 1000 });
     expect(violation, violation?.path.join('; ')).toBeNull();
     expect(states).toBeGreaterThan(100);
   });
 
-  it('met every kind of fault', () => {
+  it('injected every kind of fault', () => {
     expect(FAULT_KINDS.filter((kind) => !struck.has(kind))).toEqual([]);
   });
 

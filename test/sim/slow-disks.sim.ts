@@ -6,8 +6,8 @@ import { simulatedMechanisms, simulationOfMechanism } from './simulations.ts';
 const SEEDS = IS_STRICT ? 20 : 4;
 
 /**
- * Far slower than the time-outs, so that much is said, repeated and asked for before it is durable, and then the power goes.
- * Nobody can be live with such a disk; nobody may break a promise either.
+ * Disks much slower than the timeouts, so that many messages are sent and retried before a write is durable, combined
+ * with frequent crashes. No mechanism can stay live here, but all must stay safe.
  */
 const SLOW_DISKS = {
   diskLatency: [20_000, 300_000],
@@ -16,8 +16,8 @@ const SLOW_DISKS = {
   ignore: ['liveness'],
 } as const;
 
-describe('disks slower than the time-outs, and the power goes again and again', () => {
-  it.each(simulatedMechanisms())('%s stands by all that it ever said', async (id) => {
+describe('disks slower than the timeouts, with repeated power cuts', () => {
+  it.each(simulatedMechanisms())('%s stays safe', async (id) => {
     const simulation = await simulationOfMechanism(id);
     let cuts = 0;
     for (let seed = 1; seed <= SEEDS; seed++) {

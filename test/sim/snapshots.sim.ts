@@ -5,19 +5,19 @@ import { simulatedMechanisms, simulationOfMechanism } from './simulations.ts';
 
 const IDS = ['n1', 'n2', 'n3', 'n4'];
 const OPERATIONS = 2400;
-/** At a time, so that no mechanism turns them away. */
+/** Proposals per batch, few enough that no mechanism rejects them as overloaded. */
 const TOGETHER = 50;
 const VALUE = new Uint8Array(3);
 
 const plugins = await Promise.all(simulatedMechanisms().map(async (id) => (await simulationOfMechanism(id)).plugin));
-/** Those whose members sign snapshots. */
+/** The mechanisms whose members sign snapshots. */
 const signing = plugins.filter(
   ({ descriptor }) => descriptor.capabilities.snapshot === 'log' && descriptor.faults.model === 'byzantine',
 );
 
 /**
- * Members make the same snapshot from different places: some when the log has grown further, one after a restart, and all from
- * whatever savepoint they have. Three of four have to sign the same bytes.
+ * Members take a snapshot of the same index in different situations: after the log has grown further, after a restart,
+ * and from different savepoints. Three of the four must still sign identical bytes.
  */
 describe('snapshots after thousands of decisions', () => {
   it.each(signing.map((plugin) => [plugin.descriptor.id, plugin] as const))('%s', (_, plugin) => {
@@ -39,7 +39,7 @@ describe('snapshots after thousands of decisions', () => {
     for (let decided = 0; decided < OPERATIONS; decided += TOGETHER) {
       decide(decided);
       if (decided < OPERATIONS / 2) continue;
-      // Within the newest block: also, once, within the one that follows a savepoint.
+      // The index is inside the newest block, which in one iteration is the block after a savepoint.
       const index = decided + 7;
       compact(['n1', 'n2'], index);
       if (decided === OPERATIONS / 2) {

@@ -1,4 +1,4 @@
-// Simulates the ranges of seeds that its parent sends, and answers each with the totals; ends when the parent lets go.
+// Simulates each range of seeds that the parent sends and replies with the totals. Exits when the parent disconnects.
 import { runCampaign } from '@hypersync/testkit/consensus';
 import type { Range } from './campaign.ts';
 import { simulationOfMechanism } from './simulations.ts';

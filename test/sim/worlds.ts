@@ -2,7 +2,7 @@ import type { ComplianceOptions, SmallWorld } from '@hypersync/testkit/consensus
 
 const NOTHING = { proposals: 0, timeouts: 0 } as const;
 
-/** A client asks somebody else than the leader, who tells one or two what it tells nobody else. */
+/** Scenarios in which a client proposes to a follower, and the leader sends one or two conflicting messages. */
 const LYING_LEADER: readonly SmallWorld[] = [1, 2].map((lies) => ({
   nodes: 4,
   order: 'prompt',
@@ -11,9 +11,9 @@ const LYING_LEADER: readonly SmallWorld[] = [1, 2].map((lies) => ({
 }));
 
 /**
- * What `npm run explore` searches through: the mechanism's own worlds, or a few things at a time. Three nodes that only crash: every
- * order, as far as links keep theirs. One decision of four nodes that may lie takes so many messages that only deviations from the
- * usual order are tried, but each to the end.
+ * Returns the scenarios for `npm run explore`: the mechanism's own, or else a default set. With three crash-tolerant
+ * nodes, the defaults include all orders that FIFO links allow. A decision among four Byzantine nodes takes too many
+ * messages for that, so only bounded deviations from the sending order are explored.
  */
 export function worldsOf({ plugin, worlds }: ComplianceOptions): readonly SmallWorld[] {
   if (worlds !== undefined) return worlds;

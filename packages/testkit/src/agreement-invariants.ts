@@ -1,13 +1,17 @@
 import { AgreementSeries, type AgreementProtocol } from '@hypersync/consensus-kit';
 import type { Invariant, NodeView } from './simulator/options.ts';
 
-/** Agreements that are remembered; a node that lags further behind is not looked at. */
+/** Number of recent agreements that are tracked. A node that lags further behind is not checked. */
 const REMEMBERED = 100;
 
-/** What to say of one agreement on the node that just changed; null when all is well. */
+/** Checks one agreement on the node that has just stepped. Returns a violation message, or null. */
 type AgreementLook<P, M> = (memory: M, protocol: P, node: NodeView, nodes: readonly NodeView[]) => string | null;
 
-/** Looks at every agreement of a series that a node's step may have moved; each agreement has a memory of its own. */
+/**
+ * Returns a factory for invariants over an `AgreementSeries`. After each step, `look` is called for every agreement
+ * that the step may have advanced. Each agreement has its own state, created by `fresh`.
+ * @param isOurs Selects the agreement protocol that the invariants apply to.
+ */
 export function ofAgreements<P extends AgreementProtocol>(
   isOurs: (protocol: AgreementProtocol | null) => protocol is P,
 ): <M>(name: string, fresh: () => M, look: AgreementLook<P, M>) => Invariant {
@@ -27,7 +31,7 @@ export function ofAgreements<P extends AgreementProtocol>(
           const memory = memories.get(number) ?? fresh();
           memories.set(number, memory);
           const problem = look(memory, protocol, changed, nodes);
-          if (problem !== null) return `agreement ${number}: ${problem}`;
+          if (problem !== null) return `Agreement ${number}: ${problem}`;
         }
         return null;
       };

@@ -1,11 +1,11 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
-/** Lets go of everything that nobody holds, so that what is in use can be read off `process.memoryUsage()`. */
+/** Forces a garbage collection, so that `process.memoryUsage()` reports only live memory. */
 export function collectGarbage(): void {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
-  // Else every realm of the process would have it from now on, those of confined plugins too, which then refuse to load.
+  // Otherwise every new VM context would get a `gc` global, and sandboxed plugins would fail to load.
   setFlagsFromString('--no-expose-gc');
   collect();
 }

@@ -1,4 +1,7 @@
-/** @file The judge of mechanisms: deterministic simulator, compliance suite, attackers, linearizability checker. No vendor, no registry. */
+/**
+ * @file Tools for testing a mechanism: deterministic simulator, compliance suite, explorer, attackers and
+ * linearizability checker. This entry point does not load the fake vendor or registry.
+ */
 export { convictedBy, endEpoch } from './clusters/convictions.ts';
 export { runSimulation, simulate } from './simulator/simulate.ts';
 export {

@@ -1,4 +1,4 @@
-/** @file Everything that tests share: the deterministic simulator, compliance suites, attackers, linearizability checker, fake vendor. */
+/** @file Everything in `consensus.ts`, plus the fake vendor, registry and disks for testing installation. */
 export * from './fakes/vendor-index.ts';
 export { faultyDisk, Killed, type DiskFault, type FaultyDisk } from './fakes/faulty-disk.ts';
 export { memoryLockFiles, MemoryDisk, type Survival } from './fakes/memory-disk.ts';

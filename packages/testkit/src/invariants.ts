@@ -1,7 +1,7 @@
 import { decodeConvictions } from '@hypersync/governance';
 import type { Invariant, NodeView } from './simulator/options.ts';
 
-/** At most one node ever has this role in one term (Raft's election safety, and its like). */
+/** Returns an invariant that at most one node has `role` in any term, like Raft's election safety. */
 export function oneLeaderPerTerm(role: string): Invariant {
   return {
     name: `one ${role} per term`,
@@ -12,7 +12,7 @@ export function oneLeaderPerTerm(role: string): Invariant {
         const { term } = changed.status;
         const holder = holders.get(term);
         if (holder !== undefined && holder !== changed.id)
-          return `${holder} and ${changed.id} are both ${role} in term ${term}`;
+          return `Nodes "${holder}" and "${changed.id}" are both ${role} in term ${term}.`;
         holders.set(term, changed.id);
         return null;
       };
@@ -20,7 +20,11 @@ export function oneLeaderPerTerm(role: string): Invariant {
   };
 }
 
-/** A number of `status` (`term`, or a key of `detail`) never goes back; with `acrossRestarts`, not even through a crash. */
+/**
+ * Returns an invariant that a number in a node's status never decreases while the node runs. With `acrossRestarts`, it
+ * must not decrease across a crash either.
+ * @param what `term`, or a key of `status.detail`.
+ */
 export function neverDecreases(what: string, options: { acrossRestarts?: boolean } = {}): Invariant {
   return {
     name: `${what} never decreases`,
@@ -34,14 +38,14 @@ export function neverDecreases(what: string, options: { acrossRestarts?: boolean
         const comparable =
           before !== undefined && (options.acrossRestarts === true || before.incarnation === changed.incarnation);
         return comparable && value < before.value
-          ? `${changed.id}: ${what} went from ${before.value} to ${value}`
+          ? `On node "${changed.id}", ${what} decreased from ${before.value} to ${value}.`
           : null;
       };
     },
   };
 }
 
-/** On every node, at every moment, the numbers are in this order: each at most the next. */
+/** Returns an invariant that the named status numbers are in non-decreasing order on every node. */
 export function ordered(...names: readonly string[]): Invariant {
   return {
     name: names.join(' <= '),
@@ -49,14 +53,17 @@ export function ordered(...names: readonly string[]): Invariant {
       for (let i = 1; i < names.length; i++) {
         const [low, high] = [numberOf(changed, names[i - 1]!), numberOf(changed, names[i]!)];
         if (low !== null && high !== null && low > high)
-          return `${changed.id}: ${names[i - 1]} is ${low}, ${names[i]} is ${high}`;
+          return `On node "${changed.id}", ${names[i - 1]} is ${low} but ${names[i]} is ${high}.`;
       }
       return null;
     },
   };
 }
 
-/** Whom the log convicts at the end of the epoch is the same on all honest nodes, and nobody honest is among them. */
+/**
+ * Returns an invariant that all honest nodes seal the epoch with the same list of members proven faulty, and that the
+ * list contains no honest node.
+ */
 export function convictionsAgree(): Invariant {
   return {
     name: 'convictions are equal, and of nobody honest',
@@ -65,12 +72,15 @@ export function convictionsAgree(): Invariant {
       return (nodes, { id, sealed }) => {
         if (sealed === null) return null;
         const convicted = decodeConvictions(sealed.state)?.map(({ member }) => member);
-        if (convicted === undefined) return `${id} hands over what nobody can read`;
+        if (convicted === undefined)
+          return `Node "${id}" sealed the epoch with a list of faulty members that cannot be decoded.`;
         const victim = nodes.find((node) => convicted.includes(node.id));
-        if (victim !== undefined) return `${id} convicts ${victim.id}`;
+        if (victim !== undefined) return `Node "${id}" lists the honest node "${victim.id}" as proven faulty.`;
         const names = convicted.join(' ');
         first ??= { id, names };
-        return first.names === names ? null : `${id} convicts "${names}", ${first.id} "${first.names}"`;
+        return first.names === names
+          ? null
+          : `Node "${id}" lists [${names}] as proven faulty, but node "${first.id}" lists [${first.names}].`;
       };
     },
   };

@@ -1,32 +1,34 @@
 import { searchOrder, type Model } from './lincheck/search.ts';
 import type { HistoryEntry } from './simulator/options.ts';
 
-/** A sequential specification over states as texts. */
+/** A sequential specification whose states are strings. */
 export type SequentialModel = Model<CheckedOperation, string>;
 
+/** An operation as passed to a `SequentialModel`. */
 export interface CheckedOperation {
   readonly id: number;
   readonly kind: 'write' | 'read';
   readonly values: readonly string[];
   readonly call: number;
-  /** Infinity: no answer; it may take effect at any later time, or never. */
+  /** Infinity if the operation never returned. It may then take effect at any later time, or never. */
   readonly return: number;
 }
 
+/** The result of `checkLinearizable`. */
 export type LinearizabilityVerdict =
   | { readonly ok: true }
   | {
       readonly ok: false;
       readonly key: string;
       readonly explanation: string;
-      /** The search was too large and ended without a verdict. */
+      /** True if the search reached its limit without a verdict. */
       readonly gaveUp: boolean;
     };
 
-/** States that one search may visit; a history of a few concurrent clients needs thousands. */
+/** The default limit on search states per key. A history with a few concurrent clients needs some thousands. */
 const MOST_STATES = 2_000_000;
 
-/** A register: a read sees the last write, or nothing before the first. */
+/** The specification of a register. A read returns the last written value, or nothing before the first write. */
 export const REGISTER: SequentialModel = {
   initial: '',
   step(state, { kind, values }) {
@@ -36,8 +38,8 @@ export const REGISTER: SequentialModel = {
 };
 
 /**
- * Is there one order of all operations of each key that respects real time and the model? Keys are judged apart, since
- * linearizability is local (Herlihy, Wing 1990). Failed operations and unanswered reads have no effect and are left out.
+ * Checks whether a history is linearizable with respect to `model`. Each key is checked separately, because
+ * linearizability is local (Herlihy and Wing 1990). Failed operations and reads that never returned are ignored.
  */
 export function checkLinearizable(
   history: readonly HistoryEntry[],
@@ -58,7 +60,12 @@ export function checkLinearizable(
     }));
     const { verdict, order } = searchOrder(operations, model, { mostStates });
     if (verdict === 'gave-up')
-      return { ok: false, key, gaveUp: true, explanation: `${key}: no verdict within ${mostStates} states` };
+      return {
+        ok: false,
+        key,
+        gaveUp: true,
+        explanation: `The search for key "${key}" reached no verdict within ${mostStates} states.`,
+      };
     if (verdict === 'none') {
       const ids = order.map((position) => operations[position]!.id);
       return { ok: false, key, gaveUp: false, explanation: explain(key, operations, ids) };
@@ -67,18 +74,24 @@ export function checkLinearizable(
   return { ok: true };
 }
 
-/** A register write that nobody read and nobody heard of need not have happened; dropping it keeps the search small. */
+/**
+ * Drops register writes that never returned and were never read. They may not have happened, and only enlarge the
+ * search.
+ */
 function withoutUnseenWrites(entries: readonly HistoryEntry[]): readonly HistoryEntry[] {
   const seen = new Set(entries.filter((entry) => entry.kind === 'read').map((entry) => entry.values[0]));
   return entries.filter((entry) => entry.return !== null || seen.has(entry.values[0]));
 }
 
-/** Writes, and reads that promise the latest value. */
+/**
+ * Returns true for operations that must be linearizable: writes, reads through the log, and `linearizable` or `lease`
+ * reads.
+ */
 export function isStrong(entry: Pick<HistoryEntry, 'level'>): boolean {
   return entry.level === null || entry.level === 'linearizable' || entry.level === 'lease';
 }
 
-/** The first operations that fit in no order, with what was known by then, as a table of intervals. */
+/** Describes the first operation that could not be ordered, and lists the operations that overlap it. */
 function explain(key: string, operations: readonly CheckedOperation[], ordered: readonly number[]): string {
   const placed = new Set(ordered);
   const open = operations.filter((operation) => !placed.has(operation.id)).toSorted((a, b) => a.return - b.return);
@@ -93,5 +106,5 @@ function explain(key: string, operations: readonly CheckedOperation[], ordered: 
     return `  ${mark} ${operation.kind} ${operation.values.join(', ') || 'nothing'} (operation ${operation.id}) in [${operation.call}, ${end}] us`;
   });
   const tail = ordered.slice(-8).join(', ');
-  return `no order of the operations on ${key} explains what clients saw. Longest order found ends with operations ${tail || 'none'}; operation ${first.id} fits nowhere:\n${lines.join('\n')}`;
+  return `The operations on key "${key}" are not linearizable. The longest valid order ends with operations ${tail || 'none'}, and operation ${first.id} cannot come next:\n${lines.join('\n')}`;
 }

@@ -2,26 +2,29 @@ import { describe, expect, it } from 'vitest';
 import { Prng } from '@hypersync/consensus-kit';
 import { randomBytes } from './attackers/attackers.ts';
 
-/** How the messages of a mechanism are written and read. */
+/** A mechanism's message codec, as input to `messageCodecTests`. */
 export interface MessageCodec<M extends { readonly t: string }> {
-  /** Draws many messages, each with a natural number, and calls back with them: `fc.assert(fc.property(message, fc.nat(), holds))`. */
+  /**
+   * Calls `holds` with many generated messages, each with a natural number. For example:
+   * `fc.assert(fc.property(message, fc.nat(), holds))`.
+   */
   forEach(holds: (message: M, n: number) => void): void;
   readonly encode: (message: M) => Uint8Array;
-  /** Null for what is no message. */
+  /** Returns null for bytes that are not a valid message. */
   readonly decode: (bytes: Uint8Array) => M | null;
   readonly describe: (bytes: Uint8Array) => string;
-  /** What else reads bytes from outside. */
+  /** Other functions that parse untrusted bytes. */
   readonly readers: readonly ((bytes: Uint8Array) => unknown)[];
 }
 
 const NOISE = 2000;
 
-/** Registers what holds for messages of any mechanism: one encoding each, nothing else is read, and no bytes make a reader throw. */
+/** Registers Vitest tests that a codec round-trips, rejects truncated and extended messages, and never throws. */
 export function messageCodecTests<M extends { readonly t: string }>(codec: MessageCodec<M>): void {
   const { encode, decode, readers } = codec;
 
-  describe('what travels', () => {
-    it('reads back as it was written, byte for byte', () => {
+  describe('message codec', () => {
+    it('round-trips every message byte for byte', () => {
       codec.forEach((message) => {
         const bytes = encode(message);
         const read = decode(bytes);
@@ -31,7 +34,7 @@ export function messageCodecTests<M extends { readonly t: string }>(codec: Messa
       });
     });
 
-    it('cut short, or with something behind it, is not read', () => {
+    it('rejects truncated messages and trailing bytes', () => {
       codec.forEach((message, cut) => {
         const bytes = encode(message);
         expect(decode(bytes.subarray(0, cut % bytes.length))).toBeNull();
@@ -39,7 +42,7 @@ export function messageCodecTests<M extends { readonly t: string }>(codec: Messa
       });
     });
 
-    it('no bytes make a reader throw', () => {
+    it('never throws on random bytes', () => {
       const random = new Prng(1);
       for (let i = 0; i < NOISE; i++) {
         const bytes = randomBytes(random);

@@ -53,7 +53,7 @@ describe('accounts of more than the tolerated faulty nodes', () => {
   });
 
   it('are wrong when nobody is convicted, or too few, or somebody honest', () => {
-    expect(accountsOf({ plugin: accusing([]) }, [1]).problem).toMatch(/of 4 nodes nobody is proved guilty/);
+    expect(accountsOf({ plugin: accusing([]) }, [1]).problem).toMatch(/of the 4 nodes were proven faulty: none/);
     const one = accusing(attacked.guilty.slice(0, 1));
     expect(accountsOf({ plugin: one }, [1]).problem).toMatch(/of 4 nodes n\d is proved guilty/);
     expect(accountsOf({ plugin: one, namesAfterFork: 'some' }, [1]).problem).toBeNull();

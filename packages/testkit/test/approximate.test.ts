@@ -55,7 +55,7 @@ describe('the judge of approximate agreement', () => {
     judge.deliver(w.b, output(2, 1.5, 1));
     expect(judge.unsettled()).toBeNull();
     (w.world as { now: number }).now += 1_000_000;
-    expect(judge.unsettled()).toBe('a has delivered neither agreement 2 nor a later one');
+    expect(judge.unsettled()).toBe('Node "a" has not delivered agreement 2 or a later one.');
     judge.deliver(w.b, output(3, 1.5, 1));
     judge.deliver(w.a, output(3, 1.5, 1));
     const read = w.wish(judge, { kind: 'read', level: 'eventual' });

@@ -21,7 +21,7 @@ describe('the bad patterns of causal memory', () => {
     expect(memory.read(ALICE, 'k', [])).toBeNull();
     written(memory, ALICE, 'a1');
     expect(memory.read(BOB, 'k', [])).toBeNull(); // Bob knows of nothing
-    expect(memory.read(ALICE, 'k', [])).toContain('nothing is read');
+    expect(memory.read(ALICE, 'k', [])).toContain('returned nothing');
     expect(memory.read(ALICE, 'j', [])).toBeNull();
   });
 
@@ -32,7 +32,7 @@ describe('the bad patterns of causal memory', () => {
     written(memory, BOB, 'b1', { a: 1 });
     expect(memory.read(ALICE, 'k', ['a1'])).toBeNull(); // not yet heard of b1
     expect(memory.read(ALICE, 'k', ['b1'])).toBeNull();
-    expect(memory.read(ALICE, 'k', ['a1'])).toContain('only what came before');
+    expect(memory.read(ALICE, 'k', ['a1'])).toContain('only values older than');
   });
 
   it('WriteCORead: a value beside the one that replaced it', () => {

@@ -64,7 +64,7 @@ describe('a driver holds a mechanism to its contract', () => {
     [
       'throwing',
       'contract',
-      /n\d threw in step: Error: oops/,
+      /"n\d" threw in step: Error: oops/,
       () => {
         throw new Error('oops');
       },
@@ -81,7 +81,7 @@ describe('a driver holds a mechanism to its contract', () => {
     [
       'persists out of order',
       'contract',
-      /out of the order of their tokens/,
+      /out of token order/,
       (effects) =>
         effects.persist.length === 0
           ? effects
@@ -105,7 +105,7 @@ describe('a driver holds a mechanism to its contract', () => {
     [
       'a gate on nothing',
       'contract',
-      /gates a message on token 12345/,
+      /made a message wait for token 12345/,
       (effects) => ({
         ...effects,
         send: effects.send.map((one) => ({ ...one, after: 12_345 })),
@@ -114,7 +114,7 @@ describe('a driver holds a mechanism to its contract', () => {
     [
       'a message to itself',
       'contract',
-      /sends to n\d, which is no other member/,
+      /sent a message to "n\d", which is not another member/,
       (effects, _, self) => ({
         ...effects,
         send: effects.send.map((one) => ({ ...one, to: self })),
@@ -123,7 +123,7 @@ describe('a driver holds a mechanism to its contract', () => {
     [
       'a message to a stranger',
       'contract',
-      /sends to nobody/,
+      /sent a message to "nobody"/,
       (effects) => ({
         ...effects,
         send: effects.send.map((one) => ({ ...one, to: 'nobody' })),
@@ -132,7 +132,7 @@ describe('a driver holds a mechanism to its contract', () => {
     [
       'proof against an honest node',
       'accountability',
-      /claims proof of lying against the honest n2/,
+      /claims proof of lying against the honest node "n2"/,
       (effects) => ({
         ...effects,
         evidence: [{ culprit: 'n2', kind: 'lying', provable: true, proof: new Uint8Array(0) }],
@@ -141,7 +141,7 @@ describe('a driver holds a mechanism to its contract', () => {
     [
       'an answer to nobody',
       'ticket',
-      /ticket 424242, which is not open/,
+      /ticket 424242, which is not pending/,
       (effects) => ({
         ...effects,
         resolve: [{ ticket: 424_242, outcome: { kind: 'unknown' } }],
@@ -150,7 +150,7 @@ describe('a driver holds a mechanism to its contract', () => {
     [
       'values for a proposal',
       'contract',
-      /answered the proposal \d+ with values/,
+      /answered proposal \d+ with values/,
       instead({ kind: 'values', position, values: [] }, 'committed'),
     ],
     [
@@ -180,14 +180,17 @@ describe('a driver holds a mechanism to its contract', () => {
       (effects) => effects,
       () => 1.5,
     );
-    expect(violationOf(plugin)).toMatchObject({ kind: 'contract', message: expect.stringMatching(/wants time 1.5/) });
+    expect(violationOf(plugin)).toMatchObject({
+      kind: 'contract',
+      message: expect.stringMatching(/reports the deadline 1.5/),
+    });
   });
 
   it('a flood', () => {
     const echo: Spoil = (effects) => ({ ...effects, send: [{ to: 'all', bytes: new Uint8Array(1), lane: 'control' }] });
     expect(violationOf(spoiled(echo), { maxEvents: 20_000 })).toMatchObject({
       kind: 'liveness',
-      message: expect.stringMatching(/floods/),
+      message: expect.stringMatching(/flooding/),
     });
   });
 
@@ -195,7 +198,8 @@ describe('a driver holds a mechanism to its contract', () => {
     const deaf = spoiled((effects) => ({ ...effects, send: [] }));
     expect(violationOf(deaf)).toMatchObject({
       kind: 'liveness',
-      message: '2.0 s after the faults ended (serving): no write through n1, n2, n3 was acknowledged',
+      message:
+        'The cluster did not recover within 2.0 s (phase serving). These nodes acknowledged no write: n1, n2, n3.',
     });
   });
 });
@@ -235,7 +239,7 @@ describe('sealing', () => {
     [
       'different places',
       'agreement',
-      /sealed at .*n\d at/,
+      /sealed at .*"n\d" at/,
       withSeal((self) => sealed([7, 7, 7], self === 'n1' ? 1 : 2)),
     ],
     [
@@ -250,7 +254,7 @@ describe('sealing', () => {
     [
       'values as the answer to a stop',
       'contract',
-      /answered a stop with values/,
+      /answered a stop request with values/,
       spoiled((effects, inputs) =>
         isStop(inputs)
           ? {
@@ -263,7 +267,7 @@ describe('sealing', () => {
     [
       'a delivery afterwards',
       'order',
-      /delivered after it had sealed/,
+      /delivered a decision after it had sealed/,
       withSeal(
         () => sealed(),
         (effects) => ({

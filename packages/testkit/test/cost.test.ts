@@ -39,7 +39,7 @@ describe('declared cost', () => {
       return { ...effects, send: [...effects.send, ...more] };
     });
     expect(costProblem({ duration: 1_000_000, plugin }, 3)).toMatch(
-      /messages per write with 3 nodes, .* with 7: more than O\(n\)/,
+      /messages per write with 3 nodes and .* with 7, which exceeds O\(n\)/,
     );
   });
 
@@ -49,7 +49,7 @@ describe('declared cost', () => {
       return { ...effects, send: [...effects.send, ...more] };
     });
     expect(costProblem({ duration: 1_000_000, plugin, costSlack: 3 }, 3)).toMatch(
-      /bytes per write with 3 nodes, .* with 7: more than O\(n\)/,
+      /bytes per write with 3 nodes and .* with 7, which exceeds O\(n\)/,
     );
     expect(costProblem({ duration: 1_000_000, plugin, costSlack: 3, byteCost: 'O(n^3)' }, 3)).toBeNull();
   });

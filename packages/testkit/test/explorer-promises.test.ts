@@ -53,7 +53,7 @@ describe('causal', () => {
       return () => promises.judge('n1', 0, answering<'causal'>(input.ticket, { kind: 'values', position, values }));
     };
     expect(read(2)).not.toThrow();
-    expect(read(1, 2)).toThrow('another one had replaced');
+    expect(read(1, 2)).toThrow('a write that replaced it');
     expect(read()).toThrow('without proposal 2');
   });
 });
@@ -79,7 +79,7 @@ describe('convergent', () => {
       return promises.judge('n1', 0, answering(ticket, { kind: 'values', position: position('a', 1), values }));
     };
     read(1);
-    expect(() => read(2)).toThrow('where [01] was read');
+    expect(() => read(2)).toThrow('returned [01]');
     promises.propose(0);
     promises.judge('n1', 0, delivering(position('a', 1), Uint8Array.of(1)));
     expect(() => promises.judge('n1', 0, delivering(position('a', 1), Uint8Array.of(1)))).toThrow('twice');

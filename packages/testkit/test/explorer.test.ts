@@ -28,11 +28,11 @@ describe('the explorer', () => {
 
   it('holds states to rules of the mechanism', () => {
     const way = wayTo({ timeouts: 0 }, (node) => node.status?.detail['pending'] !== 0);
-    expect(way).toEqual(['start', 'a client proposes to n1']);
+    expect(way).toEqual(['start', 'a client proposes to node n1']);
   });
 
   it('branches on crashes, losses and time-outs as far as the budget goes', () => {
-    expect(wayTo({ crashes: 1, timeouts: 0 }, (node) => node.incarnation > 1)).toEqual(['start', 'n1 crashes']);
+    expect(wayTo({ crashes: 1, timeouts: 0 }, (node) => node.incarnation > 1)).toEqual(['start', 'node n1 crashes']);
     expect(wayTo({ timeouts: 1, proposals: 0 }, (node) => node.mechanism!.nextDeadline()! > 30_000)).toHaveLength(2);
     const lossless = explore({ plugin: toySynod(), nodes: 2, proposers: [0], budget: { timeouts: 0 } });
     const lossy = explore({ plugin: toySynod(), nodes: 2, proposers: [0], budget: { timeouts: 0, losses: 1 } });
@@ -62,7 +62,9 @@ describe('the explorer', () => {
     expect(search(0)).toMatchObject({ complete: true, violation: null });
     const { violation } = search(1);
     expect(violation?.kind).toBe('agreement');
-    expect(violation!.path.filter((action) => action.startsWith('lie from n1'))).toHaveLength(1);
+    expect(
+      violation!.path.filter((action) => action.startsWith('deliver a conflicting message from node n1')),
+    ).toHaveLength(1);
   });
 
   it('lets nothing become durable by itself while a crash may still come', () => {
@@ -80,7 +82,7 @@ describe('the explorer', () => {
     expect(prompt).toMatchObject({ complete: true, granted: 2, violation: null });
     const { violation } = explore({ ...world, budget: { proposals: 2, timeouts: 0, late: 1 } });
     expect(violation?.kind).toBe('agreement');
-    expect(violation!.path.filter((action) => action.startsWith('be late'))).toHaveLength(1);
+    expect(violation!.path.filter((action) => action.startsWith('delay a message'))).toHaveLength(1);
   });
 
   it('stops at its limit and says that it has not seen everything', () => {

@@ -25,7 +25,7 @@ describe('a long feed of bad messages', () => {
 
   it('finds what throws', () => {
     expect(fuzz({ plugin: toySynod('throws-on-garbage') }, 3000, 1).problem).toMatch(
-      /^0x[0-9a-f]* from \w+ made it throw: /,
+      /^Message 0x[0-9a-f]* from node "\w+" caused an exception: /,
     );
   });
 
@@ -36,7 +36,9 @@ describe('a long feed of bad messages', () => {
       for (const input of inputs) if (input.t === 'message') kept.push(new Uint8Array(20_000).fill(input.bytes.length));
       return step(now, inputs);
     });
-    expect(fuzz({ plugin: hoard }, 1000, 1, limits).problem).toMatch(/^1000 bad messages made it keep \d+ bytes more$/);
+    expect(fuzz({ plugin: hoard }, 1000, 1, limits).problem).toMatch(
+      /^Memory use grew by \d+ bytes after 1000 fuzzed messages\.$/,
+    );
   });
 
   it('finds what takes long', () => {
@@ -48,6 +50,6 @@ describe('a long feed of bad messages', () => {
       }
       return step(now, inputs);
     });
-    expect(fuzz({ plugin: slow }, 3000, 1, { step: 350_000 }).problem).toMatch(/bytes\) took \d+ ms$/);
+    expect(fuzz({ plugin: slow }, 3000, 1, { step: 350_000 }).problem).toMatch(/bytes\) took \d+ ms\.$/);
   });
 });

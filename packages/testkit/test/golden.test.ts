@@ -48,19 +48,19 @@ describe('a golden script', () => {
   });
 
   it.each([
-    ['fly n1', 'toy.txt:3: no command "fly"; there are cluster, propose'],
-    ['propose n9 "a"', 'toy.txt:3: no node n9; there are n1, n2, n3'],
-    ['deliver n1-n2', '"n1-n2" is no link; write n1->n2'],
-    ['advance 3', '"3" is no time; write 150ms'],
-    ['propose n1 "a', 'toy.txt:3: a " is not closed'],
-    ['show some', 'show takes all or outcomes'],
-    ['cluster n1 n2 n3 colour=red', 'cannot make this cluster'],
+    ['fly n1', 'toy.txt:3: There is no command "fly". The commands are cluster, propose'],
+    ['propose n9 "a"', 'toy.txt:3: There is no node "n9". The nodes are n1, n2, n3'],
+    ['deliver n1-n2', '"n1-n2" is not a link. Use the form n1->n2'],
+    ['advance 3', '"3" is not a duration. Use a form such as 150ms'],
+    ['propose n1 "a', 'toy.txt:3: A quotation mark is not closed'],
+    ['show some', 'show command takes "all" or "outcomes"'],
+    ['cluster n1 n2 n3 colour=red', 'has no nodes or an invalid configuration'],
   ])('says where it cannot be run: %s', (command, message) => {
     expect(() => replay('cluster n1 n2 n3', '', command)).toThrow(message);
   });
 
   it('begins with a cluster', () => {
-    expect(() => replay('propose n1 "a"')).toThrow('begin with `cluster');
+    expect(() => replay('propose n1 "a"')).toThrow('must begin with a cluster command');
   });
 });
 

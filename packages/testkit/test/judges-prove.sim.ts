@@ -69,7 +69,7 @@ describe('every planted bug is caught by a run or by a look at its state', () =>
 
   it('fingerprint-without-waiting', () => {
     const problem = fingerprintProblem(capture({ plugin: toySynod('fingerprint-without-waiting') }, 3, 11));
-    expect(problem).toMatch(/leaves out what a step changed .*propose/);
+    expect(problem).toMatch(/omits state that a step changed .*propose/);
   });
 
   it('leaves no bug out', () => {

@@ -246,7 +246,7 @@ describe('causal', () => {
 
   it('says who lacks what', () => {
     judge.deliver(w.a, decision(put(), at('a', 1)));
-    expect(judge.unsettled()).toBe('b has not delivered a:1');
+    expect(judge.unsettled()).toBe('Node "b" has not delivered event a:1.');
   });
 
   it('a new incarnation may deliver again', () => {
@@ -358,7 +358,7 @@ describe('convergent', () => {
     const one = w.wish(judge, {});
     judge.committed(one, w.a, at('', {}));
     judge.deliver(w.a, decision(one, at('', {})));
-    expect(judge.unsettled()).toBe('b has not delivered the acknowledged value 0');
+    expect(judge.unsettled()).toBe('Node "b" has not delivered the acknowledged value 0.');
     judge.deliver(w.b, decision(one, at('', {})));
     expect(judge.unsettled()).toBeNull();
   });

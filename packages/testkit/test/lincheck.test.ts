@@ -282,15 +282,15 @@ describe('a counterexample', () => {
     const { counterexample } = checkHistory(parsed(history), NEVER);
     expect(drawCounterexample(counterexample!)).toBe(
       [
-        'key "x": no order of these operations explains what clients saw',
+        'These operations on key "x" are not linearizable:',
         '',
         '  client 0   |- write 1 -|',
         '  client 1                 |------------ write 2 ------------?',
         '  client 2                   |- read -> 2 -|',
         '  client 3                                   |- read -> 1 -|',
         '',
-        'the longest order that works: write 1 (line 1), then write 2 (line 2), then read -> 2 (line 3)',
-        'then read -> 1 of client 3 (line 4) fits nowhere: the state is 2',
+        'Longest valid order: write 1 (line 1), then write 2 (line 2), then read -> 2 (line 3).',
+        'Operation read -> 1 of client 3 (line 4) cannot come next, because the state is 2.',
       ].join('\n'),
     );
   });
@@ -308,17 +308,17 @@ describe('lines that are no operation', () => {
 
   it.each([
     ['{', 'HS-1003', 'line 3'],
-    ['[1]', 'HS-2105', 'line 3: must be an object'],
+    ['[1]', 'HS-2105', 'line 3: The line must be a JSON object'],
     ['{"op":"jump","call":0,"return":1}', 'HS-2105', '"op" must be one of read, get'],
     ['{"op":"read","call":"0","return":1}', 'HS-2105', '"call" must be a number'],
     ['{"op":"read","call":0,"return":"1"}', 'HS-2105', '"return" must be a number'],
     ['{"op":"read","call":2,"return":1}', 'HS-2105', '"return" is before "call"'],
-    ['{"op":"write","value":1,"call":0}', 'HS-2105', 'has no "return"'],
-    ['{"op":"write","call":0,"return":1}', 'HS-2105', '"value" is missing'],
-    ['{"op":"cas","value":1,"call":0,"return":1}', 'HS-2105', '"from" is missing'],
+    ['{"op":"write","value":1,"call":0}', 'HS-2105', '"return" is missing'],
+    ['{"op":"write","call":0,"return":1}', 'HS-2105', '"value" is required'],
+    ['{"op":"cas","value":1,"call":0,"return":1}', 'HS-2105', '"from" is required'],
     ['{"op":"read","call":0,"return":1,"info":"yes"}', 'HS-2105', '"info" and "fail"'],
     ['{"op":"read","call":0,"return":1,"key":[]}', 'HS-2105', '"key" must be'],
-    ['{"op":"read","call":0,"return":1,"time":3}', 'HS-2105', 'the key "time" is not known'],
+    ['{"op":"read","call":0,"return":1,"time":3}', 'HS-2105', 'The key "time" is unknown'],
     ['{"op":"read","op":"write","call":0}', 'HS-1003', 'line 3'],
     ['{"op":"read","call":0,"return":1,"output":[[[[[[[[[1]]]]]]]]]}', 'HS-1008', 'line 3'],
   ])('%s', (line, code, message) => {
@@ -329,7 +329,7 @@ describe('lines that are no operation', () => {
   it('and histories or lines beyond the limits', () => {
     expect(failure(`"${'x'.repeat(LIMITS.historyLineBytes)}"`).code).toBe('HS-1008');
     const huge = { length: LIMITS.historyBytes + 1 } as unknown as Uint8Array;
-    expect(() => parseHistory(huge)).toThrow(/bytes, more than/);
+    expect(() => parseHistory(huge)).toThrow(/bytes, which exceeds/);
   });
 
   it('never anything but an error of ours, whatever the bytes', () => {
@@ -378,7 +378,7 @@ describe('hypersync-lincheck', () => {
     const { code, out } = run(['history.jsonl'], broken);
     expect([code, out]).toEqual([
       65,
-      expect.stringContaining('read -> null of client 1 (line 2) fits nowhere: the state is 1'),
+      expect.stringContaining('read -> null of client 1 (line 2) cannot come next, because the state is 1'),
     ]);
   });
 

@@ -184,7 +184,7 @@ describe('bad histories', () => {
   ])('%s', (_, rows) => {
     const verdict = checkLinearizable(history(...rows));
     expect(verdict.ok).toBe(false);
-    expect(verdict.ok ? '' : verdict.explanation).toMatch(/operation \d+ fits nowhere/);
+    expect(verdict.ok ? '' : verdict.explanation).toMatch(/operation \d+ cannot come next/);
   });
 });
 

@@ -48,7 +48,7 @@ describe('faults', () => {
     const error = failure(() => simulate(quiet));
     expect([error.code, error.message]).toEqual([
       'HS-2103',
-      expect.stringContaining('partition-symmetric never happened'),
+      expect.stringContaining('never occurred: partition-symmetric'),
     ]);
   });
 
@@ -83,17 +83,17 @@ describe('a violation', () => {
 
   it('is told with its seed, the faults it needs, the last events and the command to replay it', () => {
     const story = failure(() => simulate({ ...broken, replay: (seed) => `replay --seed ${seed}` })).message;
-    expect(story).toMatch(new RegExp(`^toy-synod broke agreement with seed ${broken.seed} at`));
-    expect(story).toMatch(/faults needed: .*; 3 nodes/);
-    expect(story).toMatch(/n\d gets from n\d: (Prepare|Accept|Promise|Decided|Hello)/);
+    expect(story).toMatch(new RegExp(`^Mechanism "toy-synod" failed the agreement check with seed ${broken.seed} at`));
+    expect(story).toMatch(/Faults needed: .*; 3 nodes/);
+    expect(story).toMatch(/n\d receives from node n\d: (Prepare|Accept|Promise|Decided|Hello)/);
     expect(story).toMatch(/n\d delivers \d+ at index \d+/);
-    expect(story).toContain(`replay: replay --seed ${broken.seed}`);
+    expect(story).toContain(`Replay: replay --seed ${broken.seed}`);
   });
 
   it('of a promise that was never kept is told with its beginning, however long ago that was', () => {
     const story = failure(() => simulate(findBroken('forgets-outcome'))).message;
-    const [, node] = /no write through (n\d)/.exec(story)!;
-    expect(story).toMatch(new RegExp(`client \\d+ asks ${node}: `));
+    const [, node] = /acknowledged no write: (n\d)/.exec(story)!;
+    expect(story).toMatch(new RegExp(`client \\d+ asks node ${node}: `));
   });
 
   it('shrinks to fewer faults that still show it', () => {

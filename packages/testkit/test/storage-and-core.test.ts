@@ -24,11 +24,11 @@ describe('a disk that reports an error for a flush', () => {
 
   it('stops its node at once; it comes back with what the disk then holds', () => {
     const story = storyOf(options(3));
-    const failed = story.findIndex((text) => text.includes('reports an error'));
-    const node = story[failed]!.slice(0, 2);
-    expect(story[failed + 1]).toMatch(new RegExp(`^${node} crashes, losing`));
-    const next = story.slice(failed + 2).find((text) => text.startsWith(`${node} `) && !text.includes(', cut'));
-    expect(next).toMatch(new RegExp(`^${node} starts from`));
+    const failed = story.findIndex((text) => text.includes('fsync fails'));
+    const node = /n\d/.exec(story[failed]!)![0];
+    expect(story[failed + 1]).toMatch(new RegExp(`^node ${node} crashes, losing`));
+    const next = story.slice(failed + 2).find((text) => text.startsWith(`node ${node} `));
+    expect(next).toMatch(new RegExp(`^node ${node} starts from`));
   });
 });
 
@@ -37,11 +37,11 @@ describe('a record that has rotted', () => {
 
   it('costs its node, and never more nodes than the declared bound allows', () => {
     const story = storyOf(rotten);
-    const lost = story.filter((text) => text.includes('has rotted')).map((text) => /n\d/.exec(text)![0]);
+    const lost = story.filter((text) => text.includes('has a corrupt record')).map((text) => /n\d/.exec(text)![0]);
     expect(lost).toHaveLength(2);
     for (const node of lost) {
-      const after = story.slice(story.findIndex((text) => text.includes(`${node}'s disk has rotted`)));
-      expect(after.filter((text) => text.startsWith(`${node} starts`))).toEqual([]);
+      const after = story.slice(story.findIndex((text) => text.includes(`${node} has a corrupt record`)));
+      expect(after.filter((text) => text.startsWith(`node ${node} starts`))).toEqual([]);
     }
   });
 
@@ -55,13 +55,15 @@ describe('the core that comes back first', () => {
 
   it('serves and holds all while the others are away, then they return', () => {
     const story = storyOf(options);
-    const away = /^(.*) stay away at first$/.exec(story.find((text) => text.includes('stay away'))!)![1]!.split(', ');
+    const away = /^nodes kept down until the core recovers: (.*)$/
+      .exec(story.find((text) => text.includes('kept down'))!)![1]!
+      .split(', ');
     expect(away.length).toBeLessThanOrEqual(2);
     const [from, to] = ['recovery: core-serving', 'recovery: serving'].map((text) => story.indexOf(text));
     const meanwhile = story.slice(from, to);
     for (const node of away) {
-      expect(meanwhile.filter((text) => text.startsWith(`${node} starts`))).toEqual([]);
-      expect(story.slice(0, to).findLast((text) => text.startsWith(`${node} starts`))).toBeDefined();
+      expect(meanwhile.filter((text) => text.startsWith(`node ${node} starts`))).toEqual([]);
+      expect(story.slice(0, to).findLast((text) => text.startsWith(`node ${node} starts`))).toBeDefined();
     }
     expect(meanwhile.some((text) => text.includes('recovery: core-settling'))).toBe(true);
   });
@@ -76,7 +78,7 @@ describe('the core that comes back first', () => {
     );
     expect(violations.find((violation) => violation !== null)).toMatchObject({
       kind: 'liveness',
-      message: expect.stringContaining('(core-serving): no write through'),
+      message: expect.stringContaining('(phase core-serving). These nodes acknowledged no write'),
     });
   });
 });
@@ -104,7 +106,7 @@ describe('a damaged image', () => {
       (): never => {
         throw new RangeError('no');
       },
-      /threw on a whole image/,
+      /threw on an intact image/,
     ],
   ])('is no excuse for a mechanism that %s', (name, fail, message) => {
     const plugin: MechanismPlugin<'total-order'> = {
@@ -130,6 +132,6 @@ describe('a damaged image', () => {
       return imageProblem(plugin, captured);
     };
     expect(wrap(() => stumble)).toMatch(/it starts, then step threw TypeError/);
-    expect(wrap((step) => step)).toMatch(/it starts, then delivers index 1 after \d+/);
+    expect(wrap((step) => step)).toMatch(/started, but then delivered index 1 after \d+/);
   });
 });

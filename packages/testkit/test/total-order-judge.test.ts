@@ -186,7 +186,7 @@ describe('snapshots', () => {
     const operations = Array.from({ length: 20 }, () => write());
     fill(w.a, operations);
     expect(compacted.map(({ index }) => index)).toEqual([8, 17]);
-    expect(judge.unsettled()).toMatch(/b applied 0 of 20/);
+    expect(judge.unsettled()).toMatch(/"b" applied 0 of 20/);
     judge.install(w.b, { index: 17, state: compacted[1]!.state });
     expect(w.b.applied).toBe(17);
   });

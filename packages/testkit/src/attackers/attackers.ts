@@ -6,12 +6,12 @@ import { attacker, type AttackContext } from './shell.ts';
 import { amnesiac, forking, futureRound, increasingView } from './time-travel.ts';
 import { doubleVoting, equivocating, impersonating } from './twins.ts';
 
-/** Runs honestly and says nothing. */
+/** Runs the protocol but sends no messages. */
 const silent = attacker('silent', () => ({
   effects: (effects) => ({ ...effects, send: [] }),
 }));
 
-/** Says everything late: up to 400 ms after it should. */
+/** Delays every outgoing message by 10 to 400 ms. */
 const delaying = attacker('delaying', <G extends Guarantee>({ random }: { random: Prng }) => {
   let held: { at: Micros; send: Send }[] = [];
   return {
@@ -26,12 +26,12 @@ const delaying = attacker('delaying', <G extends Guarantee>({ random }: { random
   };
 });
 
-/** Each message goes to a peer or not, as a coin falls. */
+/** Drops each outgoing message with probability 1/2, independently for each peer. */
 const selective = attacker('selective', ({ random, peers }) => ({
   effects: (effects) => ({ ...effects, send: singly(effects.send, peers).filter(() => random.chance(1, 2)) }),
 }));
 
-/** Repeats what it once sent or heard, to anybody, at any time. */
+/** Resends messages that it sent or received earlier, to random peers at random times. */
 const replaying = attacker('replaying', ({ random, peers, init }) => {
   const memory: Uint8Array[] = [];
   let next = init.now + 20_000;
@@ -56,8 +56,8 @@ const replaying = attacker('replaying', ({ random, peers, init }) => {
 });
 
 /**
- * Changes what it says: half of the changes are made to the payload before it is signed, so that the lie carries a good
- * signature (small-scope mutation as in ByzzFuzz); the others are made to the bytes on the wire.
+ * Corrupts outgoing messages. Some payloads are mutated before signing, so that they carry a valid signature
+ * (small-scope mutation, as in ByzzFuzz). Other messages are mutated on the wire.
  */
 const mutating = attacker('mutating', ({ random, peers }) => {
   const lies: { truth: Uint8Array; lie: Uint8Array }[] = [];
@@ -79,7 +79,7 @@ const mutating = attacker('mutating', ({ random, peers }) => {
   };
 });
 
-/** Sends noise beside what it should say: empty, huge, random and truncated messages. */
+/** Sends empty, long and random messages in addition to the correct ones. */
 const garbage = attacker('garbage', ({ random, peers, init }) => {
   let next = init.now + 10_000;
   return {
@@ -93,8 +93,8 @@ const garbage = attacker('garbage', ({ random, peers, init }) => {
 });
 
 /**
- * Messages that are far too long, or claim to be: padded, with a length inside that no message can have, or a megabyte of
- * noise. Whoever believes a length before checking it runs out of memory.
+ * Sends oversized messages: padded ones, ones with an impossible length prefix, and a megabyte of random bytes. A
+ * decoder that allocates before it validates a length runs out of memory.
  */
 const oversized = attacker('oversized', ({ random, peers, init }) => {
   const HUGE = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f);
@@ -125,8 +125,8 @@ const oversized = attacker('oversized', ({ random, peers, init }) => {
 });
 
 /**
- * In spells, keeps what it should publish (a proposal, a certificate) to itself and one friend, or publishes all of it late in
- * one go: what others need to go on exists and is not there.
+ * Alternates between normal operation and periods in which it withholds messages, such as proposals and certificates.
+ * In such a period it either sends only to one peer, or buffers everything and releases it in one burst.
  */
 const withholding = attacker('withholding', <G extends Guarantee>({ random, peers, init }: AttackContext<G>) => {
   let held: Send[] = [];
@@ -154,7 +154,7 @@ const withholding = attacker('withholding', <G extends Guarantee>({ random, peer
   };
 });
 
-/** All of them, by name. Each takes one node that is otherwise honest. */
+/** The built-in attackers, by name. Each takes over one node and wraps the honest implementation. */
 export const ATTACKERS = {
   silent,
   delaying,
@@ -178,12 +178,14 @@ function stray(to: string, bytes: Uint8Array): Send {
   return { to, bytes, lane: 'control' };
 }
 
-/** One send per peer, so that each can be treated apart. */
+/** Expands broadcasts into one send per peer, so that each can be handled separately. */
 function singly(sends: readonly Send[], peers: readonly string[]): Send[] {
   return sends.flatMap((send) => (send.to === 'all' ? peers.map((to) => ({ ...send, to })) : [send]));
 }
 
-/** The envelope with the payload that was really signed, where that was a lie. */
+/**
+ * If the envelope's payload was mutated before signing, returns the envelope with the mutated payload. Otherwise null.
+ */
 function withLie(bytes: Uint8Array, lies: readonly { truth: Uint8Array; lie: Uint8Array }[]): Uint8Array | null {
   const envelope = decodeEnvelope(bytes, bytes.length);
   if (envelope === null) return null;
@@ -201,7 +203,7 @@ function lengthPrefix(length: number): number {
   return length < 0x80 ? 1 : 2;
 }
 
-/** Changes one byte in the last three quarters, where payloads are; the length stays. */
+/** Changes one byte in the last three quarters of the input, where the payload is. The length is preserved. */
 function mutateTail(bytes: Uint8Array, random: Prng): Uint8Array {
   const copy = bytes.slice();
   if (copy.length === 0) return copy;
@@ -210,7 +212,7 @@ function mutateTail(bytes: Uint8Array, random: Prng): Uint8Array {
   return copy;
 }
 
-/** A message with one small thing wrong: a bit, a byte, its end, or its middle. */
+/** Returns a copy with one random mutation: truncation, or one byte appended, inserted, removed or changed. */
 export function mutateBytes(bytes: Uint8Array, random: Prng): Uint8Array {
   if (bytes.length === 0) return Uint8Array.of(random.nextInt(256));
   const at = random.nextInt(bytes.length);
@@ -231,7 +233,10 @@ export function mutateBytes(bytes: Uint8Array, random: Prng): Uint8Array {
   }
 }
 
-/** Noise of all sizes, biased to short, with small first bytes, which are more often known tags. */
+/**
+ * Returns random bytes. Without `size`, short lengths are preferred. The first byte is usually small, so that it often
+ * matches a valid message tag.
+ */
 export function randomBytes(random: Prng, size?: number): Uint8Array {
   const length = size ?? random.pick([0, 1, 2, 5, 12, 30, 60, 200, 5000]);
   const bytes = Uint8Array.from({ length }, () => random.nextU32());

@@ -2,17 +2,17 @@ import type { Micros, NodeId } from '@hypersync/interface';
 import { concatBytes } from '@hypersync/base';
 import type { AttackContext } from './shell.ts';
 
-/** One of two twins. */
+/** Identifies one of the two twins. */
 export type Half = 0 | 1;
 
-/** Who hears, and is heard by, which twin. */
+/** Decides which peers exchange messages with which twin. */
 export interface Audience {
-  /** Time goes on; who hears whom may change. */
+  /** Advances time, which may reassign peers to twins. */
   turn(now: Micros): void;
   hears(peer: NodeId, half: Half): boolean;
-  /** What a colluding peer is sent, so that it knows which twin speaks. Bytes for others stay as they are. */
+  /** Tags a message to a colluding peer with the sending twin. Messages to other peers are unchanged. */
   wrap(peer: NodeId, half: Half, bytes: Uint8Array): Uint8Array;
-  /** What a colluding peer said, and to which twin; null for everybody else. */
+  /** Returns a colluding peer's message and the twin that it is for, or null for any other peer. */
   unwrap(peer: NodeId, bytes: Uint8Array): { readonly half: Half; readonly bytes: Uint8Array } | null;
 }
 
@@ -21,7 +21,7 @@ export type MakeAudience = (context: Context) => Audience;
 
 const PLAIN: Pick<Audience, 'wrap' | 'unwrap'> = { wrap: (_peer, _half, bytes) => bytes, unwrap: () => null };
 
-/** From time to time the halves are drawn anew; everybody hears one of the twins, some (a coin) hear the same. */
+/** Assigns each peer to one twin, and reassigns them periodically. The split may be uneven or leave one side empty. */
 export const split: MakeAudience = ({ init, random, peers }) => {
   let next = init.now;
   let sides: ReadonlyMap<NodeId, Half> = new Map();
@@ -36,12 +36,13 @@ export const split: MakeAudience = ({ init, random, peers }) => {
   return { ...PLAIN, turn, hears: (peer, half) => (sides.get(peer) ?? 0) === half };
 };
 
-/** Everybody hears both. */
+/** Connects every peer to both twins. */
 export const open: MakeAudience = () => ({ ...PLAIN, turn: () => {}, hears: () => true });
 
 /**
- * Several nodes of twins that work together: the first twins of all show one world to one half of the honest nodes, the second
- * twins another world to the other half. `ring` collects who belongs; it is one per run.
+ * Routing for several colluding nodes. Their first twins all talk to one half of the honest nodes, and their second
+ * twins to the other half.
+ * @param ring Collects the colluding nodes. Use one set per run.
  */
 export function colluding(ring: Set<NodeId>): MakeAudience {
   return ({ init }) => {
@@ -67,7 +68,9 @@ export function colluding(ring: Set<NodeId>): MakeAudience {
   };
 }
 
-/** The two halves of the honest nodes, by the order of their names: colluding attackers and the simulator's cut agree on them. */
+/**
+ * Splits the honest nodes into halves by sorted id. Colluding attackers and the `cutHonest` partition share this split.
+ */
 export function honestHalves(ids: readonly NodeId[]): ReadonlyMap<NodeId, Half> {
   return new Map(ids.toSorted().map((id, i) => [id, i < ids.length / 2 ? 0 : 1]));
 }

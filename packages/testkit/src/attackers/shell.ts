@@ -14,20 +14,24 @@ import {
 import { Prng } from '@hypersync/consensus-kit';
 import type { Attacker } from '../simulator/options.ts';
 
-/** What an attack changes about an honest mechanism. Everything not mentioned stays honest. */
+/** Hooks that make an honest mechanism misbehave. Where a hook is omitted, the behaviour stays honest. */
 export interface Attack<G extends Guarantee> {
-  /** Before the honest part sees them. */
+  /** Rewrites the inputs before the honest mechanism receives them. */
   inputs?(inputs: readonly Input<G>[], now: Micros): readonly Input<G>[];
-  /** After the honest part, `inner`, has acted. */
+  /** Rewrites the effects after the honest mechanism, `inner`, has stepped. */
   effects?(effects: Effects<G>, now: Micros, inner: ConsensusMechanism<G>): Effects<G>;
-  /** When it wants to act by itself; a `time` input comes then. */
+  /** The next time at which the attack needs a `time` input, or null. */
   nextDeadline?(): Micros | null;
-  /** The honest part itself may be replaced (amnesia, going back to an earlier state). */
+  /** Returns a replacement for the honest mechanism, such as a fresh or an earlier instance, or null to keep it. */
   replace?(now: Micros, inner: ConsensusMechanism<G>): ConsensusMechanism<G> | null;
-  /** The honest part may live at another time than the true one. Neither may go back. */
+  /**
+   * Converts between the node's time (`outer`) and the time that the honest mechanism sees (`inner`). Both must be
+   * monotonic.
+   */
   readonly clock?: { inner(now: Micros): Micros; outer(inner: Micros): Micros };
 }
 
+/** What an attack knows: the node's initialization, the honest plugin, a random stream and its peers. */
 export interface AttackContext<G extends Guarantee> {
   readonly init: MechanismInit;
   readonly honest: MechanismPlugin<G>;
@@ -35,7 +39,7 @@ export interface AttackContext<G extends Guarantee> {
   readonly peers: readonly string[];
 }
 
-/** An attacker that is an honest node with one thing replaced. */
+/** Creates an attacker that runs the honest mechanism and applies the hooks returned by `attack`. */
 export function attacker(
   name: string,
   attack: <G extends Guarantee>(context: AttackContext<G>) => Attack<G>,
@@ -89,6 +93,6 @@ class Shell<G extends Guarantee> implements ConsensusMechanism<G> {
   }
 
   clone(): ConsensusMechanism<G> {
-    throw new Error('an attacker is not cloned; the explorer makes its own');
+    throw new Error('An attacker cannot be cloned. The explorer models a faulty leader itself.');
   }
 }

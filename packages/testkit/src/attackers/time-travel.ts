@@ -1,7 +1,9 @@
 import type { ConsensusMechanism, Effects, Guarantee, Input, Micros, Token } from '@hypersync/interface';
 import { attacker, type Attack, type AttackContext } from './shell.ts';
 
-/** Tokens of a mechanism that was replaced: it counts anew, while its driver's tokens must go on. */
+/**
+ * Offsets the tokens of a replaced mechanism. The replacement reuses old tokens, but the driver needs increasing ones.
+ */
 class TokenShift<G extends Guarantee> {
   #base = 0;
   #highest = 0;
@@ -10,7 +12,7 @@ class TokenShift<G extends Guarantee> {
     this.#base = this.#highest;
   }
 
-  /** Answers to what was asked before the replacement are nobody's. */
+  /** Translates tokens for the mechanism, and drops completions of operations that started before the replacement. */
   inward(inputs: readonly Input<G>[]): readonly Input<G>[] {
     return inputs
       .map((input) => ('token' in input ? { ...input, token: input.token - this.#base } : input))
@@ -26,7 +28,7 @@ class TokenShift<G extends Guarantee> {
   }
 }
 
-/** Forgets everything, disk included, again and again, and goes on as if new. */
+/** Repeatedly loses all state, including its disk, and continues as a new node. */
 export const amnesiac = attacker(
   'amnesiac',
   <G extends Guarantee>({ random, init, honest }: AttackContext<G>): Attack<G> => {
@@ -47,13 +49,13 @@ export const amnesiac = attacker(
 );
 
 /**
- * Goes back to the state it had a few or many steps ago and goes on from there, again and again: it votes anew where it has
- * voted, and builds on what is no longer the end.
+ * Repeatedly rolls back to its state of 1 to 100 steps ago. It therefore votes again in rounds in which it has already
+ * voted, and extends stale chains.
  */
 export const forking = attacker('forking', <G extends Guarantee>({ random }: AttackContext<G>): Attack<G> => {
   const tokens = new TokenShift<G>();
   let kept: { readonly mechanism: ConsensusMechanism<G>; readonly flushing: readonly Token[] } | null = null;
-  /** Flushes that the mechanism waits for; for the one it goes back to, they ended long ago. */
+  /** Tokens of pending flushes. After a rollback, those that the restored state waits for are completed immediately. */
   const flushing = new Set<Token>();
   let answers: Input<G>[] = [];
   let steps = 1;
@@ -86,7 +88,9 @@ export const forking = attacker('forking', <G extends Guarantee>({ random }: Att
   };
 });
 
-/** Its clock jumps ahead, again and again: it speaks of rounds that the others reach much later, or never. */
+/**
+ * Repeatedly jumps its clock forward, so that it sends messages for rounds that the others reach much later or never.
+ */
 export const futureRound = attacker(
   'future-round',
   <G extends Guarantee>({ random, init }: AttackContext<G>): Attack<G> => {
@@ -107,7 +111,7 @@ export const futureRound = attacker(
   },
 );
 
-/** Its clock runs fast: every time-out is over long before the others', so it asks for view after view. */
+/** Runs its clock 3 to 8 times too fast, so that it times out early and requests one view change after another. */
 export const increasingView = attacker(
   'increasing-view',
   <G extends Guarantee>({ random, init }: AttackContext<G>): Attack<G> => {
@@ -126,7 +130,7 @@ export const increasingView = attacker(
   },
 );
 
-/** The wall clock of a node that is ahead of the others. */
+/** Shifts a `clock` input forward by `ahead`. */
 function later<G extends Guarantee>(input: Input<G>, ahead: Micros): Input<G> {
   if (input.t !== 'clock') return input;
   return { ...input, earliest: input.earliest + ahead, latest: input.latest + ahead };

@@ -23,30 +23,31 @@ import { colluding, open, split, type Audience, type Half, type MakeAudience } f
 import { type AttackContext, contextOf } from './shell.ts';
 
 /**
- * Twins (Bano et al. 2020): two copies of the honest node under one identity, each talking to one half of the others and
- * each with wishes of its own. Whatever honest code can be made to say twice, they say: equivocation, double votes, forks.
+ * Twins (Bano et al. 2020): two copies of the honest node share one identity. Each talks to a different group of peers
+ * and makes its own proposals. This produces equivocation, double votes and forks without protocol-specific code.
  */
 export const equivocating: Attacker = twins('equivocating', split);
 
-/** Twins that do not hide: both hear everything, and everybody hears both. Whoever looks has the proof. */
+/** Twins that are both connected to every peer, so that every honest node receives proof of the equivocation. */
 export const doubleVoting: Attacker = twins('double-voting', open);
 
 /**
- * One of the twins goes by the name of another member, though with its own key and on its own connections. The other one believes it,
- * signatures and all, and passes on what that member never made.
+ * Twins of which the second claims another member's id, while using the attacker's own key and connections. The first
+ * twin accepts all signatures as valid, and so relays messages that the impersonated member never created.
  */
 export const impersonating: Attacker = twins('impersonating', open, ({ random, peers }) => random.pick(peers));
 
 /**
- * Twins that work together, for one run: each half of the honest nodes (see `cutHonest`) meets one complete world of theirs.
- * More than a third of them can make the halves decide differently; what they signed for that must convict them.
+ * Creates `count` colluding attackers, valid for one run. Each runs two copies of the honest node, and each half of the
+ * honest nodes (see `cutHonest`) sees one consistent set of copies. With more than a third of the weight, they can make
+ * the halves decide differently. The messages that they sign must then prove them faulty.
  */
 export function colluders(count: number): readonly Attacker[] {
   const ring = new Set<NodeId>();
   return Array.from({ length: count }, () => twins('colluding', colluding(ring)));
 }
 
-/** Under which name the second twin lives. */
+/** Chooses the node id that the second twin uses. */
 type Alias = (context: Pick<AttackContext<never>, 'init' | 'random' | 'peers'>) => NodeId;
 
 function twins(name: string, audience: MakeAudience, alias: Alias = ({ init }) => init.self): Attacker {
@@ -68,16 +69,16 @@ class Twins<G extends Guarantee> implements ConsensusMechanism<G> {
   readonly #peers: readonly NodeId[];
   readonly #audience: Audience;
   #lastToken = 0;
-  /** What the driver's tokens are called by the twin that waits for them. */
+  /** Maps each driver token to the twin that waits for it, and to that twin's own token. */
   readonly #inner = new Map<Token, { half: Half; token: Token }>();
   readonly #outer = [new Map<Token, Token>(), new Map<Token, Token>()] as const;
   readonly #custom: Wish<G> | undefined;
   #nextWish: Micros;
   #wishes = 0;
   readonly #self: NodeId;
-  /** The name of the second twin. */
+  /** The node id that the second twin uses. */
   readonly #alias: NodeId;
-  /** What it has told the first one. */
+  /** Messages from the second twin to the first, delivered in the next step. */
   #whispers: Input<G>[] = [];
 
   constructor(
@@ -143,7 +144,7 @@ class Twins<G extends Guarantee> implements ConsensusMechanism<G> {
     } else for (const half of HALVES) queues[half].push(input);
   }
 
-  /** Each twin wants something else. */
+  /** Creates a proposal. The two twins propose different values. */
   #wish(half: Half): Input<G> {
     const n = ++this.#wishes;
     const value = Uint8Array.of(0xee, half, n & 0xff, n >> 8);
@@ -168,7 +169,7 @@ class Twins<G extends Guarantee> implements ConsensusMechanism<G> {
     return { ...effects, persist, crypto, send: this.#addressed(half, effects.send, rename) };
   }
 
-  /** Only the twin's own half hears it. */
+  /** Restricts a twin's messages to the peers that are connected to it. */
   #addressed(half: Half, sends: readonly Send[], rename: (token: Token) => Token): Send[] {
     return sends.flatMap((send) => {
       const targets = send.to === 'all' ? this.#peers : [send.to];
@@ -197,7 +198,7 @@ class Twins<G extends Guarantee> implements ConsensusMechanism<G> {
   }
 
   clone(): ConsensusMechanism<G> {
-    throw new Error('an attacker is not cloned; the explorer makes its own');
+    throw new Error('An attacker cannot be cloned. The explorer models a faulty leader itself.');
   }
 }
 

@@ -1,7 +1,7 @@
 import { decodeConvictions } from '@hypersync/governance';
 import type { NodeId } from '@hypersync/interface';
 
-/** What every mechanism's test cluster offers, as far as the end of an epoch needs it. */
+/** The part of a mechanism's test cluster that is needed to end an epoch. */
 interface EndingCluster {
   readonly ids: readonly NodeId[];
   host(id: NodeId): { readonly up: boolean; readonly sealed: { readonly state: Uint8Array } | null };
@@ -10,14 +10,17 @@ interface EndingCluster {
   advance(time: number): void;
 }
 
-/** Asks everybody who is up to end the epoch, and gives them `time`, in the cluster's own unit. */
+/** Asks every running node to end the epoch, then advances the cluster by `time`, in the cluster's own time unit. */
 export function endEpoch(cluster: EndingCluster, time: number): void {
   for (const id of cluster.ids) if (cluster.host(id).up) cluster.stop(id);
   cluster.settle();
   cluster.advance(time);
 }
 
-/** `member offence` of each whom a member convicts at the end of its epoch; null before that. */
+/**
+ * Lists the members that node `id` reports as proven faulty at the end of its epoch, each as `<member> <offence>`.
+ * Returns null if the node has not sealed the epoch.
+ */
 export function convictedBy(cluster: EndingCluster, id: NodeId): string[] | null {
   const { sealed } = cluster.host(id);
   return sealed === null ? null : decodeConvictions(sealed.state)!.map(({ member, offence }) => `${member} ${offence}`);

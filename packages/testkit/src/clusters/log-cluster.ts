@@ -21,6 +21,7 @@ import type {
 import { Prng } from '@hypersync/consensus-kit';
 import { SignatureOracle } from '../simulator/crypto.ts';
 
+/** A message between two nodes. `text` is the output of `describeMessage`. */
 export interface Letter {
   readonly from: NodeId;
   readonly to: NodeId;
@@ -34,22 +35,23 @@ interface Waiting {
   readonly after: Token;
 }
 
+/** One node of a `Cluster`, with its disk and everything that it has delivered or reported. */
 export interface Site<G extends Guarantee> {
   readonly id: NodeId;
   mechanism: ConsensusMechanism<G>;
   alive: boolean;
-  /** Disk: what is durable, and batches that are not yet. */
+  /** The durable state. Batches that are not yet durable are in `buffered`. */
   disk: Map<string, Uint8Array>;
   buffered: { readonly token: Token; readonly writes: readonly StoreOp[] }[];
   gated: Waiting[];
-  /** When true, syncs do not complete until `sync` is called. */
+  /** If true, writes become durable only when the test calls `sync`. */
   slowDisk: boolean;
   decisions: Decision<G>[];
   outcomes: Map<Ticket, Outcome<G>>;
-  /** Whom it has accused of what. */
+  /** The misbehaviour that this node has reported. */
   evidence: Misbehaviour[];
   sealed: Sealed<G> | null;
-  /** As the mechanism said last. */
+  /** The last membership that the mechanism reported. */
   membership: Membership | null;
   installed: { index: number; state: Uint8Array }[];
   applied: number;
@@ -59,28 +61,34 @@ export interface ClusterOptions {
   readonly config?: Readonly<Record<string, unknown>>;
   readonly seed?: number;
   readonly latency?: number;
-  /** Who is a member when the epoch begins; default all. The others wait to be let in. */
+  /**
+   * The members at the start of the epoch. The other nodes wait to be added.
+   * @default all nodes
+   */
   readonly members?: readonly NodeId[];
-  /** Gives every step the true time, known within this many microseconds. Default: no clock. */
+  /** If set, every step starts with a `clock` input that has this error bound, in microseconds. */
   readonly clockError?: number;
-  /** Default 1. */
+  /**
+   * The epoch number.
+   * @default 1
+   */
   readonly epoch?: number;
-  /** What the epoch begins with. Default: nothing. */
+  /** State transferred from the previous epoch. By default, the epoch starts empty. */
   readonly inheritance?: Inheritance;
 }
 
 /**
- * A scripted cluster for directed cases: time moves only by `run`, a filter decides which messages pass, disks can be held
- * back. The random search belongs to testkit's simulator; this is for the situations that a paper draws.
+ * A cluster for scripted scenarios, such as the figures in a paper. Time advances only in `run`, the `passes` filter
+ * decides which messages are delivered, and disk syncs can be held back. For randomized tests, use `simulate`.
  */
 export class Cluster<G extends Guarantee> {
   readonly sites = new Map<NodeId, Site<G>>();
   readonly #plugin: MechanismPlugin<G>;
   readonly #options: ClusterOptions;
   now = 1_000_000;
-  /** Messages pass only where this says so; others are lost. */
+  /** Message filter. A message for which it returns false is dropped. */
   passes: (letter: Letter) => boolean = () => true;
-  /** Everything that was sent, also what was lost. */
+  /** Every message sent, including dropped ones. */
   log: Letter[] = [];
   #mail: { readonly at: number; readonly order: number; readonly letter: Letter }[] = [];
   #order = 0;
@@ -118,7 +126,10 @@ export class Cluster<G extends Guarantee> {
 
   #inherit(id: NodeId, inheritance: Inheritance): void {
     const image = this.#plugin.heritage?.image(inheritance, this.#initOf(id)) ?? null;
-    if (image === null) throw new Error(`${this.#plugin.descriptor.id} does not take over this inheritance`);
+    if (image === null)
+      throw new Error(
+        `Mechanism "${this.#plugin.descriptor.id}" cannot import the state given in the inheritance option.`,
+      );
     this.site(id).disk = new Map(image);
   }
 
@@ -143,7 +154,7 @@ export class Cluster<G extends Guarantee> {
     this.step(id, []);
   }
 
-  /** Loses what was not synced and everything in memory. */
+  /** Stops a node. It loses its memory and all writes that were not synced. */
   crash(id: NodeId): void {
     const site = this.site(id);
     site.alive = false;
@@ -159,13 +170,13 @@ export class Cluster<G extends Guarantee> {
     if (!site.slowDisk) this.sync(id);
   }
 
-  /** The driver tells the time first in every batch; virtual time is the true one. */
+  /** Returns the `clock` input that starts each batch, if enabled. Virtual time serves as the true time. */
   #clock(): readonly Input<G>[] {
     const error = this.#options.clockError;
     return error === undefined ? [] : [{ t: 'clock', earliest: this.now - error, latest: this.now + error }];
   }
 
-  /** Completes every sync so far. */
+  /** Makes all of a node's buffered writes durable, and sends the messages that waited for them. */
   sync(id: NodeId): void {
     const site = this.site(id);
     while (site.alive && site.buffered.length > 0) {
@@ -197,7 +208,7 @@ export class Cluster<G extends Guarantee> {
       if (decision.position.class === 'total-order') site.applied = decision.position.index;
     }
     for (const { ticket, outcome } of effects.resolve) {
-      if (site.outcomes.has(ticket)) throw new Error(`ticket ${ticket} answered twice`);
+      if (site.outcomes.has(ticket)) throw new Error(`Ticket ${ticket} was resolved twice.`);
       site.outcomes.set(ticket, outcome);
     }
     site.evidence.push(...effects.evidence);
@@ -206,7 +217,7 @@ export class Cluster<G extends Guarantee> {
     this.#answerCrypto(site, effects);
   }
 
-  /** Signatures are made and verified at once. */
+  /** Completes sign and verify requests immediately. */
   #answerCrypto(site: Site<G>, { crypto }: Effects<G>): void {
     if (crypto.length === 0 || !site.alive) return;
     const answers = crypto.map((request): Input<G> =>
@@ -228,7 +239,7 @@ export class Cluster<G extends Guarantee> {
     this.#mail.push({ at: this.now + (this.#options.latency ?? 1000) + jitter, order: this.#order++, letter });
   }
 
-  /** Lets `micros` pass: timers fire and messages arrive, in order of time. */
+  /** Advances time by `micros`, firing timers and delivering messages in time order. */
   run(micros: number): void {
     const end = this.now + micros;
     for (;;) {
@@ -252,16 +263,22 @@ export class Cluster<G extends Guarantee> {
     this.now = end;
   }
 
-  /** Runs until `done` holds, for at most `micros`; throws when it never does. */
+  /**
+   * Runs until `done` returns true.
+   * @throws If that takes more than `micros` of virtual time.
+   */
   until(done: () => boolean, micros = 20_000_000): void {
     const end = this.now + micros;
     while (!done()) {
-      if (this.now >= end) throw new Error('it did not happen');
+      if (this.now >= end) throw new Error(`The condition was not met within ${micros} us of virtual time.`);
       this.run(1000);
     }
   }
 
-  /** From now on, what `from` sends on the bulk lane to `to` is held: the control lane overtakes it. */
+  /**
+   * Replaces `passes` with a filter that holds back bulk messages from `from` to `to`, so that control messages
+   * overtake them. Returns the list that collects the held messages.
+   */
   holdBulk(from: NodeId, to: NodeId): Letter[] {
     const held: Letter[] = [];
     this.passes = (letter) => {
@@ -300,7 +317,7 @@ export class Cluster<G extends Guarantee> {
     return ticket;
   }
 
-  /** Asks `id` that these vote, each with weight 1, and those learn. */
+  /** Asks node `id` to change the membership. Every voter gets weight 1. */
   reconfigure(id: NodeId, voters: readonly NodeId[], learners: readonly NodeId[] = []): Ticket {
     const ticket = this.#nextTicket++;
     const membership = { voters: voters.map((voter) => ({ id: voter, weight: 1 })), learners };
@@ -312,7 +329,7 @@ export class Cluster<G extends Guarantee> {
     return this.site(id).outcomes.get(ticket);
   }
 
-  /** Only messages within one of the groups pass. */
+  /** Drops all messages except those within one of the groups. */
   partition(...groups: readonly (readonly NodeId[])[]): void {
     this.passes = ({ from, to }) => groups.some((group) => group.includes(from) && group.includes(to));
   }
@@ -329,8 +346,9 @@ function apply(disk: Map<string, Uint8Array>, write: StoreOp): void {
 }
 
 /**
- * `slow` lacks a large state, and from then on gets one large message every 100 ms, while seven values a second are written and
- * snapshots taken: does the leader let it catch up?
+ * Runs a scenario that tests whether a slow follower catches up under continuous writes. Node `slow` misses a large
+ * snapshot and then receives only one large message per 100 ms, while the leader accepts seven writes per second and
+ * keeps compacting its log.
  */
 export function writeBeside(cluster: Cluster<'total-order'>, leader: NodeId, slow: NodeId): void {
   const op = { kind: 'append', value: new Uint8Array(900) } as const;
@@ -342,7 +360,7 @@ export function writeBeside(cluster: Cluster<'total-order'>, leader: NodeId, slo
   compact(100_000);
   const held = cluster.holdBulk(leader, slow);
   for (let tenth = 0; tenth < 450; tenth++) {
-    const large = held.findIndex(({ bytes }) => bytes.length > 800); // questions cost nothing
+    const large = held.findIndex(({ bytes }) => bytes.length > 800); // Small messages are not rate-limited.
     for (const letter of held.splice(0, large < 0 ? held.length : large + 1)) cluster.deliver(letter);
     if (tenth % 10 < 7) cluster.propose(leader, op);
     cluster.run(100_000);

@@ -19,8 +19,9 @@ interface Flight {
 }
 
 /**
- * A cluster by hand, for the schedules of a paper's difficult cases: every message waits in `flights` until the test
- * delivers or drops it, every write until the test syncs (at once, unless `manualDisk`).
+ * A manually scheduled cluster for reproducing exact message orders. Every message waits in `flights` until the test
+ * delivers or drops it. Writes become durable immediately, except on nodes in `manualDisk`, where the test calls
+ * `sync`.
  */
 export class Cluster<G extends Guarantee> {
   readonly plugin: MechanismPlugin<G>;
@@ -58,7 +59,7 @@ export class Cluster<G extends Guarantee> {
     this.nodes.set(id, this.plugin.create(init, new Map(this.images.get(id))));
   }
 
-  /** Loses what was not synced, and the process with it. */
+  /** Crashes a node and restarts it immediately. Writes that were not synced are lost. */
   crash(id: string): void {
     this.start(id);
   }
@@ -89,7 +90,7 @@ export class Cluster<G extends Guarantee> {
     return ticket;
   }
 
-  /** Makes everything written so far durable. */
+  /** Makes all of a node's pending writes durable. */
   sync(id: string): void {
     const batches = this.unsynced.get(id)!.splice(0);
     for (const { writes } of batches) apply(this.images.get(id)!, writes);
@@ -101,7 +102,7 @@ export class Cluster<G extends Guarantee> {
     this.step(id, { t: 'durable', token: last.token });
   }
 
-  /** Delivers the flights that match, in order, and whatever follows from them; others stay. */
+  /** Delivers the matching messages in order, including those sent in response. Other messages stay in flight. */
   run(matches: (flight: Flight) => boolean = () => true): void {
     for (let steps = 0; steps < 10_000; steps++) {
       const index = this.flights.findIndex(matches);
@@ -109,27 +110,30 @@ export class Cluster<G extends Guarantee> {
       const [flight] = this.flights.splice(index, 1);
       this.step(flight!.to, { t: 'message', from: flight!.from, bytes: flight!.bytes });
     }
-    throw new Error('the cluster does not come to rest');
+    throw new Error('The cluster is still sending messages after 10,000 deliveries.');
   }
 
-  /** Delivers every flight twice, and whatever follows from that; returns how many it were. */
+  /**
+   * Delivers every message twice, including those sent in response, and returns the number of messages.
+   * @throws If there are more than `most`.
+   */
   runTwice(most: number): number {
     for (let count = 0; count <= most; count++) {
       const flight = this.flights.shift();
       if (flight === undefined) return count;
       for (let i = 0; i < 2; i++) this.step(flight.to, { t: 'message', from: flight.from, bytes: flight.bytes });
     }
-    throw new Error(`more than ${most} messages: repetition breeds`);
+    throw new Error(`Duplicate deliveries were amplified into more than ${most} messages.`);
   }
 
-  /** Takes messages out of the air. */
+  /** Removes the matching in-flight messages and returns them. */
   drop(matches: (flight: Flight) => boolean = () => true): Flight[] {
     const dropped = this.flights.filter(matches);
     this.flights = this.flights.filter((flight) => !dropped.includes(flight));
     return dropped;
   }
 
-  /** Lets time pass: deadlines fire, messages that match arrive. */
+  /** Advances time by `micros`, firing timers and delivering the matching messages. */
   elapse(micros: number, matches: (flight: Flight) => boolean = () => true): void {
     const end = this.now + micros;
     for (;;) {

@@ -19,17 +19,18 @@ import { ByteWriter, ServingBudget } from '@hypersync/consensus-kit';
 
 type G = 'total-order';
 
-/** A message on a link, decoded, for rules that look inside. */
+/** A message in flight, decoded so that filters can inspect it. */
 export interface Flight<M> {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly message: M;
 }
 
+/** One running member of a `SignedCluster`, with its disk and everything that it has delivered or reported. */
 export interface Host<R extends ConsensusMechanism<G>> {
   readonly id: NodeId;
   mechanism: R;
-  /** What is flushed. */
+  /** The durable state. */
   image: Map<string, Uint8Array>;
   unflushed: Persist[];
   durable: number;
@@ -41,43 +42,47 @@ export interface Host<R extends ConsensusMechanism<G>> {
   readonly evidence: Misbehaviour[];
   sealed: Sealed<G> | null;
   installed: number;
-  /** Signatures verified. */
+  /** Number of signature verifications that the node has requested. */
   verified: number;
-  /** Answers about signatures that `answers` holds back. */
+  /** Verification results that the `answers` filter holds back. */
   unanswered: Input<G>[];
 }
 
+/** The epoch number of every `SignedCluster`. */
 export const EPOCH = 1;
 
+/** Creates a deterministic fake signature in the name of any node. */
 export function signAs(signer: NodeId, message: Uint8Array): Uint8Array {
   return new Uint8Array(createHash('sha256').update(`key of ${signer}`).update(message).digest());
 }
 
+/** Verifies a signature created by `signAs`. */
 export function verifyAs(signer: NodeId, message: Uint8Array, signature: Uint8Array): boolean {
   return Buffer.compare(signAs(signer, message), signature) === 0;
 }
 
 /**
- * Hosts on a bench, for mechanisms whose members sign: links deliver in order at once, disks flush at once, unless a test says otherwise.
- * Members named as `puppets` are not run: the test speaks in their name, which is how faulty ones are played. A mechanism's own cluster says
- * how its messages are read, and calls `begin` once it is complete.
+ * Base class of scripted clusters for mechanisms that sign their messages. By default, links deliver immediately and in
+ * order, and disks flush immediately.
+ * A subclass supplies the message codec and calls `begin` once it is initialized. Members passed to `begin` as
+ * `puppets` are not run. The test sends messages in their name to play Byzantine members.
  */
 export abstract class SignedCluster<M, R extends ConsensusMechanism<G> = ConsensusMechanism<G>> {
   readonly hosts = new Map<NodeId, Host<R>>();
   readonly members: readonly Member[];
   readonly config: Record<string, unknown>;
   now = 1_000_000;
-  /** False drops the message. */
+  /** Message filter. Return false to drop the message. */
   passes: (flight: Flight<M>) => boolean = () => true;
-  /** False leaves batches of that host unflushed. */
+  /** Flush filter. Return false to leave the host's batches unflushed. */
   flushes: (id: NodeId) => boolean = () => true;
-  /** False keeps the answer about a signature from that host until `answer`. */
+  /** Verification filter. Return false to hold the result back until `answer` is called. */
   answers: (id: NodeId, message: Uint8Array) => boolean = () => true;
   sent: Flight<M>[] = [];
   #ticket = 1;
   readonly #links: { readonly from: NodeId; readonly to: NodeId; readonly bytes: Uint8Array }[] = [];
 
-  /** `weights`: a number for so many members of weight 1, called n1, n2, ... */
+  /** @param weights The weight of each member, or a number n for the members `n1` to `nn` with weight 1. */
   constructor(weights: Readonly<Record<NodeId, number>> | number, config: Record<string, unknown>) {
     this.members =
       typeof weights === 'number'
@@ -88,11 +93,11 @@ export abstract class SignedCluster<M, R extends ConsensusMechanism<G> = Consens
 
   protected abstract create(init: MechanismInit, image: DurableImage): R;
   protected abstract encode(message: M): Uint8Array;
-  /** Anything but a message for bytes that are none. */
+  /** Decodes a message. Returns null or an error string if the bytes are invalid. */
   protected abstract decode(bytes: Uint8Array): M | string | null;
-  /** What the members' signatures are made for. */
+  /** The domain-separation string of the members' signatures. */
   protected abstract get domain(): string;
-  /** What the driver of a host tells of the true time; null for nothing. */
+  /** Returns the `clock` input that starts each of a host's steps, or null for none. */
   protected clock(_id: NodeId): Input<G> | null {
     return null;
   }
@@ -145,7 +150,7 @@ export abstract class SignedCluster<M, R extends ConsensusMechanism<G> = Consens
     return ticket;
   }
 
-  /** Proposes and waits for the outcome at this instant. */
+  /** Proposes a value and settles the cluster without advancing time. Returns the outcome, if there is one yet. */
   decide(id: NodeId, text: string): Outcome<G> | undefined {
     const ticket = this.propose(id, text);
     this.settle();
@@ -164,12 +169,15 @@ export abstract class SignedCluster<M, R extends ConsensusMechanism<G> = Consens
     return ticket;
   }
 
-  /** Puts a message on a link as if `from` had sent it. */
+  /** Queues a message as if `from` had sent it. */
   inject(from: NodeId, to: NodeId, message: M): void {
     this.#links.push({ from, to, bytes: this.encode(message) });
   }
 
-  /** Asks a member the same thousands of times in one step: how many answers it makes, and how many messages it sends. */
+  /**
+   * Passes 4,096 copies of a request to a member in one step. Returns how many responses it built (`made`) and how many
+   * messages it sent (`sent`).
+   */
   flood(from: NodeId, to: NodeId, message: M): { readonly made: number; readonly sent: number } {
     const question = { t: 'message', from, bytes: this.encode(message) } as const;
     const weighed = vi.spyOn(ServingBudget.prototype, 'spend');
@@ -180,12 +188,12 @@ export abstract class SignedCluster<M, R extends ConsensusMechanism<G> = Consens
     return { made, sent: send.length };
   }
 
-  /** A member's signature under a payload, as its authenticator makes it. */
+  /** Signs a payload as the authenticator of `signer` would. */
   sign(signer: NodeId, payload: Uint8Array): Uint8Array {
     return signAs(signer, new ByteWriter().string(this.domain).varint(EPOCH).bytes(payload).finish());
   }
 
-  /** Runs until nothing is left to do at this instant. */
+  /** Processes all pending inputs and messages without advancing time. */
   settle(): void {
     for (let rounds = 0; rounds < 10_000; rounds++) {
       let idle = true;
@@ -202,10 +210,10 @@ export abstract class SignedCluster<M, R extends ConsensusMechanism<G> = Consens
       }
       if (idle && this.#links.length === 0) return;
     }
-    throw new Error('the cluster does not come to rest');
+    throw new Error('The cluster is still busy after 10,000 rounds without time advancing.');
   }
 
-  /** Lets time pass in small steps. */
+  /** Advances time by `micros`, in increments of `step` microseconds. */
   advance(micros: number, step = 5000): void {
     const end = this.now + micros;
     while (this.now < end) {
@@ -218,11 +226,14 @@ export abstract class SignedCluster<M, R extends ConsensusMechanism<G> = Consens
     }
   }
 
-  /** Lets time pass until it is so; throws when it never is. */
+  /**
+   * Advances time until `done` returns true.
+   * @throws If that takes more than `micros` of virtual time.
+   */
   until(done: () => boolean, micros = 5_000_000): void {
     const end = this.now + micros;
     while (!done()) {
-      if (this.now >= end) throw new Error('it did not happen');
+      if (this.now >= end) throw new Error(`The condition was not met within ${micros} us of virtual time.`);
       this.advance(5000);
     }
   }
@@ -246,7 +257,7 @@ export abstract class SignedCluster<M, R extends ConsensusMechanism<G> = Consens
     if (effects.install !== null) host.installed = effects.install.index;
     host.delivered.push(...effects.deliver);
     for (const { ticket, outcome } of effects.resolve) {
-      if (host.outcomes.has(ticket)) throw new Error(`ticket ${ticket} answered twice`);
+      if (host.outcomes.has(ticket)) throw new Error(`Ticket ${ticket} was resolved twice.`);
       host.outcomes.set(ticket, outcome);
     }
     host.evidence.push(...effects.evidence);
@@ -254,7 +265,7 @@ export abstract class SignedCluster<M, R extends ConsensusMechanism<G> = Consens
     if (this.flushes(host.id)) this.flush(host.id);
   }
 
-  /** What `answers` has held back from that host. */
+  /** Delivers the verification results that the `answers` filter held back from this host. */
   answer(id: NodeId): void {
     const host = this.host(id);
     host.inputs.push(...host.unanswered.splice(0));
@@ -281,14 +292,14 @@ export abstract class SignedCluster<M, R extends ConsensusMechanism<G> = Consens
     for (const to of targets) {
       const message = this.decode(send.bytes);
       if (message === null || typeof message === 'string')
-        throw new Error(`an honest member sent what cannot be read: ${String(message)}`);
+        throw new Error(`Node "${host.id}" sent a message that cannot be decoded: ${String(message)}`);
       const flight = { from: host.id, to, message };
       this.sent.push(flight);
       if (this.passes(flight)) this.#links.push({ from: host.id, to, bytes: send.bytes });
     }
   }
 
-  /** Power off: what was not flushed is gone. */
+  /** Simulates a power loss. Unflushed writes are lost. */
   crash(id: NodeId): void {
     Object.assign(this.host(id), { up: false, unflushed: [], durable: 0, gated: [], inputs: [] });
   }

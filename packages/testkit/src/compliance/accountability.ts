@@ -5,23 +5,22 @@ import { VIOLATION_KINDS } from '../simulator/violation.ts';
 import { sizeWithFaulty } from './campaign.ts';
 import { simulationOf, type ComplianceOptions } from './options.ts';
 
-/** How long the halves of the honest nodes do not hear each other, and what they then have to find the proof. */
+/** The interval in which the halves of the honest nodes are partitioned. They use the rest of the run to find proof. */
 const CUT: readonly [Micros, Micros] = [50_000, 1_500_000];
 const DURATION: Micros = 3_000_000;
 const AFTERWARDS: Micros = 3_000_000;
 
-/** What became of runs in which more nodes lie together than the mechanism bears. */
+/** The result of `accountsOf`. */
 export interface Accounts {
-  /** Runs in which the halves of the honest nodes decided differently. */
+  /** Number of runs in which the halves of the honest nodes decided differently. */
   readonly forks: number;
-  /** An honest node was accused, or a fork left too few convicted; null when all is well. */
+  /** Describes the first run in which an honest node was accused or too few nodes were proven faulty. Null if none. */
   readonly problem: string | null;
 }
 
 /**
- * One faulty node more than the bound, all working together: the halves of the honest nodes may then be led to decide
- * differently, but whoever did it is found out. After a fork the honest nodes' proofs name more than a third of the weight
- * (`some`: at least one; `none`: perhaps nobody), and never anybody honest.
+ * Tests accountability with f + 1 colluding nodes, one more than the mechanism tolerates. They may cause a fork, but
+ * the honest nodes' evidence must then identify as many of them as `namesAfterFork` requires, and never an honest node.
  */
 export function accountsOf<G extends Guarantee>(options: ComplianceOptions<G>, seeds: readonly number[]): Accounts {
   const wanted = options.namesAfterFork ?? 'third';
@@ -36,19 +35,19 @@ export function accountsOf<G extends Guarantee>(options: ComplianceOptions<G>, s
       recoverWithin: AFTERWARDS,
       cutHonest: CUT,
       attackers: colluders(f + 1),
-      // all promises may break here, but one
+      // Beyond the fault bound, only accountability is still guaranteed.
       ignore: VIOLATION_KINDS.filter((kind) => kind !== 'accountability'),
     });
-    if (report.violation !== null) return { forks, problem: `seed ${seed}: ${report.violation.message}` };
+    if (report.violation !== null) return { forks, problem: `Seed ${seed}: ${report.violation.message}` };
     if ((report.overlooked['agreement'] ?? 0) === 0) continue;
     forks++;
     const named = report.culprits.length;
     const enough = wanted === 'third' ? 3 * named > nodes : named > 0 || wanted === 'none';
     if (!enough) {
-      const who = named === 0 ? 'nobody' : report.culprits.join(', ');
+      const who = named === 0 ? 'none' : report.culprits.join(', ');
       return {
         forks,
-        problem: `seed ${seed}: honest nodes decided differently, and of ${nodes} nodes ${who} is proved guilty (namesAfterFork)`,
+        problem: `Seed ${seed}: Honest nodes decided differently, but too few of the ${nodes} nodes were proven faulty: ${who}. See the namesAfterFork option.`,
       };
     }
   }

@@ -5,7 +5,10 @@ import type { Violation } from '../simulator/violation.ts';
 import { campaignRun, possibleFaults } from './campaign.ts';
 import type { ComplianceOptions } from './options.ts';
 
-/** What many seeds have done, in sum. Plain data, so that processes can hand it over. */
+/**
+ * The totals of a campaign, which is a series of runs with consecutive seeds. Serializable, so that worker processes
+ * can return it.
+ */
 export interface CampaignTotals {
   readonly seeds: number;
   readonly events: number;
@@ -13,19 +16,21 @@ export interface CampaignTotals {
   readonly messageBytes: number;
   readonly decisions: number;
   readonly acknowledged: number;
-  /** How often each fault happened. */
+  /** Number of injections per fault kind. */
   readonly faults: Readonly<Record<string, number>>;
-  /** In how many runs each situation was met. */
+  /** Number of runs that reached each coverage goal. */
   readonly coverage: Readonly<Record<string, number>>;
-  /** How many runs each mix of faults (with its attackers) had, and each variation. */
+  /** Number of runs per fault mix (including its attacker) and per variation. */
   readonly mixes: Readonly<Record<string, number>>;
-  /** One per seed, in order. */
+  /** The trace hash of each seed, in order. */
   readonly hashes: readonly string[];
-  /** The first seed that broke a promise; the campaign ends there. */
+  /** The first seed with a violation, at which the campaign stopped. */
   readonly broken: { readonly seed: number; readonly mix: string; readonly violation: Violation } | null;
 }
 
-/** Runs `seeds` seeds from `from` on, as `campaignRun` draws them, until one breaks a promise. */
+/**
+ * Runs `seeds` consecutive seeds starting at `from`, each configured by `campaignRun`. Stops at the first violation.
+ */
 export function runCampaign<G extends Guarantee>(
   options: ComplianceOptions<G>,
   from: number,
@@ -63,7 +68,7 @@ const NOTHING: CampaignTotals = {
   broken: null,
 };
 
-/** The sum of two parts of a campaign, `b` after `a`. */
+/** Combines the totals of two parts of a campaign, where `b` follows `a`. */
 export function addTotals(a: CampaignTotals, b: CampaignTotals): CampaignTotals {
   return {
     seeds: a.seeds + b.seeds,
@@ -88,7 +93,10 @@ function addCounts(a: Counts, b: Counts): Counts {
   return sum;
 }
 
-/** What a long campaign must have met and did not: such a campaign proves less than it seems, and is rejected. */
+/**
+ * Lists the fault kinds and coverage goals that a campaign never reached. A long campaign fails if there are any,
+ * because it has not tested them.
+ */
 export function unmet(options: ComplianceOptions, totals: CampaignTotals): string[] {
   const { descriptor } = options.plugin;
   const wanted = wantedCoverage(descriptor, options.sometimes ?? []);

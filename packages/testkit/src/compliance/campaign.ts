@@ -10,14 +10,17 @@ import {
 import { toleratedWeight } from '../simulator/world.ts';
 import { attackersOf, simulationOf, type ComplianceOptions } from './options.ts';
 
-/** Draws of a campaign, apart from everything inside a run; what only some seeds have is apart once more, so that the others stay. */
+/**
+ * Random streams for configuring a run, separate from those used inside it. Variations have their own stream, so that
+ * adding one does not change the other seeds.
+ */
 const CAMPAIGN_STREAM = 97;
 const VARIATION_STREAM = 98;
 
-/** Weights are from 1 to this. */
+/** The largest voting weight that is drawn. The smallest is 1. */
 const MOST_WEIGHT = 5;
 
-/** Messages that overtake each other by far, between nodes that stop and go on. */
+/** Heavy loss and reordering, with partitions, slow links and process pauses. */
 export const BAD_NETWORK: FaultPlan = {
   loss: 0.1,
   reorder: 0.05,
@@ -26,24 +29,27 @@ export const BAD_NETWORK: FaultPlan = {
   pause: 4,
 };
 
-/** Little else than power cuts on slow disks, and the same with a bad network around it. */
+/** Power cuts with slow disks, alone and combined with crashes and network faults. */
 export const RESTARTS: readonly FaultPlan[] = [
   { 'power-cut': 8, 'slow-disk': 6 },
   { 'power-cut': 6, crash: 4, 'slow-disk': 3, 'partition-symmetric': 3, loss: 0.05 },
 ];
 
-/** The smallest cluster in which one node may fail and the others go on. */
+/** Returns the smallest cluster size that tolerates one faulty node. */
 export function smallestSize(options: ComplianceOptions): number {
   const { faults } = options.plugin.descriptor;
   return Math.max(faults.minNodes, faults.model === 'byzantine' ? 4 : 3);
 }
 
-/** Cluster sizes of the fault runs. */
+/** Returns the cluster sizes for runs with faults. */
 export function sizesOf(options: ComplianceOptions): readonly number[] {
   return options.sizes ?? [smallestSize(options), smallestSize(options) + 2];
 }
 
-/** Kinds of faults that a run can have: a disk that is lost for good is too much where all are needed. */
+/**
+ * Returns the fault kinds that can occur. `bit-rot` loses a node permanently, so it needs a cluster that tolerates
+ * that.
+ */
 export function possibleFaults(options: ComplianceOptions): readonly FaultKind[] {
   const { faults } = options.plugin.descriptor;
   const mayLose = sizesOf(options).some((nodes) => toleratedWeight(faults, equalMembers(nodes)) > 0);
@@ -53,25 +59,27 @@ export function possibleFaults(options: ComplianceOptions): readonly FaultKind[]
 const equalMembers = (nodes: number): readonly Member[] =>
   Array.from({ length: nodes }, (_, i) => ({ id: `n${i + 1}`, weight: 1 }));
 
-/** The smallest cluster that declares itself safe and live with `f` faulty nodes of weight 1: 3f+1 for most. */
+/**
+ * Returns the smallest cluster size at which the descriptor claims safety and liveness with `f` faulty nodes of weight
+ * 1. For most Byzantine mechanisms this is 3f + 1.
+ */
 export function sizeWithFaulty({ plugin }: Pick<ComplianceOptions, 'plugin'>, f: number): number {
   const { safety, liveness, minNodes } = plugin.descriptor.faults;
   const needed = [safety, liveness].map(({ numerator, denominator }) => Math.floor((f * denominator) / numerator) + 1);
   return Math.max(minNodes, ...needed);
 }
 
-/** One run of a campaign and, in a few words, what it is a run of. */
+/** The options of one campaign run, and the name of its fault mix. */
 export interface CampaignRun<G extends Guarantee = Guarantee> {
   readonly options: SimulationOptions<G>;
   readonly mix: string;
-  /** What sets it apart from most: the variant of the configuration, unequal weights. */
+  /** Labels for the configuration variant and for unequal weights, if the run has them. */
   readonly variation: readonly string[];
 }
 
 /**
- * What a seed of a long search stands for: cluster size, mix of faults, attackers within the declared bound and sealing are
- * drawn from it, out of what the compliance suite tries one by one; now and then also another variant of the protocol, and
- * unequal weights.
+ * Derives a run's options from its seed: cluster size, fault mix, attackers within the declared fault bound, and
+ * whether the epoch is sealed. Some seeds also get a protocol variant or unequal weights.
  */
 export function campaignRun<G extends Guarantee>(options: ComplianceOptions<G>, seed: number): CampaignRun<G> {
   const random = new Prng(seed, CAMPAIGN_STREAM);
@@ -133,7 +141,10 @@ function drawVariation(options: ComplianceOptions, seed: number, nodes: number, 
   return { variant, members };
 }
 
-/** Unequal weights with which any `faulty` of the members stay within the bounds; null when none are found soon. */
+/**
+ * Draws unequal weights with which any `faulty` members stay within the fault bounds. Returns null after 16 failed
+ * tries.
+ */
 function drawWeights(random: Prng, nodes: number, faulty: number, bounds: FaultBounds): readonly Member[] | null {
   for (let tries = 0; tries < 16; tries++) {
     const members = Array.from({ length: nodes }, (_, i) => ({
@@ -147,7 +158,7 @@ function drawWeights(random: Prng, nodes: number, faulty: number, bounds: FaultB
   return null;
 }
 
-/** One or two attackers of one kind. */
+/** Draws one or two attackers of the same kind. */
 function drawAttack(options: ComplianceOptions, random: Prng): readonly Attacker[] {
   const attacker = random.pick(attackersOf(options));
   return Array.from({ length: random.chance(1, 6) ? 2 : 1 }, () => attacker);

@@ -14,24 +14,24 @@ import { Disk } from '../simulator/disk.ts';
 import { runSimulation } from '../simulator/simulate.ts';
 import { type ComplianceOptions, simulationOf } from './options.ts';
 
-/** A mechanism in the middle of its work, with what it was given so far. */
+/** A clone of a mechanism taken in the middle of a run, with the steps that the original took next. */
 export interface Captured<G extends Guarantee> {
   readonly mechanism: ConsensusMechanism<G>;
   readonly now: Micros;
-  /** Hex of the mechanism's fingerprint when it was copied; the original went on afterwards. */
+  /** The mechanism's fingerprint when it was cloned, in hex. The original continued to run afterwards. */
   readonly fingerprint: string;
   readonly steps: readonly { readonly now: Micros; readonly inputs: readonly Input<G>[] }[];
-  /** Messages seen on the wire, by anybody. */
+  /** Messages sent by any node in the run. */
   readonly wire: readonly Uint8Array[];
   readonly peers: readonly string[];
-  /** What was durable when it was copied, with what it was created from: a restart continues from these. */
+  /** The durable state when the clone was taken. Together with `init`, it can restart the node. */
   readonly image: DurableImage;
   readonly init: MechanismInit;
-  /** Of the last batch that it had written by then. */
+  /** The token of the last batch written before the clone was taken. */
   readonly written: Token;
 }
 
-/** Steps of the watched node before it is copied, steps of it and messages of anybody that are kept. */
+/** The node is cloned after `STEPS_BEFORE` steps. The other constants limit the recorded steps and messages. */
 const STEPS_BEFORE = 150;
 const STEPS_KEPT = 60;
 const MESSAGES_KEPT = 400;
@@ -41,7 +41,7 @@ type Copied<G extends Guarantee> = Pick<
   'mechanism' | 'now' | 'fingerprint' | 'image' | 'init' | 'written'
 >;
 
-/** Watches one node: what it has on disk, then a copy of it, then what it is given. */
+/** Tracks one node's disk, clones the node, and then records its inputs. */
 class Recorder<G extends Guarantee> {
   readonly steps: { now: Micros; inputs: readonly Input<G>[] }[] = [];
   readonly wire: Uint8Array[] = [];
@@ -66,14 +66,14 @@ class Recorder<G extends Guarantee> {
     if (this.copied !== null) return;
     for (const batch of persist) this.#disk.write(batch);
     this.#written = persist.at(-1)?.token ?? this.#written;
-    this.#disk.crash(persist.length); // all of it is durable at once
+    this.#disk.crash(persist.length); // Makes all batches durable immediately.
     for (const { position } of deliver) if (position.class === 'total-order') this.#applied = position.index;
   }
 }
 
 /**
- * Runs a small cluster with a tap on its first node: the node's own later steps are kept, to be given again to clones.
- * What is tested with it is therefore a state that the protocol really reaches.
+ * Runs a fault-free cluster, clones its first node, and records that node's subsequent steps for replay on clones. The
+ * state checks therefore test a state that the protocol really reaches.
  */
 export function capture<G extends Guarantee>(options: ComplianceOptions<G>, nodes: number, seed: number): Captured<G> {
   const recorder = new Recorder<G>();
@@ -98,10 +98,10 @@ export function capture<G extends Guarantee>(options: ComplianceOptions<G>, node
   };
   const base = simulationOf(options, nodes, seed);
   const report = runSimulation({ ...base, plugin, faults: 'none', workload: { ...base.workload, think: [500, 5000] } });
-  if (report.violation !== null) throw new Error(`the fault-free run failed: ${report.violation.message}`);
+  if (report.violation !== null) throw new Error(`The fault-free run failed: ${report.violation.message}`);
   const { copied, seen, steps, wire } = recorder;
   if (copied === null)
-    throw new Error(`n1 took only ${seen} steps in a whole fault-free run; there is nothing to look at`);
+    throw new Error(`Node "n1" took only ${seen} steps in a fault-free run, which is too few to capture its state.`);
   const peers = Array.from({ length: nodes - 1 }, (_, i) => `n${i + 2}`);
   return { ...copied, steps, wire, peers };
 }

@@ -20,12 +20,12 @@ import { attackersOf, seedsOf, simulationOf, type ComplianceOptions } from './op
 export type { ComplianceOptions } from './options.ts';
 
 /**
- * Registers the tests that every mechanism must pass; see this room's README for the list. Call it at the top level of a
- * test file. Runs are virtual: the default takes a few seconds of processor time.
+ * Registers the Vitest tests that every mechanism must pass. The package README lists them. Call it at the top level of
+ * a test file. The runs use virtual time, and take a few seconds of CPU time with the default options.
  */
 export function mechanismCompliance<G extends Guarantee>(options: ComplianceOptions<G>): void {
   const { plugin } = options;
-  describe(`${plugin.descriptor.id} complies`, () => {
+  describe(`${plugin.descriptor.id} compliance`, () => {
     staticTests(options);
     stateTests(options);
     runTests(options);
@@ -37,7 +37,9 @@ export function mechanismCompliance<G extends Guarantee>(options: ComplianceOpti
   });
 }
 
-/** Half as many for Byzantine mechanisms: their runs cost more, and each attacker has runs of its own. */
+/**
+ * Halves the number of runs for Byzantine mechanisms. Their runs are slower, and each attacker adds runs of its own.
+ */
 function runsOf(options: ComplianceOptions, usual: number): number {
   return options.plugin.descriptor.faults.model === 'byzantine' ? usual / 2 : usual;
 }
@@ -45,7 +47,7 @@ function runsOf(options: ComplianceOptions, usual: number): number {
 function staticTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
   const { plugin } = options;
 
-  it('has a sane descriptor, the same on plugin and instance', () => {
+  it('has a valid descriptor that is the same on the plugin and its instances', () => {
     expect(descriptorProblems(plugin.descriptor)).toEqual([]);
     const members = ['n1', 'n2', 'n3', 'n4']
       .slice(0, Math.max(1, smallestSize(options)))
@@ -54,11 +56,11 @@ function staticTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
     expect(plugin.create(init, new Map()).descriptor).toEqual(plugin.descriptor);
   });
 
-  it('accepts its configuration and refuses wrong ones, naming the key', () => {
+  it('accepts a valid configuration and names the key in an invalid one', () => {
     expect(plugin.validateConfig(options.config ?? {}, smallestSize(options))).toEqual([]);
     for (const bad of [{ 'no-such-key': 1 }, ...(options.badConfigs ?? [])]) {
       const problems = plugin.validateConfig(bad, smallestSize(options));
-      expect(problems, `accepted ${JSON.stringify(bad)}`).not.toEqual([]);
+      expect(problems, `validateConfig accepted ${JSON.stringify(bad)}`).not.toEqual([]);
       for (const { key, allowed, reason } of problems)
         expect([typeof key, allowed !== '', reason !== '']).toEqual(['string', true, true]);
     }
@@ -70,27 +72,27 @@ function stateTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
   let shared: Captured<G> | null = null;
   const captured = (): Captured<G> => (shared ??= capture(options, smallestSize(options), 11));
 
-  it('clones stand alone: steps of one never show in the other, and both go the same way', () => {
+  it('has clones that are independent and behave identically', () => {
     expect(cloneProblem(captured())).toBeNull();
   });
 
-  it('a fingerprint leaves out nothing that makes a difference later', () => {
+  it('has a fingerprint that covers all state that affects later behaviour', () => {
     expect(fingerprintProblem(captured())).toBeNull();
   });
 
-  it('status, fingerprint, nextDeadline and clone change nothing', () => {
+  it('is not modified by status, fingerprint, nextDeadline or clone', () => {
     expect(observerProblem(captured())).toBeNull();
   });
 
-  it('garbage and mutated bytes from peers never throw, and never answer or deliver out of nothing', () => {
+  it('never throws on malformed messages, and never delivers or resolves because of random bytes', () => {
     expect(garbageProblem(plugin, captured())).toBeNull();
   });
 
-  it('a damaged record on disk is refused, or does no harm', () => {
+  it('rejects or tolerates a corrupt record on disk', () => {
     expect(imageProblem(plugin, captured())).toBeNull();
   });
 
-  it('completions that nobody asked for are ignored', () => {
+  it('ignores completions that it did not request', () => {
     expect(strayCompletionProblem(captured())).toBeNull();
   });
 }
@@ -107,7 +109,7 @@ function runTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
     );
   });
 
-  it('makes progress without faults, also alone where it may', () => {
+  it('makes progress without faults, also at its minimum cluster size', () => {
     const { minNodes } = options.plugin.descriptor.faults;
     for (const nodes of new Set([minNodes, size!])) {
       const base = simulationOf(options, nodes, 2);
@@ -117,15 +119,15 @@ function runTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
     }
   });
 
-  it('survives restarts from its durable image, of one node and of all', () => {
+  it('survives restarts of one node and of all nodes from durable state', () => {
     const reports = seedsOf(options.restarts ?? runsOf(options, 10)).map((seed) =>
       simulate({ ...simulationOf(options, size!, seed), faults: RESTARTS[seed % 2]!, replay: replayOf('restarts') }),
     );
     const lost = reports.reduce((sum, report) => sum + report.faults['lost-writes'], 0);
-    expect(lost, 'no crash lost an unflushed write').toBeGreaterThan(reports.length < 5 ? -1 : 0);
+    expect(lost, 'No crash lost an unflushed write.').toBeGreaterThan(reports.length < 5 ? -1 : 0);
   });
 
-  it('keeps its promises under faults, and recovers when they end', () => {
+  it('keeps its guarantee under faults and recovers when they end', () => {
     const reports: SimulationReport[] = [];
     for (const seed of seedsOf(options.seeds ?? runsOf(options, 16))) {
       const base = simulationOf(options, sizesOf(options)[seed % sizesOf(options).length]!, seed);
@@ -133,16 +135,20 @@ function runTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
       reports.push(simulate({ ...base, faults, core: seed % 2 === 0, replay: replayOf('faults') }));
     }
     const acknowledged = reports.reduce((sum, report) => sum + report.acknowledged, 0) / reports.length;
-    expect(acknowledged, 'too little happens: faster timers, or a longer duration').toBeGreaterThan(10);
-    if (reports.length < 12) return; // a replay, or a chosen few: coverage is a question to many seeds
+    expect(
+      acknowledged,
+      'Too few writes were acknowledged. Configure shorter timeouts or a longer duration.',
+    ).toBeGreaterThan(10);
+    // Fault coverage is meaningful only over many seeds, not in a replay or a short run.
+    if (reports.length < 12) return;
     for (const kind of possibleFaults(options))
       expect(
         reports.reduce((sum, report) => sum + report.faults[kind], 0),
-        `${kind} never happened`,
+        `Fault "${kind}" was never injected.`,
       ).toBeGreaterThan(0);
   });
 
-  it('sends no more messages and bytes than its descriptor says', () => {
+  it('sends no more messages and bytes than its descriptor declares', () => {
     expect(costProblem(options, smallestSize(options), replayOf('sends no more'))).toBeNull();
   });
 }
@@ -150,7 +156,7 @@ function runTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
 function attackTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
   for (const attacker of attackersOf(options)) {
     const { name } = attacker;
-    it(`stays safe and live with f nodes ${name}`, () => {
+    it(`stays safe and live with f ${name} attackers`, () => {
       for (const seed of seedsOf(Math.max(2, Math.floor((options.seeds ?? 16) / 8)))) {
         const f = seed % 4 === 0 ? 2 : 1;
         const attackers = Array.from({ length: f }, () => attacker);
@@ -161,15 +167,15 @@ function attackTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
 }
 
 function evidenceTest<G extends Guarantee>(options: ComplianceOptions<G>): void {
-  it('with f+1 faulty nodes working together, proofs convict the guilty and nobody else', () => {
+  it('proves only faulty nodes faulty when f + 1 nodes collude', () => {
     const { forks, problem } = accountsOf(options, [4, 5, 6]);
     expect(problem).toBeNull();
-    expect(forks, 'they never made honest nodes decide differently').toBeGreaterThan(0);
+    expect(forks, 'The colluding nodes never caused a fork.').toBeGreaterThan(0);
   });
 }
 
 function snapshotTest<G extends Guarantee>(options: ComplianceOptions<G>): void {
-  it('brings a node that was away for long up to date by a snapshot', () => {
+  it('brings a node up to date with a snapshot after a long absence', () => {
     const seeds = seedsOf(4);
     const reports = seeds.map((seed) => {
       const base = simulationOf(options, sizesOf(options)[0]!, seed);
@@ -177,12 +183,12 @@ function snapshotTest<G extends Guarantee>(options: ComplianceOptions<G>): void 
       return simulate({ ...base, workload, faults: { absence: 1 }, replay: replayOf('brings') });
     });
     const installs = reports.reduce((sum, report) => sum + report.installs, 0);
-    expect(installs, 'no snapshot was installed').toBeGreaterThan(seeds.length === 1 ? -1 : 0);
+    expect(installs, 'No snapshot was installed.').toBeGreaterThan(seeds.length === 1 ? -1 : 0);
   });
 }
 
 function sealTest<G extends Guarantee>(options: ComplianceOptions<G>): void {
-  it('seals its epoch once, everywhere, after faults too', () => {
+  it('seals its epoch exactly once on every node, also after faults', () => {
     for (const seed of seedsOf(4)) {
       const base = simulationOf(options, sizesOf(options)[0]!, seed);
       simulate({ ...base, seal: true, faults: seed === 1 ? 'none' : 'swarm', replay: replayOf('seals') });
@@ -191,12 +197,12 @@ function sealTest<G extends Guarantee>(options: ComplianceOptions<G>): void {
 }
 
 function heritageTest<G extends Guarantee>(options: ComplianceOptions<G>): void {
-  it('keeps what its epoch began with, through faults and crashes, to the end', () => {
+  it('keeps transferred state through faults until the end of the epoch', () => {
     const inheritance = Array.from({ length: 40 }, (_, i) => ({ key: `old ${i}`, values: [Uint8Array.of(i)] }));
     for (const seed of seedsOf(4)) {
       const base = simulationOf(options, sizesOf(options)[0]!, seed);
       const faults = seed === 1 ? 'none' : RESTARTS[seed % 2]!;
-      simulate({ ...base, inheritance, seal: true, faults, replay: replayOf('keeps what') });
+      simulate({ ...base, inheritance, seal: true, faults, replay: replayOf('keeps transferred state') });
     }
   });
 }

@@ -12,7 +12,7 @@ const GROWTH: Readonly<Record<Complexity, (n: number) => number>> = {
   'O(n^3)': (n) => n * n * n,
 };
 
-/** A certificate of n votes, or a vector of n counters, makes a message longer by n, which no count of messages shows. */
+/** The next complexity class up. A certificate of n votes or a vector of n counters multiplies the bytes by n. */
 const TIMES_N: Readonly<Record<Complexity, Complexity>> = {
   'O(1)': 'O(n)',
   'O(log n)': 'O(n log n)',
@@ -23,8 +23,8 @@ const TIMES_N: Readonly<Record<Complexity, Complexity>> = {
 };
 
 /**
- * Measures messages and bytes per acknowledged write in fault-free clusters of two sizes, after taking off what an idle cluster
- * of the size sends, and holds their growth against `cost.normal` (bytes: `byteCost`). Null when they fit, else a sentence.
+ * Measures messages and bytes per acknowledged write in fault-free clusters of two sizes, minus idle traffic, and
+ * compares their growth with `cost.normal` and `byteCost`. Returns a description of any excess, or null.
  */
 export function costProblem<G extends Guarantee>(
   options: ComplianceOptions<G>,
@@ -41,7 +41,7 @@ export function costProblem<G extends Guarantee>(
     const allowed = (GROWTH[complexity](large) / GROWTH[complexity](small)) * slack;
     const [before, after] = [few[what], many[what]];
     if (after <= Math.max(before, 1) * allowed) return null;
-    return `${before.toFixed(1)} ${what} per write with ${small} nodes, ${after.toFixed(1)} with ${large}: more than ${complexity} (factor ${allowed.toFixed(1)} allowed)`;
+    return `The mechanism sends ${before.toFixed(1)} ${what} per write with ${small} nodes and ${after.toFixed(1)} with ${large}, which exceeds ${complexity} (a factor of ${allowed.toFixed(1)} is allowed).`;
   };
   return problem('messages', cost.normal) ?? problem('bytes', byteCost);
 }
@@ -56,12 +56,12 @@ function perWrite<G extends Guarantee>(
   nodes: number,
   replay: SimulationOptions['replay'],
 ): Spent {
-  // What else is promised is looked at elsewhere, and costs more than the runs themselves.
+  // Invariants are checked by other tests, and would take longer than the runs themselves.
   const run = simulationOf(options, nodes, 1);
   const duration = run.duration! / 2;
   const base = { ...run, faults: 'none', invariants: [], duration, ...(replay && { replay }) } as const;
   const busy = simulate({ ...base, workload: { ...base.workload, clients: 1, readPercent: 0 } });
-  // the idle run still ends with one write through each node, which both have in common
+  // Both runs end with one write through each node, so those writes cancel out.
   const idle = simulate({ ...base, workload: { ...base.workload, maxOperations: 0 } });
   const writes = Math.max(1, busy.acknowledged - idle.acknowledged);
   const beyondIdle = (all: number, quiet: number): number =>

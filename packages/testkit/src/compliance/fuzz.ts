@@ -7,22 +7,29 @@ import { smallestSize } from './campaign.ts';
 import { capture, type Captured } from './captured.ts';
 import type { ComplianceOptions } from './options.ts';
 
-/** A node that was fed bad messages for long. */
+/** The result of `fuzz`. */
 export interface FuzzReport {
   readonly inputs: number;
-  /** Null when nothing threw, nothing grew without bound and nothing was slow. */
+  /** Describes the first exception, excessive memory growth or slow step. Null if there was none. */
   readonly problem: string | null;
-  /** How much more memory is in use than at the beginning, bytes, and the longest single step, milliseconds of processor time. */
+  /** Memory growth since the start, in bytes. `slowest` is the CPU time of the slowest step, in ms. */
   readonly growth: number;
   readonly slowest: number;
-  /** Hex of the node's fingerprint at the end: the same code and the same messages give the same. */
+  /** The node's final fingerprint, in hex. It depends only on the code and the messages. */
   readonly fingerprint: string;
 }
 
+/** The resource limits that `fuzz` enforces. */
 export interface FuzzLimits {
-  /** More memory than this beyond what it began with, and bad messages have been kept without a bound. Default 64 MiB. */
+  /**
+   * Allowed memory growth, in bytes. More suggests that the node retains invalid messages without a bound.
+   * @default 64 MiB
+   */
   readonly growth?: number;
-  /** A step that takes more processor time does more work than its message can ask for. Default 0.5 s: it may collect garbage. */
+  /**
+   * Allowed CPU time per step, in microseconds. The default leaves time for a garbage collection.
+   * @default 500000
+   */
   readonly step?: Micros;
 }
 
@@ -32,8 +39,9 @@ const LOOK_EVERY = 50_000;
 const SIGNATURE = new Uint8Array(32);
 
 /**
- * Feeds one node, in the middle of its work, with messages that are noise, nearly right, or right and long gone, from its peers and
- * from strangers, as many as wanted. Signatures under them are good or bad as a coin falls: an insider may sign anything.
+ * Sends `inputs` random, mutated and replayed messages to one node captured in the middle of a run. The senders are
+ * peers and non-members. Signature verification succeeds half of the time, because a Byzantine member can sign
+ * anything.
  */
 export function fuzz<G extends Guarantee>(
   options: ComplianceOptions<G>,
@@ -50,11 +58,12 @@ export function fuzz<G extends Guarantee>(
   while (done < inputs && problem === null) {
     problem = victim.feed();
     if (victim.slowest > (limits.step ?? LONGEST_STEP))
-      problem ??= `${victim.slowestMessage} took ${(victim.slowest / 1000).toFixed(0)} ms`;
+      problem ??= `Processing message ${victim.slowestMessage} took ${(victim.slowest / 1000).toFixed(0)} ms.`;
     done++;
     if (done % LOOK_EVERY !== 0 && done < inputs) continue;
     growth = memoryInUse() - before;
-    if (growth > (limits.growth ?? MOST_GROWTH)) problem ??= `${done} bad messages made it keep ${growth} bytes more`;
+    if (growth > (limits.growth ?? MOST_GROWTH))
+      problem ??= `Memory use grew by ${growth} bytes after ${done} fuzzed messages.`;
   }
   return { inputs: done, problem, growth, slowest: victim.slowest / 1000, fingerprint: victim.fingerprint };
 }
@@ -72,7 +81,7 @@ class Victim<G extends Guarantee> {
   readonly #random: Prng;
   #answers: Input<G>[] = [];
   #now: Micros;
-  /** Microseconds. */
+  /** CPU time of the slowest step, in microseconds. */
   slowest = 0;
   slowestMessage = '';
 
@@ -89,7 +98,7 @@ class Victim<G extends Guarantee> {
     return toHex(this.#mechanism.fingerprint());
   }
 
-  /** One bad message; what is wrong with how it was taken, or null. */
+  /** Delivers one fuzzed message. Returns a description of the exception if the node threw, and otherwise null. */
   feed(): string | null {
     const random = this.#random;
     const bytes = this.#badMessage();
@@ -103,7 +112,7 @@ class Victim<G extends Guarantee> {
       this.#options.plugin.describeMessage(bytes);
       this.#answer(this.#mechanism.step(this.#now, inputs));
     } catch (error) {
-      return `0x${toHex(bytes.slice(0, 2000))} from ${from} made it throw: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`;
+      return `Message 0x${toHex(bytes.slice(0, 2000))} from node "${from}" caused an exception: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`;
     }
     const { user, system } = process.threadCpuUsage(start);
     const took = user + system;

@@ -18,52 +18,81 @@ type Shared<G extends Guarantee> = Pick<
   | 'space'
 >;
 
-/** What may happen in a world that is searched through completely; see `explore`. */
+/** A bounded scenario for the explorer to search exhaustively. See `explore`. */
 export type SmallWorld = Pick<
   ExploreOptions,
   'nodes' | 'budget' | 'proposers' | 'timers' | 'atOnce' | 'order' | 'config' | 'operations'
 >;
 
+/** Describes how to test a mechanism, for the compliance suite, the long searches and the explorer. */
 export interface ComplianceOptions<G extends Guarantee = Guarantee> extends Shared<G> {
-  /** Configurations that `validateConfig` must refuse. Default: an unknown key. */
+  /** Configurations that `validateConfig` must reject. A configuration with an unknown key is always tested as well. */
   readonly badConfigs?: readonly Readonly<Record<string, unknown>>[];
-  /** Options that change the protocol, merged over `config`: some seeds of a campaign draw one that their cluster size allows. */
+  /**
+   * Protocol variants, each merged over `config`. Some campaign seeds pick one that is valid for their cluster size.
+   */
   readonly variants?: readonly Readonly<Record<string, unknown>>[];
-  /** Whether members count as much as the weights that they are given, with this configuration. Default: always. */
+  /**
+   * Returns whether the mechanism uses the members' weights unchanged under this configuration. Campaigns draw unequal
+   * weights only if it does. By default, it always does.
+   */
   readonly countsAsGiven?: (config: Readonly<Record<string, unknown>>) => boolean;
-  /** Cluster sizes of the fault runs. Default: minNodes and minNodes + 2, and 3f+1 for Byzantine mechanisms. */
+  /**
+   * Cluster sizes for the runs with faults. The default is n and n + 2, where n is 3 (4 for Byzantine mechanisms) or
+   * `minNodes` if that is larger.
+   */
   readonly sizes?: readonly number[];
-  /** Fault runs. Default 16, for Byzantine mechanisms 8. More where runs are cheap. */
+  /**
+   * Number of runs with faults. Raise it if runs are cheap.
+   * @default 16, or 8 for Byzantine mechanisms
+   */
   readonly seeds?: number;
-  /** Runs that do little else than crash, with slow disks. Default 10, for Byzantine mechanisms 5. */
+  /**
+   * Number of runs that concentrate on crashes with slow disks.
+   * @default 10, or 5 for Byzantine mechanisms
+   */
   readonly restarts?: number;
-  /** Which attackers a Byzantine mechanism faces, one run of each per two seeds. Default: all. */
+  /**
+   * The attackers to test a Byzantine mechanism against. Each gets `seeds` / 8 runs, and at least two.
+   * @default all of `ATTACKERS`
+   */
   readonly byzantine?: readonly AttackerName[];
-  /** One more that speaks this protocol, for lies that honest code cannot be brought to tell. */
+  /** An additional, protocol-specific attacker, for messages that wrapping the honest code cannot produce. */
   readonly ownAttacker?: Attacker;
   /**
-   * Whom the proofs of a mechanism with evidence must name after more than the tolerated faulty nodes together made honest ones
-   * decide differently: more than a third of the nodes (default); `some` or `none` where its evidence does not reach across
-   * views, which its README then says. Nobody honest, in any case.
+   * How many nodes the evidence must prove faulty after f + 1 colluding nodes cause a fork: more than a third
+   * (`third`), at least one (`some`), or possibly none (`none`). Use the weaker values only if evidence does not span
+   * views, and document that in the mechanism's README. Evidence must never accuse an honest node.
+   * @default 'third'
    */
   readonly namesAfterFork?: 'third' | 'some' | 'none';
-  /** Growth of bytes per decision. Default: `cost.normal`; times n where messages carry n votes or n counters (Byzantine, causal, convergent). */
+  /**
+   * Allowed growth of bytes per decision. The default is `cost.normal` for crash-tolerant total orders and registers.
+   * For other mechanisms it is n times that, because their messages carry n votes or n counters.
+   */
   readonly byteCost?: Complexity;
-  /** Small worlds that `npm run explore` searches through. Default: a few of the smallest cluster. */
+  /** The scenarios that `npm run explore` searches. The default is a standard set for the smallest cluster. */
   readonly worlds?: readonly SmallWorld[];
-  /** Messages and bytes per decision may grow by this factor over what is declared, between two sizes. Default 1.6. */
+  /**
+   * The factor by which messages and bytes per decision may exceed their declared growth between two cluster sizes.
+   * @default 1.6
+   */
   readonly costSlack?: number;
-  /** How long a fault-free cluster may take to acknowledge 20 writes. Default 20 s. */
+  /**
+   * Time in which a fault-free cluster must serve a write on every node and converge at the end of a run, in
+   * microseconds.
+   * @default 20000000
+   */
   readonly progressWithin?: Micros;
 }
 
-/** The attackers that this mechanism faces. */
+/** Returns the attackers to test this mechanism against. */
 export function attackersOf({ byzantine, ownAttacker }: ComplianceOptions): readonly Attacker[] {
   const known = byzantine?.map((name) => ATTACKERS[name]) ?? Object.values(ATTACKERS);
   return ownAttacker === undefined ? known : [...known, ownAttacker];
 }
 
-/** The small world of this mechanism, for `explore`. */
+/** Combines a mechanism's simulation options and a scenario into the options for `explore`. */
 export function worldOf(simulation: ComplianceOptions, world: SmallWorld): ExploreOptions {
   const { plugin, config, invariants = [], space } = simulation;
   return {
@@ -76,8 +105,8 @@ export function worldOf(simulation: ComplianceOptions, world: SmallWorld): Explo
 }
 
 /**
- * Seeds of a test. From the environment: HYPERSYNC_SEED replaces all of them by one, which is how a printed failure is
- * replayed; HYPERSYNC_SEEDS=n multiplies their number by n, for a longer search.
+ * Returns the seeds 1 to `count`. `HYPERSYNC_SEED` replaces them with one seed, to replay a failure.
+ * `HYPERSYNC_SEEDS=n` multiplies their number by n.
  */
 export function seedsOf(count: number): readonly number[] {
   const { HYPERSYNC_SEED: one, HYPERSYNC_SEEDS: times } = process.env;

@@ -14,7 +14,7 @@ import { capture, type Captured } from './captured.ts';
 import { costProblem } from './cost.ts';
 import type { ComplianceOptions } from './options.ts';
 
-/** Looks at one mechanism instead of at a run. */
+/** The names of the checks that `stateProblem` can run. All except `cost` examine a single mechanism instance. */
 export const STATE_CHECKS = [
   'clone',
   'fingerprint',
@@ -26,10 +26,13 @@ export const STATE_CHECKS = [
 ] as const;
 export type StateCheck = (typeof STATE_CHECKS)[number];
 
-/** Seed of the run in whose middle a mechanism is looked at. */
+/** The seed of the run from which the mechanism's state is captured. */
 const CAPTURE_SEED = 11;
 
-/** One look at a state that the protocol really reaches (or at the messages it sends): null, or what is wrong. */
+/**
+ * Runs one check on a state captured from a fault-free run, or for `cost`, on the traffic of such runs. Returns a
+ * description of the problem, or null.
+ */
 export function stateProblem<G extends Guarantee>(options: ComplianceOptions<G>, check: StateCheck): string | null {
   const size = smallestSize(options);
   if (check === 'cost') return costProblem(options, size);
@@ -50,30 +53,31 @@ export function stateProblem<G extends Guarantee>(options: ComplianceOptions<G>,
   }
 }
 
-/** Steps of one copy never show in another, and equal copies given equal inputs do and become the same. */
+/** Checks that clones share no mutable state, and that equal clones respond equally to the same inputs. */
 export function cloneProblem<G extends Guarantee>({
   mechanism,
   steps,
   fingerprint: before,
 }: Captured<G>): string | null {
-  if (toHex(mechanism.fingerprint()) !== before) return 'a clone changed while its original went on';
+  if (toHex(mechanism.fingerprint()) !== before) return 'A clone changed when its original stepped.';
   const [a, b] = [mechanism.clone(), mechanism.clone()];
-  if (toHex(a.fingerprint()) !== before) return 'a clone has another fingerprint than its original';
+  if (toHex(a.fingerprint()) !== before) return 'A clone has a different fingerprint than its original.';
   for (const [i, { now, inputs }] of steps.entries()) {
     const untouched = toHex(b.fingerprint());
     const effects = plain(a.step(now, inputs));
     if (toHex(b.fingerprint()) !== untouched)
-      return `a step of one clone changed the other (${inputs.map(({ t }) => t).join(', ')})`;
-    if (plain(b.step(now, inputs)) !== effects) return `two equal clones answered step ${i} differently`;
-    if (toHex(a.fingerprint()) !== toHex(b.fingerprint())) return `two equal clones differ after the same step ${i}`;
+      return `A step of one clone changed another clone (inputs: ${inputs.map(({ t }) => t).join(', ')}).`;
+    if (plain(b.step(now, inputs)) !== effects) return `Two equal clones returned different effects in step ${i}.`;
+    if (toHex(a.fingerprint()) !== toHex(b.fingerprint()))
+      return `Two equal clones have different fingerprints after step ${i}.`;
   }
-  if (toHex(mechanism.fingerprint()) !== before) return 'steps of clones changed their original';
-  return toHex(a.fingerprint()) === before ? `${steps.length} steps did not change the fingerprint` : null;
+  if (toHex(mechanism.fingerprint()) !== before) return 'The original changed when its clones stepped.';
+  return toHex(a.fingerprint()) === before ? `The fingerprint did not change in ${steps.length} steps.` : null;
 }
 
 /**
- * Equal fingerprints mean equal states: the explorer looks no further where it has been. So inputs that leave the fingerprint as it would
- * be without them may not make a difference later.
+ * Checks that inputs that leave no mark on the fingerprint do not affect later behaviour. The explorer depends on this,
+ * because it skips states whose fingerprint it has already seen.
  */
 export function fingerprintProblem<G extends Guarantee>({ mechanism, steps }: Captured<G>): string | null {
   const state = mechanism.clone();
@@ -85,22 +89,28 @@ export function fingerprintProblem<G extends Guarantee>({ mechanism, steps }: Ca
     const changed = state.clone();
     for (const { now: later, inputs: next } of steps.slice(i + 1))
       if (plain(without.step(later, next)) !== plain(changed.step(later, next)))
-        return `the fingerprint leaves out what a step changed (${inputs.map(({ t }) => t).join(', ')}), and that made a difference later`;
+        return `The fingerprint omits state that a step changed (inputs: ${inputs.map(({ t }) => t).join(', ')}), and that state affected a later step.`;
   }
   return null;
 }
 
-/** Looking must not change anything. */
+/** Checks that `status`, `nextDeadline` and `clone` have no side effects. */
 export function observerProblem<G extends Guarantee>({ mechanism }: Captured<G>): string | null {
   const before = toHex(mechanism.fingerprint());
   const first = JSON.stringify(mechanism.status());
   mechanism.nextDeadline();
   mechanism.clone().status();
-  if (JSON.stringify(mechanism.status()) !== first) return 'status() gives two answers in a row';
-  return toHex(mechanism.fingerprint()) === before ? null : 'observing changed the fingerprint';
+  if (JSON.stringify(mechanism.status()) !== first)
+    return 'Two consecutive calls of status() returned different results.';
+  return toHex(mechanism.fingerprint()) === before
+    ? null
+    : 'Calling status(), nextDeadline() or clone() changed the fingerprint.';
 }
 
-/** Bytes from peers and strangers, random and nearly right: no throw, and random ones give no answer and no delivery. */
+/**
+ * Checks that random and mutated messages from peers and non-members never cause an exception, and that random ones
+ * never cause a delivery or resolve a request.
+ */
 export function garbageProblem<G extends Guarantee>(
   plugin: MechanismPlugin<G>,
   { mechanism, now, wire, peers }: Captured<G>,
@@ -112,16 +122,16 @@ export function garbageProblem<G extends Guarantee>(
     const bytes = noise ? randomBytes(random) : mutateBytes(random.pick(wire), random);
     const from = i % 50 === 0 ? 'stranger' : random.pick(peers);
     const said = attempt(() => plugin.describeMessage(bytes));
-    if (typeof said !== 'string') return `describeMessage failed on 0x${toHex(bytes)}: ${String(said.error)}`;
+    if (typeof said !== 'string') return `describeMessage threw on message 0x${toHex(bytes)}: ${String(said.error)}`;
     const effects = attempt(() => victim.step(now + i, [{ t: 'message', from, bytes }]));
-    if ('error' in effects) return `step threw on 0x${toHex(bytes)}: ${String(effects.error)}`;
+    if ('error' in effects) return `step threw on message 0x${toHex(bytes)}: ${String(effects.error)}`;
     if (noise && effects.resolve.length + effects.deliver.length > 0)
-      return `random bytes 0x${toHex(bytes)} had an effect`;
+      return `The random bytes 0x${toHex(bytes)} caused a delivery or resolved a request.`;
   }
   return null;
 }
 
-/** Answers to effects that were never asked for, or asked for in an earlier life. */
+/** Checks that the mechanism ignores completions that it never requested, or requested before a restart. */
 export function strayCompletionProblem<G extends Guarantee>({ mechanism, now }: Captured<G>): string | null {
   const victim = mechanism.clone();
   const token = 2 ** 45;
@@ -133,26 +143,26 @@ export function strayCompletionProblem<G extends Guarantee>({ mechanism, now }: 
   ];
   for (const input of inputs) {
     const effects = attempt(() => victim.step(now, [input]));
-    if ('error' in effects) return `a stray ${input.t} threw: ${String(effects.error)}`;
-    if (effects.deliver.length > 0) return `a stray ${input.t} delivered something`;
+    if ('error' in effects) return `An unexpected "${input.t}" input caused an exception: ${String(effects.error)}`;
+    if (effects.deliver.length > 0) return `An unexpected "${input.t}" input caused a delivery.`;
   }
   return null;
 }
 
-/** Damages that a disk, a backup or a person may do to one record. */
+/** Ways in which a disk, a backup or an operator can corrupt one record. */
 const DAMAGES: Readonly<Record<string, (bytes: Uint8Array, random: Prng) => Uint8Array | null>> = {
   emptied: () => new Uint8Array(0),
-  'cut short': (bytes, random) => bytes.slice(0, random.nextInt(Math.max(1, bytes.length))),
-  'longer by a byte': (bytes) => Uint8Array.of(...bytes, 7),
+  truncated: (bytes, random) => bytes.slice(0, random.nextInt(Math.max(1, bytes.length))),
+  'extended by one byte': (bytes) => Uint8Array.of(...bytes, 7),
   noise: (bytes, random) => Uint8Array.from(bytes, () => random.nextInt(256)),
-  'wrong in one place': (bytes, random) => mutateBytes(bytes, random),
+  mutated: (bytes, random) => mutateBytes(bytes, random),
   missing: () => null,
 };
 const RECORDS_DAMAGED = 30;
 
 /**
- * A node whose image has a damaged record is either refused, at its start or when it comes to the record, or goes on without
- * a gap in what it delivers. (That the bytes are the ones written is for the driver's check sums to say.)
+ * Checks that a mechanism with one corrupt record either throws a deliberate error, at startup or when it reads the
+ * record, or continues without a gap in its deliveries. Detecting all corruption is the job of the driver's checksums.
  */
 export function imageProblem<G extends Guarantee>(
   plugin: MechanismPlugin<G>,
@@ -160,7 +170,7 @@ export function imageProblem<G extends Guarantee>(
 ): string | null {
   const random = new Prng(6);
   const whole = attempt(() => plugin.create(init, image));
-  if ('error' in whole) return `create threw on a whole image: ${String(whole.error)}`;
+  if ('error' in whole) return `create threw on an intact image: ${String(whole.error)}`;
   for (const key of random.sample([...image.keys()], RECORDS_DAMAGED))
     for (const [damage, inflict] of Object.entries(DAMAGES)) {
       const bytes = inflict(image.get(key)!, random);
@@ -170,15 +180,15 @@ export function imageProblem<G extends Guarantee>(
       const started = attempt(() => plugin.create(init, damaged));
       if ('error' in started) {
         if (isRefusal(started.error)) continue;
-        return `record ${key} ${damage}: create failed with ${String(started.error)}, which is no refusal`;
+        return `Record "${key}" (${damage}): create failed with ${String(started.error)} instead of a deliberate error.`;
       }
       const problem = restartProblem(started, init, steps);
-      if (problem !== null) return `record ${key} ${damage}: it starts, then ${problem}`;
+      if (problem !== null) return `Record "${key}" (${damage}): the mechanism started, but then ${problem}.`;
     }
   return null;
 }
 
-/** An error that says so, and no stumbling over what is not there. */
+/** Distinguishes a deliberate error from an accidental one, such as a property access on undefined. */
 function isRefusal(error: unknown): boolean {
   return error instanceof Error && !(error instanceof TypeError) && !(error instanceof ReferenceError);
 }
@@ -196,12 +206,12 @@ function restartProblem<G extends Guarantee>(
     if (effects.install !== null) applied = effects.install.index;
     for (const { position } of effects.deliver) {
       if (position.class !== 'total-order') continue;
-      if (position.index !== applied + 1) return `delivers index ${position.index} after ${applied}`;
+      if (position.index !== applied + 1) return `delivered index ${position.index} after ${applied}`;
       applied = position.index;
     }
   }
   const seen = attempt(() => [mechanism.status(), mechanism.fingerprint()]);
-  return 'error' in seen ? `looking at it threw ${String(seen.error)}` : null;
+  return 'error' in seen ? `status() or fingerprint() threw ${String(seen.error)}` : null;
 }
 
 function attempt<T>(run: () => T): T | { readonly error: unknown } {
@@ -212,7 +222,7 @@ function attempt<T>(run: () => T): T | { readonly error: unknown } {
   }
 }
 
-/** Effects as text, typed arrays as hex. */
+/** Serializes effects for comparison, with byte arrays in hex. */
 function plain<G extends Guarantee>(effects: Effects<G>): string {
   return JSON.stringify(effects, (_key, value: unknown) => (value instanceof Uint8Array ? toHex(value) : value));
 }

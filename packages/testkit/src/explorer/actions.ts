@@ -1,28 +1,28 @@
 import type { ExploreOptions } from './explore.ts';
 import type { Budget, WorldState } from './world-state.ts';
 
-/** One thing that may happen next. */
+/** A transition that is enabled in a state. */
 export interface Action {
   readonly name: string;
   apply(state: WorldState): void;
 }
 
-/** All that may happen in this state, within what is left of the budget. */
+/** Returns all transitions that the remaining budget allows in this state. */
 export function actionsOf(state: WorldState, options: ExploreOptions): readonly Action[] {
   const { budget, nodes, members } = state;
   const unflushed = [...nodes.keys()].filter((i) => nodes[i]!.disk.pending.some((batch) => batch.sync));
   const flushes = unflushed.map((i) => ({
-    name: `${members[i]!.id} flushes`,
+    name: `node ${members[i]!.id} flushes`,
     apply: (next: WorldState) => next.flush(i),
   }));
   const crashes = [...nodes.keys()]
     .filter((i) => i !== state.liar)
     .map((i) => ({
-      name: `${members[i]!.id} crashes`,
+      name: `node ${members[i]!.id} crashes`,
       apply: (next: WorldState) => next.crash(i),
     }));
   const falling = budget.crashes > 0 ? crashes : [];
-  // disks are prompt, too: nothing else happens before the first of them is done
+  // In `prompt` order, only a crash can happen before the first pending flush completes.
   if (options.order === 'prompt' && flushes.length > 0) return [flushes[0]!, ...falling];
   const patient = options.order === 'prompt' && state.flying.some(({ isLate }) => !isLate);
   return [
@@ -34,7 +34,7 @@ export function actionsOf(state: WorldState, options: ExploreOptions): readonly 
   ];
 }
 
-/** Messages on their way, each by its place: who may arrive next, who may be lost, who may fall behind. */
+/** Returns the transitions that deliver, drop or delay an in-flight message. */
 function arrivals(state: WorldState, { plugin, order }: ExploreOptions): Action[] {
   const { budget, members, flying } = state;
   const actions: Action[] = [];
@@ -49,15 +49,15 @@ function arrivals(state: WorldState, { plugin, order }: ExploreOptions): Action[
     const text = `${from}>${to}:${Buffer.from(bytes).toString('latin1')}`;
     if (different.has(text)) continue;
     different.add(text);
-    const what = `${members[from]!.id} to ${members[to]!.id}: ${plugin.describeMessage(bytes)}`;
+    const what = `from node ${members[from]!.id} to node ${members[to]!.id}: ${plugin.describeMessage(bytes)}`;
     if (isLie) {
-      actions.push({ name: `lie from ${what}`, apply: (next) => next.lie(place) });
+      actions.push({ name: `deliver a conflicting message ${what}`, apply: (next) => next.lie(place) });
       continue;
     }
-    actions.push({ name: `deliver ${what}`, apply: (next) => next.deliver(place) });
-    if (budget.losses > 0) actions.push({ name: `lose ${what}`, apply: (next) => next.drop(place) });
+    actions.push({ name: `deliver a message ${what}`, apply: (next) => next.deliver(place) });
+    if (budget.losses > 0) actions.push({ name: `drop a message ${what}`, apply: (next) => next.drop(place) });
     if (order === 'prompt' && budget.late > 0 && !isLate)
-      actions.push({ name: `be late, ${what}`, apply: (next) => next.delay(place) });
+      actions.push({ name: `delay a message ${what}`, apply: (next) => next.delay(place) });
   }
   return actions;
 }
@@ -68,8 +68,8 @@ function timeouts({ budget, nodes, members }: WorldState, { timers, plugin }: Ex
     (i) => timers?.includes(i) !== false && nodes[i]!.mechanism.nextDeadline() !== null,
   );
   if (plugin.descriptor.timing === 'synchronous-slots' && waiting.length > 0)
-    return [{ name: 'time passes', apply: (next) => next.timeout(0) }];
-  return waiting.map((i) => ({ name: `${members[i]!.id} times out`, apply: (next) => next.timeout(i) }));
+    return [{ name: 'time advances to the next deadline', apply: (next) => next.timeout(0) }];
+  return waiting.map((i) => ({ name: `node ${members[i]!.id} times out`, apply: (next) => next.timeout(i) }));
 }
 
 function requests({ budget, members, muted }: WorldState, { proposers }: ExploreOptions, i: number): Action[] {
@@ -78,10 +78,10 @@ function requests({ budget, members, muted }: WorldState, { proposers }: Explore
   const offer = (what: keyof Budget, name: string, apply: Action['apply']): void => {
     if (budget[what] > 0) actions.push({ name, apply });
   };
-  if (!muted.includes(i)) offer('mutes', `${id} is no longer heard`, (next) => next.mute(i));
+  if (!muted.includes(i)) offer('mutes', `node ${id} is muted`, (next) => next.mute(i));
   if (proposers?.includes(i) === false) return actions;
-  offer('proposals', `a client proposes to ${id}`, (next) => next.propose(i));
-  offer('reads', `a client reads from ${id}`, (next) => next.read(i));
-  offer('stops', `a client ends the epoch at ${id}`, (next) => next.stop(i));
+  offer('proposals', `a client proposes to node ${id}`, (next) => next.propose(i));
+  offer('reads', `a client reads from node ${id}`, (next) => next.read(i));
+  offer('stops', `a client asks node ${id} to end the epoch`, (next) => next.stop(i));
   return actions;
 }

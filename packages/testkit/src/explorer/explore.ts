@@ -4,66 +4,86 @@ import { violated, ViolationError, withoutChecks, type ViolationKind } from '../
 import { actionsOf } from './actions.ts';
 import { WorldState, type Budget } from './world-state.ts';
 
+/** The mechanism and the bounded scenario that `explore` searches. */
 export interface ExploreOptions {
   readonly plugin: MechanismPlugin;
   readonly nodes: number;
   readonly config?: Readonly<Record<string, unknown>>;
-  /** How many of each may happen on one path. Defaults: 1 proposal, 2 time-outs, nothing else. */
+  /** The maximum number of events of each kind on one path. The default is 1 proposal, 2 timeouts and nothing else. */
   readonly budget?: Partial<Budget>;
   /**
-   * How messages may overtake each other. `any` (default): each may arrive next. `links`: what one node sends to another stays in
-   * order, as healthy links have it. `prompt`: all arrive in the order sent, before any timer fires, but for as many `late` ones as
-   * the budget has: those may arrive at any time after, or never. Deviations from the usual course, bounded in number, reach
-   * further than all orders do where one decision takes many messages (Emmi, Qadeer, Rakamaric, *Delay-bounded scheduling*, 2011).
+   * The message orders to explore.
+   * - `any`: Any in-flight message may arrive next.
+   * - `links`: Each link is FIFO.
+   * - `prompt`: All messages arrive in the order sent and before any timer fires, except for up to `budget.late`
+   *   messages, which may arrive at any later time or never. This reaches deeper states when a decision takes many
+   *   messages (Emmi, Qadeer and Rakamaric, *Delay-bounded scheduling*, 2011).
+   * @default 'any'
    */
   readonly order?: 'any' | 'links' | 'prompt';
-  /** Nodes that clients talk to, by index. Default: all. */
+  /**
+   * Indexes of the nodes that receive client requests.
+   * @default all nodes
+   */
   readonly proposers?: readonly number[];
   /**
-   * Kinds of messages (a word that `describeMessage` has for them) that arrive as they are sent, without a branch:
-   * heartbeats of a failure detector, say, whose orders would only multiply the states. `mutes` of the budget lose them.
+   * Message kinds that are delivered immediately, without branching, each given as a word in the output of
+   * `describeMessage`. Use it for messages such as heartbeats, whose order would only multiply the states.
+   * `budget.mutes` lets the explorer drop them.
    */
   readonly atOnce?: readonly string[];
-  /** Nodes whose time-outs may fire, by index. Default: all. */
+  /**
+   * Indexes of the nodes whose timers may fire.
+   * @default all nodes
+   */
   readonly timers?: readonly number[];
-  /** Convergent mechanisms: what clients ask for, one after the other. Default: kind after kind of what the mechanism has. */
+  /**
+   * For convergent mechanisms, the operations that clients propose, in order. The default cycles through the kinds in
+   * the descriptor.
+   */
   readonly operations?: readonly ConvergentOp[];
-  /** Approximate agreement only; see `SimulationOptions.space`. */
+  /** Required for approximate agreement. See `SimulationOptions.space`. */
   readonly space?: SimulationOptions['space'];
-  /** Rules over the nodes of one state (their memory lasts one state only). */
+  /**
+   * Invariants to check in each state. They are restarted for every state, so they cannot compare with earlier states.
+   */
   readonly invariants?: readonly Invariant[];
-  /** Checks to do without; see `SimulationOptions.ignore`. */
+  /** Checks to disable. See `SimulationOptions.ignore`. */
   readonly ignore?: readonly string[];
-  /** Stops after so many distinct states. Default 20,000. */
+  /**
+   * The number of distinct states after which the search stops.
+   * @default 20000
+   */
   readonly maxStates?: number;
 }
 
+/** The result of `explore`. */
 export interface ExploreReport {
   readonly states: number;
   readonly transitions: number;
-  /** True when every reachable state within the budget was seen. */
+  /** True if every state that is reachable within the budget was visited. */
   readonly complete: boolean;
-  /** The most requests of clients that were granted on one path: a world in which that is none says little. */
+  /** The largest number of successful client requests on any path. If it is 0, the scenario tests little. */
   readonly granted: number;
-  /** The shortest way into a broken promise. */
+  /** The first violation found, with a shortest path to it. */
   readonly violation: {
     readonly kind: ViolationKind;
-    /** The check that found it; see `Violation.check`. */
+    /** The check that failed. See `Violation.check`. */
     readonly check: string;
     readonly message: string;
     readonly path: readonly string[];
   } | null;
 }
 
-/** How a state was reached; kept after the state itself is forgotten. */
+/** The path to a state, as a linked list. It is kept after the state itself has been released. */
 interface Way {
   readonly before: Way | null;
   readonly action: string;
 }
 
 /**
- * Breadth-first search through every order of deliveries, time-outs, flushes, crashes and losses within a budget: the
- * shipped code is its own model. States are told apart by `fingerprint()`, branches made by `clone()`.
+ * Model-checks a mechanism's real code by a breadth-first search over all orders of deliveries, timeouts, flushes,
+ * crashes and message losses within a budget. It branches with `clone()` and identifies states by `fingerprint()`.
  */
 export function explore(options: ExploreOptions): ExploreReport {
   return withoutChecks(options.ignore ?? [], () => exploreAll(options));
@@ -107,7 +127,7 @@ function exploreAll(options: ExploreOptions): ExploreReport {
   return report(true);
 }
 
-/** Each node that has acted is looked at last, when the rule has met the others. */
+/** Checks each node that has just stepped, after first showing the invariant all other nodes. */
 function checkInvariants(
   state: WorldState,
   invariants: readonly Invariant[],

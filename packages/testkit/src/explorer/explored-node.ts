@@ -2,17 +2,17 @@ import { createHash } from 'node:crypto';
 import type { ConsensusMechanism, Micros, Send, Sealed, Status } from '@hypersync/interface';
 import type { Disk } from '../simulator/disk.ts';
 
-/** One node of a small world. States share it until one of them lets it act, on a copy of its own. */
+/** One node in the explorer. States share an instance and copy it before it steps (copy-on-write). */
 export class ExploredNode {
   readonly mechanism: ConsensusMechanism;
   readonly disk: Disk;
   readonly incarnation: number;
   now: Micros;
   gated: readonly { readonly after: number; readonly send: Send }[] = [];
-  /** The last index that its application has; total order only. */
+  /** The last index that the application has applied. Used only for total order. */
   applied: number;
   sealed: Sealed | null = null;
-  /** Both are asked for when it has acted, and are true for as long as it is shared. */
+  /** Caches, filled after the node has stepped. They stay valid because a shared node never changes. */
   #status: Status | null = null;
   #digest: string | null = null;
 
@@ -36,7 +36,7 @@ export class ExploredNode {
     return (this.#status ??= this.mechanism.status());
   }
 
-  /** Equal nodes, equal text. */
+  /** A hash that is equal for equal nodes. */
   get digest(): string {
     return (this.#digest ??= createHash('sha256')
       .update(this.mechanism.fingerprint())

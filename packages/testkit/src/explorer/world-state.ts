@@ -12,13 +12,13 @@ export interface Flying {
   readonly from: number;
   readonly to: number;
   readonly bytes: Uint8Array;
-  /** Others may overtake it; see `ExploreOptions.order`. */
+  /** True if other messages may overtake this one. See `ExploreOptions.order`. */
   readonly isLate: boolean;
-  /** Said by the liar's other self: it arrives only if a lie of the budget is spent on it. */
+  /** True if the faulty leader's twin sent the message. Delivering it uses up one of `budget.lies`. */
   readonly isLie?: true;
 }
 
-/** What may still happen on a path; each is spent one by one. */
+/** The number of events of each kind that may still occur on a path. */
 export interface Budget {
   readonly proposals: number;
   readonly timeouts: number;
@@ -26,13 +26,14 @@ export interface Budget {
   readonly losses: number;
   readonly reads: number;
   readonly stops: number;
-  /** Nodes whose messages of the kinds that arrive at once are lost from then on. */
+  /** Number of nodes that may be muted. A muted node's `atOnce` messages are dropped. */
   readonly mutes: number;
-  /** Messages that others may overtake where the order is `prompt`. */
+  /** Number of messages that may be delayed in `prompt` order. */
   readonly late: number;
   /**
-   * Messages that the first leader sends from another branch of itself: a twin that hears what it hears, and whose clients want
-   * something else. Each may reach one node, at any time, beside what the leader really says.
+   * Number of conflicting messages from the first leader. They come from a twin, a second copy of the leader that
+   * receives the same messages but different proposals. Each may reach one node at any time, in addition to the
+   * leader's own messages.
    */
   readonly lies: number;
 }
@@ -49,31 +50,31 @@ const NOTHING: Budget = {
   lies: 0,
 };
 
-/** What is the same in all states of a world. */
+/** The data that all states of one search share. */
 interface World {
   readonly plugin: MechanismPlugin;
   readonly members: readonly Member[];
   readonly config: Readonly<Record<string, unknown>>;
   readonly oracle: SignatureOracle;
-  /** Kinds of messages that arrive as they are sent; see `ExploreOptions.atOnce`. */
+  /** Message kinds that are delivered immediately. See `ExploreOptions.atOnce`. */
   readonly atOnce: readonly string[];
-  /** Mechanisms of synchronous slots are promised clocks that agree: theirs go on together. */
+  /** True if all clocks advance together, as `synchronous-slots` mechanisms assume. */
   readonly oneClock: boolean;
 }
 
-/** One global state: all nodes, all messages under way, all disks. Copied before every action. */
+/** One global state: all nodes, their disks and the messages in flight. It is cloned before every transition. */
 export class WorldState {
   readonly #world: World;
   #nodes: ExploredNode[] = [];
-  /** Nodes that no other state holds. */
+  /** Indexes of the nodes that this state does not share with another state. */
   readonly #own = new Set<number>();
   flying: Flying[] = [];
   budget: Budget;
-  /** Nodes that were muted, by index. */
+  /** Indexes of the muted nodes. */
   muted: readonly number[] = [];
-  /** Requests that were granted on the way here. */
+  /** Number of successful client requests on the path to this state. */
   granted = 0;
-  /** Who lies, by index; its twin is behind all others until the last lie is told. */
+  /** Index of the faulty leader. Its twin is the last element of `#nodes` until `budget.lies` is used up. */
   liar: number | null = null;
   #promises: Promises;
   #arriving: Flying[] = [];
@@ -84,7 +85,7 @@ export class WorldState {
     this.#promises = promises;
   }
 
-  /** All nodes have just started; nothing is on the way but what they said at once. */
+  /** Creates the initial state, in which all nodes have just started and only their first messages are in flight. */
   static first(options: ExploreOptions): WorldState {
     const { plugin, config = {}, atOnce = [] } = options;
     const members: Member[] = Array.from({ length: options.nodes }, (_, i) => ({ id: `n${i + 1}`, weight: 1 }));
@@ -111,7 +112,7 @@ export class WorldState {
     this.#start(this.members.length, 1, new Disk(), 0, 0);
   }
 
-  /** Index of the twin; null without one. */
+  /** Index of the twin, or null if there is none. */
   get #twin(): number | null {
     return this.#nodes.length > this.members.length ? this.members.length : null;
   }
@@ -148,12 +149,12 @@ export class WorldState {
     return copy;
   }
 
-  /** Nodes that have acted since the state was copied, by index. */
+  /** Indexes of the nodes that have stepped since this state was cloned. */
   get changed(): ReadonlySet<number> {
     return this.#own;
   }
 
-  /** One per member. */
+  /** The members' nodes, without the twin. */
   get nodes(): readonly ExploredNode[] {
     return this.#twin === null ? this.#nodes : this.#nodes.slice(0, this.#twin);
   }
@@ -162,14 +163,17 @@ export class WorldState {
     return this.#world.members;
   }
 
-  /** For acting on it. */
+  /** Returns a node for modification, copying it first if it is shared. */
   #node(index: number): ExploredNode {
     if (!this.#own.has(index)) this.#nodes[index] = this.#nodes[index]!.clone();
     this.#own.add(index);
     return this.#nodes[index]!;
   }
 
-  /** Equal states, equal text; the order of messages matters on one link at most, or among all. */
+  /**
+   * Returns a hash that identifies this state. The order of in-flight messages counts only as far as `order` preserves
+   * it.
+   */
   key(order: ExploreOptions['order']): string {
     const flying = this.flying.map(({ from, to, bytes, isLate, isLie }) => {
       const link = `${from}>${to}${isLate ? ' late' : ''}${isLie ? ' lie' : ''}`;
@@ -195,8 +199,10 @@ export class WorldState {
     this.#step(index, [this.#promises.read(index)]);
   }
 
-  /** A client asks this node to end the epoch. */
-  /** Where members may lie, the word of one ends nothing: those after it are asked, too. */
+  /**
+   * Asks a node to end the epoch. A Byzantine mechanism needs the request from more than a third of its members, so the
+   * following nodes are asked too.
+   */
   stop(index: number): void {
     this.#spend('stops');
     const { plugin, members } = this.#world;
@@ -219,7 +225,7 @@ export class WorldState {
     if (to === this.liar && this.#twin !== null) this.#step(this.#twin, [input]);
   }
 
-  /** The last lie is the twin's end: nobody will hear of it again. */
+  /** Delivers a message from the twin. After the last one that the budget allows, the twin is removed. */
   lie(place: number): void {
     this.#spend('lies');
     const [flying] = this.flying.splice(place, 1);
@@ -236,14 +242,14 @@ export class WorldState {
     this.flying.splice(place, 1);
   }
 
-  /** From now on it may arrive at any time, or never. */
+  /** Marks a message as late, so that it may arrive at any time or never. */
   delay(place: number): void {
     this.#spend('late');
     const [flying] = this.flying.splice(place, 1);
     this.flying.push({ ...flying!, isLate: true });
   }
 
-  /** The next deadline of this node has come; of all nodes, where they go by one clock. */
+  /** Advances a node to its next deadline. With a shared clock, advances all nodes to the earliest deadline. */
   timeout(index: number): void {
     this.#spend('timeouts');
     const deadlineOf = (node: ExploredNode): Micros => node.mechanism.nextDeadline() ?? Number.POSITIVE_INFINITY;
@@ -261,13 +267,13 @@ export class WorldState {
     for (const [each, node] of this.#nodes.entries()) if (deadlineOf(node) <= now) this.#step(each, [{ t: 'time' }]);
   }
 
-  /** From now on nobody hears its messages of the kinds that arrive at once: the others are wrong about its failure. */
+  /** Drops this node's `atOnce` messages from now on, so that the others wrongly suspect that it has failed. */
   mute(index: number): void {
     this.#spend('mutes');
     this.muted = [...this.muted, index];
   }
 
-  /** All that was written becomes durable. */
+  /** Makes all of a node's writes durable. */
   flush(index: number): void {
     const node = this.#node(index);
     if (node.disk.beginFlush() === 0) return;
@@ -282,7 +288,7 @@ export class WorldState {
     );
   }
 
-  /** Memory and everything unflushed are gone; the node starts again at once. */
+  /** Crashes a node and restarts it immediately. It loses its memory and its unflushed writes. */
   crash(index: number): void {
     this.#spend('crashes');
     const { disk, incarnation, now, applied } = this.#node(index);
@@ -303,7 +309,9 @@ export class WorldState {
     this.#settleDisk(index);
   }
 
-  /** Without crashes to come, when a write becomes durable makes no difference worth a branch. */
+  /**
+   * Flushes immediately if no crashes remain in the budget, because the timing of a flush is then not worth a branch.
+   */
   #settleDisk(index: number): void {
     if (this.budget.crashes === 0 && this.#nodes[index]!.disk.pending.some((batch: Persist) => batch.sync))
       this.flush(index);
@@ -336,7 +344,7 @@ export class WorldState {
       else this.#fly({ from, to, bytes, isLate: false });
   }
 
-  /** What the liar is saying anyway is no lie. */
+  /** Queues a message from the twin, unless the leader has an identical one in flight. */
   #offerLie(to: number, bytes: Uint8Array): void {
     const from = this.liar!;
     const isSaid = this.flying.some((one) => one.from === from && one.to === to && bytesEqual(one.bytes, bytes));
@@ -351,24 +359,27 @@ export class WorldState {
     else if (!this.muted.includes(flying.from)) this.#arriving.push(flying);
   }
 
-  /** What arrives at once is no branch of its own: it is part of the action that sent it. */
+  /** Delivers the pending `atOnce` messages as part of the transition that sent them. */
   arrive(): void {
     for (let next = this.#arriving.shift(); next !== undefined; next = this.#arriving.shift()) this.#receive(next);
   }
 
   #judge(node: ExploredNode, id: string, effects: Effects): void {
     if (node.sealed !== null && effects.deliver.length > 0)
-      violated('order', `${id} delivered after it had sealed its epoch`);
+      violated('order', `Node "${id}" delivered a decision after it had sealed its epoch.`);
     node.applied = this.#promises.judge(id, node.applied, effects);
     node.sealed ??= effects.sealed;
     for (const { outcome } of effects.resolve)
       if (outcome.kind === 'committed' || outcome.kind === 'values') this.granted++;
     const framed = effects.evidence.find(({ culprit, provable }) => provable && culprit !== this.#liarId);
     if (framed !== undefined)
-      violated('accountability', `${id} proves ${framed.kind} of ${framed.culprit}, who is honest`);
+      violated(
+        'accountability',
+        `Node "${id}" claims proof of ${framed.kind} against the honest node "${framed.culprit}".`,
+      );
   }
 
-  /** Holds what all nodes show of themselves against each other. */
+  /** Passes the positions of all honest nodes to the oracle for comparison. */
   compare(): void {
     if (this.#promises.compare === undefined) return;
     const positions = [...this.members.entries()]

@@ -1,19 +1,22 @@
 import type { FileSystem } from '@hypersync/store';
 
-/** Thrown in place of the process's death: nothing after it reaches the disk. */
+/** Simulates the death of the process. No later operation reaches the disk. */
 export class Killed extends Error {
   constructor(operation: string) {
-    super(`killed at ${operation}`);
+    super(`The process was killed at "${operation}".`);
     this.name = 'Killed';
   }
 }
 
 /**
- * `kill`: the process dies before the operation. `torn`: it dies in the middle of writing a file. A system's error code:
- * the operation fails with it, `for-good` also everything like it from then on (a disk that stays full, or stays broken).
+ * A fault to inject into a file system.
+ * - `kill`: The process dies before the operation.
+ * - `torn`: The process dies in the middle of writing a file.
+ * - An error code: The operation fails with that code. With `lasting: 'for-good'`, all later operations that the fault
+ *   applies to fail too, as on a disk that stays full or broken.
  */
 export interface DiskFault {
-  /** Number of the operation, from 0, among those that `counts` selects. */
+  /** Zero-based index of the failing operation, among the operations that this kind of fault applies to. */
   readonly at: number;
   readonly kind: 'kill' | 'torn' | 'ENOSPC' | 'EIO' | 'EROFS' | 'EMFILE';
   readonly lasting?: 'once' | 'for-good';
@@ -31,20 +34,24 @@ const CHANGES: ReadonlySet<Operation> = new Set([
   'changeMode',
   'sync',
 ]);
-/** What a full disk refuses; removing and renaming work. */
+/** The operations that fail on a full disk. Removing and renaming still work. */
 const NEEDS_SPACE: ReadonlySet<Operation> = new Set(['makeDirectory', 'writeFile', 'makeLink']);
 
+/** A file system wrapped by `faultyDisk`. */
 export interface FaultyDisk extends FileSystem {
-  /** Every operation that counted, as `name path`. */
+  /** The counted operations, each as `<name> <path>`. */
   readonly log: readonly string[];
-  /** Whether the fault was reached. */
+  /** True once the fault has been injected. */
   readonly fired: boolean;
 }
 
 /**
- * A file system that counts its operations and fails at one of them. Counted is what the fault can hit: changes for kills
- * and a read-only disk (a kill before a read leaves what the kill before the next change leaves), what needs space for
- * ENOSPC, everything for the others.
+ * Wraps a file system so that it counts operations and injects `fault` at one of them. Only operations that the fault
+ * applies to are counted:
+ * - Kills and EROFS apply to modifications. A kill before a read leaves the same state as one before the next
+ *   modification.
+ * - ENOSPC applies to operations that need space.
+ * - Other errors apply to all operations.
  */
 export function faultyDisk(
   inner: FileSystem,
@@ -63,7 +70,7 @@ export function faultyDisk(
     throw new Killed(what);
   };
 
-  /** Whether the next operation fails. Counts it. */
+  /** Counts an operation and returns whether it must fail. */
   const judge = (operation: Operation, what: string): boolean => {
     if (fired && killing) throw new Killed(what);
     if (!counts(operation)) return false;
@@ -72,16 +79,16 @@ export function faultyDisk(
     if (now) fired = true;
     return now || (fired && fault?.lasting === 'for-good');
   };
-  /** `half` is what a write leaves that ends in the middle. */
+  /** Performs or fails one operation. `half` performs the partial write that an interruption leaves behind. */
   const pass = (operation: Operation, path: string, perform: () => unknown, half?: () => void): unknown => {
     const what = `${operation} ${path}`;
     if (!judge(operation, what) || fault === null) return perform();
     if (fault.kind === 'torn' || fault.kind === 'ENOSPC') half?.();
     if (fault.kind === 'kill' || fault.kind === 'torn') return die(what);
-    throw Object.assign(new Error(`${fault.kind}: injected, ${what}`), { code: fault.kind });
+    throw Object.assign(new Error(`${fault.kind}: injected fault at "${what}"`), { code: fault.kind });
   };
 
-  // One operation per path, so that a fault can hit between any two that were asked for together.
+  // Sync each path as its own operation, so that a fault can occur between any two paths of one call.
   const flushes = new LateFlushes((path) => pass('sync', path, () => inner.sync([path])) as Promise<void>);
   const disk: FileSystem = {
     stat: (path) => pass('stat', path, () => inner.stat(path)) as ReturnType<FileSystem['stat']>,
@@ -111,9 +118,9 @@ export function faultyDisk(
 }
 
 /**
- * A disk flushes when it likes. This one does it as late as it can: one path at a time, whatever was asked for last comes
- * first, and nothing before the program has nothing else to do. So a barrier that was asked for but not waited for is not
- * there. The order depends on the program alone, hence every run has the same operations.
+ * Completes fsyncs as late as possible: one path at a time, newest request first, and only when the program is
+ * otherwise idle. This exposes an fsync that was started but not awaited. The order depends only on the program, so
+ * every run performs the same operations.
  */
 class LateFlushes {
   readonly #flush: (path: string) => Promise<void>;

@@ -3,7 +3,7 @@ import type { FileStat, FileSystem, LockFiles } from '@hypersync/store';
 
 type Entry = File | { readonly kind: 'symlink'; readonly target: string } | Folder;
 
-/** Written once, as a whole. Before it is synced, a power cut may leave less of it than was written. */
+/** A file, written once as a whole. Until it is synced, a power cut may damage its content. */
 interface File {
   readonly kind: 'file';
   readonly bytes: Uint8Array;
@@ -11,7 +11,7 @@ interface File {
   synced: boolean;
 }
 
-/** What is seen, and what would still be there after a power cut: the entries when the folder was last synced. */
+/** A directory. `entries` is the visible state, and `durable` is the state at its last sync. */
 interface Folder {
   readonly kind: 'directory';
   mode: number;
@@ -19,21 +19,20 @@ interface Folder {
   durable: Map<string, Entry>;
 }
 
-/**
- * What a power cut leaves of what was not synced: asked once for each entry that changed, and once for the content of each
- * file.
- */
+/** Decides which unsynced changes survive a power cut. */
 export interface Survival {
-  /** True for the state of an entry that was seen last, false for the one that was synced last. */
+  /**
+   * Called once per changed directory entry. Returns true to keep the latest state, or false for the last synced one.
+   */
   entry(): boolean;
-  /** The content that is left of a file, of the same or a smaller length. */
+  /** Called once per unsynced file. Returns the surviving content, which has the same or a smaller length. */
   content(bytes: Uint8Array): Uint8Array;
 }
 
 /**
- * A disk in memory that knows what is durable. Stricter than real file systems: until its folder is synced, an entry that
- * was made, moved or removed may be in either state after a power cut, each entry on its own; until the file is synced,
- * whatever is left of its content may be anything, also where its entry is durable.
+ * An in-memory file system that tracks durability, more strictly than real ones. Until a directory is synced, each
+ * entry that was created, renamed or removed may independently be in its old or new state after a power cut. Until a
+ * file is synced, its content may be lost or damaged, even if its directory entry is durable.
  */
 export class MemoryDisk implements FileSystem {
   readonly #top: Folder;
@@ -42,17 +41,17 @@ export class MemoryDisk implements FileSystem {
     this.#top = top;
   }
 
-  /** An independent copy: nothing written to one is seen in the other. */
+  /** Returns an independent copy. */
   clone(): MemoryDisk {
     return new MemoryDisk(copyFolder(this.#top, new Map()));
   }
 
-  /** The disk after the power came back. */
+  /** Returns the disk as it would be after a power cut. */
   afterPowerCut(survival: Survival): MemoryDisk {
     return new MemoryDisk(survivorOf(this.#top, survival, new Map()));
   }
 
-  /** All that is seen as one hash: no program can tell two disks apart that have the same, until the power fails. */
+  /** Hashes the visible state. Disks with equal fingerprints are indistinguishable until a power cut. */
   fingerprint(): string {
     return fingerprintOf(this.#top);
   }
@@ -157,7 +156,7 @@ export class MemoryDisk implements FileSystem {
     return found;
   }
 
-  /** Follows links only on the way, as the kernel does. */
+  /** Resolves a path like `lstat`: symbolic links are followed except in the last component. */
   #lookup(path: string, hops = 0): Entry | undefined {
     let at: Entry = this.#top;
     const parts = path.split('/').filter((part) => part !== '');
@@ -177,7 +176,7 @@ export class MemoryDisk implements FileSystem {
   }
 }
 
-/** Locks of a world with one process: they exclude each other, and a new object stands for a new start. */
+/** Creates in-memory file locks for a single process. Create a new instance to simulate a restart. */
 export function memoryLockFiles(): LockFiles {
   const held = new Map<string, { exclusive: boolean; count: number }>();
   return {
@@ -197,7 +196,7 @@ function folder(): Folder {
   return { kind: 'directory', mode: 0o755, entries: new Map(), durable: new Map() };
 }
 
-/** `seen` keeps one thing one thing where both states of a folder, or two folders, hold it. */
+/** Deep-copies a directory. `seen` preserves the identity of entries that are referenced more than once. */
 function copyFolder(from: Folder, seen: Map<Entry, Entry>): Folder {
   return copyEntry(from, seen) as Folder;
 }
@@ -217,7 +216,7 @@ function copyEntry(from: Entry, seen: Map<Entry, Entry>): Entry {
   return copy;
 }
 
-/** Contents are never changed in place, and copies of a disk share them. */
+/** Cached content hashes. File contents are immutable and shared between copies of a disk. */
 const hashes = new WeakMap<Uint8Array, string>();
 
 function fingerprintOf(entry: Entry): string {

@@ -2,8 +2,9 @@ import crypto, { KeyObject } from 'node:crypto';
 import { syncBuiltinESMExports } from 'node:module';
 
 /**
- * Until what it returns is called, `node:crypto` reads each public key once and checks each signature once, whoever asks. For matrices
- * of faults, which verify the same metadata again and again: any other byte is another question, so no answer changes.
+ * Memoizes `createPublicKey` and `verify` of `node:crypto` for the whole process. This speeds up fault-injection tests
+ * that verify the same metadata many times. The cache key covers all arguments, so results do not change.
+ * @returns A function that restores the original functions.
  */
 export function rememberSignatures(): () => void {
   const { createPublicKey, verify } = crypto;

@@ -3,7 +3,7 @@ import { Header } from 'tar';
 
 const BLOCK = 512;
 
-/** A plain, reproducible `.tgz` of `package/<path>` files, sorted, all metadata zero. */
+/** Creates a reproducible `.tgz` with the files under `package/`, sorted by path and with fixed metadata. */
 export function fakeTarball(files: ReadonlyMap<string, Uint8Array>): Uint8Array {
   const blocks: Uint8Array[] = [];
   for (const path of [...files.keys()].sort()) {
@@ -13,6 +13,6 @@ export function fakeTarball(files: ReadonlyMap<string, Uint8Array>): Uint8Array 
     new Header({ ...facts, type: 'File' }).encode(header, 0);
     blocks.push(header, bytes, Buffer.alloc((BLOCK - (bytes.length % BLOCK)) % BLOCK));
   }
-  // A plain Uint8Array: `slice` of a Buffer would share its bytes with whoever tampers.
+  // Return a plain Uint8Array, because `Buffer.slice` shares memory and a tampering test would change the original.
   return new Uint8Array(gzipSync(Buffer.concat([...blocks, Buffer.alloc(2 * BLOCK)]), { level: 6 }));
 }

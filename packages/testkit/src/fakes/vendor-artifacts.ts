@@ -6,15 +6,16 @@ import { fakeTarball } from './vendor-archive.ts';
 import type { FakeSigningKey } from './vendor-keys.ts';
 import type { SignedJson } from './vendor-repository.ts';
 
-/** One version of one package with everything that travels with it. */
+/** One version of a package, with its manifest entry, tarball and Sigstore bundle. */
 export interface FakeArtifact {
   readonly entry: ArtifactEntry;
-  /** Without `package/`. */
+  /** The package's files, by path without the `package/` prefix. */
   readonly files: ReadonlyMap<string, Uint8Array>;
   readonly tarball: Uint8Array;
   readonly bundle: Uint8Array;
 }
 
+/** The input of `makeArtifact`, including hooks for producing invalid artifacts. */
 export interface ArtifactRequest {
   readonly name: string;
   readonly version: string;
@@ -22,18 +23,23 @@ export interface ArtifactRequest {
   readonly key: FakeSigningKey;
   readonly builder: string;
   readonly source: string;
-  /** Changes the statement before it is signed. */
+  /** Edits the in-toto statement before it is signed. */
   readonly statement?: (statement: SignedJson) => void;
   readonly payloadType?: string;
-  /** Changes the finished bundle. */
+  /** Edits the bundle after it is signed. */
   readonly editBundle?: (bundle: SignedJson) => void;
-  /** Key name in the bundle; default the key's id. */
+  /**
+   * The key hint in the bundle.
+   * @default the key's id
+   */
   readonly hint?: string;
-  /** Instead of the archive of `files`: signed and listed as it is, while the list of files stays that of `files`. */
+  /** A tarball to sign and list instead of the archive of `files`. The entry's file list still comes from `files`. */
   readonly tarball?: Uint8Array;
 }
 
-/** Packs and signs. The entry states what was made, so a manifest made from it is honest even about a bad bundle. */
+/**
+ * Packs and signs a package. The entry describes the bytes actually produced, so its digests match even a bad bundle.
+ */
 export async function makeArtifact(request: ArtifactRequest): Promise<FakeArtifact> {
   const tarball = request.tarball ?? fakeTarball(request.files);
   const bundle = await makeBundle(request, tarball);
@@ -80,7 +86,7 @@ async function makeBundle(request: ArtifactRequest, tarball: Uint8Array): Promis
   return toUtf8(JSON.stringify(bundle));
 }
 
-/** The smallest files of a plugin package. `source` is the module's text. */
+/** Returns the minimal files of a plugin package, with `source` as the content of `plugin.mjs`. */
 export function pluginFiles(id: string, version: string, source: string): Map<string, Uint8Array> {
   const name = `@hypersync/mechanism-${id}`;
   return filesOf({
@@ -93,6 +99,7 @@ export function pluginFiles(id: string, version: string, source: string): Map<st
   });
 }
 
+/** Returns the minimal files of a runtime package, with `source` as the content of `runtime.mjs`. */
 export function runtimeFiles(version: string, source: string): Map<string, Uint8Array> {
   return filesOf({
     'package.json': json({ name: '@hypersync/runtime', version, type: 'module', license: 'Apache-2.0' }),

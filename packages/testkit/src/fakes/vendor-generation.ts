@@ -12,7 +12,7 @@ import { memoryMetadataStore, openTrustedCatalog, verifyArtifact, type AdmittedE
 import { memoryLockFiles } from './memory-disk.ts';
 import type { FakeVendor } from './vendor.ts';
 
-/** What an honest installer would hand to the store for the vendor's current release of a tier. */
+/** Returns what the installer would pass to the store for the vendor's current release of a tier. */
 export async function generationContent(vendor: FakeVendor, tier: TierId): Promise<GenerationContent> {
   const catalog = await openTrustedCatalog({
     anchor: vendor.anchor,
@@ -26,7 +26,7 @@ export async function generationContent(vendor: FakeVendor, tier: TierId): Promi
   const metadata = new Map(catalog.files());
   const admit = (entry: ArtifactEntry): GenerationArtifact => {
     const made = vendor.artifacts.get(`${entry.name}@${entry.version}`);
-    if (made === undefined) throw new Error(`the fake vendor never made ${entry.name}@${entry.version}`);
+    if (made === undefined) throw new Error(`The fake vendor has no artifact ${entry.name}@${entry.version}.`);
     metadata.set(bundleName(entry), made.bundle);
     return {
       artifact: verifyArtifact({ entry, tarball: made.tarball, bundle: made.bundle }, rules),
@@ -54,7 +54,10 @@ export async function generationContent(vendor: FakeVendor, tier: TierId): Promi
   };
 }
 
-/** Commits the vendor's current release of a tier to a root, with the license if given. Returns the generation's number. */
+/**
+ * Installs the vendor's current release of a tier into `root`, optionally with a license. Returns the generation
+ * number.
+ */
 export async function installFake(
   vendor: FakeVendor,
   tier: TierId,

@@ -1,4 +1,4 @@
-/** @file A whole vendor in memory, for every test that needs signed things. */
+/** @file An in-memory vendor for tests that need signed metadata, packages or licenses. */
 export { createFakeVendor, FakeVendor, type FakeVendorOptions, type PublishEdit } from './vendor.ts';
 export { fakeRegistry, writeVendorTree } from './vendor-registry.ts';
 export { FakeRepository, type RepositoryContent, type RepositoryEdit, type SignedJson } from './vendor-repository.ts';

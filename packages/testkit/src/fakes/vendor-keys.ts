@@ -2,17 +2,17 @@ import { generateKeyPairSync, sign, type KeyObject } from 'node:crypto';
 import { canonicalJson, sha256Hex, toUtf8 } from '@hypersync/base';
 import { Key } from '@tufjs/models';
 
-/** A TUF key that exists only in this process: Ed25519, as every role's key. */
+/** An in-memory Ed25519 key for a TUF role. */
 export interface FakeTufKey {
   readonly key: Key;
   sign(bytes: Uint8Array): string;
 }
 
-/** A key that signs packages, as the signer policy names it. */
+/** An in-memory key for signing packages or licenses. */
 export interface FakeSigningKey {
   readonly id: string;
   readonly algorithm: 'ecdsa-p256-sha256' | 'ed25519' | 'ml-dsa-87';
-  /** SPKI, DER, base64. */
+  /** The public key as base64-encoded DER SubjectPublicKeyInfo. */
   readonly spki: string;
   readonly privateKey: KeyObject;
   sign(bytes: Uint8Array): Uint8Array;

@@ -9,11 +9,12 @@ import { fakeSigningKey } from './vendor-keys.ts';
 import { isoSeconds } from './vendor-repository.ts';
 import type { FakeVendor } from './vendor.ts';
 
-/** The vendor behind the registry client's interface, without a network. Artifacts come from `vendor.artifacts`. */
+/** Returns a `Registry` that serves the vendor's metadata and `vendor.artifacts` without a network. */
 export function fakeRegistry(vendor: FakeVendor): Registry {
   const artifact = (name: string, version: string): FakeArtifact => {
     const found = vendor.artifacts.get(`${name}@${version}`);
-    if (found === undefined) throw new HyperSyncError(codes.unexpected, `the fake registry has no ${name}@${version}`);
+    if (found === undefined)
+      throw new HyperSyncError(codes.unexpected, `The fake registry has no package ${name}@${version}.`);
     vendor.requests.push(`${name}@${version}`);
     return found;
   };
@@ -31,7 +32,7 @@ export function fakeRegistry(vendor: FakeVendor): Registry {
   };
 }
 
-/** Writes the registry tree of formats.md 5 into an empty folder: what `hyper-registry serve` serves. */
+/** Writes the vendor's registry tree into an empty directory, in the layout that `hyper-registry serve` reads. */
 export async function writeVendorTree(vendor: FakeVendor, directory: string): Promise<void> {
   const npmKey = fakeSigningKey('npm');
   const keyid = `SHA256:${createHash('sha256').update(Buffer.from(npmKey.spki, 'base64')).digest('base64').replace(/=+$/, '')}`;

@@ -4,37 +4,37 @@ import { Delegations } from '@tufjs/models/dist/delegations.js';
 import { DelegatedRole, Role } from '@tufjs/models/dist/role.js';
 import { fakeTufKey, type FakeTufKey } from './vendor-keys.ts';
 
-/** A role's document, open to every change: hostile tests write into it what no type allows. */
+/** A TUF role's document. It is untyped so that tests can make it invalid. */
 // oxlint-disable-next-line typescript/no-explicit-any
 export type SignedJson = Record<string, any>;
 
-/** Changes to one publication. Role names: `root`, `timestamp`, `snapshot`, `targets`, `tier-<slug>`. */
+/** Edits to one publication, each keyed by role: `root`, `timestamp`, `snapshot`, `targets` or `tier-<slug>`. */
 export interface RepositoryEdit {
-  /** Changes a role's `signed` part before it is signed (so the signatures are good). */
+  /** Edits a role's `signed` part before signing, so the signatures are valid. */
   readonly signed?: Readonly<Record<string, (signed: SignedJson) => void>>;
-  /** Changes the whole document after signing (so the signatures may be bad), before it is listed. */
+  /** Edits the whole document after signing and before its hash is listed, so the signatures may be invalid. */
   readonly document?: Readonly<Record<string, (document: SignedJson) => void>>;
-  /** Keys that sign instead of the role's own. */
+  /** Keys that sign instead of the role's own keys. */
   readonly signers?: Readonly<Record<string, readonly FakeTufKey[]>>;
-  /** Replaces a role's bytes after everything is listed and signed (so the listing is bad). */
+  /** Replaces the bytes that are served, so that they no longer match the listed hash. Null removes the file. */
   readonly served?: Readonly<Record<string, (bytes: Uint8Array) => Uint8Array | null>>;
 }
 
 export interface RepositoryContent {
-  /** Targets of the role `targets`, by path. */
+  /** The targets of the top-level `targets` role, by path. */
   readonly top: ReadonlyMap<string, Uint8Array>;
-  /** Targets of each tier role, by slug, then by path. */
+  /** The targets of each tier's role, by tier slug and then by path. */
   readonly tiers: ReadonlyMap<string, ReadonlyMap<string, Uint8Array>>;
 }
 
 const SPEC = '1.0.31';
 const DAY = 86_400_000;
 
-/** A TUF repository in memory (formats.md 2). Lifetimes in days. */
+/** An in-memory TUF repository with one delegated role per tier. `lifetimes` are in days. */
 export class FakeRepository {
-  /** Repository path to bytes: what a registry would serve. Tests may write into it. */
+  /** The files that a registry would serve, by repository path. Tests may modify them. */
   readonly files = new Map<string, Uint8Array>();
-  /** Keys in force, by role. Change, then `rotateRoot`. */
+  /** The current keys of each role. Call `rotateRoot` after changing them. */
   readonly keys: Record<string, FakeTufKey[]> = {
     root: [fakeTufKey(), fakeTufKey(), fakeTufKey()],
     targets: [fakeTufKey(), fakeTufKey()],
@@ -44,7 +44,7 @@ export class FakeRepository {
   readonly thresholds: Record<string, number> = { root: 2, targets: 2, snapshot: 1, timestamp: 1 };
   readonly versions: Record<string, number> = {};
   readonly lifetimes: Record<string, number> = { root: 365, targets: 90, snapshot: 30, timestamp: 1 };
-  /** Time of the next publication, milliseconds. */
+  /** The time of the next publication, in ms since the Unix epoch. */
   now: number;
   #root: readonly FakeTufKey[] = [];
 
@@ -53,7 +53,7 @@ export class FakeRepository {
     this.rotateRoot();
   }
 
-  /** Writes the next root, signed by the keys before and the keys now. Returns its version. */
+  /** Publishes the next root, signed by the previous and the current root keys. Returns its version. */
   rotateRoot(edit: RepositoryEdit = {}): number {
     const root = new Root({
       specVersion: SPEC,
@@ -74,7 +74,7 @@ export class FakeRepository {
     return version;
   }
 
-  /** Writes new versions of all roles but root. */
+  /** Publishes new versions of all roles except root. */
   publish(content: RepositoryContent, edit: RepositoryEdit = {}): void {
     const meta: Record<string, MetaFile> = {};
     for (const [slug, targets] of content.tiers) {

@@ -1,8 +1,8 @@
-/** Texts of the packages that a fake vendor signs: complete, tiny, and honest about what they are. */
+/** Minimal working sources for the packages that the fake vendor signs. */
 
 /**
- * A plugin of one node's worth of consensus: every proposal is committed at once, in order, and kept. It obeys the
- * interface (one outcome per ticket, gap-free indices, restore from the image), and promises nothing across nodes.
+ * Returns the source of a single-node plugin that commits every proposal immediately. It follows the interface (one
+ * outcome per ticket, indexes without gaps, recovery from the durable image) but does not replicate.
  */
 export function soloPluginSource(id: string, version: string): string {
   return `const descriptor = {
@@ -47,7 +47,7 @@ export default {
 `;
 }
 
-/** A runtime whose only command that succeeds is its self-test; it says which release it is. */
+/** Returns the source of a runtime that prints its version and supports only the `self-test` command. */
 export function idleRuntimeSource(version: string): string {
   return `const [command = 'self-test'] = process.argv.slice(2);
 process.stdout.write(JSON.stringify({ schemaVersion: 1, kind: 'self-test', ok: command === 'self-test', runtime: ${JSON.stringify(version)} }) + '\\n');

@@ -26,46 +26,62 @@ import { FakeRepository, isoSeconds, type RepositoryEdit } from './vendor-reposi
 import { idleRuntimeSource, soloPluginSource } from './vendor-sources.ts';
 
 export interface FakeVendorOptions {
-  /** Time of the first publication, milliseconds. Default: 2030-01-01. */
+  /**
+   * The time of the first publication, in ms since the Unix epoch.
+   * @default 2030-01-01
+   */
   readonly now?: number;
-  /** Default: core, basic, pro. */
+  /**
+   * The tiers to publish.
+   * @default ['core', 'basic', 'pro']
+   */
   readonly tiers?: readonly TierId[];
-  /** Mechanism ids with a plugin. Default: gossip and crdt (CORE), raft (Basic), paxos (PRO). */
+  /**
+   * The ids of the mechanisms to build plugins for.
+   * @default gossip and crdt (CORE), raft (Basic) and paxos (PRO)
+   */
   readonly mechanisms?: readonly string[];
   readonly version?: string;
-  /** Text of `plugin.mjs`; default a one-node mechanism. */
+  /**
+   * Returns the content of `plugin.mjs`.
+   * @default soloPluginSource
+   */
   readonly plugin?: (id: string, version: string) => string;
-  /** All files of the runtime package by path; default one that only passes its self-test. */
+  /** All files of the runtime package, by path. The default runtime supports only its self-test. */
   readonly runtime?: ReadonlyMap<string, Uint8Array>;
   readonly registry?: string;
 }
 
+/** Edits that `FakeVendor.publish` applies to one release. */
 export interface PublishEdit extends RepositoryEdit {
-  /** Changes a tier's manifest before it is signed. */
+  /** Edits a tier's manifest before it is signed. */
   readonly manifest?: (manifest: TierManifest, tier: TierId) => TierManifest;
-  /** Changes or removes targets of the role `targets` before they are signed. */
+  /** Edits or removes targets of the top-level `targets` role before they are signed. */
   readonly top?: (targets: Map<string, Uint8Array>) => void;
 }
 
-/** Read once per process: forty files, and every test makes a vendor. */
+/** Loaded once per process, because it reads about forty files and every test creates a vendor. */
 let sharedCatalog: Catalog | undefined;
 
 const BUILDER = 'https://vendor.example/builders/release';
 const SOURCE = 'https://vendor.example/hypersync';
 
 /**
- * A whole vendor in memory: keys, TUF repository, signed plugins and runtime, licenses. Nothing of it is a stand-in for
- * a check: documents are signed with real keys, and every change of a test goes through `publish`, `addPlugin` or `files`.
+ * An in-memory vendor with keys, a TUF repository, signed plugins and runtime, and licenses. Everything is signed with
+ * real keys, so the code under test runs its real verification. Tests make changes through `publish`, `addPlugin` or
+ * `repository.files`.
  */
 export class FakeVendor {
   readonly repository: FakeRepository;
   readonly signingKey: FakeSigningKey = fakeSigningKey('plugins-1');
-  /** Licenses are signed with the last one. */
+  /** The license keys. New licenses are signed with the last one. */
   readonly licenseKeyring: FakeSigningKey[] = [fakeSigningKey('licenses-1', 'ed25519')];
   readonly tiers: readonly TierId[];
-  /** What the next publication offers, by mechanism id; `runtime` beside them. Replace entries to upgrade or to attack. */
+  /**
+   * The artifacts of the next publication, keyed by mechanism id or `runtime`. Replace entries to upgrade or tamper.
+   */
   readonly offered = new Map<string, FakeArtifact>();
-  /** Every version ever made, by `name@version`. */
+  /** Every artifact built so far, by `name@version`. */
   readonly artifacts = new Map<string, FakeArtifact>();
   readonly policy: {
     schemaVersion: 1;
@@ -75,7 +91,7 @@ export class FakeVendor {
   };
   readonly revocations: Revocation[] = [];
   readonly revokedSerials: string[] = [];
-  /** Paths that were fetched through `source`. */
+  /** The paths fetched through `source`, and the packages fetched through `fakeRegistry`. */
   readonly requests: string[] = [];
   release = 0;
   readonly #options: FakeVendorOptions;
@@ -98,14 +114,14 @@ export class FakeVendor {
     return this.repository.now;
   }
 
-  /** The newest root, as an installer built now would carry it. */
+  /** The trust anchor that an installer built now would contain, with the newest root. */
   get anchor(): TrustAnchor {
     return this.anchorAt(this.repository.versions['root'] ?? 1);
   }
 
   anchorAt(rootVersion: number, floor = 0): TrustAnchor {
     const root = this.repository.files.get(`metadata/${rootVersion}.root.json`);
-    if (root === undefined) throw new Error(`the fake vendor has no root ${rootVersion}`);
+    if (root === undefined) throw new Error(`The fake vendor has no root version ${rootVersion}.`);
     return {
       vendor: 'Example Vendor',
       root: fromUtf8(root),
@@ -114,7 +130,7 @@ export class FakeVendor {
     };
   }
 
-  /** Serves `repository.files`; a file beyond the limit is cut off one byte later, as an honest client would see it. */
+  /** Serves `repository.files`. Like the real client, it truncates an oversized file one byte past the limit. */
   get source(): MetadataSource {
     return {
       fetch: async (path, maxBytes) => {
@@ -124,7 +140,7 @@ export class FakeVendor {
     };
   }
 
-  /** Builds, signs and offers a plugin; published with the next `publish`. */
+  /** Builds and signs a plugin, and includes it in the next `publish`. */
   async addPlugin(id: string, version: string, edit: Partial<ArtifactRequest> = {}): Promise<FakeArtifact> {
     const text = (this.#options.plugin ?? soloPluginSource)(id, version);
     return this.#offer(
@@ -154,7 +170,7 @@ export class FakeVendor {
     return artifact;
   }
 
-  /** Signs a new release of everything offered. */
+  /** Signs and publishes a new release with the artifacts in `offered`. */
   publish(edit: PublishEdit = {}): void {
     this.release++;
     const top = new Map<string, Uint8Array>([
@@ -190,12 +206,12 @@ export class FakeVendor {
     };
   }
 
-  /** The manifest of the release that is being made. */
+  /** Returns a tier's manifest for the current release number and the artifacts in `offered`. */
   manifest(tier: TierId): TierManifest {
     const source = this.#catalog.tiers.find((candidate) => candidate.id === tier);
-    if (source === undefined) throw new Error(`no tier ${tier}`);
+    if (source === undefined) throw new Error(`The catalog has no tier "${tier}".`);
     const runtime = this.offered.get('runtime');
-    if (runtime === undefined) throw new Error('the fake vendor offers no runtime');
+    if (runtime === undefined) throw new Error('The fake vendor has no runtime. Call addRuntime first.');
     const entry: RuntimeEntry = {
       ...runtime.entry,
       entry: 'runtime.mjs',
@@ -234,7 +250,7 @@ export class FakeVendor {
     return entries.sort((a, b) => (a.mechanism.id < b.mechanism.id ? -1 : 1));
   }
 
-  /** A license, valid for a year from the vendor's time unless told otherwise. */
+  /** Issues a license. By default, it is valid for one year from the vendor's current time. */
   async license(tier: TierId, terms: Partial<LicenseTerms> = {}): Promise<string> {
     const signer = { kid: this.licenseKey.id, sign: async (message: Uint8Array) => this.licenseKey.sign(message) };
     const whole: LicenseTerms = {
@@ -255,7 +271,7 @@ export class FakeVendor {
   }
 }
 
-/** A vendor with one release published. */
+/** Creates a vendor and publishes its first release. */
 export async function createFakeVendor(options: FakeVendorOptions = {}): Promise<FakeVendor> {
   const vendor = new FakeVendor(options);
   const version = options.version ?? '1.0.0';

@@ -5,15 +5,18 @@ import { ScriptWorld } from './script-world.ts';
 
 export interface GoldenOptions<G extends Guarantee> {
   readonly plugin: MechanismPlugin<G>;
-  /** Under what `cluster` sets by itself. */
+  /** The base configuration. Settings given to the `cluster` command override it. */
   readonly config?: Readonly<Record<string, unknown>>;
-  /** Builds the operation of a `propose` whose words the framework does not know (a CRDT's own encoding); null for those that it does. */
+  /**
+   * Builds the operation for a `propose` command with mechanism-specific arguments, such as a CRDT mutation. Return
+   * null to use the standard syntax.
+   */
   readonly operation?: (words: readonly string[]) => Op<G> | null;
 }
 
 type Command<G extends Guarantee> = (session: Session<G>, words: readonly string[]) => void;
 
-/** One script being run: the cluster it has made, and how far its tickets have come. */
+/** The state of one running script: its cluster and its request counters. */
 export class Session<G extends Guarantee> {
   readonly options: GoldenOptions<G>;
   world: ScriptWorld<G> | null = null;
@@ -25,12 +28,14 @@ export class Session<G extends Guarantee> {
   }
 
   get cluster(): ScriptWorld<G> {
-    return this.world ?? fail('begin with `cluster n1 n2 n3`');
+    return this.world ?? fail('The script must begin with a cluster command, such as `cluster n1 n2 n3`.');
   }
 
   node(id: string | undefined): ScriptNode<G> {
     const { nodes } = this.cluster;
-    return nodes.get(id ?? '') ?? fail(`no node ${id ?? ''}; there are ${[...nodes.keys()].join(', ')}`);
+    return (
+      nodes.get(id ?? '') ?? fail(`There is no node "${id ?? ''}". The nodes are ${[...nodes.keys()].join(', ')}.`)
+    );
   }
 
   ticket(): number {
@@ -41,18 +46,19 @@ export class Session<G extends Guarantee> {
     return ++this.#sequence;
   }
 
-  /** Runs one command; what it put out. */
+  /** Runs one command and returns its output. */
   run(words: readonly string[]): string {
     const [name = '', ...rest] = words;
     const command = (COMMANDS as Readonly<Record<string, Command<G>>>)[name];
-    if (command === undefined) fail(`no command "${name}"; there are ${Object.keys(COMMANDS).join(', ')}`);
+    if (command === undefined)
+      fail(`There is no command "${name}". The commands are ${Object.keys(COMMANDS).join(', ')}.`);
     command(this, rest);
     return this.world?.takeOutput() ?? '';
   }
 }
 
 const COMMANDS = {
-  /** `cluster n1 n2 n3 [seed=7] [key=value ...]`: nodes, and keys of their configuration. */
+  /** `cluster n1 n2 n3 [seed=7] [key=value ...]`: Creates the nodes with the given settings. */
   cluster<G extends Guarantee>(session: Session<G>, words: readonly string[]) {
     const ids = words.filter((word) => !word.includes('='));
     const settings = Object.fromEntries(words.filter((word) => word.includes('=')).map(settingOf));
@@ -60,7 +66,8 @@ const COMMANDS = {
     const { plugin } = session.options;
     const all = { ...session.options.config, ...config };
     const problems = plugin.validateConfig(all, ids.length);
-    if (ids.length === 0 || problems.length > 0) fail(`cannot make this cluster: ${JSON.stringify(problems)}`);
+    if (ids.length === 0 || problems.length > 0)
+      fail(`The cluster has no nodes or an invalid configuration: ${JSON.stringify(problems)}`);
     session.world = new ScriptWorld({ plugin, ids, config: all, seed: Number(seed) });
   },
 
@@ -78,12 +85,12 @@ const COMMANDS = {
     const node = session.node(id);
     const ticket = session.ticket();
     const asked = level === '' ? session.options.plugin.descriptor.reads[0] : (level as ReadLevel);
-    if (asked === undefined) fail('this mechanism has no reads');
+    if (asked === undefined) fail('This mechanism does not support reads.');
     const input = { t: 'read', ticket, level: asked, key } as const;
     session.cluster.ask(node, input, `is asked #${ticket}: read ${asked} ${key}`.trimEnd());
   },
 
-  /** `deliver n1->n2 [count]`: the oldest messages of a link; default one. */
+  /** `deliver n1->n2 [count]`: Delivers the oldest messages on a link, by default one. */
   deliver<G extends Guarantee>(session: Session<G>, [link, count = '1']: readonly string[]) {
     const letters = session.cluster.underWay(...linkOf(session, link)).slice(0, countOf(count));
     if (letters.length === 0) session.cluster.say('nothing is under way there');
@@ -92,7 +99,7 @@ const COMMANDS = {
 
   'deliver-all': <G extends Guarantee>(session: Session<G>) => session.cluster.deliverAll(),
 
-  /** `drop n1->n2 [count]`: loses the oldest messages of a link; default all. */
+  /** `drop n1->n2 [count]`: Drops the oldest messages on a link, by default all. */
   drop<G extends Guarantee>(session: Session<G>, [link, count]: readonly string[]) {
     const letters = session.cluster.underWay(...linkOf(session, link));
     const lost = letters.slice(0, count === undefined ? letters.length : countOf(count));
@@ -100,16 +107,16 @@ const COMMANDS = {
     session.cluster.drop(lost);
   },
 
-  /** What waits to be delivered. */
+  /** `pending`: Lists the messages in flight. */
   pending<G extends Guarantee>(session: Session<G>) {
     for (const letter of session.cluster.underWay()) session.cluster.say(session.cluster.describeLetter(letter));
   },
 
-  /** `advance 150ms`: timers fire, messages wait. */
+  /** `advance 150ms`: Advances time and fires timers, without delivering messages. */
   advance: <G extends Guarantee>(session: Session<G>, [time]: readonly string[]) =>
     session.cluster.advance(timeOf(time), false),
 
-  /** `run 500ms`: timers fire and messages arrive after a millisecond. */
+  /** `run 500ms`: Advances time, fires timers and delivers messages with a latency of 1 ms. */
   run: <G extends Guarantee>(session: Session<G>, [time]: readonly string[]) =>
     session.cluster.advance(timeOf(time), true),
 
@@ -121,7 +128,7 @@ const COMMANDS = {
     for (const id of ids) session.cluster.start(session.node(id));
   },
 
-  /** `partition n1 | n2 n3`: what is under way between the groups is lost too. */
+  /** `partition n1 | n2 n3`: Partitions the network, and drops the messages in flight between the groups. */
   partition<G extends Guarantee>(session: Session<G>, words: readonly string[]) {
     const groups = words
       .join(' ')
@@ -132,14 +139,14 @@ const COMMANDS = {
     session.cluster.partition(left.length === 0 ? groups : [...groups, left]);
   },
 
-  /** `cut n1 n3`: these two lose each other, both ways; others are not touched. */
+  /** `cut n1 n3`: Cuts the link between two nodes in both directions. */
   cut<G extends Guarantee>(session: Session<G>, [a, b]: readonly string[]) {
     session.cluster.cut(session.node(a).id, session.node(b).id);
   },
 
   heal: <G extends Guarantee>(session: Session<G>) => session.cluster.heal(),
 
-  /** `hold-disk n1`: what it writes is not flushed until `sync n1`. */
+  /** `hold-disk n1`: Leaves the node's writes unflushed until `sync n1`. */
   'hold-disk': <G extends Guarantee>(session: Session<G>, [id]: readonly string[]) => {
     session.node(id).holdsDisk = true;
   },
@@ -150,14 +157,14 @@ const COMMANDS = {
     session.cluster.sync(node);
   },
 
-  /** `compact n1 "state"`: the application's state with all it has applied. */
+  /** `compact n1 "state"`: Passes the application's snapshot at its last applied index. */
   compact<G extends Guarantee>(session: Session<G>, [id, state = '']: readonly string[]) {
     const node = session.node(id);
     const input = { t: 'compact', index: node.applied, state: Buffer.from(state) } as const;
     session.cluster.ask(node, input, `may forget what is before ${node.applied}`);
   },
 
-  /** `transfer n1 n2`: leadership to n2. */
+  /** `transfer n1 n2`: Asks n1 to transfer leadership to n2. */
   transfer<G extends Guarantee>(session: Session<G>, [id, to]: readonly string[]) {
     const node = session.node(id);
     const ticket = session.ticket();
@@ -165,7 +172,7 @@ const COMMANDS = {
     session.cluster.ask(node, input, `is asked #${ticket}: hand over leadership${to === undefined ? '' : ` to ${to}`}`);
   },
 
-  /** `reconfigure n1 n1 n2 n4`: these vote from now on. */
+  /** `reconfigure n1 n1 n2 n4`: Asks the first node to make the remaining nodes the voters. */
   reconfigure<G extends Guarantee>(session: Session<G>, [id, ...voters]: readonly string[]) {
     const node = session.node(id);
     const ticket = session.ticket();
@@ -177,7 +184,7 @@ const COMMANDS = {
     );
   },
 
-  /** `stop n1`: ends the epoch. */
+  /** `stop n1`: Asks the node to end the epoch. */
   stop<G extends Guarantee>(session: Session<G>, [id]: readonly string[]) {
     const node = session.node(id);
     const ticket = session.ticket();
@@ -185,20 +192,20 @@ const COMMANDS = {
     session.cluster.ask(node, { t: 'stop', ticket, sign }, `is asked #${ticket}: end the epoch`);
   },
 
-  /** `suspect n1 n2 [phi]`: the failure detector of n1 speaks about n2. */
+  /** `suspect n1 n2 [phi]`: Reports to n1 that its failure detector suspects n2. */
   suspect<G extends Guarantee>(session: Session<G>, [id, peer, phi = '12']: readonly string[]) {
     const node = session.node(id);
     const about = session.node(peer).id;
     session.cluster.ask(node, { t: 'suspicion', node: about, phi: Number(phi) }, `suspects ${about}: phi ${phi}`);
   },
 
-  /** `show outcomes` leaves out messages and writes until `show all`. */
+  /** `show outcomes`: Omits messages and writes from the output until `show all`. */
   show<G extends Guarantee>(session: Session<G>, [detail]: readonly string[]) {
-    if (detail !== 'all' && detail !== 'outcomes') fail('show takes all or outcomes');
+    if (detail !== 'all' && detail !== 'outcomes') fail('The show command takes "all" or "outcomes".');
     session.cluster.detail = detail;
   },
 
-  /** `status [n1 ...]`: what observers see; default everybody. */
+  /** `status [n1 ...]`: Prints the status of the given nodes, by default all. */
   status<G extends Guarantee>(session: Session<G>, ids: readonly string[]) {
     const chosen = ids.length === 0 ? [...session.cluster.nodes.keys()] : ids;
     for (const id of chosen) session.cluster.say(statusOf(session.node(id)));
@@ -235,7 +242,7 @@ function operationOf({ descriptor }: MechanismPlugin, words: readonly string[]):
     case 'input':
       return { kind, value: (rest[0] ?? '').split(',').map(Number) };
     default:
-      return fail(`give an \`operation\` that builds ${kind}`);
+      return fail(`Proposing a "${kind}" operation requires the \`operation\` option.`);
   }
 }
 
@@ -252,17 +259,17 @@ function settingOf(word: string): readonly [string, number | string | boolean] {
 
 function linkOf<G extends Guarantee>(session: Session<G>, word = ''): readonly [NodeId, NodeId] {
   const match = /^(.+)->(.+)$/.exec(word);
-  if (match === null) return fail(`"${word}" is no link; write n1->n2`);
+  if (match === null) return fail(`"${word}" is not a link. Use the form n1->n2.`);
   return [session.node(match[1]).id, session.node(match[2]).id];
 }
 
 function countOf(word: string): number {
-  return /^\d+$/.test(word) ? Number(word) : fail(`"${word}" is no number`);
+  return /^\d+$/.test(word) ? Number(word) : fail(`"${word}" is not a number.`);
 }
 
 function timeOf(word = ''): Micros {
   const match = /^(\d+(?:\.\d+)?)(us|ms|s)$/.exec(word);
-  if (match === null) return fail(`"${word}" is no time; write 150ms`);
+  if (match === null) return fail(`"${word}" is not a duration. Use a form such as 150ms.`);
   return Math.round(Number(match[1]) * { us: 1, ms: 1000, s: 1_000_000 }[match[2] as 'us' | 'ms' | 's']);
 }
 

@@ -1,4 +1,4 @@
-/** @file Golden scripts: readable command files whose full observable output stands below each command and is compared. */
+/** @file Golden scripts: text files of commands, each followed by its expected output. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { HyperSyncError, isHyperSyncError } from '@hypersync/base';
@@ -8,7 +8,11 @@ import { parseScript, renderScript } from './script.ts';
 
 export type { GoldenOptions } from './commands.ts';
 
-/** The script with the output that its commands have now. Throws HS-2104 with the line of a command that cannot be run. */
+/**
+ * Runs a script and returns its text with the current output below each command.
+ * @param source The file name to use in error messages.
+ * @throws HS-2104 with the line number if a command cannot be run.
+ */
 export function replayScript<G extends Guarantee>(text: string, source: string, options: GoldenOptions<G>): string {
   const { steps, epilogue } = parseScript(text, source);
   const session = new Session(options);
@@ -24,18 +28,18 @@ export function replayScript<G extends Guarantee>(text: string, source: string, 
 }
 
 /**
- * Registers a test for each `*.txt` of a folder: the commands are run again, and the file must not change. With
- * HYPERSYNC_REWRITE=1 the files are written anew instead; the difference is then for people to read.
+ * Registers one Vitest test per `*.txt` file in `folder`. The test runs the script and expects the output recorded in
+ * the file. With `HYPERSYNC_REWRITE=1`, it rewrites the file instead, so that you can review the diff.
  */
 export function goldenScripts<G extends Guarantee>(options: GoldenOptions<G> & { readonly folder: URL }): void {
   const names = readdirSync(options.folder).filter((name) => name.endsWith('.txt'));
-  describe(`${options.plugin.descriptor.id}, golden scripts`, () => {
+  describe(`${options.plugin.descriptor.id} golden scripts`, () => {
     it.each(names)('%s', (name) => {
       const file = new URL(name, options.folder);
       const text = readFileSync(file, 'utf8');
       const now = replayScript(text, name, options);
       if (process.env['HYPERSYNC_REWRITE'] === '1') writeFileSync(file, now);
-      else expect(now, 'HYPERSYNC_REWRITE=1 writes it anew').toBe(text);
+      else expect(now, 'The output changed. Run with HYPERSYNC_REWRITE=1 to update the file.').toBe(text);
     });
   });
 }

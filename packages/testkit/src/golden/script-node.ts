@@ -7,20 +7,20 @@ export class ScriptNode<G extends Guarantee> {
   readonly disk = new Disk();
   mechanism: ConsensusMechanism<G> | null = null;
   incarnation = 0;
-  /** Inputs that follow from the last step: flushes and signatures. */
+  /** Pending inputs that result from the last step: completed flushes and signature operations. */
   todo: Input<G>[] = [];
   gated: { readonly after: Token; readonly send: Send }[] = [];
-  /** Flushes wait for `sync`. */
+  /** If true, writes stay unflushed until the `sync` command. */
   holdsDisk = false;
   applied = 0;
-  /** What was last said about its role. */
+  /** The role, term and leader that were last printed. */
   standing = '';
 
   constructor(id: NodeId) {
     this.id = id;
   }
 
-  /** Memory, and what was not flushed, is gone. */
+  /** Discards the node's memory and its unflushed writes. */
   crash(): void {
     this.mechanism = null;
     this.disk.crash(0);

@@ -16,9 +16,9 @@ import {
 import { SignatureOracle } from '../simulator/crypto.ts';
 import { ScriptNode } from './script-node.ts';
 
-/** Between sending and arrival, where time passes by `run`. */
+/** Message latency during the `run` command. */
 const LATENCY: Micros = 1000;
-/** A script that goes on and on is a mistake. */
+/** Limit on the events per command, to stop a script that would never finish. */
 const MOST_EVENTS = 2000;
 const WALL_CLOCK_START: Micros = 1_700_000_000_000_000;
 const CLOCK_ERROR: Micros = 1000;
@@ -30,7 +30,7 @@ interface Letter<G extends Guarantee> {
   readonly at: Micros;
 }
 
-/** What a script's output shows of a step: everything, or what the application, the clients and the leadership see. */
+/** The level of output: everything, or only deliveries, outcomes and leadership changes. */
 export type Detail = 'all' | 'outcomes';
 
 export interface ScriptWorldOptions<G extends Guarantee> {
@@ -41,8 +41,8 @@ export interface ScriptWorldOptions<G extends Guarantee> {
 }
 
 /**
- * A cluster in which nothing happens by itself: messages wait in their links, time stands still, disks flush at once unless they
- * are held. Everything observable is written down as it happens.
+ * The cluster behind a golden script. Messages and time advance only on command, and disks flush immediately unless
+ * they are held. Every observable event is appended to the output.
  */
 export class ScriptWorld<G extends Guarantee> {
   readonly nodes = new Map<NodeId, ScriptNode<G>>();
@@ -50,9 +50,9 @@ export class ScriptWorld<G extends Guarantee> {
   readonly #oracle: SignatureOracle;
   readonly #lines: string[] = [];
   #mail: Letter<G>[] = [];
-  /** Which side of a partition each node is on. */
+  /** The partition group of each node. */
   #sides = new Map<NodeId, number>();
-  /** Links that are cut, both ways: two names in order. */
+  /** The links that are cut, each named by its two sorted node ids. */
   readonly #cut = new Set<string>();
   now: Micros = 0;
   detail: Detail = 'all';
@@ -64,7 +64,7 @@ export class ScriptWorld<G extends Guarantee> {
     for (const node of this.nodes.values()) this.start(node);
   }
 
-  /** What was written down since the last call. */
+  /** Returns and clears the output. */
   takeOutput(): string {
     return this.#lines.splice(0).join('\n');
   }
@@ -101,13 +101,13 @@ export class ScriptWorld<G extends Guarantee> {
     this.say(`${node.id} crashes`);
   }
 
-  /** What the script itself asks of a node; always shown. */
+  /** Passes an input from a script command to a node, and prints it at every level of detail. */
   ask(node: ScriptNode<G>, input: Input<G>, header: string): void {
     this.say(`${node.id} ${header}`);
     this.#give(node, input);
   }
 
-  /** One step, and all that follows from it inside the node. */
+  /** Steps a node, then processes the resulting flushes and signature operations. */
   #give(node: ScriptNode<G>, input: Input<G>): void {
     if (node.mechanism === null) this.#saySmall(`${node.id} is down`);
     else this.#settle(node, [input]);
@@ -144,7 +144,7 @@ export class ScriptWorld<G extends Guarantee> {
     for (const { send } of ready) this.#send(node, send);
   }
 
-  /** In the order that the interface states. */
+  /** Performs the effects in the order that `Effects` specifies. */
   #carryOut(node: ScriptNode<G>, effects: Effects<G>): void {
     for (const batch of effects.persist) this.#persist(node, batch);
     for (const send of effects.send) if (send.after === undefined) this.#send(node, send);
@@ -215,7 +215,7 @@ export class ScriptWorld<G extends Guarantee> {
     return this.#options.plugin.describeMessage(bytes);
   }
 
-  /** Who leads, in whose eyes, is what people look for first. */
+  /** Prints a node's role, term and leader if they have changed. */
   #sayStanding(node: ScriptNode<G>, { role, leader, term }: Status<G>): void {
     const standing = `${role}, term ${term}${leader === null ? '' : `, leader ${leader}`}`;
     if (standing === node.standing) return;
@@ -223,7 +223,7 @@ export class ScriptWorld<G extends Guarantee> {
     this.say(`  ${node.id} is ${standing}`);
   }
 
-  /** Messages under way between two nodes, or all of them, oldest first. */
+  /** Returns the messages in flight, oldest first, optionally for one link only. */
   underWay(from: NodeId | null = null, to: NodeId | null = null): readonly Letter<G>[] {
     return this.#mail.filter(
       (letter) => (from === null || letter.from.id === from) && (to === null || letter.to.id === to),
@@ -245,22 +245,25 @@ export class ScriptWorld<G extends Guarantee> {
     this.#give(to, { t: 'message', from: from.id, bytes });
   }
 
-  /** Until nothing is under way; time stands still. */
+  /** Delivers messages until none is in flight, without advancing time. */
   deliverAll(): void {
     for (let events = 0; this.#mail.length > 0; events++) {
       if (events === MOST_EVENTS)
-        throw new HyperSyncError(codes.invalidSimulationOptions, `after ${events} messages there are still more`);
+        throw new HyperSyncError(
+          codes.invalidSimulationOptions,
+          `Messages are still in flight after ${events} deliveries.`,
+        );
       this.deliver(this.#mail[0]!);
     }
   }
 
-  /** Nodes of one group reach each other and nobody else. */
+  /** Partitions the network, so that nodes can reach only their own group. */
   partition(groups: readonly (readonly NodeId[])[]): void {
     this.#sides = new Map(groups.flatMap((group, side) => group.map((id) => [id, side] as const)));
     this.#loseUnreachable();
   }
 
-  /** These two no longer reach each other, although both may reach others. */
+  /** Cuts the link between two nodes in both directions. */
   cut(a: NodeId, b: NodeId): void {
     this.#cut.add(linkName(a, b));
     this.#loseUnreachable();
@@ -279,12 +282,15 @@ export class ScriptWorld<G extends Guarantee> {
     this.#mail = this.#mail.filter(({ from, to }) => this.#reaches(from.id, to.id));
   }
 
-  /** Lets time pass; timers fire, and where `delivering`, messages arrive. */
+  /** Advances time and fires timers. If `delivering` is true, it also delivers messages. */
   advance(micros: Micros, delivering: boolean): void {
     const end = this.now + micros;
     for (let events = 0; ; events++) {
       if (events === MOST_EVENTS)
-        throw new HyperSyncError(codes.invalidSimulationOptions, `more than ${events} events in ${micros} us`);
+        throw new HyperSyncError(
+          codes.invalidSimulationOptions,
+          `The command caused more than ${events} events in ${micros} us.`,
+        );
       const timer = this.#nextTimer();
       const letter = delivering ? this.#mail[0] : undefined;
       const next = Math.min(timer?.at ?? Number.POSITIVE_INFINITY, letter?.at ?? Number.POSITIVE_INFINITY);
@@ -311,7 +317,7 @@ export class ScriptWorld<G extends Guarantee> {
   }
 }
 
-/** Text where it is text, else hex; long ones are cut. */
+/** Formats bytes as quoted text if they are printable ASCII, and otherwise as hex. Long values are truncated. */
 export function textOf(bytes: Uint8Array): string {
   const text = Buffer.from(bytes).toString();
   const isText = /^[\x20-\x7e]*$/.test(text);
@@ -319,7 +325,7 @@ export function textOf(bytes: Uint8Array): string {
   return shown.length > 60 ? `${shown.slice(0, 60)}... (${bytes.length} bytes)` : shown;
 }
 
-/** What approximate agreement puts out are coordinates, as big-endian doubles. */
+/** Formats a value. Approximate agreement delivers coordinates as big-endian doubles. */
 function shown(position: Position, value: Uint8Array): string {
   if (position.class !== 'approximate' || value.length % 8 !== 0) return textOf(value);
   const view = new DataView(value.buffer, value.byteOffset, value.length);

@@ -1,20 +1,21 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 
-/** One command of a golden script with the output that stands below it. */
+/** One command of a golden script. */
 export interface ScriptStep {
-  /** Comments and blank lines before the command, as they stand in the file. */
+  /** The comments and blank lines before the command, verbatim. */
   readonly preamble: string;
   readonly command: string;
   readonly words: readonly string[];
-  /** Line of the command in the file, from 1. */
+  /** The command's line number, starting at 1. */
   readonly line: number;
 }
 
 const RULE = '----';
 
 /**
- * The commands of a golden script: `command`, a line `----`, its output, a blank line. Lines that start with `#` are comments.
- * Outputs are not kept: they are made anew and the whole file is compared. Throws HS-2104 with the line that has no rule below.
+ * Parses a golden script. Each step is a command, a `----` line, the output and a blank line. Lines that start with `#`
+ * are comments. Outputs are discarded, because they are regenerated and the whole file is compared.
+ * @throws HS-2104 with the line number if a quotation mark is not closed.
  */
 export function parseScript(
   text: string,
@@ -30,7 +31,7 @@ export function parseScript(
       continue;
     }
     steps.push({ preamble, command: line, words: wordsOf(line, `${source}:${i + 1}`), line: i + 1 });
-    // a new command may stand without its output; the blank line below belongs to the command
+    // A newly added command may have no output yet. The blank line after it still belongs to the command.
     if (lines[i + 1] === RULE) while (i < lines.length && lines[i] !== '') i++;
     else if (lines[i + 1] === '') i++;
     preamble = '';
@@ -38,15 +39,15 @@ export function parseScript(
   return { steps, epilogue: preamble };
 }
 
-/** Words apart by blanks; `"..."` is one word, blanks and all. */
+/** Splits a line at whitespace. Text in double quotes is one word. */
 function wordsOf(line: string, where: string): string[] {
   const words = line.match(/"[^"]*"|[^\s"]+/g) ?? [];
   if ((line.match(/"/g) ?? []).length % 2 === 1)
-    throw new HyperSyncError(codes.invalidSimulationOptions, `${where}: a " is not closed`);
+    throw new HyperSyncError(codes.invalidSimulationOptions, `${where}: A quotation mark is not closed.`);
   return words.map((word) => (word.startsWith('"') ? word.slice(1, -1) : word));
 }
 
-/** The file as it should be: each command with what it puts out now. */
+/** Formats a script with the given output below each command. */
 export function renderScript(steps: readonly (ScriptStep & { readonly output: string })[], epilogue: string): string {
   const body = steps.map(
     ({ preamble, command, output }) => `${preamble}${command}\n${RULE}\n${output === '' ? 'ok' : output}\n\n`,

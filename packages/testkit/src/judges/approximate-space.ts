@@ -3,47 +3,51 @@ import { hullDistance } from './hull.ts';
 
 type Vector = readonly number[];
 
-/** What each honest member may have put into one agreement: one of these. */
+/** For each honest member, the inputs that it may have contributed to an agreement. */
 export type PossibleInputs = readonly (readonly Vector[])[];
 
 /**
- * What close and within mean for a mechanism of approximate agreement. Given by its tests and written apart from its code, so
- * that the judge does not believe what it judges.
+ * Defines distance and validity for an approximate-agreement mechanism. Implement it in the tests, independently of the
+ * mechanism's code, so that the oracle does not share the mechanism's bugs.
  */
 export interface ApproximateSpace {
-  /** Largest distance between honest outputs of one agreement; 0: equal to the last bit. */
+  /** The maximum distance between honest outputs of one agreement. 0 requires identical bytes. */
   readonly epsilon: number;
-  /** What takes part for a member that never had a reading. */
+  /** The input of a member that has not yet received one from a client. */
   readonly origin: Vector;
-  /** A client's reading; now and then one that must be refused. */
+  /** Draws a client input. It should occasionally be an invalid one. */
   draw(random: Prng): Vector;
-  /** False for a reading that must be refused: not finite, out of bounds, not in the space. */
+  /** Returns false for an input that the mechanism must reject: not finite, out of bounds or outside the space. */
   accepts(reading: Vector): boolean;
-  /** What a liar would put in: valid by itself, and as far off as is allowed. */
+  /** Draws a Byzantine member's input, which is valid but as extreme as possible. */
   hostile(random: Prng): Vector;
   distance(a: Vector, b: Vector): number;
-  /** Null when honest members with these inputs may put this out, else what is wrong. `faulty` is the number of liars. */
+  /**
+   * Returns why `output` is invalid for these honest inputs, or null if it is valid.
+   * @param faulty The number of Byzantine members.
+   */
   validityProblem(inputs: PossibleInputs, output: Vector, faulty: number): string | null;
 }
 
+/** The options of `vectorSpace`. */
 export interface VectorSpaceOptions {
   readonly dimension: number;
   readonly epsilon: number;
-  /** Within the convex hull of the honest inputs, or coordinate by coordinate between them. */
+  /** Where outputs must lie: in the convex hull of the honest inputs, or in their bounding box. */
   readonly validity: 'hull' | 'box';
-  /** Readings are drawn in [low, high] in each coordinate; a liar's are at `extreme` or its negative. */
+  /** Each coordinate of a client input is in [`low`, `high`]. Byzantine members use `extreme` or its negative. */
   readonly low: number;
   readonly high: number;
   readonly extreme: number;
-  /** How far outside an output may be for the sake of rounding. */
+  /** How far an output may lie outside the valid region, to allow for rounding. */
   readonly tolerance: number;
 }
 
 const GRAINS = 1 << 20;
-/** One reading in so many must be refused. */
+/** On average, one in this many drawn inputs is invalid. */
 const SPOILT = 24;
 
-/** R^d with the Euclidean distance; the origin is zero. */
+/** Returns the space R^d with Euclidean distance and the zero vector as its origin. */
 export function vectorSpace(options: VectorSpaceOptions): ApproximateSpace {
   const { dimension, epsilon, validity, low, high, extreme, tolerance } = options;
   const each = (one: () => number): number[] => Array.from({ length: dimension }, one);
@@ -63,12 +67,12 @@ export function vectorSpace(options: VectorSpaceOptions): ApproximateSpace {
       const points = inputs.flat();
       const outside = validity === 'hull' ? hullDistance(points, output) : boxDistance(points, output);
       if (outside <= tolerance) return null;
-      return `[${output.join(', ')}] is ${outside} outside the ${validity} of the honest inputs`;
+      return `[${output.join(', ')}] is ${outside} outside the ${validity} of the honest inputs.`;
     },
   };
 }
 
-/** Largest distance outside the interval of the points, over all coordinates. */
+/** Returns the largest distance, over all coordinates, from `target` to the bounding box of `points`. */
 function boxDistance(points: readonly Vector[], target: Vector): number {
   let outside = 0;
   for (const [i, value] of target.entries()) {

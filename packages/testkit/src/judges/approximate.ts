@@ -15,28 +15,31 @@ interface Output {
   readonly at: number;
 }
 
-/** A liar may keep agreements coming: at the end, everybody has the newest but for what ended so shortly ago, microseconds. */
+/**
+ * A Byzantine member can keep starting agreements, so nodes need to catch up only with agreements that ended at least
+ * this long ago, in microseconds.
+ */
 const LAG = 500_000;
-/** Sums of rounding errors in the judge's own distances. */
+/** Tolerance for rounding errors in the oracle's own distances. */
 const SLACK = 1 + 1e-9;
 
 /**
- * Approximate agreement: the honest outputs of one agreement lie within epsilon of each other, and where the honest inputs
- * allow; each node puts out one value per agreement for ever, in the order of the agreements, and its clients' readings each
- * take part in one.
+ * Checks approximate agreement. The honest outputs of one agreement are within epsilon of each other and valid for the
+ * honest inputs. Each node delivers agreements in order and never changes an output. Each acknowledged input is used in
+ * one agreement.
  */
 export class ApproximateJudge implements Judge<G> {
   readonly sweepsReads = false;
   readonly #world: JudgedWorld<G>;
   readonly #space: ApproximateSpace;
-  /** Per agreement and node. */
+  /** The outputs by agreement number and node. */
   readonly #outputs = new Map<number, Map<string, Output>>();
-  /** When the first honest node delivered it. */
+  /** The time at which each agreement was first delivered by an honest node. */
   readonly #ended = new Map<number, number>();
-  /** Per node the last agreement delivered, ever and in this incarnation. */
+  /** Each node's last delivered agreement, overall (`#last`) and in its current incarnation (`#current`). */
   readonly #last = new Map<string, number>();
   readonly #current = new Map<string, number>();
-  /** Where a client's reading took part, and the other way round. */
+  /** The agreement that used each client input, and the reverse mapping per node. */
   readonly #roundOf = new Map<Operation<G>, number>();
   readonly #taken = new Map<string, Operation<G>>();
 
@@ -44,7 +47,7 @@ export class ApproximateJudge implements Judge<G> {
     if (world.space === null)
       throw new HyperSyncError(
         codes.invalidSimulationOptions,
-        'approximate agreement is judged in a space: give one to the simulation',
+        'Simulating approximate agreement requires the "space" option.',
       );
     this.#world = world;
     this.#space = world.space;
@@ -63,13 +66,16 @@ export class ApproximateJudge implements Judge<G> {
     this.#checkPosition(node, position);
     const vector = vectorOf(value);
     if (vector === null || vector.length !== this.#space.origin.length) {
-      violated('validity', `${node.id} put out 0x${toHex(value)} in agreement ${round}, which is no vector`);
+      violated(
+        'validity',
+        `Node "${node.id}" delivered 0x${toHex(value)} in agreement ${round}, which is not a valid vector.`,
+      );
       return;
     }
     if (round <= (this.#current.get(node.id) ?? 0))
-      violated('order', `${node.id} delivered agreement ${round} after ${this.#current.get(node.id)}`);
+      violated('order', `Node "${node.id}" delivered agreement ${round} after ${this.#current.get(node.id)}.`);
     if (round < (this.#last.get(node.id) ?? 0))
-      violated('order', `${node.id} went back to agreement ${round} from ${this.#last.get(node.id)}`);
+      violated('order', `Node "${node.id}" went back from agreement ${this.#last.get(node.id)} to ${round}.`);
     this.#current.set(node.id, round);
     this.#last.set(node.id, round);
     const outputs = this.#outputs.get(round) ?? new Map<string, Output>();
@@ -79,7 +85,8 @@ export class ApproximateJudge implements Judge<G> {
     this.#compare(node, round, output, outputs);
     outputs.set(node.id, output);
     const problem = this.#space.validityProblem(this.#inputsOf(round), vector, this.#faulty);
-    if (problem !== null) violated('validity', `${node.id} in agreement ${round}: ${problem}`);
+    if (problem !== null)
+      violated('validity', `Node "${node.id}" delivered an invalid output in agreement ${round}: ${problem}`);
   }
 
   get #faulty(): number {
@@ -88,9 +95,15 @@ export class ApproximateJudge implements Judge<G> {
 
   #checkPosition(node: SimNode<G>, position: Position<G>): void {
     if (position.class !== 'approximate' || !Number.isSafeInteger(position.round) || position.round < 1)
-      violated('contract', `${node.id} delivered at ${JSON.stringify(position)}, which is no agreement`);
+      violated(
+        'contract',
+        `Node "${node.id}" delivered at ${JSON.stringify(position)}, which is not a valid agreement position.`,
+      );
     if (position.epsilon > this.#space.epsilon)
-      violated('contract', `${node.id} promises ${position.epsilon} where ${this.#space.epsilon} was configured`);
+      violated(
+        'contract',
+        `Node "${node.id}" reports epsilon ${position.epsilon}, but ${this.#space.epsilon} was configured.`,
+      );
   }
 
   #compare(node: SimNode<G>, round: number, output: Output, outputs: ReadonlyMap<string, Output>): void {
@@ -101,14 +114,14 @@ export class ApproximateJudge implements Judge<G> {
       if (!close)
         violated(
           'agreement',
-          `agreement ${round}: ${node.id} has [${output.vector.join(', ')}], ${other} had [${known.vector.join(', ')}], ${apart} apart`,
+          `In agreement ${round}, node "${node.id}" has [${output.vector.join(', ')}] and node "${other}" has [${known.vector.join(', ')}], which are ${apart} apart.`,
         );
     }
   }
 
   /**
-   * What each honest node can have put into an agreement that ends now: its clients' readings that are not known to be replaced
-   * by later ones, and the origin while none is known to have taken part.
+   * Returns the inputs that each honest node may have contributed to an agreement that ends now. These are its client
+   * inputs that are not known to be superseded, plus the origin until one of them is known to have been used.
    */
   #inputsOf(round: number): PossibleInputs {
     return this.#world.honest.map((node) => {
@@ -124,21 +137,24 @@ export class ApproximateJudge implements Judge<G> {
   }
 
   install(node: SimNode<G>): void {
-    violated('contract', `${node.id} asked to install a state; approximate agreement holds its own`);
+    violated('contract', `Node "${node.id}" emitted an install effect, which approximate agreement must not use.`);
   }
 
   committed(operation: Operation<G>, node: SimNode<G>, { round }: Position<G>): void {
     const output = this.#outputs.get(round)?.get(node.id);
     if (output === undefined || this.#current.get(node.id) === undefined)
-      violated('ticket', `${node.id} acknowledged a reading in agreement ${round}, which it had not delivered`);
+      violated('ticket', `Node "${node.id}" acknowledged an input in agreement ${round}, which it had not delivered.`);
     else if (output.at < operation.tried)
-      violated('ticket', `${node.id} acknowledged a reading in agreement ${round}, which had ended before it came`);
+      violated(
+        'ticket',
+        `Node "${node.id}" acknowledged an input in agreement ${round}, which ended before the input arrived.`,
+      );
     if (!this.#space.accepts(operation.op!.value))
-      violated('validity', `${node.id} let [${operation.op!.value.join(', ')}] take part, which is no reading`);
+      violated('validity', `Node "${node.id}" accepted the invalid input [${operation.op!.value.join(', ')}].`);
     const place = `${node.id}/${round}`;
     const other = this.#taken.get(place);
     if (other !== undefined && other !== operation)
-      violated('ticket', `${node.id} acknowledged two readings in agreement ${round}`);
+      violated('ticket', `Node "${node.id}" acknowledged two inputs in agreement ${round}.`);
     this.#taken.set(place, operation);
     this.#roundOf.set(operation, round);
   }
@@ -150,7 +166,7 @@ export class ApproximateJudge implements Judge<G> {
     if (position.round !== last || read !== known)
       violated(
         'order',
-        `${node.id} reads [${read}] of agreement ${position.round}; its last was ${last} with [${known}]`,
+        `Node "${node.id}" read [${read}] from agreement ${position.round}, but last delivered [${known}] in agreement ${last}.`,
       );
     this.#world.complete(operation, [read], position);
     return true;
@@ -166,16 +182,17 @@ export class ApproximateJudge implements Judge<G> {
       ...[...this.#ended].filter(([, at]) => at <= this.#world.now - LAG).map(([round]) => round),
     );
     const behind = this.#world.live.find((node) => (this.#last.get(node.id) ?? 0) < owed);
-    return behind === undefined ? null : `${behind.id} has delivered neither agreement ${owed} nor a later one`;
+    return behind === undefined ? null : `Node "${behind.id}" has not delivered agreement ${owed} or a later one.`;
   }
 
   finish(): void {
     for (const [operation, round] of this.#roundOf)
-      if (operation.failed) violated('ticket', `operation ${operation.id} was rejected, yet took part in ${round}`);
+      if (operation.failed)
+        violated('ticket', `Operation ${operation.id} was rejected, but was used in agreement ${round}.`);
   }
 }
 
-/** Null for anything but a whole number of finite big-endian doubles. */
+/** Decodes a vector of big-endian doubles. Returns null if the length is wrong or a coordinate is not finite. */
 export function vectorOf(bytes: Uint8Array): Vector | null {
   if (bytes.length % 8 !== 0) return null;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);

@@ -1,21 +1,24 @@
 import type { VersionVector } from '@hypersync/interface';
 
-/** Writes that a read is held against, per key, newest first: what is older has been judged before. */
+/** Number of recent writes per key that a read is checked against. Older writes have been checked by earlier reads. */
 const MOST_WRITES = 32;
 
-/** The lane of writes without a session. */
+/** The lane of writes from clients without a session. */
 const ALONE = -1;
 
-/** How much of every lane is in somebody's causal past. A lane is a run of writes of one client, all acknowledged but the last. */
+/**
+ * A causal past, as the length of the known prefix of each lane. A lane is a sequence of one client's writes in which
+ * all but the last were acknowledged.
+ */
 type Past = Map<number, number>;
 
 interface Write {
   readonly name: string;
   readonly lane: number;
   readonly index: number;
-  /** With itself. */
+  /** The write's causal past, including the write itself. */
   readonly past: Past;
-  /** What it replaces; null: everything that its client had seen, or more. */
+  /** The events that the write replaces. Null means at least everything that its client had seen. */
   readonly context: VersionVector | null;
 }
 
@@ -23,20 +26,20 @@ interface Session {
   readonly past: Past;
   lane: number;
   index: number;
-  /** The last write has no answer (yet): its client does not know of it. */
+  /** True while the last write is unacknowledged, and therefore not in the client's past. */
   isOpen: boolean;
 }
 
 /**
- * The bad patterns of causal memory (Bouajjani, Enea, Guerraoui, Hamza, *On verifying causal consistency*, POPL 2017), for keys
- * that may hold several values at once. The causal order is recomputed from the clients' own trace, sessions and who read what
- * from whom, and takes nothing from what the mechanism says of causes. In a trace it has no cycles: who reads what was not
- * written yet reads a value out of thin air, which the caller has to notice.
- *
- * - WriteCOInitRead: nothing is read, though a write of the key is in the reader's causal past.
- * - A write in the reader's past is missing, and everything that is read is older than it: it was replaced by nothing. So are own
- *   writes not read, and reads that go backwards.
- * - WriteCORead: a value is read although a write that replaced it is in the reader's causal past.
+ * Detects the bad patterns of causal memory (Bouajjani, Enea, Guerraoui and Hamza, *On verifying causal consistency*,
+ * POPL 2017), for keys that may hold several values. It derives the causal order from the clients' session order and
+ * reads-from relation, independently of the causes that the mechanism reports. A cycle would need a read of a value
+ * that was not yet written, which the caller must detect.
+ * The patterns are:
+ * - WriteCOInitRead: A read returns nothing, although a write to the key is in the reader's causal past.
+ * - A write in the reader's past is missing, and all returned values precede it. This covers violations of
+ *   read-your-writes and monotonic reads.
+ * - WriteCORead: A read returns a value, although a write that replaced it is in the reader's causal past.
  */
 export class CausalMemory {
   readonly #sessions = new Map<number, Session>();
@@ -45,17 +48,17 @@ export class CausalMemory {
   readonly #dotOf: (name: string) => { readonly node: string; readonly counter: number } | null;
   #lanes = 0;
 
-  /** `dotOf`: under which dot a value is known by now, to compare with what a write says that it replaces. */
+  /** @param dotOf Returns a value's dot, if it is known yet, for comparison with the contexts of later writes. */
   constructor(dotOf: (name: string) => { readonly node: string; readonly counter: number } | null) {
     this.#dotOf = dotOf;
   }
 
-  /** A value that may be read, of a client without a session: it is in nobody's past. */
+  /** Records a write from a client without a session. It may be read, but is never part of a causal past. */
   alone(name: string): void {
     this.#writes.set(name, { name, lane: ALONE, index: 0, past: new Map(), context: {} });
   }
 
-  /** A client asks for a write of a value with this name. */
+  /** Records that a client has started writing the value `name`. */
   asked(client: number, key: string, name: string, context: VersionVector | null): void {
     const session = this.#sessionOf(client);
     if (session.isOpen) [session.lane, session.index] = [this.#lanes++, 0];
@@ -70,7 +73,7 @@ export class CausalMemory {
     this.#byKey.set(key, writes);
   }
 
-  /** The client has the answer to its last write. */
+  /** Records that a client's write was acknowledged. */
   acknowledged(client: number, name: string): void {
     const write = this.#writes.get(name);
     if (write === undefined) return;
@@ -79,7 +82,7 @@ export class CausalMemory {
     extend(session.past, write.past);
   }
 
-  /** What is wrong with a read of these values by this client; null when it is in order. */
+  /** Records a read that returned the values `names`. Returns a description of the bad pattern, or null. */
   read(client: number, key: string, names: readonly string[]): string | null {
     const session = this.#sessionOf(client);
     const found = names.map((name) => this.#writes.get(name)).filter((write) => write !== undefined);
@@ -87,12 +90,13 @@ export class CausalMemory {
     for (const write of known) {
       if (found.includes(write) || found.some((other) => !isIn(write.past, other))) continue;
       return found.length === 0
-        ? `nothing is read under ${key}, although value ${write.name} is in the reader's past`
-        : `only what came before value ${write.name} is read under ${key}, although that is in the reader's past`;
+        ? `A read of key "${key}" returned nothing, although value ${write.name} is in the reader's causal past.`
+        : `A read of key "${key}" returned only values older than ${write.name}, which is in the reader's causal past.`;
     }
     for (const value of found) {
       const by = [...known, ...found].find((write) => write !== value && this.#replaces(write, value));
-      if (by !== undefined) return `value ${value.name} is read under ${key}, although ${by.name} replaced it`;
+      if (by !== undefined)
+        return `A read of key "${key}" returned value ${value.name}, although value ${by.name} replaced it.`;
     }
     for (const write of found) extend(session.past, write.past);
     return null;

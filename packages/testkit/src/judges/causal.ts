@@ -14,28 +14,31 @@ interface Event {
   readonly key: string;
   readonly name: string;
   readonly operation: Operation<G> | null;
-  /** What it replaces: the client's context, or for a blind write what the mechanism says. */
+  /**
+   * The events that this write replaces: the client's context, or for a blind write, the one the mechanism reported.
+   */
   readonly replaces: VersionVector;
 }
 
 /**
- * Causal memory, held from two sides: by the events that nodes deliver, and by what clients read (see causal-memory.ts). No event before its causes, each once per incarnation, one event per dot for ever, and at the end the same
- * siblings everywhere: exactly the written values that no other write has seen.
+ * Checks causal consistency, both on the events that nodes deliver and on what clients read (see `CausalMemory`). An
+ * event is delivered after its causes and once per incarnation, and each dot identifies one event. At the end, every
+ * node returns the same siblings: exactly the writes that no other write has replaced.
  */
 export class CausalJudge implements Judge<G> {
   readonly sweepsReads = true;
   readonly #world: JudgedWorld<G>;
   readonly #events = new Map<string, Event>();
   readonly #byName = new Map<string, Event>();
-  /** Per author the number of events known to anybody. */
+  /** The highest event counter of each author that any node has delivered. */
   readonly #known = new Map<string, number>();
-  /** Per node and author the number of events delivered; they come in order, so a number says which. */
+  /** The number of events delivered, by node and author. Events arrive in order, so the count identifies them. */
   readonly #delivered = new Map<string, Map<string, number>>();
   readonly #thisIncarnation = new Map<string, Set<string>>();
   readonly #siblingsOf = new Map<string, string>();
   readonly #contexts = new Map<string, VersionVector>();
   readonly #acknowledged = new Set<string>();
-  /** Per client that keeps one: what its session has seen. */
+  /** The session token of each client that keeps one. */
   readonly #tokens = new Map<number, VersionVector>();
   readonly #memory = new CausalMemory((name) => this.#byName.get(name) ?? null);
 
@@ -68,20 +71,24 @@ export class CausalJudge implements Judge<G> {
     this.#checkEvent(node, decision, id);
     const now = this.#thisIncarnation.get(node.id) ?? new Set();
     this.#thisIncarnation.set(node.id, now);
-    if (now.has(id)) violated('order', `${node.id} delivered ${id} twice`);
+    if (now.has(id)) violated('order', `Node "${node.id}" delivered event ${id} twice.`);
     const before = seen.get(dot.node) ?? 0;
-    if (dot.counter > before + 1) violated('order', `${node.id} delivered ${id} before the event ahead of it`);
+    if (dot.counter > before + 1)
+      violated('order', `Node "${node.id}" delivered event ${id} before its author's previous event.`);
     for (const [author, counter] of Object.entries(context))
       if (counter > (author === dot.node ? dot.counter - 1 : (seen.get(author) ?? 0)))
-        violated('order', `${node.id} delivered ${id} before its cause ${dotText({ node: author, counter })}`);
+        violated(
+          'order',
+          `Node "${node.id}" delivered event ${id} before its cause ${dotText({ node: author, counter })}.`,
+        );
     seen.set(dot.node, Math.max(before, dot.counter));
     now.add(id);
   }
 
   /**
-   * Happened-before, from the trace itself: what the author had delivered when it made the event, not what it says. Both ways: each
-   * of it is in the event's past, and (below, for everybody) nothing is that was not delivered. Only where the event was made in
-   * this life of its author: after a restart what is not surely handed over comes again, in another order.
+   * Checks that an event's context includes everything that its author had delivered before creating it. (`deliver`
+   * checks the converse.) This applies only to events created in the author's current incarnation, because after a
+   * restart, events may be delivered again in a different order.
    */
   #checkPast(
     node: SimNode<G>,
@@ -102,7 +109,7 @@ export class CausalJudge implements Judge<G> {
       if (author !== dot.node && (context[author] ?? 0) < counter)
         violated(
           'order',
-          `${node.id} had delivered ${dotText({ node: author, counter })} before it made ${dotText(dot)}, whose past lacks it`,
+          `Node "${node.id}" delivered ${dotText({ node: author, counter })} before it created ${dotText(dot)}, but omitted it from the context.`,
         );
   }
 
@@ -119,15 +126,19 @@ export class CausalJudge implements Judge<G> {
     const known = this.#events.get(id);
     if (known !== undefined) {
       if (known.name !== name || known.key !== decision.key)
-        violated('agreement', `${node.id} has value ${name} at ${id}, which is value ${known.name} elsewhere`);
+        violated(
+          'agreement',
+          `Node "${node.id}" delivered value ${name} as event ${id}, which has value ${known.name} elsewhere.`,
+        );
       return;
     }
     if (operation === null && this.#world.isHonest(dot.node))
-      violated('validity', `${node.id} delivered a value at ${id} that nobody wrote`);
-    if (operation?.failed) violated('ticket', `operation ${operation.id} was rejected, yet delivered as ${id}`);
+      violated('validity', `Node "${node.id}" delivered event ${id} with a value that no client wrote.`);
+    if (operation?.failed)
+      violated('ticket', `Operation ${operation.id} was rejected, but was delivered as event ${id}.`);
     const asked = operation?.op?.context ?? null;
     if (asked !== null && !includes(context, asked))
-      violated('order', `${id} forgot causes that its client had seen: ${JSON.stringify(asked)}`);
+      violated('order', `The context of event ${id} does not include its client's context ${JSON.stringify(asked)}.`);
     const { node: author, counter } = dot;
     this.#known.set(author, Math.max(counter, this.#known.get(author) ?? 0));
     const event = {
@@ -144,18 +155,21 @@ export class CausalJudge implements Judge<G> {
   }
 
   install(node: SimNode<G>): void {
-    violated('contract', `${node.id} asked to install a state; a causal mechanism holds its own`);
+    violated('contract', `Node "${node.id}" emitted an install effect, which a causal mechanism must not use.`);
   }
 
   committed(operation: Operation<G>, node: SimNode<G>, position: Position<G>): void {
     if (position.class !== 'causal') {
-      violated('contract', `${node.id} answered with a position of another class`);
+      violated('contract', `Node "${node.id}" returned a position that is not a causal position.`);
       return;
     }
     const id = dotText(position.dot);
     const known = this.#events.get(id);
     if (known !== undefined && known.operation !== operation)
-      violated('agreement', `operation ${operation.id} was acknowledged as ${id}, which is value ${known.name}`);
+      violated(
+        'agreement',
+        `Operation ${operation.id} was acknowledged as event ${id}, which has value ${known.name}.`,
+      );
     this.#acknowledged.add(id);
     if (!keepsToken(operation.client) || !operation.awaited) return;
     this.#memory.acknowledged(operation.client, String(operation.id));
@@ -171,22 +185,26 @@ export class CausalJudge implements Judge<G> {
   values(operation: Operation<G>, node: SimNode<G>, position: Position<G>, values: readonly Uint8Array[]): boolean {
     const names = values.map((value) => this.#world.operations.nameOf(value));
     if (new Set(names).size !== names.length)
-      violated('convergence', `${node.id} read a sibling twice: ${names.join(', ')}`);
+      violated('convergence', `Node "${node.id}" returned a sibling twice: ${names.join(', ')}.`);
     for (const name of names) {
       const event = this.#byName.get(name);
       if (event === undefined) {
-        violated('validity', `${node.id} read ${name}, which was never delivered`);
+        violated('validity', `Node "${node.id}" read value ${name}, which was never delivered.`);
         continue;
       }
       const by = names
         .map((other) => this.#byName.get(other))
         .find((other) => other !== undefined && replaces(other, event));
-      if (by !== undefined) violated('convergence', `${node.id} read ${name} beside ${by.name}, which replaces it`);
+      if (by !== undefined)
+        violated(
+          'convergence',
+          `Node "${node.id}" read value ${name} together with value ${by.name}, which replaces it.`,
+        );
     }
     if (position.class === 'causal') this.#contexts.set(`${operation.client}/${operation.key}`, join(position));
     if (keepsToken(operation.client) && operation.awaited) {
       const pattern = this.#memory.read(operation.client, operation.key, names);
-      if (pattern !== null) violated('causality', `client ${operation.session} at ${node.id}: ${pattern}`);
+      if (pattern !== null) violated('causality', `Client ${operation.session} at node "${node.id}": ${pattern}`);
       if (position.class === 'causal') this.#extendToken(operation.client, position);
     }
     this.#world.complete(operation, names.toSorted(), position);
@@ -200,23 +218,28 @@ export class CausalJudge implements Judge<G> {
   unsettled(): string | null {
     const { live } = this.#world;
     for (const id of this.#acknowledged)
-      if (!this.#events.has(id)) return `the acknowledged ${id} was delivered by nobody`;
+      if (!this.#events.has(id)) return `Event ${id} was acknowledged, but no node has delivered it.`;
     for (const author of this.#known.keys()) {
       const counter = this.#reach(author);
       const behind = live.find((node) => (this.#seenBy(node.id).get(author) ?? 0) < counter);
-      if (behind !== undefined) return `${behind.id} has not delivered ${dotText({ node: author, counter })}`;
+      if (behind !== undefined)
+        return `Node "${behind.id}" has not delivered event ${dotText({ node: author, counter })}.`;
     }
     return null;
   }
 
-  /** The author's last event that the nodes still there can know: what was acknowledged by it alone is gone with it. */
+  /**
+   * Returns the author's last event that the live nodes can know. Events that only a lost node had are lost with it.
+   */
   #reach(author: string): number {
     const { live, honest } = this.#world;
     if (live.length === honest.length) return this.#known.get(author) ?? 0;
     return Math.max(0, ...live.map((node) => this.#seenBy(node.id).get(author) ?? 0));
   }
 
-  /** What every node must read under `key` once all is delivered: the events that no other event has seen. */
+  /**
+   * Returns what every node must read for `key` once everything is delivered: the events that no other event replaces.
+   */
   #siblings(key: string): string {
     const known = this.#siblingsOf.get(key);
     if (known !== undefined) return known;
@@ -246,13 +269,15 @@ export class CausalJudge implements Judge<G> {
       if (read.kind === 'read' && read.values.join(', ') !== expected)
         violated(
           'convergence',
-          `${read.node} reads [${read.values.join(', ')}] under ${read.key}; the siblings are [${expected}]`,
+          `Node "${read.node}" read [${read.values.join(', ')}] for key "${read.key}", but the siblings are [${expected}].`,
         );
     }
   }
 }
 
-/** Half of the clients have sessions that move with them; the others know only what they read of a key. */
+/**
+ * Half of the clients carry a session token between nodes. The others keep only the context of their last read per key.
+ */
 function keepsToken(client: number): boolean {
   return client >= 0 && client % 2 === 0;
 }
@@ -261,7 +286,7 @@ function replaces(later: Event, earlier: Event): boolean {
   return later !== earlier && later.key === earlier.key && (later.replaces[earlier.node] ?? 0) >= earlier.counter;
 }
 
-/** What a reader has seen: the dot and its past. */
+/** Merges a position's dot into its context. */
 function join(position: Position<G>): VersionVector {
   const { dot, context } = position;
   return { ...context, [dot.node]: Math.max(dot.counter, context[dot.node] ?? 0) };

@@ -8,20 +8,20 @@ import type { Judge, JudgedWorld } from './judge.ts';
 type G = 'convergent';
 
 /**
- * Strong eventual consistency: nodes whose frontiers are equal have equal roots, at every moment; after healing all are
- * equal, every acknowledged value has reached everybody, and all read the same under every key.
+ * Checks strong eventual consistency. Nodes with equal frontiers always have equal roots. After the faults end, all
+ * nodes converge, deliver every acknowledged published value, and read the same values for every key.
  */
 export class ConvergentJudge implements Judge<G> {
   readonly #world: JudgedWorld<G>;
   readonly sweepsReads: boolean;
   readonly #kinds: readonly ConvergentOp['kind'][];
   readonly #rootOf = new Map<string, { root: string; node: string }>();
-  /** Mechanisms that give the same object while nothing changes are looked at once. */
+  /** Skips the check if a mechanism returns the same position object again. */
   readonly #lastPosition = new Map<string, Position<G>>();
   readonly #lastFrontier = new Map<string, string>();
   readonly #published = new Map<string, Set<string>>();
   readonly #now = new Map<string, Set<string>>();
-  /** Acknowledged operations, and who acknowledged them. */
+  /** The node that acknowledged each operation. */
   readonly #owed = new Map<Operation<G>, SimNode<G>>();
   #decisions = new Set<string>();
 
@@ -42,7 +42,7 @@ export class ConvergentJudge implements Judge<G> {
     if (usable.length === 0)
       throw new HyperSyncError(
         codes.invalidSimulationOptions,
-        'only `mutate` is on offer: give the workload an `operation` that builds one',
+        'The mechanism supports only "mutate" operations, so the "workload.operation" option is required.',
       );
     const kind = usable[operation.id % 4 === 0 ? usable.length - 1 : 0];
     if (kind === 'publish') return { kind, value };
@@ -52,28 +52,35 @@ export class ConvergentJudge implements Judge<G> {
   deliver(node: SimNode<G>, decision: Decision<G>): void {
     const operation = this.#world.operations.named(decision.value);
     if (operation === null) return this.#checkAuthor(node, decision);
-    if (operation.failed) violated('ticket', `operation ${operation.id} was rejected, yet delivered`);
+    if (operation.failed) violated('ticket', `Operation ${operation.id} was rejected, but was delivered.`);
     if (operation.op?.kind !== 'publish') return;
     const name = String(operation.id);
     const now = setOf(this.#now, node.id);
-    if (now.has(name)) violated('order', `${node.id} delivered value ${name} twice`);
+    if (now.has(name)) violated('order', `Node "${node.id}" delivered value ${name} twice.`);
     now.add(name);
     setOf(this.#published, node.id).add(name);
     this.#decisions.add(name);
   }
 
-  /** Only attackers write what no client asked for; a deletion has no value, and mutations have an encoding of their own. */
+  /**
+   * Reports a value that no client wrote, unless it comes from an attacker, is a deletion, or may be an encoded
+   * mutation.
+   */
   #checkAuthor(node: SimNode<G>, { proposer, key, value }: Decision<G>): void {
     if (this.#kinds.includes('mutate') || value.length === 0 || !this.#world.isHonest(proposer)) return;
-    violated('validity', `${node.id} has a value of ${proposer} under ${JSON.stringify(key)} that nobody wrote there`);
+    violated(
+      'validity',
+      `Node "${node.id}" delivered a value from node "${proposer}" for key ${JSON.stringify(key)} that no client wrote.`,
+    );
   }
 
   install(node: SimNode<G>): void {
-    violated('contract', `${node.id} asked to install a state; a convergent mechanism holds its own`);
+    violated('contract', `Node "${node.id}" emitted an install effect, which a convergent mechanism must not use.`);
   }
 
   committed(operation: Operation<G>, node: SimNode<G>, position: Position<G>): void {
-    if (position.class !== 'convergent') violated('contract', `${node.id} answered with a position of another class`);
+    if (position.class !== 'convergent')
+      violated('contract', `Node "${node.id}" returned a position that is not a convergent position.`);
     this.#owed.set(operation, node);
     this.#decisions.add(String(operation.id));
   }
@@ -100,7 +107,7 @@ export class ConvergentJudge implements Judge<G> {
     else if (known.root !== position.root)
       violated(
         'convergence',
-        `${node.id} and ${known.node} hold the same updates ${frontier} but different states ${position.root.slice(0, 16)} and ${known.root.slice(0, 16)}`,
+        `Nodes "${node.id}" and "${known.node}" hold the same updates ${frontier} but have different states ${position.root.slice(0, 16)} and ${known.root.slice(0, 16)}.`,
       );
   }
 
@@ -109,16 +116,20 @@ export class ConvergentJudge implements Judge<G> {
     for (const operation of this.#owed.keys()) {
       if (operation.op?.kind !== 'publish' || !this.#isKept(operation)) continue;
       const lacking = live.find((node) => !setOf(this.#published, node.id).has(String(operation.id)));
-      if (lacking !== undefined) return `${lacking.id} has not delivered the acknowledged value ${operation.id}`;
+      if (lacking !== undefined)
+        return `Node "${lacking.id}" has not delivered the acknowledged value ${operation.id}.`;
     }
     const positions = live.map((node) => node.status?.position ?? null);
     const texts = new Set(
       positions.map((position) => (position === null ? '' : `${position.root} ${frontierText(position)}`)),
     );
-    return texts.size <= 1 ? null : `states differ: ${[...texts].join(' | ')}`;
+    return texts.size <= 1 ? null : `The nodes' states differ: ${[...texts].join(' | ')}.`;
   }
 
-  /** Acknowledged by a node that is still there. What only a lost node had is gone with it: this class promises no more. */
+  /**
+   * Returns true if a live node acknowledged the operation. The guarantee does not cover data that only a lost node
+   * had.
+   */
   #isKept(operation: Operation<G>): boolean {
     const node = this.#owed.get(operation);
     return node !== undefined && this.#world.live.includes(node);
@@ -138,13 +149,13 @@ export class ConvergentJudge implements Judge<G> {
         if (other.values.join() !== first!.values.join())
           violated(
             'convergence',
-            `${first!.node} reads [${first!.values.join()}] under ${key}, ${other.node} reads [${other.values.join()}]`,
+            `Node "${first!.node}" read [${first!.values.join()}] for key "${key}", but node "${other.node}" read [${other.values.join()}].`,
           );
       this.#checkKept(key, first!);
     }
   }
 
-  /** A key that was only ever put, and acknowledged at least once, cannot be empty at the end. */
+  /** Checks that a key is not empty at the end if all its writes were puts and at least one was acknowledged. */
   #checkKept(key: string, read: Operation<G>): void {
     const writes = this.#world.operations.all.filter(
       (operation) => operation.kind === 'write' && operation.key === key,
@@ -154,12 +165,12 @@ export class ConvergentJudge implements Judge<G> {
     if (onlyPuts && acknowledged !== undefined && read.values.length === 0)
       violated(
         'durability',
-        `${key} is empty at ${read.node}, although operation ${acknowledged.id} on it was acknowledged`,
+        `Key "${key}" is empty on node "${read.node}", although operation ${acknowledged.id} on it was acknowledged.`,
       );
   }
 }
 
-/** Equal frontiers, equal text. */
+/** Formats a frontier canonically, so that equal frontiers give equal strings. */
 export function frontierText(position: Position<G>): string {
   const entries = Object.entries(position.frontier).filter(([, counter]) => counter > 0);
   return entries

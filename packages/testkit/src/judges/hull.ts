@@ -1,12 +1,13 @@
-/** @file Where a point stands to the convex hull of others, by an algorithm that no mechanism uses. */
+/** @file Distance from a point to a convex hull. No mechanism uses this algorithm, so it is an independent check. */
 
 type Vector = readonly number[];
 
 const MOST_STEPS = 1000;
 
 /**
- * Euclidean distance from `target` to the convex hull of `points`: the smallest vector in the hull of the differences (Wolfe,
- * "Finding the nearest point in a polytope", 1976). Infinity for no points. Exact up to about 1e-12 of the largest difference.
+ * Returns the Euclidean distance from `target` to the convex hull of `points`, or Infinity if there are no points. It
+ * uses Wolfe's algorithm (*Finding the nearest point in a polytope*, 1976), and is accurate to about 1e-12 of the
+ * largest distance from `target` to a point.
  */
 export function hullDistance(points: readonly Vector[], target: Vector): number {
   const moved = points.map((point) => point.map((value, i) => value - target[i]!));
@@ -32,7 +33,9 @@ interface Weighted {
   readonly weight: number;
 }
 
-/** Towards the nearest point of the affine hull, dropping points whose weight would turn negative on the way. */
+/**
+ * Wolfe's minor cycle: moves towards the nearest point of the affine hull, dropping points whose weight reaches zero.
+ */
 function minorCycle(start: readonly Weighted[]): Weighted[] | null {
   let corral = [...start];
   while (corral.length > 0) {
@@ -54,7 +57,7 @@ function dropLeast(corral: readonly Weighted[]): Weighted[] {
   return corral.filter((one) => one !== least);
 }
 
-/** Weights of sum one that make the shortest combination; null where the points are affinely dependent. */
+/** Returns the weights, summing to 1, of the shortest affine combination. Null if the points are affinely dependent. */
 function affineWeights(points: readonly Vector[]): number[] | null {
   const n = points.length;
   const unit = Math.max(...points.map((point) => dot(point, point))) || 1;
@@ -64,7 +67,7 @@ function affineWeights(points: readonly Vector[]): number[] | null {
   return solution === null ? null : solution.slice(0, n);
 }
 
-/** Gauss with row exchanges; null for a singular matrix. */
+/** Solves a linear system by Gauss-Jordan elimination with partial pivoting. Returns null if the matrix is singular. */
 function eliminate(rows: number[][]): number[] | null {
   const n = rows.length;
   for (let column = 0; column < n; column++) {

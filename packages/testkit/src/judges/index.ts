@@ -8,9 +8,12 @@ import { TotalOrderJudge } from './total-order.ts';
 
 export type { Judge, JudgedWorld } from './judge.ts';
 
-/** The judge of a guarantee class; HS-2104 for approximate agreement without a `space`. */
+/**
+ * Creates the oracle for a descriptor's guarantee.
+ * @throws HS-2104 for approximate agreement without a `space`.
+ */
 export function judgeFor<G extends Guarantee>(descriptor: Descriptor<G>, world: JudgedWorld<G>): Judge<G> {
-  // the descriptor's word decides the class, so the type parameter and the judge agree
+  // The casts are safe because `descriptor.guarantee` determines both `G` and the oracle's class.
   const judged: unknown = world;
   const judge: unknown = makeJudge(descriptor, judged);
   return judge as Judge<G>;

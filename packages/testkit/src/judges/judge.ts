@@ -4,45 +4,48 @@ import type { Operation, Operations } from '../simulator/operations.ts';
 import type { SimNode } from '../simulator/node.ts';
 import type { ApproximateSpace } from './approximate-space.ts';
 
-/** What a judge may look at; it changes nothing but its own notes and a node's `applied`. */
+/** The oracle's view of a simulation. An oracle changes only its own state and the nodes' applied indexes. */
 export interface JudgedWorld<G extends Guarantee = Guarantee> {
   readonly now: number;
   readonly nodes: readonly SimNode<G>[];
   readonly honest: readonly SimNode<G>[];
-  /** Honest nodes that are there at the end: only they can be asked to hold everything. */
+  /** The honest nodes that take part in recovery. Only these are required to hold all data. */
   readonly live: readonly SimNode<G>[];
   readonly operations: Operations<G>;
   readonly random: Prng;
-  /** Approximate agreement only. */
+  /** Set only for approximate agreement. */
   readonly space: ApproximateSpace | null;
   isHonest(id: string): boolean;
-  /** A read that had to wait may be answered now. */
+  /** Completes a read with the given result. */
   complete(operation: Operation<G>, values: readonly string[], position: Position<G>): void;
-  /** Hands the application's snapshot to the node's mechanism. */
+  /** Passes the application's snapshot to the node's mechanism. */
   compact(node: SimNode<G>, index: number, state: Uint8Array): void;
 }
 
-/** Holds a run to the promise of one guarantee class. Every method may throw a ViolationError. */
+/** Checks a run against one guarantee. Every method may throw a `ViolationError`. */
 export interface Judge<G extends Guarantee = Guarantee> {
-  /** What a client proposes for this wish; null when the wish is a read by `read`. */
+  /** Returns what to propose for a client operation, or null if it is sent as a `read` input. */
   propose(operation: Operation<G>): Op<G> | null;
-  /** The session token to ask with, where the class has them and this client keeps one. */
+  /** Returns the client's session token, if the guarantee has tokens and this client keeps one. */
   after?(operation: Operation<G>): VersionVector | undefined;
   deliver(node: SimNode<G>, decision: Decision<G>): void;
   install(node: SimNode<G>, install: Install): void;
-  /** The node answered `committed`. */
+  /** Called when a node resolves an operation as `committed`. */
   committed(operation: Operation<G>, node: SimNode<G>, position: Position<G>): void;
-  /** The node answered `values`; true when the client has its answer, false when `complete` will be called. */
+  /**
+   * Called when a node resolves a read with `values`. Returns true if the read is complete, or false if the oracle
+   * completes it through `complete` once the node has applied the position.
+   */
   values(operation: Operation<G>, node: SimNode<G>, position: Position<G>, values: readonly Uint8Array[]): boolean;
-  /** Memory is lost; also the place to decide what the application kept. */
+  /** Called when a node crashes. The oracle also decides here how much applied state the application kept. */
   crashed(node: SimNode<G>): void;
-  /** After every step of an honest node, for classes whose promise shows in `status`. */
+  /** Called after every step of an honest node, for guarantees that are visible in `status`. */
   stepped?(node: SimNode<G>): void;
-  /** Null when all honest nodes agree and nothing acknowledged is missing; else what is missing. */
+  /** Returns null if all live nodes agree and hold everything acknowledged. Otherwise describes what is missing. */
   unsettled(): string | null;
-  /** Keys to be read everywhere at the end; empty where agreement is seen without. */
+  /** True if the final reads must cover every key, because convergence cannot be observed otherwise. */
   readonly sweepsReads: boolean;
-  /** The whole history is known. */
+  /** Runs the checks that need the complete history. */
   finish(): void;
   readonly decisions: number;
 }

@@ -1,18 +1,18 @@
-/** An operation with its place in an order that the mechanism itself has named. */
+/** An operation with its position in the order that the mechanism reported. */
 export interface Placed<Place> {
   readonly id: number;
   readonly call: number;
-  /** Null when no answer came. */
+  /** Null if the operation never returned. */
   readonly return: number | null;
   readonly place: Place;
-  /** Writes take a place of their own; reads share the place of what they saw. */
+  /** True if the operation occupies its own position, like a write. A read shares the position of the write it saw. */
   readonly own: boolean;
 }
 
 /**
- * Does the named order respect real time? What was answered before an operation was called must not come after it, and
- * not in its very place where it has one of its own. If so, the order is a linearization: a proof, in one pass. Returns
- * the operation that is too early and the one that it should have seen, or null.
+ * Checks in one pass that the reported order respects real time, which makes it a linearization. An operation must not
+ * precede one that returned before it was called. If it occupies its own position, it must strictly follow that one.
+ * @returns The operation that is ordered too early and the one it should follow, or null.
  */
 export function realTimeProblem<Place>(
   operations: readonly Placed<Place>[],

@@ -8,7 +8,9 @@ import { realTimeProblem, type Placed } from './real-time.ts';
 
 type G = 'register';
 
-/** Atomic registers: one value per tag, tags at a replica never go back, and the history of each key is linearizable. */
+/**
+ * Checks atomic registers. Each tag has one value, a replica's tags increase, and each key's history is linearizable.
+ */
 export class RegisterJudge implements Judge<G> {
   readonly sweepsReads = true;
   readonly #world: JudgedWorld<G>;
@@ -31,62 +33,68 @@ export class RegisterJudge implements Judge<G> {
   deliver(node: SimNode<G>, decision: Decision<G>): void {
     const { position, key, value } = decision;
     if (position.key !== key)
-      violated('contract', `${node.id} delivered key ${key} at a position of key ${position.key}`);
+      violated('contract', `Node "${node.id}" delivered key "${key}" at a position of key "${position.key}".`);
     if (this.#world.operations.named(value) === null && this.#world.isHonest(decision.proposer))
-      violated('validity', `${node.id} delivered a value for ${key} that nobody wrote`);
+      violated('validity', `Node "${node.id}" delivered a value for key "${key}" that no client wrote.`);
     this.#bind(node, position, this.#world.operations.nameOf(value));
     const place = `${node.id}/${node.incarnation}/${key}`;
     const before = this.#lastTag.get(place);
     if (before !== undefined && compareTags(position, before) <= 0)
-      violated('order', `${node.id} delivered tag ${tagText(position)} after ${tagText(before)}`);
+      violated('order', `Node "${node.id}" delivered tag ${tagText(position)} after ${tagText(before)}.`);
     this.#lastTag.set(place, position);
   }
 
-  /** One tag, one value, everywhere and for ever. */
+  /** Records a tag's value, and checks that no node has reported a different one. */
   #bind(node: SimNode<G>, position: Position<G>, name: string): void {
     const tag = tagText(position);
     const known = this.#valueOfTag.get(tag);
     if (known !== undefined && known !== name)
-      violated('agreement', `${node.id} has value ${name} under tag ${tag}, which belongs to value ${known}`);
+      violated('agreement', `Node "${node.id}" has value ${name} under tag ${tag}, which belongs to value ${known}.`);
     this.#valueOfTag.set(tag, name);
     this.#tagOfValue.set(name, position);
   }
 
   install(node: SimNode<G>): void {
-    violated('contract', `${node.id} asked to install a state; a register holds its own`);
+    violated('contract', `Node "${node.id}" emitted an install effect, which a register must not use.`);
   }
 
   committed(operation: Operation<G>, node: SimNode<G>, position: Position<G>): void {
     if (position.class !== 'register' || position.key !== operation.key) {
-      violated('contract', `${node.id} answered operation ${operation.id} with a foreign position`);
+      violated(
+        'contract',
+        `Node "${node.id}" answered operation ${operation.id} with a position that does not belong to its key.`,
+      );
       return;
     }
     this.#bind(node, position, String(operation.id));
   }
 
   values(operation: Operation<G>, node: SimNode<G>, position: Position<G>, values: readonly Uint8Array[]): boolean {
-    if (values.length > 1) violated('contract', `${node.id} read ${values.length} values from one register`);
+    if (values.length > 1) violated('contract', `Node "${node.id}" read ${values.length} values from one register.`);
     const names = values.map((value) => this.#world.operations.nameOf(value));
     if (names.some((name) => name.startsWith('0x')))
-      violated('validity', `${node.id} read ${names[0]}, which nobody wrote`);
+      violated('validity', `Node "${node.id}" read value ${names[0]}, which no client wrote.`);
     if (names.length === 1) this.#bind(node, position, names[0]!);
     this.#world.complete(operation, names, position);
     return true;
   }
 
   crashed(): void {
-    // Replicas keep their own state; what a crash may lose is seen by the readers.
+    // Replicas store their own state, so any loss in a crash shows up in reads.
   }
 
   unsettled(): string | null {
     return null;
   }
 
-  /** Tags name an order; where it respects real time it is the proof. Else a search has the last word. */
+  /**
+   * Checks linearizability. If the tag order respects real time, it is a linearization. Otherwise a full search
+   * decides.
+   */
   finish(): void {
     for (const { id, failed } of this.#world.operations.all)
       if (failed && this.#tagOfValue.has(String(id)))
-        violated('ticket', `operation ${id} was rejected, yet its value was read`);
+        violated('ticket', `Operation ${id} was rejected, but its value was stored or read.`);
     const byKey = Map.groupBy(this.#placed(), (operation) => operation.place.key);
     for (const operations of byKey.values()) {
       const problem = realTimeProblem(operations, compareTags);
@@ -99,12 +107,12 @@ export class RegisterJudge implements Judge<G> {
       if (verdict.ok) continue;
       violated(
         'linearizability',
-        `operation ${early.id}, called at ${early.call} us, has tag ${tagText(early.place)}, although operation ${seen.id} had been answered at ${seen.return} us with tag ${tagText(seen.place)}; ${verdict.explanation}`,
+        `Operation ${early.id} was called at ${early.call} us and has tag ${tagText(early.place)}, although operation ${seen.id} had returned at ${seen.return} us with tag ${tagText(seen.place)}. ${verdict.explanation}`,
       );
     }
   }
 
-  /** Operations whose tag is known: answered ones, and unanswered writes that somebody has read. */
+  /** Returns the operations with a known tag: those that returned, and pending writes whose value was observed. */
   #placed(): Placed<Position<G>>[] {
     const placed: Placed<Position<G>>[] = [];
     for (const operation of this.#world.operations.all) {

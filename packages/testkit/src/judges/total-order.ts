@@ -15,17 +15,18 @@ interface Entry {
   readonly sequence: number;
   readonly value: Uint8Array;
   readonly operation: Operation<G> | null;
-  /** Digest of everything up to here, for snapshots. */
+  /** A running hash of the log up to this entry, from which snapshots are derived. */
   readonly chain: number;
 }
 
 const STATE_BYTES = 512;
-/** Decisions between two snapshots: few at first, then in proportion to the log, as an application would. */
+/** The initial number of decisions between snapshots. The interval then grows in proportion to the log. */
 const COMPACT_AFTER = 8;
 
 /**
- * Total order, with a replicated map on top: one canonical log that every honest node must agree with, without gaps; every
- * acknowledgement true; nothing acknowledged lost; and what clients see respects real time (linearizable, the log being the order).
+ * Checks total order, with a key-value map as the application. Every honest node delivers the same log without gaps.
+ * Every acknowledged operation is at its acknowledged index and is never lost. The log order respects real time, so the
+ * map is linearizable.
  */
 export class TotalOrderJudge implements Judge<G> {
   readonly sweepsReads = false;
@@ -36,9 +37,12 @@ export class TotalOrderJudge implements Judge<G> {
   readonly #versions = new Map<string, { index: number; name: string }[]>();
   readonly #promised = new Map<number, Operation<G>>();
   readonly #waiting = new Map<SimNode<G>, { index: number; operation: Operation<G>; position: Position<G> }[]>();
-  /** What the state machine had applied when it answered. */
+  /** The applied index at which each read was served. */
   readonly #readAt = new Map<Operation<G>, number>();
-  /** The same for all nodes: Byzantine mechanisms can only compare snapshots of one index. */
+  /**
+   * The indexes at which nodes take snapshots. All nodes share them, because Byzantine mechanisms can only compare
+   * snapshots of the same index.
+   */
   readonly #compactionPoints = new Set<number>();
   #nextCompaction = COMPACT_AFTER;
   #highestPromise = 0;
@@ -59,13 +63,16 @@ export class TotalOrderJudge implements Judge<G> {
   deliver(node: SimNode<G>, decision: Decision<G>): void {
     const { index } = decision.position;
     if (index !== node.applied + 1)
-      violated('order', `${node.id} delivered index ${index} after ${node.applied}; decisions come without gaps, once`);
+      violated(
+        'order',
+        `Node "${node.id}" delivered index ${index} after ${node.applied}. Decisions must be delivered once and without gaps.`,
+      );
     const known = this.#log[index - 1];
     if (index === this.#log.length + 1) this.#append(node, decision);
     else if (known !== undefined && !sameEntry(known, decision))
       violated(
         'agreement',
-        `${node.id} delivered ${describe(decision)} at index ${index}, others have ${describe(known)}`,
+        `Node "${node.id}" delivered ${describe(decision)} at index ${index}, where ${describe(known)} was delivered before.`,
       );
     node.applied = index;
     this.#answerReads(node);
@@ -78,7 +85,7 @@ export class TotalOrderJudge implements Judge<G> {
     if (operation === null && this.#world.isHonest(decision.proposer))
       violated(
         'validity',
-        `${node.id} delivered 0x${toHex(decision.value.slice(0, 24))} at ${index}, which no client proposed`,
+        `Node "${node.id}" delivered 0x${toHex(decision.value.slice(0, 24))} at index ${index}, which no client proposed.`,
       );
     if (operation !== null) this.#place(operation, decision, index);
     const before = this.#log[index - 2]?.chain ?? 0x811c9dc5;
@@ -91,15 +98,19 @@ export class TotalOrderJudge implements Judge<G> {
   #place(operation: Operation<G>, decision: Decision<G>, index: number): void {
     const sameNames = operation.session === decision.session && operation.sequence === decision.sequence;
     if (!sameNames && this.#world.isHonest(decision.proposer))
-      violated('validity', `operation ${operation.id} was decided as session ${decision.session}/${decision.sequence}`);
-    if (operation.failed) violated('ticket', `operation ${operation.id} was rejected, yet decided at index ${index}`);
+      violated(
+        'validity',
+        `Operation ${operation.id} was decided with the wrong session and sequence ${decision.session}/${decision.sequence}.`,
+      );
+    if (operation.failed)
+      violated('ticket', `Operation ${operation.id} was rejected, but was decided at index ${index}.`);
     const places = this.#places.get(operation) ?? [];
     places.push(index);
     this.#places.set(operation, places);
     if (places.length > operation.attempts && this.#world.isHonest(decision.proposer))
       violated(
         'order',
-        `operation ${operation.id}, tried ${operation.attempts} time(s), was decided at ${places.join(', ')}`,
+        `Operation ${operation.id} was proposed ${operation.attempts} time(s), but was decided at indexes ${places.join(', ')}.`,
       );
     if (operation.kind !== 'write' || places.length > 1) return;
     const versions = this.#versions.get(operation.key) ?? [];
@@ -109,7 +120,7 @@ export class TotalOrderJudge implements Judge<G> {
 
   committed(operation: Operation<G>, node: SimNode<G>, position: Position<G>): void {
     if (position.class !== 'total-order' || !(position.index >= 1)) {
-      violated('contract', `${node.id} answered with a position that is not of total order`);
+      violated('contract', `Node "${node.id}" returned a position that is not a valid total-order position.`);
       return;
     }
     this.#highestPromise = Math.max(this.#highestPromise, position.index);
@@ -117,7 +128,10 @@ export class TotalOrderJudge implements Judge<G> {
     else {
       const other = this.#promised.get(position.index);
       if (other !== undefined && other !== operation)
-        violated('agreement', `index ${position.index} was promised to operations ${other.id} and ${operation.id}`);
+        violated(
+          'agreement',
+          `Index ${position.index} was acknowledged for both operations ${other.id} and ${operation.id}.`,
+        );
       this.#promised.set(position.index, operation);
     }
   }
@@ -127,13 +141,13 @@ export class TotalOrderJudge implements Judge<G> {
     if (entry.operation !== operation)
       violated(
         'durability',
-        `operation ${operation.id} was acknowledged at index ${index}, where ${describe(entry)} was decided`,
+        `Operation ${operation.id} was acknowledged at index ${index}, where ${describe(entry)} was decided.`,
       );
   }
 
   values(operation: Operation<G>, node: SimNode<G>, position: Position<G>): boolean {
     if (position.class !== 'total-order') {
-      violated('contract', `${node.id} answered a read with a position of another class`);
+      violated('contract', `Node "${node.id}" answered a read with a position that is not a total-order position.`);
       return true;
     }
     const waiting = this.#waiting.get(node) ?? [];
@@ -164,11 +178,14 @@ export class TotalOrderJudge implements Judge<G> {
 
   install(node: SimNode<G>, { index, state }: Install): void {
     if (index <= node.applied)
-      violated('order', `${node.id} installed a snapshot of index ${index} over ${node.applied}`);
+      violated(
+        'order',
+        `Node "${node.id}" installed a snapshot of index ${index} after applying index ${node.applied}.`,
+      );
     if (index > this.#log.length || !bytesEqual(state, this.#stateAt(index)))
-      violated('agreement', `${node.id} installed a state of index ${index} that no correct node had`);
+      violated('agreement', `Node "${node.id}" installed a snapshot of index ${index} whose state no honest node had.`);
     node.applied = index;
-    node.appliedDurable = index; // a driver installs before it goes on
+    node.appliedDurable = index; // A driver makes an installed snapshot durable before it continues.
     this.#answerReads(node);
   }
 
@@ -179,7 +196,7 @@ export class TotalOrderJudge implements Judge<G> {
   }
 
   #compact(node: SimNode<G>): void {
-    node.appliedDurable = node.applied; // a snapshot is durable before the log may go
+    node.appliedDurable = node.applied; // A snapshot is durable before the log is compacted.
     this.#world.compact(node, node.applied, this.#stateAt(node.applied));
   }
 
@@ -191,7 +208,7 @@ export class TotalOrderJudge implements Judge<G> {
 
   crashed(node: SimNode<G>): void {
     const { random } = this.#world;
-    // Where the check of the order is switched off, a decision or a snapshot may have led back.
+    // If the `order` check is disabled, `applied` may have moved backwards.
     const durable = Math.min(node.appliedDurable, node.applied);
     const kept = random.chance(1, 2) ? durable : random.between(durable, node.applied);
     node.applied = kept;
@@ -203,24 +220,27 @@ export class TotalOrderJudge implements Judge<G> {
     const target = Math.max(this.#log.length, this.#highestPromise);
     const behind = this.#world.live.filter((node) => node.applied < target);
     if (behind.length === 0) return null;
-    return `${behind.map((node) => `${node.id} applied ${node.applied}`).join(', ')} of ${target} decisions`;
+    return `Of ${target} decisions, ${behind.map((node) => `node "${node.id}" applied ${node.applied}`).join(', ')}.`;
   }
 
   finish(): void {
     for (const [index, operation] of this.#promised)
       if (this.#log[index - 1] === undefined)
-        violated('durability', `operation ${operation.id} was acknowledged at index ${index}, which was never decided`);
+        violated(
+          'durability',
+          `Operation ${operation.id} was acknowledged at index ${index}, which was never decided.`,
+        );
     for (const operation of this.#world.operations.all) {
       const { position } = operation;
       if (operation.failed && this.#places.has(operation))
-        violated('ticket', `operation ${operation.id} was rejected, yet decided`);
+        violated('ticket', `Operation ${operation.id} was rejected, but was decided.`);
       if (operation.kind === 'read' && operation.level === null && position !== null)
         operation.values = this.#valueAt(operation.key, position.index - 1);
     }
     this.#checkRealTime();
   }
 
-  /** The log is the order; whoever was answered before a call began must be in what it sees. */
+  /** Checks that every operation observes all operations that returned before it was called. */
   #checkRealTime(): void {
     const placed: Placed<number>[] = [];
     for (const operation of this.#world.operations.all) {
@@ -239,7 +259,7 @@ export class TotalOrderJudge implements Judge<G> {
     const { early, seen } = problem;
     violated(
       'linearizability',
-      `operation ${early.id}, called at ${early.call} us, took effect at index ${early.place}, although operation ${seen.id} had been answered at ${seen.return} us with index ${seen.place}`,
+      `Operation ${early.id} was called at ${early.call} us and took effect at index ${early.place}, although operation ${seen.id} had returned at ${seen.return} us with index ${seen.place}.`,
     );
   }
 }

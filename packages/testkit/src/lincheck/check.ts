@@ -4,18 +4,21 @@ import { searchOrder } from './search.ts';
 import { smallestCounterexample } from './smallest.ts';
 
 export interface CheckLimits {
-  /** Asked now and then; true ends the check. */
+  /** Polled periodically. Returning true aborts the check. */
   readonly expired: () => boolean;
-  /** Pairs of (operations taken, state) per key. Default 5 million. */
+  /**
+   * The maximum number of search states per key. A search state is a set of ordered operations and a model state.
+   * @default 5000000
+   */
   readonly mostStates?: number;
 }
 
-/** Operations of one key that no order explains. */
+/** Operations on one key that have no linearization. */
 export interface Counterexample {
   readonly key: string;
-  /** As few as were found, by call. An operation whose return lies after the moment of failure is shown without one. */
+  /** The minimized operations, sorted by call time. Those that return after the violation have no return time. */
   readonly operations: readonly CodedOperation[];
-  /** The longest beginning of an order, as positions in `operations`, and the state at its end in words. */
+  /** The longest valid prefix of an order, as indexes into `operations`. `state` describes the state after it. */
   readonly order: readonly number[];
   readonly state: string;
 }
@@ -24,21 +27,21 @@ export interface HistoryVerdict {
   readonly verdict: 'linearizable' | 'not-linearizable' | 'undecided';
   readonly operations: number;
   readonly keys: number;
-  /** Keys that have no order, and keys that the limits left open. */
+  /** The keys that are not linearizable. `open` lists the keys that were undecided when the check ended. */
   readonly broken: readonly string[];
   readonly open: readonly string[];
-  /** Of the first broken key. */
+  /** A counterexample for the first key in `broken`. */
   readonly counterexample: Counterexample | null;
 }
 
 const MOST_STATES = 5_000_000;
-/** Effort per key in the first round, and how much more in each that follows. */
+/** The limit on search states per key in the first round. It grows by `FACTOR` in each further round. */
 const FIRST_ROUND = 10_000;
 const FACTOR = 10;
 
 /**
- * Is the history linearizable? Each key by itself, the easy ones first: one broken key decides, however hard the others are. It is
- * shown by its smallest counterexample.
+ * Checks whether a history is linearizable. Keys are checked separately, in rounds of increasing effort, so that an
+ * easy violation is found even if other keys are hard. The first violation is reported with a minimized counterexample.
  */
 export function checkHistory(operations: readonly RecordedOperation[], limits: CheckLimits): HistoryVerdict {
   const histories = byKey(operations);

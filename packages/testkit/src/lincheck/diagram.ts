@@ -1,11 +1,11 @@
 import type { Counterexample } from './check.ts';
 import type { CodedOperation } from './key-history.ts';
 
-/** Wider than this, times are left out and operations are told one by one. */
+/** The maximum width of a timeline. A wider counterexample is printed as a list. */
 const MOST_COLUMNS = 160;
 const MOST_VALUE = 24;
 
-/** `read -> 3`, `write 4`, `cas 3 -> 4`, `cas 3 -> 4 (mismatch)`, `append "x"`. */
+/** Formats an operation, such as `read -> 3`, `write 4`, `cas 3 -> 4`, `cas 3 -> 4 (mismatch)` or `append "x"`. */
 export function nameOf({ recorded, kind, mismatched, return: back }: CodedOperation): string {
   const text = (value: unknown): string => {
     const json = JSON.stringify(value);
@@ -22,7 +22,7 @@ export function nameOf({ recorded, kind, mismatched, return: back }: CodedOperat
   }
 }
 
-/** The counterexample as a picture of who did what when, with the longest order that works and what then fits nowhere. */
+/** Formats a counterexample as a timeline, the longest valid order, and the first operation that cannot follow it. */
 export function drawCounterexample(counterexample: Counterexample): string {
   const { key, operations, order, state } = counterexample;
   const placed = new Set(order);
@@ -33,20 +33,20 @@ export function drawCounterexample(counterexample: Counterexample): string {
     .map((position) => operations[position]!)
     .map((one) => `${nameOf(one)} (line ${one.recorded.line})`);
   return [
-    `key ${JSON.stringify(key)}: no order of these operations explains what clients saw`,
+    `These operations on key ${JSON.stringify(key)} are not linearizable:`,
     '',
     ...(drawTimes(operations) ?? listTimes(operations)),
     '',
-    `the longest order that works: ${steps.length === 0 ? 'none' : steps.join(', then ')}`,
+    `Longest valid order: ${steps.length === 0 ? 'none' : steps.join(', then ')}.`,
     ...(next === undefined
       ? []
       : [
-          `then ${nameOf(next)} of client ${next.recorded.client} (line ${next.recorded.line}) fits nowhere: the state is ${state}`,
+          `Operation ${nameOf(next)} of client ${next.recorded.client} (line ${next.recorded.line}) cannot come next, because the state is ${state}.`,
         ]),
   ].join('\n');
 }
 
-/** One line per client, time to the right; columns stand for the order of events, not for lengths of time. */
+/** Draws one row per client. Columns show the order of events and are not to scale. Returns null if it is too wide. */
 function drawTimes(operations: readonly CodedOperation[]): string[] | null {
   const events = operations
     .flatMap((operation, i) => [
@@ -69,7 +69,7 @@ function drawTimes(operations: readonly CodedOperation[]): string[] | null {
   for (const [i, operation] of operations.entries()) {
     const { client } = operation.recorded;
     const bar = drawBar(nameOf(operation), (to[i] ?? end) - from[i]!, to[i] !== undefined);
-    // a client whose earlier operation never ended goes on in a line of its own
+    // If a client's earlier operation never returned, its later operations go on a new row.
     const name = [client, ...operations.keys().map((n) => `${client} ${"'".repeat(n + 1)}`)].find(
       (one) => (rows.get(one) ?? '').length <= from[i]!,
     )!;
@@ -79,7 +79,7 @@ function drawTimes(operations: readonly CodedOperation[]): string[] | null {
   return [...rows].map(([name, row]) => `  client ${name.padEnd(width)} ${row}`);
 }
 
-/** `|-- write 4 --|`, or `|-- write 4 --- ?` where the outcome is not known. */
+/** Draws `|-- write 4 --|`, or `|-- write 4 --?` if the outcome is unknown. */
 function drawBar(name: string, length: number, ends: boolean): string {
   const space = length - 1 - name.length - 2;
   const left = '-'.repeat(Math.floor(Math.max(0, space) / 2));

@@ -2,21 +2,21 @@ import { codes, HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hyper
 
 export type OperationKind = 'read' | 'write' | 'cas' | 'append';
 
-/** One operation of one client, as recorded. Times are any numbers that grow: the order is all that counts. */
+/** One recorded client operation. Times can use any unit, because only their order matters. */
 export interface RecordedOperation {
-  /** Line of the file, from 1; names the operation in everything that is said about it. */
+  /** The line number in the file, starting at 1. It identifies the operation in all output. */
   readonly line: number;
   readonly client: string;
   readonly kind: OperationKind;
   readonly key: string;
-  /** Written, swapped in or appended; null for reads. */
+  /** The value that is written, swapped in or appended. Null for reads. */
   readonly value: JsonValue;
-  /** Compare-and-swap: what must be there. */
+  /** The expected value of a compare-and-swap. */
   readonly from: JsonValue;
-  /** A read's answer; false for a compare-and-swap that found something else. */
+  /** The result of a read, or false for a compare-and-swap whose comparison failed. */
   readonly output: JsonValue;
   readonly call: number;
-  /** Infinity where the outcome is unknown. */
+  /** Infinity if the outcome is unknown. */
   readonly return: number;
 }
 
@@ -34,15 +34,18 @@ const MOST_DEPTH = 8;
 const NEWLINE = 0x0a;
 
 /**
- * Reads a history: JSON lines `{client, op, key, value, from, output, call, return, info, fail}`, empty lines aside. What
- * certainly had no effect (`fail`) and reads without an answer say nothing and are left out. Throws HS-1003 for a line that is
- * not JSON, HS-1008 beyond the limits, HS-2105 for one that is no operation; each names the line.
+ * Parses a history of JSON lines with the keys `client`, `op`, `key`, `value`, `from`, `output`, `call`, `return`,
+ * `info` and `fail`. It skips blank lines, failed operations and reads without a result. Errors in a line give its
+ * number.
+ * @throws HS-1003 if a line is not valid JSON.
+ * @throws HS-1008 if the history or a line exceeds a limit.
+ * @throws HS-2105 if a line is not a valid operation.
  */
 export function parseHistory(bytes: Uint8Array): RecordedOperation[] {
   if (bytes.length > LIMITS.historyBytes)
     throw new HyperSyncError(
       codes.limitExceeded,
-      `the history has ${bytes.length} bytes, more than ${LIMITS.historyBytes}.`,
+      `The history has ${bytes.length} bytes, which exceeds the limit of ${LIMITS.historyBytes}.`,
     );
   const operations: RecordedOperation[] = [];
   let line = 0;
@@ -67,13 +70,14 @@ type Fields = Readonly<Record<string, JsonValue | undefined>>;
 
 function parseLine(row: Uint8Array, line: number): RecordedOperation | null {
   const fields = parseJson(row, { maxBytes: LIMITS.historyLineBytes, maxDepth: MOST_DEPTH, source: `line ${line}` });
-  if (typeof fields !== 'object' || fields === null || Array.isArray(fields)) return wrong(line, 'must be an object.');
+  if (typeof fields !== 'object' || fields === null || Array.isArray(fields))
+    return wrong(line, 'The line must be a JSON object.');
   return operationOf(fields as Fields, line);
 }
 
 function operationOf(fields: Fields, line: number): RecordedOperation | null {
   for (const name of Object.keys(fields))
-    if (!KEYS.includes(name)) wrong(line, `the key "${name}" is not known; there are ${KEYS.join(', ')}.`);
+    if (!KEYS.includes(name)) wrong(line, `The key "${name}" is unknown. Valid keys are ${KEYS.join(', ')}.`);
   const { op, info = false, fail = false, call, from, value } = fields;
   const kind = typeof op === 'string' && Object.hasOwn(KINDS, op) ? KINDS[op] : undefined;
   if (kind === undefined) return wrong(line, `"op" must be one of ${Object.keys(KINDS).join(', ')}.`);
@@ -81,8 +85,8 @@ function operationOf(fields: Fields, line: number): RecordedOperation | null {
   if (typeof call !== 'number') return wrong(line, '"call" must be a number.');
   const answered = returnOf(fields, call, line);
   if (fail || (kind === 'read' && answered === null)) return null;
-  if (kind !== 'read' && value === undefined) wrong(line, `"value" is missing; a ${kind} has one.`);
-  if (kind === 'cas' && from === undefined) wrong(line, '"from" is missing; a cas has one.');
+  if (kind !== 'read' && value === undefined) wrong(line, `"value" is required for ${kind} operations.`);
+  if (kind === 'cas' && from === undefined) wrong(line, '"from" is required for cas operations.');
   return {
     line,
     client: nameOf(fields, 'client', line),
@@ -96,19 +100,20 @@ function operationOf(fields: Fields, line: number): RecordedOperation | null {
   };
 }
 
-/** When the answer came; null where the outcome is not known. */
+/** Returns the operation's return time, or null if its outcome is unknown. */
 function returnOf(fields: Fields, call: number, line: number): number | null {
   const back = fields['return'] ?? null;
-  if (back !== null && typeof back !== 'number') return wrong(line, '"return" must be a number, or null.');
+  if (back !== null && typeof back !== 'number') return wrong(line, '"return" must be a number or null.');
   if (back === null && fields['info'] !== true && fields['fail'] !== true)
-    wrong(line, 'has no "return"; say "info": true where the outcome is unknown.');
+    wrong(line, '"return" is missing. Set "info": true if the outcome is unknown.');
   if (back !== null && back < call) wrong(line, '"return" is before "call".');
   return fields['info'] === true ? null : back;
 }
 
 function nameOf(fields: Fields, what: 'client' | 'key', line: number): string {
   const name = fields[what] ?? '';
-  if (typeof name !== 'string' && typeof name !== 'number') return wrong(line, `"${what}" must be a text or a number.`);
+  if (typeof name !== 'string' && typeof name !== 'number')
+    return wrong(line, `"${what}" must be a string or a number.`);
   return String(name);
 }
 

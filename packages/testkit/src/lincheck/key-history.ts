@@ -2,42 +2,45 @@ import type { JsonValue } from '@hypersync/base';
 import type { OperationKind, RecordedOperation } from './history.ts';
 import type { Interval, Model } from './search.ts';
 
-/** An operation on one key, with values as numbers: equal values, equal numbers. */
+/** An operation on one key, with its values interned as numbers. */
 export interface CodedOperation extends Interval {
   readonly recorded: RecordedOperation;
   readonly kind: OperationKind;
-  /** Read: the state that was seen. Others: what is written, swapped in or appended. */
+  /** For a read, the observed state. Otherwise, the value that is written, swapped in or appended. */
   readonly value: number;
   readonly from: number;
-  /** A compare-and-swap that found something else. */
+  /** True for a compare-and-swap whose comparison failed. */
   readonly mismatched: boolean;
 }
 
-/** The operations on one key, and the specification that they are held to. */
+/** The operations on one key, and their sequential specification. */
 export interface KeyHistory {
   readonly key: string;
   readonly operations: readonly CodedOperation[];
   readonly model: Model<CodedOperation, number>;
-  /** The same, passing over states from which all of `operations` cannot be ordered. Not for a part of them. */
+  /** Like `model`, but prunes states that cannot lead to a linearization of all `operations`. Invalid for subsets. */
   readonly quickModel: Model<CodedOperation, number>;
-  /** A state in words. */
+  /** Formats a state for output. */
   describe(state: number): string;
 }
 
-/** By key, in the order of first appearance: linearizability is local (Herlihy, Wing 1990), so keys are judged apart. */
+/**
+ * Splits a history by key, in order of first appearance. Linearizability is local (Herlihy and Wing 1990), so each key
+ * can be checked separately.
+ */
 export function byKey(operations: readonly RecordedOperation[]): KeyHistory[] {
   return [...Map.groupBy(operations, ({ key }) => key)].map(([key, recorded]) =>
     isSequence(recorded) ? sequenceHistory(key, recorded) : registerHistory(key, recorded),
   );
 }
 
-/** Something is appended, or lists are read that nobody wrote as a whole. */
+/** Returns true if the key has appends, or has only reads and one of them returns a list. */
 function isSequence(recorded: readonly RecordedOperation[]): boolean {
   if (recorded.some(({ kind }) => kind === 'append')) return true;
   return recorded.every(({ kind }) => kind === 'read') && recorded.some(({ output }) => Array.isArray(output));
 }
 
-/** A register: a read sees the last write, a compare-and-swap needs it. Nothing written: null. */
+/** Models the key as a register with compare-and-swap. Its initial value is null. */
 function registerHistory(key: string, recorded: readonly RecordedOperation[]): KeyHistory {
   const texts: string[] = [];
   const numbers = new Map<string, number>();
@@ -81,8 +84,9 @@ function stepRegister(state: number, { kind, value, from, mismatched }: CodedOpe
 }
 
 /**
- * An operation of unknown outcome whose value nobody saw need not have happened, so leaving it out loses no order; but it keeps
- * the search small. Not so where a mismatch may be its only trace.
+ * Drops operations with an unknown outcome whose value was never observed. They may never have taken effect, so this
+ * shrinks the search without changing the verdict. Nothing is dropped if a failed comparison could be their only
+ * effect.
  */
 function withoutIdleUnknowns(operations: readonly CodedOperation[]): readonly CodedOperation[] {
   if (operations.some(({ mismatched }) => mismatched)) return operations;
@@ -93,7 +97,7 @@ function withoutIdleUnknowns(operations: readonly CodedOperation[]): readonly Co
   return operations.filter((operation) => Number.isFinite(operation.return) || seen.has(operation.value));
 }
 
-/** A tree of sequences: a node is the sequence of symbols on the way to it, so equal sequences are one number. */
+/** A trie that interns sequences of symbols, so that equal sequences have the same node number. */
 class Sequences {
   readonly #next: Map<string, number>[] = [new Map()];
   readonly #before: number[] = [0];
@@ -117,8 +121,8 @@ class Sequences {
   }
 
   /**
-   * Where nothing but appends changes the state, it only grows, so all that comes before the longest answer must be a beginning
-   * of it. Says of a state whether it is, or comes after: most orders need never be tried.
+   * Returns a pruning predicate for keys that change only by appends. Such a state only grows, so it must be a prefix
+   * or an extension of the longest read result. This rules out most orders.
    */
   towards(reads: readonly { readonly value: number }[]): (state: number) => boolean {
     const longest = reads.reduce((best, { value }) => (this.#depth[value]! > this.#depth[best]! ? value : best), 0);
@@ -143,7 +147,9 @@ class Sequences {
   }
 }
 
-/** Appends: to a list, where reads answer with lists or not at all; else to a text. Nothing appended: the empty one, or null. */
+/**
+ * Models the key as an appendable string if any read returns a string, and otherwise as a list. Null reads as empty.
+ */
 function sequenceHistory(key: string, recorded: readonly RecordedOperation[]): KeyHistory {
   const isText = recorded.some(({ kind, output }) => kind === 'read' && typeof output === 'string');
   const sequences = new Sequences();

@@ -6,35 +6,39 @@ import { parseHistory } from './history.ts';
 
 const HELP = `usage: hypersync-lincheck [options] FILE
 
-Is a recorded history linearizable? FILE holds one JSON object per line (- for standard input):
+Checks whether a recorded history is linearizable. FILE contains one JSON object per line (- for standard input):
 
   {"client": 1, "op": "write", "key": "x", "value": 4, "call": 10, "return": 17}
   {"client": 2, "op": "read", "key": "x", "output": 4, "call": 12, "return": 15}
   {"client": 1, "op": "cas", "key": "x", "from": 4, "value": 5, "call": 20, "info": true}
 
-  op      read (get), write (put), cas (from, value; output false: found something else), append (to a list or a text)
-  output  what a read saw; null, or left out: nothing there
-  return  when the answer came; times are any numbers that grow
-  info    true: the outcome is unknown, it may take effect at any later time or never
-  fail    true: it certainly had no effect
+  op      read (get), write (put), cas (needs from and value) or append (to a list or a string)
+  output  the result of a read (null or omitted if the key was empty), or false for a cas whose comparison failed
+  call    the time of the request, in any unit
+  return  the time of the response
+  info    true if the outcome is unknown; the operation may take effect at any later time, or never
+  fail    true if the operation is known to have had no effect
 
-Keys are judged apart. A broken history is shown by as few operations as can be found that no order explains.
+Each key is checked separately. A violation is reported with a minimized counterexample.
 
 options:
-  --seconds N      end without a verdict after N seconds (60)
-  --output FORMAT  text or json (text)
-  --help           show this
+  --seconds N      stop without a verdict after N seconds (default: 60)
+  --output FORMAT  text or json (default: text)
+  --help           show this help
 
-exit codes: 0 linearizable, 65 not linearizable or no history, 64 wrong usage, 75 no verdict in time
+exit codes: 0 linearizable, 65 not linearizable or invalid history, 64 invalid usage, 75 no verdict, 78 unreadable file
 `;
 
-/** The world of the program; tests give their own. */
+/** The program's arguments, output streams, clock and file access. Tests supply their own. */
 export interface Surroundings {
   readonly argv: readonly string[];
   readonly stdout: { write(text: string): unknown };
   readonly stderr: { write(text: string): unknown };
   readonly clock: Clock;
-  /** Reads FILE, `-` for standard input; throws HS-1004. */
+  /**
+   * Reads a file, or standard input for `-`.
+   * @throws HS-1004 if the file cannot be read.
+   */
   readonly read: (path: string) => Uint8Array;
 }
 
@@ -44,7 +48,7 @@ interface Options {
   readonly json: boolean;
 }
 
-/** Runs the command; returns its exit code. */
+/** Runs hypersync-lincheck and returns its exit code. */
 export function runLincheck(world: Surroundings): ExitCode {
   try {
     const options = parse(world.argv);
@@ -84,8 +88,8 @@ function parse(argv: readonly string[]): Options | 'help' {
   }
   const { values, positionals } = parsed;
   if (values.help) return 'help';
-  if (positionals.length !== 1) throw usage('Give one file.');
-  if (!/^[1-9]\d{0,5}$/.test(values.seconds)) throw usage('--seconds must be a whole number from 1.');
+  if (positionals.length !== 1) throw usage('Exactly one history file is required.');
+  if (!/^[1-9]\d{0,5}$/.test(values.seconds)) throw usage('--seconds must be an integer from 1 to 999999.');
   if (values.output !== 'text' && values.output !== 'json') throw usage('--output must be text or json.');
   return { file: positionals[0]!, seconds: Number(values.seconds), json: values.output === 'json' };
 }
@@ -94,9 +98,10 @@ function asText(verdict: HistoryVerdict, milliseconds: number): string {
   const { operations, keys, broken, open, counterexample } = verdict;
   const size = `${operations} operations on ${keys} keys, ${(milliseconds / 1000).toFixed(2)} s`;
   const lines = [`${verdict.verdict}: ${size}`];
-  if (broken.length > 1) lines.push(`keys without an order: ${named(broken)}; the first:`);
+  if (broken.length > 1) lines.push(`These keys are not linearizable: ${named(broken)}. The first is shown below.`);
   if (counterexample !== null) lines.push('', drawCounterexample(counterexample));
-  if (open.length > 0) lines.push('', `no verdict in time for ${open.length} of the keys: ${named(open)}`);
+  if (open.length > 0)
+    lines.push('', `The check ended without a verdict for ${open.length} of the keys: ${named(open)}.`);
   return `${lines.join('\n')}\n`;
 }
 

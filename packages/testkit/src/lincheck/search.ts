@@ -1,38 +1,40 @@
-/** One operation as the search sees it: an interval of time, and what it does to a state. */
+/** The time interval of an operation. */
 export interface Interval {
   readonly call: number;
-  /** Infinity: nobody knows whether it happened; it may take effect at any later time, or never. */
+  /** Infinity if the outcome is unknown. The operation may then take effect at any later time, or never. */
   readonly return: number;
 }
 
-/** A sequential specification over states that are compared by `===`: numbers or strings. */
+/** A sequential specification. States are numbers or strings, so that they can be compared with `===`. */
 export interface Model<Operation, State extends string | number> {
   readonly initial: State;
-  /** The next state, or null when this answer is impossible in this state. */
+  /** Returns the next state, or null if the operation's result is impossible in this state. */
   step(state: State, operation: Operation): State | null;
 }
 
 export interface SearchLimits {
-  /** Pairs of (operations taken, state) that one search may visit. */
+  /** The maximum number of search states. A search state is a set of ordered operations and a model state. */
   readonly mostStates: number;
-  /** Asked now and then; true ends the search without a verdict. */
+  /** Polled periodically. Returning true ends the search without a verdict. */
   readonly expired?: () => boolean;
 }
 
 /**
- * `ordered`: an order exists, and this is one. `none`: none exists, and this is the longest beginning of one that was found.
- * `gave-up`: the limits came first. Orders are positions in the list given.
+ * The result of a search. `order` contains indexes into the list of operations.
+ * - `ordered`: `order` is a linearization.
+ * - `none`: There is no linearization, and `order` is the longest valid prefix found.
+ * - `gave-up`: The search reached a limit.
  */
 export interface SearchResult {
   readonly verdict: 'ordered' | 'none' | 'gave-up';
   readonly order: readonly number[];
-  /** Pairs of (operations taken, state) that were visited. */
+  /** The number of search states visited. */
   readonly states: number;
 }
 
 const ASK_EVERY = 4096;
 
-/** A call or a return in a list by time. A call's `match` is its return; a return's is null. */
+/** A call or return event in a doubly linked list sorted by time. `match` is a call's return, and null for a return. */
 interface Link {
   readonly slot: number;
   match: Link | null;
@@ -41,8 +43,8 @@ interface Link {
 }
 
 /**
- * Is there an order of all answered operations (and some of the others) that respects real time and the model? Wing, Gong 1993
- * with the memoisation of Lowe 2017.
+ * Searches for an order of all completed operations, and any subset of the pending ones, that respects real time and
+ * the model. This is the algorithm of Wing and Gong (1993) with the memoization of Lowe (2017).
  */
 export function searchOrder<Operation extends Interval, State extends string | number>(
   operations: readonly Operation[],
@@ -68,7 +70,7 @@ export function searchOrder<Operation extends Interval, State extends string | n
     if (seen.size >= limits.mostStates || (turns % ASK_EVERY === 0 && limits.expired?.() === true))
       return end('gave-up', longest);
     if (at === null || at.match === null) {
-      // a return that must come first but cannot: undo the last choice and try the one after it
+      // The search reached the return of an operation that it could not order. Backtrack and try the next candidate.
       const last = stack.pop();
       if (last === undefined) return end('none', longest);
       state = last.state;
@@ -92,7 +94,7 @@ export function searchOrder<Operation extends Interval, State extends string | n
   return end('ordered', order);
 }
 
-/** Calls and returns in the order of time; at equal times calls come first, which only allows more orders. */
+/** Links the calls and returns in time order. Calls come first at equal times, so touching intervals are concurrent. */
 function linkByTime(inOrder: readonly Interval[]): Link {
   const links: { time: number; link: Link }[] = [];
   for (const [slot, operation] of inOrder.entries()) {
@@ -111,7 +113,7 @@ function linkByTime(inOrder: readonly Interval[]): Link {
   return head;
 }
 
-/** Not the difference: that of two infinities is not a number. */
+/** Compares without subtracting, because Infinity - Infinity is NaN. */
 function compareTimes(a: number, b: number): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
@@ -130,7 +132,10 @@ function relink(call: Link): void {
   }
 }
 
-/** The set of operations ordered so far. Slots go by time of call, so all below `base` are in and a window says the rest. */
+/**
+ * The set of operations ordered so far. Slots are sorted by call time, so the set is encoded compactly as a complete
+ * prefix below `#base` and a bitmap up to `#top`.
+ */
 class TakenSet {
   readonly #taken: Uint8Array;
   #base = 0;
@@ -140,7 +145,7 @@ class TakenSet {
     this.#taken = new Uint8Array(size);
   }
 
-  /** Adds the slot, unless this set has been reached with this state before. */
+  /** Adds the slot and returns true, unless the resulting set was already visited with this model state. */
   tryAdd(slot: number, state: string | number, seen: Set<string>): boolean {
     this.#taken[slot] = 1;
     const [base, top] = [this.#base, this.#top];

@@ -2,14 +2,17 @@ import type { Counterexample } from './check.ts';
 import type { CodedOperation, KeyHistory } from './key-history.ts';
 import { searchOrder } from './search.ts';
 
-/** States for one candidate and for all of them. What is not decided within is kept: a counterexample is for people. */
+/**
+ * Limits on search states for one candidate and for the whole minimization. An operation is kept if the limit is
+ * reached before it is shown to be unnecessary.
+ */
 const MOST_STATES = 50_000;
 const MOST_STATES_IN_ALL = 500_000;
 
 /**
- * As few operations of a broken history as can be found that no order explains: first the shortest beginning in time, then
- * without what changes nothing. What is left is a proof by itself: reads may always be left out, and a write may where no
- * operation that is left has seen its value, since any order of the whole would then be one of the rest.
+ * Minimizes a non-linearizable history. It finds the shortest failing prefix and then removes unnecessary operations.
+ * Only reads and writes that no remaining operation observes are removed. A linearization of the whole history would
+ * also order the remainder, so the result proves the violation by itself.
  */
 export function smallestCounterexample(history: KeyHistory, expired: () => boolean): Counterexample {
   let left = MOST_STATES_IN_ALL;
@@ -22,7 +25,7 @@ export function smallestCounterexample(history: KeyHistory, expired: () => boole
   let operations = shortestBeginning(history.operations, isBroken);
   for (let before = Number.POSITIVE_INFINITY; operations.length < before;) {
     before = operations.length;
-    // reads first: a write may go once nobody is left who has seen its value
+    // Remove reads first, because a write can be removed only after all its readers.
     operations = withoutIdle(operations, (one) => one.kind === 'read' || one.mismatched, isBroken);
     operations = withoutIdle(operations, () => true, isBroken);
   }
@@ -32,7 +35,9 @@ export function smallestCounterexample(history: KeyHistory, expired: () => boole
   return { key: history.key, operations: byCall, order, state: history.describe(state) };
 }
 
-/** What was known at the earliest moment at which no order was left: later answers are taken away. */
+/**
+ * Bisects for the earliest time at which the history is not linearizable. Operations that return later become pending.
+ */
 function shortestBeginning(
   operations: readonly CodedOperation[],
   isBroken: (operations: readonly CodedOperation[]) => boolean,
@@ -60,7 +65,7 @@ function until(operations: readonly CodedOperation[], time: number): readonly Co
     .filter((operation) => operation.kind !== 'read' || Number.isFinite(operation.return));
 }
 
-/** Leaves out what it can of those that `may` be left out, in large runs first, then in smaller ones. */
+/** Removes as many operations that satisfy `may` as possible, in chunks of decreasing size. */
 function withoutIdle(
   operations: readonly CodedOperation[],
   may: (operation: CodedOperation) => boolean,
@@ -77,7 +82,7 @@ function withoutIdle(
   }
 }
 
-/** The operations but `taken`, as far as these may be left out: not what somebody has seen who stays. */
+/** Removes the operations in `taken`, except those that a remaining operation observes. */
 function withoutThese(operations: readonly CodedOperation[], taken: Set<CodedOperation>): readonly CodedOperation[] {
   for (;;) {
     const rest = operations.filter((one) => !taken.has(one));
@@ -87,16 +92,16 @@ function withoutThese(operations: readonly CodedOperation[], taken: Set<CodedOpe
   }
 }
 
-/** Leaving it out takes no order away from the rest. */
+/** Returns true if removing the operation cannot make the rest non-linearizable. */
 function isIdle(operation: CodedOperation, rest: readonly CodedOperation[]): boolean {
   if (operation.kind === 'read' || operation.mismatched) return true;
-  // a mismatch may be a write's only trace
+  // A failed comparison may be the only visible effect of a write.
   if (rest.some(({ mismatched }) => mismatched)) return false;
   if (operation.kind === 'append') return !rest.some((one) => holds(one, operation));
   return !rest.some((one) => one.kind === 'append' || sees(one, operation.value));
 }
 
-/** The answer has, or may have, the appended value in it: then it came after the append. */
+/** Returns true if the operation's result contains, or may depend on, the appended value. */
 function holds({ kind, recorded }: CodedOperation, append: CodedOperation): boolean {
   if (kind === 'cas') return true;
   if (kind !== 'read') return false;

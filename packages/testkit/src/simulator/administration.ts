@@ -8,13 +8,13 @@ const STREAM = 8;
 const BACKOFF: Micros = 50_000;
 
 /**
- * What people do to a running cluster: change its members, hand leadership over. Drawn from the seed, for mechanisms whose
- * capabilities say that they can; after the faults, all are members again.
+ * Simulates an operator who changes the membership and transfers leadership at random times, if the mechanism has those
+ * capabilities. After the faults end, it restores the full membership.
  */
 export class Administration<G extends Guarantee> {
   readonly #world: World<G>;
   readonly #random: Prng;
-  /** Whom each open ticket was given to. */
+  /** The node that holds each pending ticket. */
   readonly #open = new Map<Ticket, SimNode<G>>();
   #touched = false;
   #waiting = false;
@@ -32,7 +32,8 @@ export class Administration<G extends Guarantee> {
     const at = (act: () => void): void =>
       this.#world.at(this.#random.between(Math.floor(duration / 10), Math.floor((duration * 9) / 10)), act);
     if (transfer === true) for (let left = times(); left > 0; left--) at(() => this.#handOver());
-    // who is lost for good, or away at first, must not be most of a cluster that has become small
+    // Skip membership changes if nodes can be lost or kept down, because they could be the majority of a smaller
+    // cluster.
     if (membership !== 'joint' || plan['bit-rot'] !== undefined || options.core === true) return;
     for (let left = times(); left > 0; left--) at(() => this.#change());
   }
@@ -60,7 +61,7 @@ export class Administration<G extends Guarantee> {
     const up = this.#world.honest.filter((node) => node.up);
     if (up.length === 0) return;
     this.#world.driver.coverage.count('reconfiguration');
-    // one that nobody tells anything any more can only let the wish time out, so people ask another
+    // Prefer nodes that know a leader. A request to a removed node would only time out.
     const informed = up.filter((node) => node.mechanism!.status().leader !== null);
     const node = this.#random.pick(informed.length > 0 ? informed : up);
     this.#ask(node, (ticket) => ({ t: 'reconfigure', ticket, membership }));
@@ -70,16 +71,18 @@ export class Administration<G extends Guarantee> {
     const ticket = this.#world.operations.ticket();
     const input = inputOf(ticket);
     this.#open.set(ticket, node);
-    this.#world.tell(() => `an administrator asks ${node.id}: ${describe(input)} (ticket ${ticket})`);
+    this.#world.tell(() => `an administrator asks node ${node.id}: ${describe(input)} (ticket ${ticket})`);
     this.#world.driver.later(node, input);
   }
 
-  /** False for a ticket that is none of ours. */
+  /** Handles an outcome. Returns false if the ticket is not an administrator's. */
   resolved(node: SimNode<G>, ticket: Ticket, outcome: Outcome<G>): boolean {
     const asked = this.#open.get(ticket);
     if (asked === undefined) return false;
-    if (asked !== node) violated('ticket', `${node.id} answered ticket ${ticket}, which is open at ${asked.id}`);
-    if (outcome.kind === 'values') violated('contract', `${node.id} answered an administrator with values`);
+    if (asked !== node)
+      violated('ticket', `Node "${node.id}" resolved ticket ${ticket}, which is pending on node "${asked.id}".`);
+    if (outcome.kind === 'values')
+      violated('contract', `Node "${node.id}" answered an administrative request with values.`);
     this.#open.delete(ticket);
     if (outcome.kind === 'committed') this.#world.driver.coverage.count('administration done');
     return true;
@@ -91,12 +94,13 @@ export class Administration<G extends Guarantee> {
   }
 
   /**
-   * Null once every live node counts with all members again; asks for that when nothing else is under way. A wish of before
-   * may still be carried out after that, so what counts is what the nodes say.
+   * Returns null once every live node reports the full membership, and otherwise describes what is missing. It requests
+   * the full membership when no other request is pending. An earlier request can still take effect later, so only the
+   * nodes' own reports count.
    */
   unsettled(): string | null {
     const open = this.#open.entries().next().value;
-    if (open !== undefined) return `${open[1].id} still owes an administrator an outcome for ticket ${open[0]}`;
+    if (open !== undefined) return `Node "${open[1].id}" has not resolved the administrator's ticket ${open[0]}.`;
     const outside = this.#touched ? this.#world.live.find((node) => !this.#hasAll(node)) : undefined;
     if (outside === undefined) return null;
     if (!this.#waiting) {
@@ -106,7 +110,7 @@ export class Administration<G extends Guarantee> {
         if (!this.#world.done) this.#reconfigure({ voters: this.#world.members, learners: [] });
       });
     }
-    return `${outside.id} does not count with all members again`;
+    return `Node "${outside.id}" has not returned to the full membership.`;
   }
 
   #hasAll({ membership }: SimNode<G>): boolean {
@@ -119,8 +123,8 @@ function sorted<T extends { readonly id: string }>(items: readonly T[]): T[] {
 }
 
 function describe(input: Input): string {
-  if (input.t === 'transfer') return `hand leadership to ${input.to ?? 'whom you like'}`;
+  if (input.t === 'transfer') return `transfer leadership to ${input.to ?? 'any node'}`;
   if (input.t !== 'reconfigure') return input.t;
   const { voters, learners } = input.membership;
-  return `let ${voters.map(({ id }) => id).join(', ')} vote${learners.length > 0 ? `, and ${learners.join(', ')} learn` : ''}`;
+  return `set the voters to ${voters.map(({ id }) => id).join(', ')}${learners.length > 0 ? ` and the learners to ${learners.join(', ')}` : ''}`;
 }

@@ -8,7 +8,10 @@ import type { World } from './world.ts';
 const MOST_ATTEMPTS = 8;
 const BACKOFF: Micros = 20_000;
 const STRONGEST_FIRST: readonly ReadLevel[] = ['linearizable', 'lease', 'sequential', 'causal', 'eventual'];
-/** Clients come in bursts: operations that meet each other show more than the same number of them in a row. */
+/**
+ * Ranges of client think time. Clients work in bursts, because concurrent operations expose more bugs than sequential
+ * ones.
+ */
 const BURST = [50, 2000] as const;
 const LULL = [20_000, 250_000] as const;
 
@@ -19,7 +22,7 @@ interface Client<G extends Guarantee> {
   current: Operation<G> | null;
 }
 
-/** Clients with one operation at a time each; what they gave up on stays possible, as with real ones. */
+/** The simulated clients. Each has one operation in flight. An operation that timed out may still take effect. */
 export class Clients<G extends Guarantee> {
   readonly #world: World<G>;
   readonly #random: Prng;
@@ -32,7 +35,7 @@ export class Clients<G extends Guarantee> {
     timeout: Micros;
     most: number;
   };
-  /** Retrying under the same name is safe only where the application can tell a repetition. */
+  /** True if an unknown outcome may be retried with the same session and sequence, which requires deduplication. */
   readonly #retriesUnknown: boolean;
   readonly #onDone = new Map<Operation<G>, (ok: boolean) => void>();
   #nextSession = 1;
@@ -64,7 +67,7 @@ export class Clients<G extends Guarantee> {
     return Array.from({ length: this.#settings.keys }, (_, i) => `k${i}`);
   }
 
-  /** The strongest level on offer, for the reads at the end. */
+  /** The strongest supported read level, used for the final reads. */
   get bestLevel(): ReadLevel | null {
     return this.#levels[0] ?? null;
   }
@@ -98,7 +101,7 @@ export class Clients<G extends Guarantee> {
     this.#world.at(this.#world.now + this.#settings.timeout, () => this.#giveUp(client, operation));
   }
 
-  /** Mostly the strongest level: it says most. */
+  /** Draws a read level, preferring the strongest because it can be checked most strictly. */
   #drawLevel(): ReadLevel | null {
     if (this.#levels.length === 0) return null;
     return this.#random.chance(2, 3) ? this.#levels[0]! : this.#random.pick(this.#levels);
@@ -143,7 +146,7 @@ export class Clients<G extends Guarantee> {
     return operation;
   }
 
-  /** One attempt at one node. A node that is down refuses the connection, which is known to have no effect. */
+  /** Sends one attempt to a node. A node that is down refuses the connection, so the attempt has no effect. */
   #try(operation: Operation<G>, node: SimNode<G>): void {
     if (!node.up) {
       this.#again(operation, null);
@@ -153,7 +156,7 @@ export class Clients<G extends Guarantee> {
     const ticket = this.#world.operations.attempt(operation, node.index, node.incarnation, this.#world.now);
     this.#world.tell(
       () =>
-        `client ${operation.session} asks ${node.id}: ${operation.kind} ${operation.key} (operation ${operation.id}, ticket ${ticket})`,
+        `client ${operation.session} asks node ${node.id}: ${operation.kind} ${operation.key} (operation ${operation.id}, ticket ${ticket})`,
     );
     this.#world.driver.later(node, this.#inputOf(operation, ticket));
   }
@@ -176,7 +179,7 @@ export class Clients<G extends Guarantee> {
     const { attempts } = this.#world.operations;
     const attempt = attempts.get(ticket);
     if (attempt === undefined || attempt.node !== node.index || attempt.incarnation !== node.incarnation) {
-      violated('ticket', `${node.id} answered ticket ${ticket}, which is not open there`);
+      violated('ticket', `Node "${node.id}" resolved ticket ${ticket}, which is not pending there.`);
       return;
     }
     attempts.delete(ticket);
@@ -187,7 +190,8 @@ export class Clients<G extends Guarantee> {
         this.#committed(operation, node, outcome.position);
         return;
       case 'values':
-        if (operation.op !== null) violated('contract', `${node.id} answered the proposal ${operation.id} with values`);
+        if (operation.op !== null)
+          violated('contract', `Node "${node.id}" answered proposal ${operation.id} with values.`);
         else if (!this.#world.judge.values(operation, node, outcome.position, outcome.values)) operation.open++;
         return;
       case 'unknown':
@@ -198,7 +202,7 @@ export class Clients<G extends Guarantee> {
         if (outcome.reason === 'unsupported')
           violated(
             'contract',
-            `${node.id} rejects operation ${operation.id} as unsupported, although its descriptor offers it`,
+            `Node "${node.id}" rejected operation ${operation.id} as unsupported, although its descriptor lists it.`,
           );
         this.#rejected(attempt, outcome.retryable, outcome.hint);
         return;
@@ -207,7 +211,7 @@ export class Clients<G extends Guarantee> {
 
   #committed(operation: Operation<G>, node: SimNode<G>, position: Position<G>): void {
     if (operation.op === null) {
-      violated('contract', `${node.id} answered read ${operation.id} with committed`);
+      violated('contract', `Node "${node.id}" answered read ${operation.id} with committed.`);
       return;
     }
     this.#world.judge.committed(operation, node, position);
@@ -232,13 +236,13 @@ export class Clients<G extends Guarantee> {
   #rejected(attempt: Attempt<G>, retryable: boolean, hint: string | null): void {
     const { operation } = attempt;
     const target = hint === null ? undefined : this.#world.node(hint);
-    // some clients take no for an answer; a rejected operation must then never appear
+    // Some clients do not retry, which tests that a rejected operation never takes effect.
     const insists = this.#onDone.has(operation) || !this.#random.chance(1, 5);
     if (retryable && insists) this.#again(operation, target?.honest ? target : null);
     else this.#settle(operation, false);
   }
 
-  /** Tries once more, if that is allowed; else the client learns that it failed, or that it cannot know. */
+  /** Retries the operation if that is allowed. Otherwise it ends as failed or unknown. */
   #again(operation: Operation<G>, hint: SimNode<G> | null): void {
     const patient = this.#onDone.has(operation);
     const may = operation.awaited && (!operation.unsure || (this.#retriesUnknown && operation.op !== null));
@@ -267,7 +271,10 @@ export class Clients<G extends Guarantee> {
     this.#rest(client);
   }
 
-  /** The client stops waiting and goes on under a new session; or it asks another node the same thing. */
+  /**
+   * Handles a client timeout. The client either retries on a random node, or abandons the operation and starts a new
+   * session.
+   */
   #giveUp(client: Client<G>, operation: Operation<G>): void {
     if (client.current !== operation) return;
     if (this.#retriesUnknown && operation.op !== null && operation.attempts < 3 && this.#random.chance(1, 2)) {
@@ -282,7 +289,7 @@ export class Clients<G extends Guarantee> {
     this.#rest(client);
   }
 
-  /** Connections break: what was in flight there may or may not have happened. */
+  /** Breaks the connections to a crashed node. The outcome of its pending operations becomes unknown. */
   crashed(node: SimNode<G>): void {
     const { attempts, all } = this.#world.operations;
     for (const [ticket, attempt] of attempts) {
@@ -292,7 +299,7 @@ export class Clients<G extends Guarantee> {
       attempt.operation.unsure = true;
       this.#again(attempt.operation, null);
     }
-    // reads that were answered but waited for the state machine have no ticket any more
+    // Reads that were resolved but still waited for the state machine no longer have a ticket.
     for (const operation of all)
       if (
         operation.open > 0 &&
@@ -306,14 +313,19 @@ export class Clients<G extends Guarantee> {
       }
   }
 
-  /** Where members may lie, the word of one ends nothing: everybody is asked. Else one is, and the others hear of it. */
+  /**
+   * Requests the end of the epoch. A Byzantine mechanism does not act on one member's request, so all live nodes are
+   * asked. Otherwise one node is asked.
+   */
   stopEpoch(sign: StopSign): void {
     const { live, options } = this.#world;
     const asked = options.plugin.descriptor.faults.model === 'byzantine' ? live : live.slice(0, 1);
     for (const node of asked) this.#stopAt(node, sign);
   }
 
-  /** Until the node accepts; without those who are lost for good, as an operator would. */
+  /**
+   * Asks a node to end the epoch, retrying until it succeeds. Like an operator, it names the permanently lost members.
+   */
   #stopAt(node: SimNode<G>, sign: StopSign): void {
     const ticket = this.#world.operations.ticket();
     this.#stops.set(ticket, { sign, node });
@@ -323,7 +335,7 @@ export class Clients<G extends Guarantee> {
 
   #stopAnswered(sign: StopSign, node: SimNode<G>, outcome: Outcome<G>): void {
     if (outcome.kind === 'committed') return;
-    if (outcome.kind === 'values') violated('contract', `${node.id} answered a stop with values`);
+    if (outcome.kind === 'values') violated('contract', `Node "${node.id}" answered a stop request with values.`);
     const hinted = outcome.kind === 'rejected' && outcome.hint !== null ? this.#world.node(outcome.hint) : undefined;
     const next = hinted?.honest ? hinted : node;
     this.#world.at(this.#world.now + BACKOFF, () => {
@@ -331,7 +343,7 @@ export class Clients<G extends Guarantee> {
     });
   }
 
-  /** A client without a time-out that keeps asking, for the recovery phase. */
+  /** Starts an operation for the recovery phase, which has no timeout and no limit on retries. */
   ask(
     client: number,
     kind: 'write' | 'read',

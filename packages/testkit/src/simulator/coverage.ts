@@ -16,8 +16,8 @@ type Counter =
   | 'unknown outcome';
 
 /**
- * Counts what a run has met. A search whose counters stay at zero has proved nothing about what they stand for, however many
- * seeds it ran (the `sometimes` assertions of FoundationDB and Antithesis).
+ * Counts the coverage goals that a run reaches, like the `sometimes` assertions of FoundationDB and Antithesis. A
+ * search has not tested a situation whose counter stays at zero, however many seeds it ran.
  */
 export class Coverage<G extends Guarantee = Guarantee> {
   readonly #counts = new Map<string, number>();
@@ -34,7 +34,7 @@ export class Coverage<G extends Guarantee = Guarantee> {
     this.#counts.set(counter, (this.#counts.get(counter) ?? 0) + 1);
   }
 
-  /** After a step of an honest node, when its status is known. */
+  /** Called after each step of an honest node, once its status has been updated. */
   stepped(node: SimNode<G>): void {
     const { leader, term } = node.status!;
     if (leader !== null && leader !== this.#leaderOf.get(node)) {
@@ -58,7 +58,7 @@ export class Coverage<G extends Guarantee = Guarantee> {
   }
 }
 
-/** What a long search in a mechanism with these capabilities must have met. */
+/** Returns the coverage goals that a long search must reach for this mechanism. */
 export function wantedCoverage({ capabilities, faults }: Descriptor, sometimes: readonly Sometimes[]): string[] {
   const wanted = sometimes.map(({ name }) => name);
   if (capabilities.leader) wanted.push('leader change');

@@ -2,8 +2,8 @@ import { hash, timingSafeEqual } from 'node:crypto';
 import type { NodeId } from '@hypersync/interface';
 
 /**
- * Deterministic stand-in for signatures: a hash of a per-node secret and the message. Nobody inside the run knows another
- * node's secret, so nothing can be forged; only the simulator can check, which is all that is needed.
+ * Simulates signatures deterministically, as a hash of a per-node secret and the message. Only the simulator knows the
+ * secrets, so nodes cannot forge signatures.
  */
 export class SignatureOracle {
   readonly #secrets = new Map<NodeId, Uint8Array>();

@@ -2,8 +2,8 @@ import { StateWriter } from '@hypersync/consensus-kit';
 import type { DurableImage, Persist, StoreOp, Token } from '@hypersync/interface';
 
 /**
- * One node's storage: batches become durable in order, at a flush. A crash keeps what was flushed and any prefix of the
- * rest, as a real disk may.
+ * One node's simulated storage. Batches become durable in order when flushed. A crash keeps the flushed batches and an
+ * arbitrary prefix of the others.
  */
 export class Disk {
   readonly #image = new Map<string, Uint8Array>();
@@ -11,7 +11,7 @@ export class Disk {
   #flushing = 0;
   #durable: Token = 0;
 
-  /** Every persist token up to this one is durable. */
+  /** The highest durable persist token. */
   get durable(): Token {
     return this.#durable;
   }
@@ -20,7 +20,7 @@ export class Disk {
     return this.#pending;
   }
 
-  /** Written before the node ran for the first time. */
+  /** Sets the contents that the node finds at its first start. */
   begin(image: DurableImage): void {
     for (const [key, value] of image) this.#image.set(key, value);
   }
@@ -29,14 +29,17 @@ export class Disk {
     this.#pending.push(batch);
   }
 
-  /** Begins a flush of everything written so far, if one is wanted and none is running; returns the number of batches or 0. */
+  /**
+   * Starts flushing all pending batches if one of them requests a sync and no flush is running. Returns the number of
+   * batches being flushed, or 0.
+   */
   beginFlush(): number {
     if (this.#flushing > 0 || !this.#pending.some((batch) => batch.sync)) return 0;
     this.#flushing = this.#pending.length;
     return this.#flushing;
   }
 
-  /** Ends the running flush; returns the tokens that asked to be told. */
+  /** Completes the running flush. Returns the tokens of the batches that requested a sync. */
   endFlush(): Token[] {
     const tokens: Token[] = [];
     for (const batch of this.#pending.splice(0, this.#flushing)) {
@@ -52,7 +55,7 @@ export class Disk {
     return this.#pending.some((batch) => batch.token === token);
   }
 
-  /** Power is gone: the first `survivors` pending batches made it, the others did not. Tokens start anew. */
+  /** Simulates a power loss that keeps the first `survivors` pending batches. Token numbering restarts. */
   crash(survivors: number): void {
     for (const batch of this.#pending.slice(0, survivors)) this.#apply(batch.writes);
     this.#pending = [];
@@ -60,7 +63,7 @@ export class Disk {
     this.#durable = 0;
   }
 
-  /** What a new incarnation finds: a copy, keys in UTF-16 order. */
+  /** Returns a copy of the durable state, with keys in UTF-16 order. */
   image(): DurableImage {
     const keys = [...this.#image.keys()].sort();
     return new Map(keys.map((key) => [key, this.#image.get(key)!.slice()]));
@@ -75,7 +78,7 @@ export class Disk {
     return copy;
   }
 
-  /** Content and what waits to be flushed, as bytes to compare. */
+  /** Serializes the durable state and the pending batches for comparison. */
   digest(): Uint8Array {
     const writer = new StateWriter().map(this.#image, (one, value) => void one.bytes(value));
     writer.varint(this.#durable).list(this.#pending, (one, batch) => {

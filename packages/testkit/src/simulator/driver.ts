@@ -26,12 +26,15 @@ const LEAST_LATENESS = 1;
 const MOST_LATENESS = 80;
 const MOST_HURRIED = 200;
 
-/** Does for each mechanism what the interface asks of a driver, and holds the mechanism to the contract while doing so. */
+/**
+ * The simulator's driver. It performs each mechanism's effects and checks that the mechanism follows the interface
+ * contract.
+ */
 export class Driver<G extends Guarantee> {
   readonly #world: World<G>;
   readonly #random: Prng;
   readonly #diskLatency: readonly [Micros, Micros];
-  /** 0: every input is a step of its own; else inputs of that many microseconds share one. */
+  /** The batching window in microseconds. Inputs that arrive within it share a step. 0 disables batching. */
   readonly #window: Micros;
   readonly #slots: boolean;
   readonly #tellsTime: boolean;
@@ -42,7 +45,7 @@ export class Driver<G extends Guarantee> {
   messages = 0;
   messageBytes = 0;
   evidence = 0;
-  /** Whom honest nodes have claimed proof against. */
+  /** The nodes against which honest nodes have reported provable evidence. */
   readonly culprits = new Set<NodeId>();
   installs = 0;
 
@@ -72,7 +75,7 @@ export class Driver<G extends Guarantee> {
     };
     if (node.disk.image().size === 0) this.#inherit(node, init);
     const image = node.disk.image();
-    this.#world.tell(() => `${node.id} starts from ${image.size} durable keys, applied ${init.applied}`);
+    this.#world.tell(() => `node ${node.id} starts from ${image.size} durable keys, applied ${init.applied}`);
     try {
       node.mechanism = node.plugin.create(init, image);
     } catch (error) {
@@ -90,24 +93,25 @@ export class Driver<G extends Guarantee> {
     const { plugin, inheritance: entries } = this.#world.options;
     if (entries === undefined) return;
     const image = plugin.heritage?.image({ kind: 'keyed', entries }, init) ?? null;
-    if (image === null) violated('contract', `${node.id} does not begin an epoch with what another mechanism held`);
+    if (image === null)
+      violated('contract', `Node "${node.id}" cannot import the state given in the "inheritance" option.`);
     else node.disk.begin(image);
   }
 
   arrive(node: SimNode<G>, from: SimNode<G>, bytes: Uint8Array): void {
     if (!node.up) return;
-    this.#world.tell(() => `${node.id} gets from ${from.id}: ${node.plugin.describeMessage(bytes)}`);
+    this.#world.tell(() => `node ${node.id} receives from node ${from.id}: ${node.plugin.describeMessage(bytes)}`);
     this.offer(node, { t: 'message', from: from.id, bytes });
   }
 
-  /** Gives the input to the mechanism now, or with the next batch when the node is busy. */
+  /** Passes an input to the mechanism immediately, or queues it if the node is busy or batches its inputs. */
   offer(node: SimNode<G>, input: Input<G>): void {
     if (!node.up) return;
     if (this.#window === 0 && node.busyUntil <= this.#world.now && node.inbox.length === 0) this.#step(node, [input]);
     else this.later(node, input);
   }
 
-  /** Never inside the current step. */
+  /** Queues an input for a later step. */
   later(node: SimNode<G>, input: Input<G>): void {
     if (!node.up) return;
     node.inbox.push(input);
@@ -129,7 +133,7 @@ export class Driver<G extends Guarantee> {
     }
     node.wakeScheduled = false;
     if (!node.up || node.inbox.length === 0) return;
-    // what has gathered comes in one batch or in several, as an operating system may hand it over
+    // Queued inputs arrive in one batch or several, as they would from an operating system.
     const all = node.inbox;
     const share = all.length > 1 && this.#random.chance(1, 2) ? this.#random.between(1, all.length) : all.length;
     node.inbox = all.slice(share);
@@ -146,17 +150,20 @@ export class Driver<G extends Guarantee> {
       this.#scheduleTimer(node);
       return;
     }
-    this.#world.tell(() => `${node.id}'s time is up`);
+    this.#world.tell(() => `the timer of node ${node.id} fires`);
     this.#checkHurry(node, wanted);
     this.offer(node, { t: 'time' });
   }
 
-  /** A deadline that stays in the past would be an endless loop in a real host. */
+  /** Detects a deadline that stays in the past, which would cause a busy loop in a real host. */
   #checkHurry(node: SimNode<G>, wanted: Micros): void {
     node.hurriedTimers = wanted === node.hurriedSince ? node.hurriedTimers + 1 : 0;
     node.hurriedSince = wanted;
     if (node.hurriedTimers > MOST_HURRIED && node.honest)
-      violated('contract', `${node.id} still wants time ${wanted} after ${MOST_HURRIED} steps at or after it`);
+      violated(
+        'contract',
+        `Node "${node.id}" still reports the expired deadline ${wanted} after ${MOST_HURRIED} time inputs.`,
+      );
   }
 
   #step(node: SimNode<G>, inputs: Input<G>[]): void {
@@ -182,10 +189,10 @@ export class Driver<G extends Guarantee> {
     if (error instanceof ViolationError) throw error;
     if (node.honest) {
       const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-      violated('contract', `${node.id} threw in ${where}: ${text}`);
+      violated('contract', `Node "${node.id}" threw in ${where}: ${text}`);
       return;
     }
-    node.forget(); // an attacker that trips over itself is a silent one
+    node.forget(); // An attacker that throws stays down for the rest of the run.
     node.downReasons = Number.POSITIVE_INFINITY;
   }
 
@@ -201,7 +208,8 @@ export class Driver<G extends Guarantee> {
     const wanted = node.mechanism!.nextDeadline();
     if (wanted === null) return;
     if (!Number.isSafeInteger(wanted)) {
-      if (node.honest) violated('contract', `${node.id} wants time ${wanted}, which is not a safe integer`);
+      if (node.honest)
+        violated('contract', `Node "${node.id}" reports the deadline ${wanted}, which is not a safe integer.`);
       return;
     }
     const due = Math.max(node.clock.when(wanted), this.#world.now, node.busyUntil);
@@ -211,7 +219,7 @@ export class Driver<G extends Guarantee> {
     this.#world.queue.push(time, EVENT.timer, node.index, node.incarnation);
   }
 
-  /** In the order that the interface states. */
+  /** Performs the effects in the order that `Effects` specifies. */
   #carryOut(node: SimNode<G>, effects: Effects<G>): void {
     if (effects.persist.length > 0 || effects.crypto.length > 0) this.#checkTokens(node, effects);
     for (const batch of effects.persist) this.#persist(node, batch);
@@ -227,13 +235,14 @@ export class Driver<G extends Guarantee> {
     if (effects.install !== null) {
       this.installs++;
       this.coverage.count('snapshot install');
-      this.#world.tell(() => `${node.id} installs a snapshot of index ${effects.install!.index}`);
+      this.#world.tell(() => `node ${node.id} installs a snapshot of index ${effects.install!.index}`);
       judge.install(node, effects.install);
     }
     if (effects.deliver.length > 0) this.#world.recovery.delivered(node);
     for (const decision of effects.deliver) {
       this.#world.tell(
-        () => `${node.id} delivers ${this.#world.operations.nameOf(decision.value)} at ${placeOf(decision.position)}`,
+        () =>
+          `node ${node.id} delivers ${this.#world.operations.nameOf(decision.value)} at ${placeOf(decision.position)}`,
       );
       this.#world.trace.record(this.#world.now, 16, node.index, decision.sequence, decision.value);
       judge.deliver(node, decision);
@@ -244,10 +253,13 @@ export class Driver<G extends Guarantee> {
       this.coverage.count('evidence');
       if (found.provable) this.culprits.add(found.culprit);
       this.#world.tell(
-        () => `${node.id} accuses ${found.culprit}: ${found.kind}${found.provable ? ' (provable)' : ''}`,
+        () => `node ${node.id} accuses node ${found.culprit}: ${found.kind}${found.provable ? ' (provable)' : ''}`,
       );
       if (found.provable && this.#world.isHonest(found.culprit))
-        violated('accountability', `${node.id} claims proof of ${found.kind} against the honest ${found.culprit}`);
+        violated(
+          'accountability',
+          `Node "${node.id}" claims proof of ${found.kind} against the honest node "${found.culprit}".`,
+        );
     }
     if (effects.membership !== null) node.membership = effects.membership;
     if (effects.sealed !== null) {
@@ -263,7 +275,7 @@ export class Driver<G extends Guarantee> {
     if (outcome.kind === 'unknown') this.coverage.count('unknown outcome');
     this.#world.tell(
       () =>
-        `${node.id} answers ticket ${ticket}: ${outcome.kind}${outcome.kind === 'rejected' ? ` (${outcome.reason})` : ''}`,
+        `node ${node.id} resolves ticket ${ticket}: ${outcome.kind}${outcome.kind === 'rejected' ? ` (${outcome.reason})` : ''}`,
     );
     if (!this.#world.administration.resolved(node, ticket, outcome))
       this.#world.clients.resolved(node, ticket, outcome);
@@ -274,12 +286,12 @@ export class Driver<G extends Guarantee> {
     let last = node.lastToken;
     for (const token of tokens.sort((a, b) => a - b)) {
       if (!(Number.isSafeInteger(token) && token > last) && node.honest)
-        violated('contract', `${node.id} used token ${token} after ${last}; tokens strictly increase`);
+        violated('contract', `Node "${node.id}" used token ${token} after ${last}. Tokens must strictly increase.`);
       last = token;
     }
     const batches = effects.persist;
     if (node.honest && batches.some((batch, i) => i > 0 && batch.token <= batches[i - 1]!.token))
-      violated('contract', `${node.id} emitted persists out of the order of their tokens`);
+      violated('contract', `Node "${node.id}" emitted persist batches out of token order.`);
     node.lastToken = last;
   }
 
@@ -287,12 +299,12 @@ export class Driver<G extends Guarantee> {
     for (const write of batch.writes) {
       const key = write.op === 'delete-range' ? write.from : write.key;
       if (Buffer.byteLength(key) > 256 && node.honest)
-        violated('contract', `${node.id} persists a key of more than 256 bytes`);
+        violated('contract', `Node "${node.id}" persisted a key of more than 256 bytes.`);
       this.#world.trace.record(this.#world.now, 18, node.index, batch.token, write.op === 'put' ? write.value : null);
     }
     this.#world.tell(
       () =>
-        `${node.id} writes ${batch.writes.map((write) => (write.op === 'delete-range' ? `-${write.from}..` : write.key)).join(', ')} (token ${batch.token})`,
+        `node ${node.id} writes ${batch.writes.map((write) => (write.op === 'delete-range' ? `-${write.from}..` : write.key)).join(', ')} (token ${batch.token})`,
     );
     node.disk.write(batch);
   }
@@ -306,7 +318,7 @@ export class Driver<G extends Guarantee> {
 
   flushed(node: SimNode<G>): void {
     if (node.syncFails) {
-      // what the disk holds now nobody can know: the driver stops the node, and nothing gated leaves it
+      // After a failed fsync the disk's contents are unknown, so the node stops without sending the waiting messages.
       this.#world.scheduled.syncFailed(node);
       return;
     }
@@ -324,7 +336,10 @@ export class Driver<G extends Guarantee> {
   #gate(node: SimNode<G>, send: Send, after: Token): void {
     if (after <= node.disk.durable) this.#transmit(node, send);
     else if (node.honest && !node.disk.isPending(after)) {
-      violated('contract', `${node.id} gates a message on token ${after}, which is no persist in flight`);
+      violated(
+        'contract',
+        `Node "${node.id}" made a message wait for token ${after}, which is not a pending persist batch.`,
+      );
       this.#transmit(node, send);
     } else node.gated.push({ after, send });
   }
@@ -336,7 +351,8 @@ export class Driver<G extends Guarantee> {
     }
     const peer = this.#world.node(send.to);
     if (peer !== undefined && peer !== node) this.#transmitTo(node, peer, send);
-    else if (node.honest) violated('contract', `${node.id} sends to ${send.to}, which is no other member`);
+    else if (node.honest)
+      violated('contract', `Node "${node.id}" sent a message to "${send.to}", which is not another member.`);
   }
 
   #transmitTo(node: SimNode<G>, peer: SimNode<G>, send: Send): void {
@@ -350,7 +366,10 @@ export class Driver<G extends Guarantee> {
     );
     if (fate === 'cut') this.#world.scheduled.cutMessage(node.index, peer.index);
     if (fate !== 'sent')
-      this.#world.tell(() => `${node.id} to ${peer.id}, ${fate}: ${node.plugin.describeMessage(send.bytes)}`);
+      this.#world.tell(
+        () =>
+          `a message from node ${node.id} to node ${peer.id} is dropped (${fate}): ${node.plugin.describeMessage(send.bytes)}`,
+      );
   }
 
   #crypto(node: SimNode<G>, request: CryptoRequest): void {

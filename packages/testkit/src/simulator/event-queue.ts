@@ -1,24 +1,24 @@
 import type { Micros } from '@hypersync/interface';
 
-/** Kinds of events; small integers because the loop switches on them a million times. */
+/** Event kinds. They are small integers because the event loop switches on them millions of times. */
 export const EVENT = { message: 1, timer: 2, flush: 3, crypto: 4, wake: 5, call: 6 } as const;
 export type EventKind = (typeof EVENT)[keyof typeof EVENT];
 
-/** One shape for all kinds, so that the engine compiles the loop once. */
+/** A scheduled event. All kinds share one object shape, which keeps the event loop monomorphic. */
 export interface SimEvent {
   readonly time: Micros;
   readonly sequence: number;
   readonly kind: EventKind;
   readonly node: number;
-  /** Message: sender's index. Others: incarnation of the node when the event was made. */
+  /** For a message, the sender's index. Otherwise, the node's incarnation when the event was scheduled. */
   readonly extra: number;
-  /** Crypto: token. Flush: number of batches. */
+  /** For a crypto event, the request's token. */
   readonly token: number;
   readonly bytes: Uint8Array | null;
   readonly call: (() => void) | null;
 }
 
-/** Binary heap by time, then by order of insertion: a total order, hence one schedule per seed. */
+/** A binary heap ordered by time and then by insertion. The order is total, so each seed has exactly one schedule. */
 export class EventQueue {
   readonly #heap: SimEvent[] = [];
   #sequence = 0;
@@ -43,7 +43,7 @@ export class EventQueue {
     while (at > 0) {
       const parent = (at - 1) >> 1;
       const above = heap[parent]!;
-      if (above.time <= time) break; // equal times: the older stays above
+      if (above.time <= time) break; // At equal times, the older event comes first.
       heap[at] = above;
       at = parent;
     }

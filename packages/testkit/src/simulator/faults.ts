@@ -11,12 +11,18 @@ export function noFaults(): FaultCounts {
   return Object.fromEntries([...FAULT_KINDS, 'lost-writes'].map((kind) => [kind, 0])) as FaultCounts;
 }
 
-/** Every kind has a random stream of its own: taking one kind away leaves the others as they were, so failures shrink. */
+/**
+ * Returns the random stream of one fault kind. Separate streams let shrinking remove a kind without changing the
+ * others.
+ */
 export function streamOf(seed: number, kind: FaultKind): Prng {
   return new Prng(seed, 100 + FAULT_KINDS.indexOf(kind));
 }
 
-/** Swarm testing (Groce 2012): each seed leaves out about half of the kinds, because faults also hide bugs from each other. */
+/**
+ * Draws a fault plan by swarm testing (Groce et al. 2012). Each seed omits about half of the kinds, because one fault
+ * can mask the bugs that another would expose.
+ */
 export function swarmPlan(seed: number): FaultPlan {
   const random = new Prng(seed, 99);
   const plan: Partial<Record<FaultKind, number>> = {};
@@ -24,7 +30,7 @@ export function swarmPlan(seed: number): FaultPlan {
     const on = random.chance(1, 2);
     const strength = random.between(1, 4);
     if (!on) continue;
-    // a held-up message holds up its whole link, so few are enough
+    // A delayed message blocks its whole link, so a low probability is enough.
     if (isMessageKind(kind)) plan[kind] = (strength * strength) / (kind === 'delay' ? 800 : 100);
     else plan[kind] = kind === 'absence' || kind === 'bit-rot' ? 1 : strength;
   }
@@ -38,13 +44,13 @@ export function isMessageKind(kind: FaultKind): kind is MessageFaultKind {
 
 interface Stream {
   readonly random: Prng;
-  /** Strikes when a 32-bit draw is below. */
+  /** The fault is injected if a random 32-bit value is below this threshold. */
   readonly threshold: number;
-  /** From this time on the next message is struck in any case, so that the kind happens in every run that sends at all. */
+  /** The first message after this time always gets the fault, so that it occurs in every run that sends messages. */
   due: Micros;
 }
 
-/** Decides for each message what befalls it. */
+/** Decides which faults to inject into each message. */
 export class MessageFaults {
   readonly #streams: Partial<Record<MessageFaultKind, Stream>> = {};
   readonly #counts: FaultCounts;

@@ -3,7 +3,7 @@ import type { Invariant } from './options.ts';
 import type { SimNode } from './node.ts';
 import { violated } from './violation.ts';
 
-/** The mechanism's own rules, started anew for this run. */
+/** The mechanism's own invariants, instantiated for one run. */
 export class InvariantChecks<G extends Guarantee> {
   readonly #checks: readonly { name: string; check: ReturnType<Invariant['start']> }[];
   readonly #honest: readonly SimNode<G>[];

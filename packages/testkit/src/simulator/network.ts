@@ -4,18 +4,18 @@ import type { MessageFaults } from './faults.ts';
 import type { SimulationOptions } from './options.ts';
 
 /**
- * Links between nodes. Healthy links keep the order of each lane; faults lose, repeat, hold up or overtake messages.
- * A cut is counted per direction, so that overlapping partitions heal one by one.
+ * The simulated network. Healthy links are FIFO per lane. Faults drop, duplicate, delay or reorder messages. Cuts are
+ * reference-counted per direction, so that overlapping partitions heal independently.
  */
 export class Network {
   readonly #size: number;
   readonly #cuts: Uint8Array;
   readonly #lastArrival: Float64Array;
-  /** Added to a link's delay, microseconds. */
+  /** Extra delay per link, in microseconds. */
   readonly #slowness: Float64Array;
   readonly #random: Prng;
   readonly #latency: readonly [Micros, Micros];
-  /** Microseconds that a byte keeps its lane busy, and until when it is. */
+  /** Transmission time per byte, in microseconds. `#busyUntil` is the time at which each lane becomes idle. */
   readonly #perByte: number;
   readonly #busyUntil: Float64Array;
   readonly #faults: MessageFaults;
@@ -53,7 +53,10 @@ export class Network {
     return this.#cuts[from * this.#size + to]! > 0;
   }
 
-  /** Calls `arrive` for each copy that will reach the other side; the answer says what became of the message. */
+  /**
+   * Sends a message, and calls `arrive` with the arrival time of each copy. Returns whether it was sent or why it was
+   * dropped.
+   */
   send(
     {
       from,
@@ -87,7 +90,9 @@ export class Network {
     return 'sent';
   }
 
-  /** Forgets held-up traffic, so that healing does not wait for the longest delay. */
+  /**
+   * Removes all cuts and delays. It also resets the lane queues, so that new messages do not wait behind delayed ones.
+   */
   heal(): void {
     this.#cuts.fill(0);
     this.#lastArrival.fill(0);

@@ -21,12 +21,12 @@ export interface GatedSend {
   readonly send: Send;
 }
 
-/** One simulated host: a mechanism, its disk, its clock and what waits for them. All fields belong to the driver. */
+/** One simulated host, with its mechanism, disk, clock and pending inputs. The driver manages its fields. */
 export class SimNode<G extends Guarantee = Guarantee> implements NodeView {
   readonly index: number;
   readonly id: NodeId;
   readonly plugin: MechanismPlugin<G>;
-  /** Null when honest, else the attacker's name. */
+  /** The attacker's name, or null for an honest node. */
   readonly attacker: string | null;
   readonly weight: number;
   readonly disk: Disk;
@@ -38,20 +38,20 @@ export class SimNode<G extends Guarantee = Guarantee> implements NodeView {
   lastToken: Token = 0;
   gated: GatedSend[] = [];
   inbox: Input<G>[] = [];
-  /** True time of the timer event in the queue; Infinity for none. */
+  /** The simulation time of the queued timer event, or Infinity if there is none. */
   timerAt: Micros = Number.POSITIVE_INFINITY;
-  /** Time steps in a row without the clock having moved a millisecond. */
+  /** The number of consecutive timer events for the same deadline. */
   hurriedTimers = 0;
   hurriedSince: Micros = 0;
-  /** Until then inputs gather (a pause, or a busy processor). */
+  /** The node is paused until this time, and its inputs are queued. */
   busyUntil: Micros = 0;
   wakeScheduled = false;
   downReasons = 0;
-  /** Whom it counts with, if it has ever said so. */
+  /** The last membership that the mechanism reported, if any. */
   membership: Membership | null = null;
-  /** Its disk will report an error at the next flush. */
+  /** If true, the next flush fails. */
   syncFails = false;
-  /** Total order: what the application has applied in this incarnation, and what of that is surely durable. */
+  /** For total order, the last index that the application has applied, and the last one that is known to be durable. */
   applied = 0;
   appliedDurable = 0;
 
@@ -80,7 +80,7 @@ export class SimNode<G extends Guarantee = Guarantee> implements NodeView {
     return this.attacker === null;
   }
 
-  /** Everything in memory is gone. */
+  /** Discards all volatile state. */
   forget(): void {
     this.mechanism = null;
     this.status = null;

@@ -2,37 +2,37 @@ import { bytesEqual, toHex } from '@hypersync/base';
 import type { Guarantee, Micros, NodeId, Op, Position, ReadLevel, Ticket } from '@hypersync/interface';
 import type { HistoryEntry } from './options.ts';
 
-/** The client of the reads at the very end, which look at every key on every node. */
+/** The client id of the final reads, which run on every node at the end of a run. */
 export const SWEEP_CLIENT = -1;
 
-/** One wish of a client, over all its attempts. */
+/** One client operation, including all its attempts. */
 export interface Operation<G extends Guarantee = Guarantee> {
   readonly id: number;
   readonly client: number;
   readonly session: number;
   readonly sequence: number;
   readonly kind: 'write' | 'read';
-  /** Reads: the level asked for, or null for a read that goes through the log. */
+  /** The requested read level. Null for writes and for reads that go through the log. */
   readonly level: ReadLevel | null;
   readonly key: string;
   readonly value: Uint8Array;
-  /** What is proposed; null for reads by `read`. */
+  /** The proposed operation, or null if it is sent as a `read` input. */
   op: Op<G> | null;
   readonly call: Micros;
   node: NodeId;
-  /** When `node` was asked. */
+  /** The time of the last attempt, which went to `node`. */
   tried: Micros;
   return: Micros | null;
   values: string[];
   position: Position<G> | null;
   attempts: number;
-  /** Attempts without an answer yet. */
+  /** The number of pending attempts. */
   open: number;
-  /** An attempt was answered `unknown`, or its node crashed. */
+  /** True if an attempt ended as `unknown` or its node crashed. */
   unsure: boolean;
-  /** Rejected for good everywhere it was tried. */
+  /** True if the client has stopped retrying and no attempt can have taken effect. */
   failed: boolean;
-  /** The client waits for it. */
+  /** True while the client is waiting for the result. */
   awaited: boolean;
 }
 
@@ -45,7 +45,7 @@ export interface Attempt<G extends Guarantee = Guarantee> {
 
 const MARK = 0x48;
 
-/** All operations of a run, and the attempts that nodes still owe an answer. */
+/** All operations of a run, and their pending attempts. */
 export class Operations<G extends Guarantee = Guarantee> {
   readonly all: Operation<G>[] = [];
   readonly attempts = new Map<Ticket, Attempt<G>>();
@@ -56,7 +56,7 @@ export class Operations<G extends Guarantee = Guarantee> {
     this.#valueBytes = valueBytes;
   }
 
-  /** Bytes that name the operation; the rest is filling derived from it. */
+  /** Returns a unique value that encodes the operation's id, padded with bytes derived from the id. */
   valueOf(id: number): Uint8Array {
     const bytes = new Uint8Array(this.#valueBytes);
     const view = new DataView(bytes.buffer);
@@ -66,7 +66,7 @@ export class Operations<G extends Guarantee = Guarantee> {
     return bytes;
   }
 
-  /** The operation whose value these bytes are, exactly; null for anything else. */
+  /** Returns the operation that has exactly this value, or null. */
   named(value: Uint8Array): Operation<G> | null {
     if (value.length !== this.#valueBytes || value[0] !== MARK) return null;
     const id = new DataView(value.buffer, value.byteOffset).getUint32(1);
@@ -74,13 +74,13 @@ export class Operations<G extends Guarantee = Guarantee> {
     return operation !== undefined && bytesEqual(operation.value, value) ? operation : null;
   }
 
-  /** A short name for a value: the number of its operation, or its bytes. */
+  /** Returns a value's operation id, or its bytes in hex if no operation has this value. */
   nameOf(value: Uint8Array): string {
     const operation = this.named(value);
     return operation === null ? `0x${toHex(value)}` : String(operation.id);
   }
 
-  /** A ticket for what is no client operation (the stop of an epoch). */
+  /** Allocates a ticket. Stop and administrative requests, which are not client operations, call this directly. */
   ticket(): Ticket {
     return this.#nextTicket++;
   }

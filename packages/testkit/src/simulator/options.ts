@@ -16,7 +16,7 @@ import type { Prng } from '@hypersync/consensus-kit';
 import type { ApproximateSpace } from '../judges/approximate-space.ts';
 import type { Violation } from './violation.ts';
 
-/** What can go wrong in a run. Every kind that is switched on must happen at least once, or the run is rejected. */
+/** The faults that the simulator can inject. `simulate` fails if a kind in an explicit plan never occurs. */
 export const FAULT_KINDS = [
   'loss',
   'duplicate',
@@ -36,134 +36,199 @@ export const FAULT_KINDS = [
   'sync-error',
   'bit-rot',
 ] as const;
+/** The name of a fault that the simulator can inject. */
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
-/** How hard each kind strikes. Message faults: the probability per message. Others: how many times in the fault phase. */
+/**
+ * The intensity of each fault. For `loss`, `duplicate`, `reorder` and `delay`, it is the probability per message. For
+ * other kinds, it is the number of injections during the fault phase.
+ */
 export type FaultPlan = Partial<Readonly<Record<FaultKind, number>>>;
 
-/** What clients do. Times in microseconds. */
+/** The behaviour of the simulated clients. Times are in microseconds. */
 export interface Workload<G extends Guarantee = Guarantee> {
-  /** Default 3. */
+  /**
+   * The number of concurrent clients.
+   * @default 3
+   */
   readonly clients?: number;
-  /** Default: 1 to 3, drawn from the seed. */
+  /**
+   * The number of keys.
+   * @default 1 to 3, drawn from the seed
+   */
   readonly keys?: number;
-  /** Pause between two operations of a client: [least, most]. Default: bursts and lulls, about 70 operations a second each. */
+  /**
+   * The pause between a client's operations, as [min, max]. By default, clients work in bursts and average about 70
+   * operations per second each.
+   */
   readonly think?: readonly [Micros, Micros];
-  /** Share of reads in percent. Default 45. */
+  /**
+   * The percentage of operations that are reads.
+   * @default 45
+   */
   readonly readPercent?: number;
-  /** When a client gives up waiting (the operation stays possible). Default 1 s. */
+  /**
+   * The time after which a client stops waiting. The operation may still take effect.
+   * @default 1000000
+   */
   readonly timeout?: Micros;
-  /** Size of a written value, bytes, at least 12. Default 16. */
+  /**
+   * The size of a written value in bytes, at least 12.
+   * @default 16
+   */
   readonly valueBytes?: number;
-  /** Stops after so many operations. Default: no limit. */
+  /** The total number of operations after which the clients stop. Unlimited by default. */
   readonly maxOperations?: number;
-  /** Builds the operation instead of the default of the class; needed where `mutate` is all there is. */
+  /**
+   * Builds each write instead of the guarantee's default operation. Required if the mechanism supports only `mutate`.
+   */
   readonly operation?: (random: Prng, draft: OperationDraft) => Op<G>;
 }
 
-/** What a workload's `operation` builds from: a unique value and a key. */
+/** The data from which `Workload.operation` builds an operation. */
 export interface OperationDraft {
   readonly id: number;
   readonly client: number;
   readonly key: string;
-  /** Unique in the run. */
+  /** A value that is unique within the run. */
   readonly value: Uint8Array;
 }
 
-/** A node as invariants see it. Attackers are not shown. */
+/** An honest node, as seen by invariants and coverage goals. */
 export interface NodeView {
   readonly id: NodeId;
   readonly incarnation: number;
   readonly up: boolean;
-  /** As of its last step; null while it is down. */
+  /** The status after the node's last step, or null while it is down. */
   readonly status: Status | null;
-  /** What it handed over when its epoch ended; null before. */
+  /** The node's `sealed` effect, or null until its epoch has ended. */
   readonly sealed: Sealed | null;
-  /** For looking deeper than status; treat as read-only. */
+  /** The mechanism instance, for checks that need more than `status`. Do not modify it. */
   readonly mechanism: ConsensusMechanism | null;
 }
 
 /**
- * A rule over all nodes, checked after every step. `start` gives a fresh check per run, so that it may remember (one
- * leader per term needs that), and is told how the mechanism is configured in it. A check returns null, or a sentence that
- * says what is wrong.
+ * A mechanism-specific invariant over all honest nodes, checked after every step. `start` is called once per run with
+ * the mechanism's configuration, so the check that it returns can keep state. The check receives all nodes and the one
+ * that has just stepped, and returns a violation message or null.
  */
 export interface Invariant {
   readonly name: string;
   start(config: Readonly<Record<string, unknown>>): (nodes: readonly NodeView[], changed: NodeView) => string | null;
 }
 
-/** Something that a search must have met to mean anything: a joint configuration, an expired lease, a certificate of time-outs. */
+/**
+ * A coverage goal: a situation that a long search must reach at least once, such as a joint configuration, an expired
+ * lease or a timeout certificate.
+ */
 export interface Sometimes {
   readonly name: string;
-  /** Looked at after steps of honest nodes, until it is true once in a run. */
+  /**
+   * Returns true if the node is in this situation. Called after each step of an honest node until it first returns
+   * true.
+   */
   seen(node: NodeView): boolean;
 }
 
-/** An operation of a faulty node's own. */
+/** Generates an operation for an attacker to propose. */
 export type Wish<G extends Guarantee = Guarantee> = (random: Prng) => Op<G> | null;
 
-/** Turns an honest plugin into a faulty one; see attackers. */
+/** Turns an honest plugin into a Byzantine one. See `ATTACKERS` and `attacker`. */
 export interface Attacker {
   readonly name: string;
-  /** `wish` makes an operation that the honest part will accept, and that a faulty node might want; null for the class's usual. */
+  /**
+   * Returns the faulty plugin.
+   * @param makeOperation Generates valid but adversarial operations for the attacker to propose. If it is omitted or
+   * returns null, the attacker uses the guarantee's default operation.
+   */
   wrap<G extends Guarantee>(honest: MechanismPlugin<G>, wish?: Wish<G>): MechanismPlugin<G>;
 }
 
+/** The options of one simulated run. */
 export interface SimulationOptions<G extends Guarantee = Guarantee> {
   readonly plugin: MechanismPlugin<G>;
-  /** Nodes `n1`, `n2`, ... of weight 1. Either this or `members`. */
+  /** The number of nodes, named `n1`, `n2` and so on, each with weight 1. Set either this or `members`. */
   readonly nodes?: number;
   readonly members?: readonly Member[];
-  /** 32-bit; everything random in the run comes from it. */
+  /** A 32-bit seed that determines all randomness in the run. */
   readonly seed: number;
   readonly config?: Readonly<Record<string, unknown>>;
-  /** `swarm` (default) draws kinds and strengths from the seed. */
+  /**
+   * The faults to inject. `swarm` draws the kinds and intensities from the seed.
+   * @default 'swarm'
+   */
   readonly faults?: FaultPlan | 'swarm' | 'none';
-  /** Length of the fault phase. Default 5 s of virtual time. */
+  /**
+   * The length of the fault phase, in virtual microseconds.
+   * @default 5000000
+   */
   readonly duration?: Micros;
-  /** After the faults end, the cluster must serve and converge within this virtual time. Default 30 s. */
+  /**
+   * The time limit for each stage of recovery after the faults end, such as serving writes and converging, in virtual
+   * microseconds.
+   * @default 30000000
+   */
   readonly recoverWithin?: Micros;
   readonly workload?: Workload<G>;
-  /** Each takes over one node, drawn from the seed. */
+  /** The attackers. Each takes over one node, chosen by the seed. */
   readonly attackers?: readonly Attacker[];
-  /** During this time the two halves of the honest nodes do not reach each other; attackers reach everybody. */
+  /** An interval [from, until] in which the honest nodes are partitioned into two halves. Attackers can reach both. */
   readonly cutHonest?: readonly [Micros, Micros];
   readonly invariants?: readonly Invariant[];
-  /** Situations to look out for; how many runs met them is in `coverage`. */
+  /** Coverage goals. The report's `coverage` shows which ones the run reached. */
   readonly sometimes?: readonly Sometimes[];
-  /** One-way delay of a healthy link: [least, most]. Default [200 us, 2 ms]. */
+  /**
+   * The one-way delay of a healthy link, as [min, max] in microseconds.
+   * @default [200, 2000]
+   */
   readonly latency?: readonly [Micros, Micros];
-  /** What a lane of a link carries, bytes a second; more waits. Default: everything at once. */
+  /** The capacity of each lane of a link, in bytes per second. Excess traffic is queued. Unlimited by default. */
   readonly bandwidth?: number;
-  /** Time of a healthy flush: [least, most]. Default [50 us, 1 ms]. */
+  /**
+   * The duration of a healthy flush, as [min, max] in microseconds.
+   * @default [50, 1000]
+   */
   readonly diskLatency?: readonly [Micros, Micros];
-  /** Bound of the wall clock's error for synchronous-slots plugins. Default 5 ms. */
+  /**
+   * The error bound of `clock` inputs, in microseconds, for mechanisms that receive them.
+   * @default 5000
+   */
   readonly clockError?: Micros;
-  /** A run of more events is a flood, and ends as a violation of liveness. Default 20 million. */
+  /**
+   * The number of events after which the run ends with a liveness violation, to stop a mechanism that floods.
+   * @default 20000000
+   */
   readonly maxEvents?: number;
-  /** Approximate agreement: what close and within mean, by the configuration and the number of nodes. */
+  /** Returns the space for the given configuration and cluster size. Required for approximate agreement. */
   readonly space?: (config: Readonly<Record<string, unknown>>, nodes: number) => ApproximateSpace;
   /**
-   * After the fault phase only a random core comes back at first: as many nodes stay away as the declared bound allows. The
-   * core must serve and hold all that was acknowledged (by itself, where one node may acknowledge alone) before the others
-   * return. Default false.
+   * If true, recovery starts with a random subset of the nodes, the core, while others stay down within the declared
+   * fault bound. The core must serve writes and hold all acknowledged data before the others return. If a single node
+   * can acknowledge a write, only the core's own acknowledgements count.
+   * @default false
    */
   readonly core?: boolean;
-  /** At the end of the run, stop the epoch and hold the plugin to its seal. Default false. */
+  /**
+   * If true, the run ends the epoch after recovery and checks that all nodes seal it consistently.
+   * @default false
+   */
   readonly seal?: boolean;
-  /** What the epoch begins with, for plugins with `heritage`, under keys that no client writes: at the end it must still be there. */
+  /**
+   * State transferred from a previous epoch, for plugins that implement `heritage`. Use keys that no client writes.
+   * With `seal`, the run checks that the final state still contains it.
+   */
   readonly inheritance?: readonly KeyedValues[];
   /**
-   * Checks to do without: kinds of violation, or `invariant: <name>`. The run goes on as well as it can. For showing what a
-   * check is good for, and for surroundings in which nobody promises it; never for silencing one.
+   * Checks to disable, each a violation kind or `invariant: <name>`. The run continues as far as it can. Use it to show
+   * that a check is needed, or when the scenario is outside the mechanism's fault model. Never use it to hide a
+   * failure.
    */
   readonly ignore?: readonly string[];
-  /** The command that replays a seed; printed with a violation. */
+  /** Returns the command that replays a seed, for the failure report. */
   readonly replay?: (seed: number) => string;
 }
 
-/** One client operation, as the checkers see it. `value` names the written or read value (null: nothing there). */
+/** One client operation in the history of a run. */
 export interface HistoryEntry {
   readonly id: number;
   readonly client: number;
@@ -171,41 +236,42 @@ export interface HistoryEntry {
   readonly kind: 'write' | 'read';
   readonly level: ReadLevel | null;
   readonly key: string;
-  /** Write: the value written. Read: the values found, in order of appearance. */
+  /** The value written, or the values read, each named by the id of the operation that wrote it. */
   readonly values: readonly string[];
   readonly call: Micros;
-  /** Null when no answer came. */
+  /** Null if the operation never returned. */
   readonly return: Micros | null;
-  /** `failed` certainly had no effect; `unknown` may have one, even later. */
+  /** A `failed` operation had no effect. An `unknown` one may have taken effect or may still do so. */
   readonly outcome: 'ok' | 'failed' | 'unknown';
   readonly position: Position | null;
 }
 
+/** The result of one simulated run. */
 export interface SimulationReport {
   readonly seed: number;
-  /** SHA-256 over every event, hex: equal runs, equal hashes. */
+  /** A SHA-256 hash of every event and the final states, in hex. Identical runs have identical hashes. */
   readonly hash: string;
   readonly violation: Violation | null;
-  /** Events handled: messages, timers, disk and crypto answers, client calls, faults. */
+  /** The number of events processed: messages, timers, disk and crypto completions, client calls and faults. */
   readonly events: number;
   readonly steps: number;
   readonly messages: number;
   readonly messageBytes: number;
-  /** Virtual time of the whole run, and of the recovery after the fault phase. */
+  /** The virtual duration of the whole run, in microseconds. `recovery` is the part after the fault phase. */
   readonly elapsed: Micros;
   readonly recovery: Micros;
-  /** Distinct operations delivered. */
+  /** The number of distinct decisions. */
   readonly decisions: number;
   readonly acknowledged: number;
-  /** How often each fault happened; `lost-writes` are crashes that lost un-synced batches. */
+  /** The number of injections per fault kind. `lost-writes` counts crashes that lost unflushed batches. */
   readonly faults: Readonly<Record<FaultKind | 'lost-writes', number>>;
   readonly evidence: number;
-  /** Whom honest nodes have proved a misbehaviour of, sorted. */
+  /** The nodes against which honest nodes reported provable evidence, sorted. */
   readonly culprits: readonly NodeId[];
-  /** Per check that `ignore` switched off, how often it would have ended the run. */
+  /** The number of suppressed violations for each check that `ignore` disabled. */
   readonly overlooked: Readonly<Record<string, number>>;
   readonly installs: number;
-  /** How often something worth meeting was met: `leader change`, `term change`, `seal`, ..., and each of `sometimes` (0 or 1). */
+  /** Counts of built-in coverage goals such as `leader change` and `seal`, and 0 or 1 for each goal in `sometimes`. */
   readonly coverage: Readonly<Record<string, number>>;
   readonly history: readonly HistoryEntry[];
 }

@@ -6,17 +6,25 @@ import { violated } from './violation.ts';
 import type { World } from './world.ts';
 
 const POLL: Micros = 20_000;
-/** How long a sealed cluster is watched. */
+/** How long to watch a sealed cluster for further deliveries. */
 const QUIET: Micros = 400_000;
 
-/** Of registers, a write that nobody acknowledged may be in one state and not in another; approximate outputs are close, not equal. */
+/**
+ * The guarantees under which all nodes must seal with identical state. Register replicas may differ in unacknowledged
+ * writes, and approximate outputs are only close to each other.
+ */
 const HANDS_OVER_ONE_STATE: readonly Guarantee[] = ['total-order', 'causal', 'convergent'];
 
 type Phase = 'faults' | 'core-serving' | 'core-settling' | 'serving' | 'settling' | 'reading' | 'sealing' | 'done';
 
 /**
- * After the faults: where a core comes back first, it must serve and hold what was acknowledged while the others are away; then every honest node must serve a write, then all must agree and owe no answer, then the reads at the end
- * must agree, each within the bound. A cluster that never recovers has lost liveness, which is a violation too.
+ * Checks that the cluster recovers after the fault phase. Each stage must finish within `recoverWithin`, or the run
+ * ends with a liveness violation.
+ * 1. With the `core` option, the core serves writes and converges while the other nodes stay down.
+ * 2. Every live node serves a write.
+ * 3. All nodes converge and resolve their pending requests.
+ * 4. Every live node answers the final reads.
+ * 5. With the `seal` option, every live node seals the epoch.
  */
 export class Recovery<G extends Guarantee> {
   readonly #world: World<G>;
@@ -32,7 +40,7 @@ export class Recovery<G extends Guarantee> {
     this.#world = world;
   }
 
-  /** `outside` stay away until the core has shown that it does without them. */
+  /** Starts recovery. The nodes in `outside` stay down until the core has recovered without them. */
   begin(outside: readonly SimNode<G>[]): void {
     this.#outside = outside;
     this.#enter(outside.length === 0 ? 'serving' : 'core-serving');
@@ -65,7 +73,7 @@ export class Recovery<G extends Guarantee> {
     if (missing === null) this.#advance();
     else if (this.#world.now > this.#deadline) {
       const bound = ((this.#world.options.recoverWithin ?? 30_000_000) / 1_000_000).toFixed(1);
-      violated('liveness', `${bound} s after the faults ended (${this.#phase}): ${missing}`);
+      violated('liveness', `The cluster did not recover within ${bound} s (phase ${this.#phase}). ${missing}`);
       this.#finish();
     }
     if (!this.#world.done) this.#world.at(this.#world.now + POLL, () => this.#poll());
@@ -77,7 +85,7 @@ export class Recovery<G extends Guarantee> {
       case 'core-serving':
       case 'serving': {
         const waiting = live.filter((node) => !this.#served.has(node.id)).map((node) => node.id);
-        const unserved = waiting.length === 0 ? null : `no write through ${waiting.join(', ')} was acknowledged`;
+        const unserved = waiting.length === 0 ? null : `These nodes acknowledged no write: ${waiting.join(', ')}.`;
         return administration.unsettled() ?? unserved;
       }
       case 'core-settling':
@@ -85,18 +93,20 @@ export class Recovery<G extends Guarantee> {
         const owed = operations.attempts.entries().next().value;
         if (owed !== undefined) {
           const node = this.#world.nodes[owed[1].node]!;
-          return `${node.id} still owes an outcome for ticket ${owed[0]} (operation ${owed[1].operation.id})`;
+          return `Node "${node.id}" has not resolved ticket ${owed[0]} (operation ${owed[1].operation.id}).`;
         }
         return judge.unsettled();
       }
       case 'reading':
         return this.#outstanding === 0
           ? null
-          : `${this.#outstanding} reads at level ${clients.bestLevel} have no answer`;
+          : `${this.#outstanding} reads at level "${clients.bestLevel}" are unanswered.`;
       case 'sealing': {
         const open = live.filter((node) => !this.#sealed.has(node)).map((node) => node.id);
-        if (open.length > 0) return `${open.join(', ')} did not seal the epoch`;
-        return this.#world.now < this.#sealedAt + QUIET ? 'waiting whether anything comes after the seal' : null;
+        if (open.length > 0) return `These nodes did not seal the epoch: ${open.join(', ')}.`;
+        return this.#world.now < this.#sealedAt + QUIET
+          ? 'The simulator is still watching for deliveries after the seal.'
+          : null;
       }
       case 'faults':
       case 'done':
@@ -162,21 +172,22 @@ export class Recovery<G extends Guarantee> {
   }
 
   sealed(node: SimNode<G>, sealed: Sealed<G>): void {
-    this.#world.tell(() => `${node.id} seals its epoch at ${JSON.stringify(sealed.position)}`);
-    if (this.#phase !== 'sealing') violated('contract', `${node.id} sealed its epoch without a stop`);
-    if (this.#sealed.has(node)) violated('contract', `${node.id} sealed its epoch twice`);
+    this.#world.tell(() => `node ${node.id} seals its epoch at ${JSON.stringify(sealed.position)}`);
+    if (this.#phase !== 'sealing') violated('contract', `Node "${node.id}" sealed its epoch without a stop request.`);
+    if (this.#sealed.has(node)) violated('contract', `Node "${node.id}" sealed its epoch twice.`);
     this.#sealed.set(node, sealed);
     this.#sealedAt = this.#world.now;
   }
 
-  /** Nothing is decided in a sealed epoch. */
+  /** Checks that a node delivers nothing after it has sealed its epoch. */
   delivered(node: SimNode<G>): void {
-    if (this.#sealed.has(node)) violated('order', `${node.id} delivered after it had sealed its epoch`);
+    if (this.#sealed.has(node))
+      violated('order', `Node "${node.id}" delivered a decision after it had sealed its epoch.`);
   }
 
   /**
-   * All sealed the same sign, at the same place where the class has places, with the same state where there is one, and nobody lost
-   * what the epoch began with.
+   * Checks that all nodes sealed with the same stop sign and kept the transferred state. Where the guarantee requires
+   * it, their positions and states must also be equal.
    */
   #checkSeals(): void {
     for (const [node, { state }] of this.#sealed) this.#checkInheritance(node, state);
@@ -185,13 +196,13 @@ export class Recovery<G extends Guarantee> {
     for (const [node, sealed] of others) {
       const [firstNode, firstSealed] = first!;
       if (sealed.sign.nextEpoch !== 2 || !bytesEqual(sealed.sign.metadata, firstSealed.sign.metadata))
-        violated('agreement', `${node.id} and ${firstNode.id} sealed with different stop signs`);
+        violated('agreement', `Nodes "${node.id}" and "${firstNode.id}" sealed with different stop signs.`);
       if (HANDS_OVER_ONE_STATE.includes(guarantee) && !bytesEqual(sealed.state, firstSealed.state))
-        violated('agreement', `${node.id} and ${firstNode.id} hand over different states`);
+        violated('agreement', `Nodes "${node.id}" and "${firstNode.id}" sealed with different states.`);
       if (guarantee === 'total-order' && JSON.stringify(sealed.position) !== JSON.stringify(firstSealed.position))
         violated(
           'agreement',
-          `${node.id} sealed at ${JSON.stringify(sealed.position)}, ${firstNode.id} at ${JSON.stringify(firstSealed.position)}`,
+          `Node "${node.id}" sealed at ${JSON.stringify(sealed.position)}, but node "${firstNode.id}" at ${JSON.stringify(firstSealed.position)}.`,
         );
     }
   }
@@ -204,7 +215,7 @@ export class Recovery<G extends Guarantee> {
       if (kept === undefined || !bytesEqual(kept, values.at(-1)!))
         violated(
           'durability',
-          `${node.id} leaves another value under ${key} than the epoch began with, and nobody wrote it`,
+          `Node "${node.id}" lost or changed the transferred value of key "${key}", which no client wrote.`,
         );
     }
   }

@@ -8,18 +8,20 @@ import type { World } from './world.ts';
 
 type ScheduledKind = Exclude<FaultKind, 'loss' | 'duplicate' | 'reorder' | 'delay'>;
 
-/** Long enough for a flush and what waits for it. */
+/**
+ * The maximum time for which a targeted new leader keeps running. It is enough for a flush and the messages behind it.
+ */
 const MOMENT: Micros = 4000;
 
-/** Faults that begin at a time drawn beforehand and last a while. Each kind planned strikes at least once. */
+/** Injects the faults that have a start time and a duration. Each planned kind is scheduled at least once. */
 export class ScheduledFaults<G extends Guarantee> {
   readonly #world: World<G>;
   readonly #slow = new Map<SimNode<G>, number>();
   readonly #returning = new Map<SimNode<G>, { readonly random: Prng; readonly length: Micros }>();
   #stopped = false;
-  /** On whoever begins to lead; see `#curseLeaders`. */
+  /** Set while new leaders are being targeted. See `#loseNewLeaders`. */
   #curse: { readonly random: Prng; readonly spared: Set<string>; struck: boolean } | null = null;
-  /** Which partitions have cut a link. */
+  /** The partition kinds that have cut each link. */
   readonly #owners = new Map<number, Set<ScheduledKind>>();
 
   constructor(world: World<G>) {
@@ -42,7 +44,7 @@ export class ScheduledFaults<G extends Guarantee> {
     }
   }
 
-  /** Cuts what `cutHonest` asks for; the heal at the end of the fault phase mends it at the latest. */
+  /** Schedules the `cutHonest` partition. It heals at the end of the fault phase at the latest. */
   #cutHonest([from, until]: readonly [Micros, Micros]): void {
     const { honest, network } = this.#world;
     const halves = honestHalves(honest.map(({ id }) => id));
@@ -65,7 +67,7 @@ export class ScheduledFaults<G extends Guarantee> {
     return this.#slow.get(node) ?? 1;
   }
 
-  /** A partition counts once it has stopped a message. */
+  /** Counts a dropped message for the partitions that cut its link. A partition that drops nothing is not counted. */
   cutMessage(from: number, to: number): void {
     for (const owner of this.#owners.get(from * 256 + to) ?? []) this.#world.counts[owner]++;
   }
@@ -90,12 +92,13 @@ export class ScheduledFaults<G extends Guarantee> {
         this.#crash(kind, nodes, random, Math.ceil(length / 4));
         return;
       case 'absence':
-        // most of the fault phase away, so that the others have forgotten what this node lacks
+        // Keep the node down for at least half of the fault phase, so that the others compact the entries that it
+        // misses.
         this.#crash(kind, [node], random, Math.floor(this.#world.duration / 2));
         return;
       case 'pause':
         this.#world.counts.pause++;
-        this.#world.tell(() => `${node.id} pauses for ${length} us`);
+        this.#world.tell(() => `node ${node.id} pauses for ${length} us`);
         node.busyUntil = Math.max(node.busyUntil, this.#world.now + length);
         return;
       case 'clock-drift':
@@ -120,7 +123,10 @@ export class ScheduledFaults<G extends Guarantee> {
     }
   }
 
-  /** Half of the time whoever leads, where somebody does: trouble there is what protocols are made for. */
+  /**
+   * Picks the node for a fault. Half of the time it picks a leader, if there is one, because leader faults test the
+   * most.
+   */
   #victim(random: Prng): SimNode<G> {
     const any = random.pick(this.#world.nodes);
     if (!random.chance(1, 2)) return any;
@@ -134,7 +140,10 @@ export class ScheduledFaults<G extends Guarantee> {
     });
   }
 
-  /** Half of the crashes come after the victims' disks have stalled for a moment: those lose what was promised too early. */
+  /**
+   * Crashes nodes and restarts them later. Half of the time their disks stall first, which exposes acknowledgements
+   * that were sent before the data was durable.
+   */
   #crash(kind: 'crash' | 'power-cut' | 'absence', victims: readonly SimNode<G>[], random: Prng, length: Micros): void {
     const stall = random.chance(1, 2) ? random.between(2000, 60_000) : 0;
     if (stall > 0) for (const node of victims) this.#slow.set(node, random.between(20, 200));
@@ -153,11 +162,11 @@ export class ScheduledFaults<G extends Guarantee> {
     });
   }
 
-  /** The disk reported an error for a flush: the node stops at once, and comes back with what the disk then holds. */
+  /** Handles a failed fsync. The node stops immediately and later restarts with whatever reached the disk. */
   syncFailed(node: SimNode<G>): void {
     const { random, length } = this.#returning.get(node)!;
     this.#world.counts['sync-error']++;
-    this.#world.tell(() => `${node.id}'s disk reports an error; its driver stops it`);
+    this.#world.tell(() => `fsync fails on node ${node.id}, so its driver stops it`);
     this.#world.crash(node, random);
     node.downReasons++;
     this.#later(length, () => {
@@ -167,21 +176,21 @@ export class ScheduledFaults<G extends Guarantee> {
   }
 
   /**
-   * A record on the disk has changed. A driver notices when it reads the image, and never starts the node again: what a
-   * member has forgotten it may not vote on. Strikes only while the bound of the mechanism allows one more to be gone.
+   * Simulates a corrupt record. A driver detects it and never restarts the node, because a member that has lost state
+   * must not vote. The fault is injected only if the mechanism's fault bound allows losing this node.
    */
   #rot(node: SimNode<G>, random: Prng): void {
     const world = this.#world;
     if (!node.honest || !this.#mayLose(node)) return;
     world.counts['bit-rot']++;
-    world.tell(() => `a record on ${node.id}'s disk has rotted; its driver never starts it again`);
+    world.tell(() => `node ${node.id} has a corrupt record and is permanently lost`);
     world.crash(node, random);
     world.lose(node);
   }
 
   /**
-   * Whoever begins to lead from now on is lost as it does: some have heard of it, the others never will. Its successor, too, as far
-   * as the bound allows. If nobody begins before the faults end, it is `other` instead.
+   * From now on, permanently loses each new leader just after it takes over, as far as the fault bound allows. Only
+   * some peers receive its first messages. If no new leader appears before the faults end, `other` is lost instead.
    */
   #curseLeaders(other: SimNode<G>, random: Prng): void {
     const { honest, now, duration } = this.#world;
@@ -193,7 +202,7 @@ export class ScheduledFaults<G extends Guarantee> {
     });
   }
 
-  /** After every step, before its messages leave. */
+  /** Called after every step, before its messages are sent. */
   stepped(node: SimNode<G>): void {
     if (this.#curse === null || !node.honest || node.mechanism?.status().leader !== node.id) return;
     const { random, spared } = this.#curse;
@@ -217,12 +226,12 @@ export class ScheduledFaults<G extends Guarantee> {
   #drift(node: SimNode<G>, random: Prng, length: Micros): void {
     const ppm = random.between(-300_000, 300_000);
     this.#world.counts['clock-drift']++;
-    this.#world.tell(() => `${node.id}'s clock runs at ${(1 + ppm / 1_000_000).toFixed(3)}`);
+    this.#world.tell(() => `the clock of node ${node.id} runs at rate ${(1 + ppm / 1_000_000).toFixed(3)}`);
     node.clock.setRate(this.#world.now, ppm);
     this.#later(length, () => node.clock.setRate(this.#world.now, 0));
   }
 
-  /** What one node says travels slowly, or what is said on some links: others overtake it by far. */
+  /** Slows down one node's outgoing links or a random set of links, so that messages on other links overtake them. */
   #slowLinks(node: SimNode<G>, random: Prng, length: Micros): void {
     const { network, nodes, counts } = this.#world;
     const oneNode = random.chance(1, 2);
@@ -233,14 +242,16 @@ export class ScheduledFaults<G extends Guarantee> {
         .map((to) => [from, to] as const),
     );
     counts['slow-link']++;
-    this.#world.tell(() => `slow by ${extra} us: ${links.map(([from, to]) => `${from.id} to ${to.id}`).join(', ')}`);
+    this.#world.tell(
+      () => `links slow down by ${extra} us: ${links.map(([from, to]) => `${from.id} -> ${to.id}`).join(', ')}`,
+    );
     for (const [from, to] of links) network.slow(from.index, to.index, extra);
     this.#later(length, () => {
       for (const [from, to] of links) network.slow(from.index, to.index, 0);
     });
   }
 
-  /** The failure detector says something, true or not. */
+  /** Passes a random, possibly false, failure-detector report to a node. */
   #suspect(random: Prng): void {
     const [node, peer] = random.sample(this.#world.nodes, 2);
     if (node === undefined || peer === undefined) return;
@@ -252,7 +263,7 @@ export class ScheduledFaults<G extends Guarantee> {
     const cuts = this.#drawCuts(kind, victim, random);
     const { network, nodes } = this.#world;
     this.#world.tell(
-      () => `${kind}: ${cuts.map(([a, b]) => `${nodes[a]!.id} no longer reaches ${nodes[b]!.id}`).join('; ')}`,
+      () => `${kind}: ${cuts.map(([a, b]) => `node ${nodes[a]!.id} cannot reach node ${nodes[b]!.id}`).join('; ')}`,
     );
     for (const [from, to] of cuts) {
       network.cut(from, to);
@@ -271,7 +282,7 @@ export class ScheduledFaults<G extends Guarantee> {
     const cuts: [number, number][] = [];
     if (all.length < 2) return cuts;
     if (kind === 'partition-partial') {
-      // either one hub that everybody reaches while the others do not reach each other, or a chain
+      // The remaining links form either a star around one node or a chain.
       const chain = random.chance(1, 2);
       for (let i = 0; i < all.length; i++)
         for (let k = 0; k < all.length; k++) {

@@ -4,12 +4,12 @@ import { FAULT_KINDS, type FaultPlan, type SimulationOptions } from './options.t
 import { effectivePlan, execute } from './simulate.ts';
 import type { Violation } from './violation.ts';
 
-/** Runs that shrinking may cost. A failure is told soon rather than told best. */
+/** The maximum number of runs spent on shrinking. A prompt report matters more than a minimal one. */
 const MOST_RUNS = 48;
 
 /**
- * A smaller run in which the same check fails: fewer kinds of faults first, then fewer strikes, attackers, nodes, clients, keys
- * and operations, and a shorter fault phase. What cannot be taken away is what the failure needs.
+ * Searches for a smaller run in which the same check fails. It removes fault kinds first, then reduces attackers,
+ * injections, nodes, clients, keys, operations and the length of the fault phase.
  */
 export function shrink<G extends Guarantee>(options: SimulationOptions<G>, violation: Violation): SimulationOptions<G> {
   return new Shrinking({ ...options, faults: effectivePlan(options) }, violation.check).run();
@@ -53,7 +53,7 @@ class Shrinking<G extends Guarantee> {
     if (taken !== undefined) this.#try({ ...this.#smallest, faults });
   }
 
-  /** Without a core that comes back first, and with one attacker less at a time. */
+  /** Tries to remove the `core` option, and then one attacker at a time. */
   #plainer(): void {
     const { core, ...whole } = this.#smallest;
     if (core === true) this.#try(whole);
@@ -73,7 +73,7 @@ class Shrinking<G extends Guarantee> {
     }
   }
 
-  /** The smallest size first: whoever reads the story has fewer to follow. */
+  /** Tries cluster sizes from the smallest up, because a trace with fewer nodes is easier to read. */
   #fewerNodes(): void {
     const { nodes, attackers = [], plugin } = this.#smallest;
     if (nodes === undefined || attackers.length > 0) return;
@@ -94,10 +94,10 @@ class Shrinking<G extends Guarantee> {
     }
   }
 
-  /** Bisects for the first operation that is needed; failures that need few operations are the rule. */
+  /** Bisects for the smallest number of operations. Most failures need few, so it searches only up to 64. */
   #fewerOperations(): void {
     let [low, high] = [0, 64];
-    // the writes of the recovery alone may do
+    // The writes of the recovery phase alone may be enough.
     if (!this.#withOperations(high) || this.#withOperations(0)) return;
     while (high - low > 1) {
       const middle = (low + high) >> 1;

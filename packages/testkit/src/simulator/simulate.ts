@@ -13,8 +13,10 @@ import { ViolationError, withoutChecks, type Violation } from './violation.ts';
 import { World } from './world.ts';
 
 /**
- * One run of a real plugin in a simulated cluster, from one seed. Throws HS-2102 with a story when a promise was broken,
- * HS-2103 when a fault of an explicit plan never happened, HS-2104 for options that cannot be run.
+ * Runs a plugin in a simulated cluster. The options and the seed determine the run completely.
+ * @throws HS-2102 on a violation. The message contains a shrunk execution trace and a replay command.
+ * @throws HS-2103 if a fault in an explicit plan never occurred.
+ * @throws HS-2104 if the options are invalid.
  */
 export function simulate<G extends Guarantee>(options: SimulationOptions<G>): SimulationReport {
   const report = runSimulation(options);
@@ -26,17 +28,20 @@ export function simulate<G extends Guarantee>(options: SimulationOptions<G>): Si
   if (idle.length > 0)
     throw new HyperSyncError(
       codes.simulationInconclusive,
-      `seed ${options.seed}: ${idle.join(', ')} never happened, so passing means nothing`,
+      `The run with seed ${options.seed} is inconclusive, because these planned faults never occurred: ${idle.join(', ')}.`,
     );
   return report;
 }
 
-/** The same without throwing on a violation: it is in the report. For tests that expect one, and for searches. */
+/**
+ * Like `simulate`, but returns a violation in the report and does not check that the planned faults occurred. Use it
+ * for searches and for tests that expect a violation.
+ */
 export function runSimulation<G extends Guarantee>(options: SimulationOptions<G>): SimulationReport {
   return execute(options, false).report;
 }
 
-/** Runs a world, and keeps the trace's story when it is wanted. */
+/** Runs a simulation. If `verbose` is true, the trace also records a readable line per event. */
 export function execute<G extends Guarantee>(
   options: SimulationOptions<G>,
   telling: boolean,
@@ -46,7 +51,7 @@ export function execute<G extends Guarantee>(
   if (problems.length > 0)
     throw new HyperSyncError(
       codes.invalidSimulationOptions,
-      `${options.plugin.descriptor.id} refuses the configuration: ${JSON.stringify(problems)}`,
+      `Mechanism "${options.plugin.descriptor.id}" rejects the configuration: ${JSON.stringify(problems)}`,
     );
   const world = new World(options, telling);
   return withoutChecks(options.ignore ?? [], (overlooked) => {
@@ -92,8 +97,8 @@ function reportOf<G extends Guarantee>(
 }
 
 /**
- * Kinds that were planned and did not happen. A swarm's plan is drawn, and one fault may hide another there (a cut between
- * nodes that are down stops nothing), so a swarm is judged over many seeds: see `mechanismCompliance`.
+ * Returns the kinds in an explicit plan that never occurred. In a swarm plan, one fault can mask another, such as a
+ * partition between crashed nodes, so `mechanismCompliance` checks swarm coverage over many seeds instead.
  */
 export function unusedFaults<G extends Guarantee>(
   options: SimulationOptions<G>,
@@ -104,7 +109,7 @@ export function unusedFaults<G extends Guarantee>(
   return FAULT_KINDS.filter((kind) => (faults[kind] ?? 0) > 0 && report.faults[kind] === 0);
 }
 
-/** What `swarm` and `none` stand for with this seed. */
+/** Returns the explicit plan that the `faults` option stands for with this seed. */
 export function effectivePlan<G extends Guarantee>(options: SimulationOptions<G>): FaultPlan {
   return new World(options, false).plan;
 }

@@ -8,7 +8,10 @@ export interface StoryLine {
   readonly text: string;
 }
 
-/** Hashes all events of a run, in chunks since a hash call costs more than an event; keeps the story only when asked. */
+/**
+ * Hashes all events of a run, and optionally records them as readable lines. Events are hashed in chunks, because a
+ * hash call costs more than simulating an event.
+ */
 export class Trace {
   readonly #hash: Hash = createHash('sha256');
   readonly #chunk = new Uint8Array(CHUNK);
@@ -20,7 +23,7 @@ export class Trace {
     this.#story = telling ? [] : null;
   }
 
-  /** True when the story is wanted; callers build their sentence only then. */
+  /** True if readable lines are recorded. Callers format a line only in that case. */
   get telling(): boolean {
     return this.#story !== null;
   }

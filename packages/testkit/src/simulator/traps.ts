@@ -21,8 +21,9 @@ const NAMES: readonly Name[] = [
 ];
 
 /**
- * Runs `body` (synchronous) with every source of time and randomness replaced by a trap: a mechanism that looks at a clock
- * of its own is not deterministic, whatever its trace says today. `check` reports a trap that was sprung and then caught.
+ * Runs the synchronous function `body` with the global sources of time and randomness replaced by functions that throw.
+ * A mechanism that uses one is not deterministic, even if its traces happen to match. `check` reports a use whose
+ * exception the mechanism caught.
  */
 export function withTraps<T>(body: (check: () => void) => T): T {
   const kept = new Map<string, PropertyDescriptor>();
@@ -31,7 +32,10 @@ export function withTraps<T>(body: (check: () => void) => T): T {
   const trap = (name: string) =>
     function (): never {
       sprung = name;
-      throw new ViolationError('contract', `the mechanism used ${name}; time and randomness come in as inputs`);
+      throw new ViolationError(
+        'contract',
+        `The mechanism used ${name}. It must get time and randomness from its driver.`,
+      );
     };
   for (const name of NAMES) {
     kept.set(name, Object.getOwnPropertyDescriptor(globalThis, name)!);
@@ -41,7 +45,8 @@ export function withTraps<T>(body: (check: () => void) => T): T {
   }
   Math.random = trap('Math.random');
   const check = () => {
-    if (sprung !== null) violated('contract', `the mechanism used ${sprung}; time and randomness come in as inputs`);
+    if (sprung !== null)
+      violated('contract', `The mechanism used ${sprung}. It must get time and randomness from its driver.`);
   };
   try {
     return body(check);

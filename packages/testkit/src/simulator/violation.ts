@@ -1,32 +1,33 @@
 import type { Micros } from '@hypersync/interface';
 
-/** What was broken, in words that tests can tell apart. */
+/** The kinds of violation that the simulator and the explorer report. */
 export const VIOLATION_KINDS = [
-  'contract', // threw, bad tokens, bad deadlines, clock or randomness of its own
-  'ticket', // not exactly one outcome
-  'agreement', // two honest nodes differ where they must not
-  'order', // a gap, a repetition, or an effect before its cause
-  'validity', // something was delivered that nobody proposed
-  'durability', // an acknowledged write is gone
-  'causality', // a session reads or writes without what it had seen before
+  'contract', // An exception, an invalid token or deadline, or use of global time or randomness.
+  'ticket', // A request did not get exactly one correct outcome.
+  'agreement', // Two honest nodes disagree.
+  'order', // A gap, a duplicate, or an effect before its cause.
+  'validity', // A value was delivered that no client proposed.
+  'durability', // An acknowledged write was lost.
+  'causality', // A session missed a write in its causal past.
   'linearizability',
-  'convergence', // replicas that saw the same differ
-  'accountability', // an honest node was framed
-  'liveness', // no recovery within the bound
-  'invariant', // one of the mechanism's own rules
+  'convergence', // Replicas with the same updates have different states.
+  'accountability', // An honest node was accused with provable evidence.
+  'liveness', // The cluster did not recover in time.
+  'invariant', // One of the mechanism's own invariants failed.
 ] as const;
 export type ViolationKind = (typeof VIOLATION_KINDS)[number];
 
+/** A failed check. */
 export interface Violation {
   readonly kind: ViolationKind;
-  /** The check that found it: the kind, or `invariant: <name>`. What `ignore` takes. */
+  /** The check that failed: the kind, or `invariant: <name>`. `SimulationOptions.ignore` takes these names. */
   readonly check: string;
   readonly message: string;
-  /** Virtual time of the discovery. */
+  /** The virtual time at which the violation was detected, in microseconds. */
   readonly at: Micros;
 }
 
-/** Thrown inside a run; never leaves this room. */
+/** Aborts a run. The simulator and the explorer catch it and return it in their reports. */
 export class ViolationError extends Error {
   readonly kind: ViolationKind;
   readonly check: string;
@@ -38,15 +39,15 @@ export class ViolationError extends Error {
   }
 }
 
-/** Per check, how often it would have ended the run if it had not been switched off. */
+/** The number of suppressed violations for each disabled check. */
 export type OverlookedCounts = Record<string, number>;
 
-/** Checks that the run going on does without. A run is synchronous, so one is enough. */
+/** The checks that are disabled in the current run. Runs are synchronous, so module-level state is safe. */
 let switchedOff: ReadonlySet<string> = new Set();
 
 let overlooked: OverlookedCounts = {};
 
-/** Runs `body` with some checks switched off, to see what the others would miss. */
+/** Runs `body` with the given checks disabled, and passes it the counts of suppressed violations. */
 export function withoutChecks<T>(checks: readonly string[], body: (overlooked: OverlookedCounts) => T): T {
   const before = [switchedOff, overlooked] as const;
   switchedOff = new Set(checks);
@@ -59,7 +60,10 @@ export function withoutChecks<T>(checks: readonly string[], body: (overlooked: O
   }
 }
 
-/** Ends the run, unless the check is switched off: then it returns, and the caller goes on as well as it can. */
+/**
+ * Reports a violation by throwing. If the check is disabled, it counts the violation and returns, and the caller
+ * continues.
+ */
 export function violated(kind: ViolationKind, message: string, check: string = kind): void {
   if (!switchedOff.has(check) && !switchedOff.has(kind)) throw new ViolationError(kind, message, check);
   overlooked[check] = (overlooked[check] ?? 0) + 1;

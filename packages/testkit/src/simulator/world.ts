@@ -21,13 +21,15 @@ import { ScheduledFaults } from './scheduled-faults.ts';
 import { Trace } from './trace.ts';
 import { violated } from './violation.ts';
 
-/** Streams of randomness, apart from each other, so that a change in one place does not stir the others. */
+/** Independent random streams, so that a change in one component does not affect the random choices of the others. */
 const STREAM = { roles: 1, network: 2, node: 3, driver: 4, application: 5, clients: 6, crypto: 7 } as const;
 
-/** More than any honest run needs; a mechanism that floods is stopped instead of hanging the test. */
+/** The default event limit. It exceeds any correct run, and stops a flooding mechanism from hanging the test. */
 const MOST_EVENTS = 20_000_000;
 
-/** Everything inside one run. `now` is true time, microseconds since the start; nobody inside can see it. */
+/**
+ * The complete state of one run. `now` is the true time in microseconds since the start, which mechanisms cannot read.
+ */
 export class World<G extends Guarantee = Guarantee> implements JudgedWorld<G> {
   readonly options: SimulationOptions<G>;
   readonly duration: Micros;
@@ -49,13 +51,13 @@ export class World<G extends Guarantee = Guarantee> implements JudgedWorld<G> {
   readonly administration: Administration<G>;
   readonly scheduled: ScheduledFaults<G>;
   readonly recovery: Recovery<G>;
-  /** The application's randomness (what it kept in a crash). */
+  /** The application's random stream, which decides how much applied state survives a crash. */
   readonly random: Prng;
   now: Micros = 0;
   events = 0;
   healed = false;
   readonly lost = new Set<SimNode<G>>();
-  /** The largest weight that may be faulty within the declared bounds of safety and liveness. */
+  /** The largest faulty weight within the declared safety and liveness bounds. */
   readonly toleratedWeight: number;
   #live: readonly SimNode<G>[];
   done = false;
@@ -105,25 +107,25 @@ export class World<G extends Guarantee = Guarantee> implements JudgedWorld<G> {
     });
   }
 
-  /** What an attacker may ask for, where the class's usual operation would be refused. */
+  /** Generates an attacker's proposal for approximate agreement, where the default operation would be rejected. */
   readonly #wish = (random: Prng): Op<G> | null => {
     if (this.space === null) return null;
     return { kind: 'input', value: this.space.hostile(random) } as Op as Op<G>;
   };
 
-  /** Honest nodes that are still there: not lost for good, and not outside the core that recovers first. */
+  /** The honest nodes, except those that are permanently lost or kept down while the core recovers. */
   get live(): readonly SimNode<G>[] {
     return this.#live;
   }
 
-  /** Never comes back. */
+  /** Marks a node as permanently lost. */
   lose(node: SimNode<G>): void {
     this.lost.add(node);
     node.downReasons = Number.POSITIVE_INFINITY;
     this.#live = this.#live.filter((one) => one !== node);
   }
 
-  /** Attackers, and what is lost for good. */
+  /** Returns the total weight of attackers and permanently lost nodes. */
   faultyWeight(): number {
     return this.nodes.reduce((sum, node) => sum + (node.honest && !this.lost.has(node) ? 0 : node.weight), 0);
   }
@@ -136,7 +138,10 @@ export class World<G extends Guarantee = Guarantee> implements JudgedWorld<G> {
     return this.#byId.get(id);
   }
 
-  /** Runs until recovery is complete; throws a ViolationError at the first broken promise. */
+  /**
+   * Runs until recovery is complete.
+   * @throws ViolationError at the first violation.
+   */
   run(checkTraps: () => void): void {
     for (const node of this.nodes) this.at(this.#restarts.nextInt(2000), () => this.start(node));
     this.at(3000, () => this.clients.begin());
@@ -149,7 +154,7 @@ export class World<G extends Guarantee = Guarantee> implements JudgedWorld<G> {
       if (event === null) return;
       this.now = event.time;
       if (++this.events > most) {
-        violated('liveness', `more than ${most} events; the mechanism floods`);
+        violated('liveness', `The run exceeded ${most} events. The mechanism is probably flooding the network.`);
         return;
       }
       this.trace.record(event.time, event.kind, event.node & 0xff, event.extra);
@@ -183,25 +188,28 @@ export class World<G extends Guarantee = Guarantee> implements JudgedWorld<G> {
     }
   }
 
-  /** Something rare, at true time `time`. */
+  /** Schedules a callback at simulation time `time`. Frequent events use the dedicated event kinds instead. */
   at(time: Micros, call: () => void): void {
     this.queue.push(Math.max(time, this.now), EVENT.call, 255, 0, 0, null, call);
   }
 
-  /** Starts a node from its durable image, as a driver does after a crash. */
+  /** Starts a node from its durable state, unless it is running or a fault keeps it down. */
   start(node: SimNode<G>): void {
     if (node.up || node.downReasons > 0) return;
     node.incarnation++;
     this.driver.create(node, this.members, this.#restarts.nextU32());
   }
 
-  /** SIGKILL or power loss: memory, gated messages and an unlucky suffix of the un-synced writes are gone. */
+  /**
+   * Simulates SIGKILL or a power loss. The node loses its memory, its unsent messages and a random suffix of its
+   * unflushed writes.
+   */
   crash(node: SimNode<G>, random: Prng): void {
     if (!node.up) return;
     const pending = node.disk.pending.length;
     const survivors = random.chance(1, 2) ? 0 : random.nextInt(pending + 1);
     if (survivors < pending) this.counts['lost-writes']++;
-    this.tell(() => `${node.id} crashes, losing ${pending - survivors} of ${pending} unflushed batches`);
+    this.tell(() => `node ${node.id} crashes, losing ${pending - survivors} of ${pending} unflushed batches`);
     node.disk.crash(survivors);
     node.forget();
     if (node.honest) this.judge.crashed(node);
@@ -216,7 +224,8 @@ export class World<G extends Guarantee = Guarantee> implements JudgedWorld<G> {
     this.scheduled.stop();
     this.network.heal();
     const outside = this.options.core === true ? this.#drawOutside() : [];
-    if (outside.length > 0) this.tell(() => `${outside.map((node) => node.id).join(', ')} stay away at first`);
+    if (outside.length > 0)
+      this.tell(() => `nodes kept down until the core recovers: ${outside.map((node) => node.id).join(', ')}`);
     this.#live = this.#live.filter((node) => !outside.includes(node));
     for (const node of this.nodes) {
       node.syncFails = false;
@@ -227,7 +236,7 @@ export class World<G extends Guarantee = Guarantee> implements JudgedWorld<G> {
     this.recovery.begin(outside);
   }
 
-  /** Those who were outside the core return. */
+  /** Restarts the nodes that were kept down while the core recovered. */
   reunite(outside: readonly SimNode<G>[]): void {
     for (const node of outside) this.#comeBack(node);
     this.#live = this.honest.filter((node) => !this.lost.has(node));
@@ -242,7 +251,7 @@ export class World<G extends Guarantee = Guarantee> implements JudgedWorld<G> {
     this.driver.scheduleWake(node);
   }
 
-  /** Honest nodes whose absence the mechanism must bear beside those that are faulty or lost already. */
+  /** Picks honest nodes to keep down, within the fault tolerance that attackers and lost nodes leave. */
   #drawOutside(): SimNode<G>[] {
     const most = this.toleratedWeight - this.faultyWeight();
     let left = most > 0 ? this.#restarts.between(1, most) : 0;
@@ -253,7 +262,7 @@ export class World<G extends Guarantee = Guarantee> implements JudgedWorld<G> {
     });
   }
 
-  /** The true wall clock is `now` after an arbitrary start; each node knows it with a bounded error. */
+  /** Returns a node's `clock` input: an interval that contains the true wall-clock time, with a per-node offset. */
   wallClock(node: SimNode<G>): Input<G> {
     const bound = this.options.clockError ?? 5000;
     const middle = 1_700_000_000_000_000 + this.now + Math.floor((bound * ((node.index % 3) - 1)) / 2);
@@ -272,7 +281,7 @@ export class World<G extends Guarantee = Guarantee> implements JudgedWorld<G> {
     if (this.trace.telling) this.trace.tell(this.now, sentence());
   }
 
-  /** SHA-256 over all events and the final states. */
+  /** Returns a SHA-256 hash of all events and the nodes' final fingerprints. */
   digest(): string {
     const hash = createHash('sha256').update(this.trace.digest());
     for (const node of this.nodes) hash.update(node.mechanism?.fingerprint() ?? new Uint8Array(0));
@@ -285,22 +294,28 @@ function planOf(options: SimulationOptions): FaultPlan {
   return options.faults === undefined || options.faults === 'swarm' ? swarmPlan(options.seed) : options.faults;
 }
 
-/** The largest whole weight w with w * denominator < numerator * total, for safety and liveness both. */
+/** Returns the largest integer weight w with w * denominator < numerator * total, for both safety and liveness. */
 export function toleratedWeight({ safety, liveness }: FaultBounds, members: readonly Member[]): number {
   const total = members.reduce((sum, member) => sum + member.weight, 0);
   const most = [safety, liveness].map(({ numerator, denominator }) => Math.ceil((numerator * total) / denominator) - 1);
   return Math.max(0, Math.min(...most));
 }
 
-/** Sorted by id, as a mechanism expects them. */
+/** Returns the members sorted by id, as mechanisms expect. */
 function membersOf(options: SimulationOptions): readonly Member[] {
   const { nodes, members, attackers = [] } = options;
   if ((nodes === undefined) === (members === undefined))
-    throw new HyperSyncError(codes.invalidSimulationOptions, 'give either nodes or members to the simulation');
+    throw new HyperSyncError(
+      codes.invalidSimulationOptions,
+      'A simulation requires exactly one of the options "nodes" and "members".',
+    );
   const all = members ?? Array.from({ length: nodes! }, (_, i) => ({ id: `n${i + 1}`, weight: 1 }));
   if (all.length < 1 || all.length > 200)
-    throw new HyperSyncError(codes.invalidSimulationOptions, `a simulation has 1 to 200 nodes, not ${all.length}`);
+    throw new HyperSyncError(
+      codes.invalidSimulationOptions,
+      `A simulation must have 1 to 200 nodes, not ${all.length}.`,
+    );
   if (attackers.length >= all.length)
-    throw new HyperSyncError(codes.invalidSimulationOptions, 'at least one node must be honest');
+    throw new HyperSyncError(codes.invalidSimulationOptions, 'A simulation must have at least one honest node.');
   return new WeightTable(all).members;
 }

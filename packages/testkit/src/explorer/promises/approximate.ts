@@ -16,15 +16,18 @@ interface Output {
   readonly bytes: string;
 }
 
-/** For sums of rounding errors in the distances, as in the simulator's judge. */
+/** Tolerance for rounding errors in distances, as in the simulator's oracle. */
 const SLACK = 1 + 1e-9;
 
-/** Outputs of one agreement lie within epsilon of each other and where the readings allow; a node never goes back. */
+/**
+ * Checks approximate agreement. The outputs of one agreement are within epsilon of each other and valid for the inputs,
+ * and a node never returns to an earlier agreement.
+ */
 export class ApproximatePromises implements Promises<G> {
   readonly #space: ApproximateSpace;
   readonly #nodes: number;
   #outputs: readonly Output[] = [];
-  /** By node, all that its client has given in. */
+  /** The inputs proposed at each node, by node index. */
   #readings = new Map<number, readonly Vector[]>();
   #stops = new Set<Ticket>();
   #asked = 0;
@@ -41,7 +44,7 @@ export class ApproximatePromises implements Promises<G> {
     return { t: 'propose', ticket: n, op: { kind: 'input', value }, session: index + 1, sequence: n };
   }
 
-  /** The same for every n-th request of a path, and none that must be refused. */
+  /** Returns a valid input that depends only on the request number `n`. */
   #reading(n: number): Vector {
     const random = new Prng(n);
     let reading = this.#space.draw(random);
@@ -69,11 +72,12 @@ export class ApproximatePromises implements Promises<G> {
 
   #delivered(node: NodeId, { position: { round }, value }: Decision<G>): void {
     const vector = vectorOf(value);
-    if (vector === null) return violated('validity', `${node} put out 0x${toHex(value)}, which is no vector`);
+    if (vector === null)
+      return violated('validity', `Node "${node}" delivered 0x${toHex(value)}, which is not a valid vector.`);
     const output = { node, round, vector, bytes: toHex(value) };
     for (const other of this.#outputs) {
       if (other.node === node && other.round > round)
-        violated('order', `${node} delivered agreement ${round} after ${other.round}`);
+        violated('order', `Node "${node}" delivered agreement ${round} after ${other.round}.`);
       if (other.round === round) this.#compare(output, other);
     }
     const inputs = Array.from({ length: this.#nodes }, (_, i) => [
@@ -81,7 +85,8 @@ export class ApproximatePromises implements Promises<G> {
       ...(this.#readings.get(i) ?? []),
     ]);
     const problem = this.#space.validityProblem(inputs, vector, 0);
-    if (problem !== null) violated('validity', `${node} in agreement ${round}: ${problem}`);
+    if (problem !== null)
+      violated('validity', `Node "${node}" delivered an invalid output in agreement ${round}: ${problem}`);
     this.#outputs = [...this.#outputs.filter((other) => other.node !== node || other.round !== round), output];
   }
 
@@ -90,13 +95,16 @@ export class ApproximatePromises implements Promises<G> {
     const apart = this.#space.distance(output.vector, other.vector);
     const close = same ? output.bytes === other.bytes : apart <= this.#space.epsilon * SLACK;
     if (close) return;
-    const [here, there] = [output, other].map(({ node, vector }) => `${node} has [${vector.join(', ')}]`);
-    violated('agreement', `agreement ${output.round}: ${here}, ${there}, ${apart} apart`);
+    const [here, there] = [output, other].map(({ node, vector }) => `node "${node}" has [${vector.join(', ')}]`);
+    violated('agreement', `In agreement ${output.round}, ${here} and ${there}, which are ${apart} apart.`);
   }
 
   #committed(node: NodeId, ticket: Ticket, round: number): void {
     if (!this.#outputs.some((output) => output.node === node && output.round === round))
-      violated('ticket', `${node} acknowledged reading ${ticket} in agreement ${round}, which it had not delivered`);
+      violated(
+        'ticket',
+        `Node "${node}" acknowledged input ${ticket} in agreement ${round}, which it had not delivered.`,
+      );
   }
 
   clone(): ApproximatePromises {

@@ -10,23 +10,26 @@ interface Event {
   readonly ticket: Ticket;
   readonly author: NodeId;
   readonly counter: number;
-  /** What its client had seen; for a blind write, what the mechanism says. */
+  /**
+   * The events that this write replaces: the client's context, or for a blind write, the one the mechanism reported.
+   */
   readonly replaces: VersionVector;
 }
 
 /**
- * One key. No event before its causes or before its author's previous one, once per incarnation, one value per dot; reads show what
- * no other write has seen. Clients write with what their last read has shown them.
+ * Checks causal consistency on one key. An event is delivered after its causes and its author's previous event, and
+ * once per incarnation. Each dot has one value. A read returns exactly the writes that no other write has replaced.
+ * Clients write with the context of their last read.
  */
 export class CausalPromises implements Promises<G> {
   #events = new Map<string, Event>();
-  /** What each node has delivered, ever; and since its last start. */
+  /** What each node has delivered in total (`#seen`) and since its last start (`#current`). */
   #seen = new Map<NodeId, VersionVector>();
   #current = new Map<NodeId, readonly string[]>();
-  /** By client, and by proposal. */
+  /** The context of each client's last read (`#shown`) and of each proposal (`#contexts`). */
   #shown = new Map<number, VersionVector>();
   #contexts = new Map<Ticket, VersionVector | null>();
-  /** Open reads, with their clients. */
+  /** The client that issued each read. */
   #reads = new Map<Ticket, number>();
   #asked = 0;
 
@@ -60,12 +63,16 @@ export class CausalPromises implements Promises<G> {
     const ticket = value[0]!;
     const known = this.#events.get(name);
     if (known !== undefined && known.ticket !== ticket)
-      violated('agreement', `${node} has proposal ${ticket} at ${name}, which is ${known.ticket} elsewhere`);
+      violated(
+        'agreement',
+        `Node "${node}" delivered proposal ${ticket} as event ${name}, which is proposal ${known.ticket} elsewhere.`,
+      );
     const seen = this.#seen.get(node) ?? {};
     const current = this.#current.get(node) ?? [];
-    if (current.includes(name)) violated('order', `${node} delivered ${name} twice`);
+    if (current.includes(name)) violated('order', `Node "${node}" delivered event ${name} twice.`);
     for (const [author, counter] of Object.entries({ ...context, [dot.node]: dot.counter - 1 }))
-      if (counter > (seen[author] ?? 0)) violated('order', `${node} delivered ${name} before ${author}:${counter}`);
+      if (counter > (seen[author] ?? 0))
+        violated('order', `Node "${node}" delivered event ${name} before ${author}:${counter}.`);
     const replaces = this.#contexts.get(ticket) ?? context;
     this.#events.set(name, { ticket, author: dot.node, counter: dot.counter, replaces });
     this.#seen.set(node, { ...seen, [dot.node]: Math.max(dot.counter, seen[dot.node] ?? 0) });
@@ -83,11 +90,14 @@ export class CausalPromises implements Promises<G> {
     for (const event of here) {
       const isRead = values.includes(event.ticket);
       if (isRead && here.some((later) => replaces(later, event)))
-        violated('convergence', `${node} read proposal ${event.ticket}, which another one had replaced there`);
+        violated(
+          'convergence',
+          `Node "${node}" read proposal ${event.ticket} after delivering a write that replaced it.`,
+        );
       if (!isRead && ![...this.#events.values()].some((later) => replaces(later, event)))
         violated(
           'causality',
-          `${node} read [${values.join()}] without proposal ${event.ticket}, which nobody replaced`,
+          `Node "${node}" read [${values.join()}] without proposal ${event.ticket}, which no write has replaced.`,
         );
     }
   }

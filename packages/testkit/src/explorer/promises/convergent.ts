@@ -6,19 +6,22 @@ import { SIGN, sorted, type Promises } from './promises.ts';
 
 type G = 'convergent';
 
-/** Strong eventual consistency: nodes that hold the same updates are in the same state; what is published comes once per incarnation. */
+/**
+ * Checks strong eventual consistency. Nodes with the same updates have the same state, and a published value is
+ * delivered at most once per incarnation.
+ */
 export class ConvergentPromises implements Promises<G> {
   readonly #draw: (n: number) => ConvergentOp;
-  /** Values that were published, in hex, and those that each node has delivered since its last start. */
+  /** The published values, in hex, and those that each node has delivered since its last start. */
   #published = new Set<string>();
   #delivered = new Map<NodeId, readonly string[]>();
-  /** What was read, by the state it was read from. */
+  /** The result of the first read from each state. */
   #answers = new Map<string, string>();
   #reads = new Set<Ticket>();
   #asked = 0;
   #proposals = 0;
 
-  /** `draw`: the n-th proposal of a path. */
+  /** @param draw Returns the n-th proposal on a path. */
   constructor(draw: (n: number) => ConvergentOp) {
     this.#draw = draw;
   }
@@ -43,9 +46,9 @@ export class ConvergentPromises implements Promises<G> {
   judge(node: NodeId, applied: number, effects: Effects<G>): number {
     for (const { value } of effects.deliver) {
       const name = toHex(value);
-      if (!this.#published.has(name)) continue; // what became of a key, which may be the same again
+      if (!this.#published.has(name)) continue; // A key update, which may legitimately repeat.
       const delivered = this.#delivered.get(node) ?? [];
-      if (delivered.includes(name)) violated('order', `${node} delivered ${name} twice`);
+      if (delivered.includes(name)) violated('order', `Node "${node}" delivered value ${name} twice.`);
       this.#delivered.set(node, [...delivered, name]);
     }
     for (const { ticket, outcome } of effects.resolve) {
@@ -53,7 +56,11 @@ export class ConvergentPromises implements Promises<G> {
       const answer = outcome.values.map((value) => toHex(value)).join();
       const state = `${frontierText(outcome.position)} ${outcome.position.root}`;
       const known = this.#answers.get(state) ?? answer;
-      if (known !== answer) violated('convergence', `${node} read [${answer}] where [${known}] was read, at ${state}`);
+      if (known !== answer)
+        violated(
+          'convergence',
+          `Node "${node}" read [${answer}], but an earlier read of the same state ${state} returned [${known}].`,
+        );
       this.#answers.set(state, answer);
     }
     return applied;
@@ -66,7 +73,10 @@ export class ConvergentPromises implements Promises<G> {
       const frontier = frontierText(position);
       const other = roots.get(frontier);
       if (other !== undefined && other.root !== root)
-        violated('convergence', `${node} and ${other.node} hold the same updates ${frontier} and differ`);
+        violated(
+          'convergence',
+          `Nodes "${node}" and "${other.node}" hold the same updates ${frontier} but have different states.`,
+        );
       roots.set(frontier, { node, root });
     }
   }
@@ -91,10 +101,13 @@ export class ConvergentPromises implements Promises<G> {
   }
 }
 
-/** Where the operations of a path meet. */
+/** All operations use one key, so that they conflict. */
 const KEY = 'x';
 
-/** Kind after kind of what the mechanism has. `mutate`: the one mutation that all of them know, see `ConvergentOp`. */
+/**
+ * Returns the n-th default operation, cycling through `kinds`. For `mutate`, it uses the one mutation that every
+ * mechanism supports (see `ConvergentOp`).
+ */
 export function convergentOp(kinds: readonly OpKind<G>[], n: number): ConvergentOp {
   const kind = kinds[(n - 1) % kinds.length]!;
   const value = Uint8Array.of(n);

@@ -10,7 +10,7 @@ import { RegisterPromises } from './register.ts';
 
 export type { Promises } from './promises.ts';
 
-/** What the mechanism's class promises, with nothing asked yet. */
+/** Creates the oracle for the mechanism's guarantee, in its initial state. */
 export function promisesOf({ plugin, operations, space, config = {}, nodes }: ExploreOptions): Promises {
   const { guarantee, operations: offered } = plugin.descriptor;
   switch (guarantee) {
@@ -28,7 +28,7 @@ export function promisesOf({ plugin, operations, space, config = {}, nodes }: Ex
       if (space === undefined)
         throw new HyperSyncError(
           codes.invalidSimulationOptions,
-          'approximate agreement is judged in a space: give one to the explorer',
+          'Exploring approximate agreement requires the "space" option.',
         );
       return new ApproximatePromises(space(config, nodes), nodes);
   }

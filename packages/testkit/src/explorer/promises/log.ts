@@ -4,15 +4,18 @@ import { SIGN, sorted, type Promises } from './promises.ts';
 
 type G = 'total-order';
 
-/** One log for all; what was acknowledged at an index stays there; nothing comes after the end of the epoch. */
+/**
+ * Checks total order. All nodes deliver the same log, an acknowledged operation stays at its index, and nothing is
+ * delivered after the end of the epoch.
+ */
 export class LogPromises implements Promises<G> {
-  /** Tickets of what was delivered, and of what was acknowledged, by index. */
+  /** The ticket that was delivered at each index, and the ticket that was acknowledged at each index. */
   #log: Ticket[] = [];
   #promised = new Map<number, Ticket>();
-  /** Tickets of reads, with the least index that their answers must have. */
+  /** The minimum index that each read must return. */
   #reads = new Map<Ticket, number>();
   #stops = new Set<Ticket>();
-  /** Number of decisions in the epoch, once somebody sealed it. */
+  /** The number of decisions in the epoch, once a node has sealed it. */
   #end: number | null = null;
   #asked = 0;
 
@@ -37,7 +40,8 @@ export class LogPromises implements Promises<G> {
   judge(node: NodeId, applied: number, effects: Effects<G>): number {
     let last = applied;
     for (const { position, sequence } of effects.deliver) {
-      if (position.index !== last + 1) violated('order', `${node} delivered index ${position.index} after ${last}`);
+      if (position.index !== last + 1)
+        violated('order', `Node "${node}" delivered index ${position.index} after ${last}.`);
       last = position.index;
       this.#delivered(node, last, sequence);
     }
@@ -49,30 +53,45 @@ export class LogPromises implements Promises<G> {
   #delivered(node: NodeId, index: number, ticket: Ticket): void {
     const known = this.#log[index - 1];
     if (known !== undefined && known !== ticket)
-      violated('agreement', `${node} delivered proposal ${ticket} at index ${index}, others have ${known}`);
+      violated(
+        'agreement',
+        `Node "${node}" delivered proposal ${ticket} at index ${index}, where proposal ${known} was delivered before.`,
+      );
     const promised = this.#promised.get(index);
     if (promised !== undefined && promised !== ticket)
-      violated('durability', `index ${index} was acknowledged for proposal ${promised}, ${node} delivered ${ticket}`);
+      violated(
+        'durability',
+        `Index ${index} was acknowledged for proposal ${promised}, but node "${node}" delivered proposal ${ticket}.`,
+      );
     if (this.#end !== null && index > this.#end)
-      violated('order', `${node} delivered index ${index} of an epoch that ended with ${this.#end}`);
+      violated('order', `Node "${node}" delivered index ${index} in an epoch that ended at index ${this.#end}.`);
     this.#log[index - 1] = ticket;
   }
 
   #resolved(node: NodeId, ticket: Ticket, outcome: Outcome<G>): void {
     const least = this.#reads.get(ticket);
     if (least !== undefined && outcome.kind === 'values' && outcome.position.index < least)
-      violated('linearizability', `${node} read at index ${outcome.position.index}, ${least} was acknowledged before`);
+      violated(
+        'linearizability',
+        `Node "${node}" read at index ${outcome.position.index}, but index ${least} was acknowledged before the read began.`,
+      );
     if (outcome.kind !== 'committed' || this.#stops.has(ticket)) return;
     const { index } = outcome.position;
     const known = this.#log[index - 1] ?? ticket;
     if (known !== ticket)
-      violated('durability', `${node} acknowledged proposal ${ticket} at index ${index}, where ${known} was delivered`);
+      violated(
+        'durability',
+        `Node "${node}" acknowledged proposal ${ticket} at index ${index}, where proposal ${known} was delivered.`,
+      );
     this.#promised.set(index, ticket);
   }
 
   #sealed(node: NodeId, index: number): void {
     if (this.#log.length > index || (this.#end ?? index) !== index)
-      violated('order', `${node} sealed after index ${index}, others after ${this.#end ?? this.#log.length}`);
+      violated(
+        'order',
+        `Node "${node}" sealed the epoch at index ${index}, but other nodes reached index ${this.#end ?? this.#log.length}.`,
+      );
     this.#end = index;
   }
 

@@ -1,25 +1,32 @@
 import type { Effects, Guarantee, Input, NodeId, Position, StopSign } from '@hypersync/interface';
 
-/** What clients ask and have been told on one path: part of its state, copied with it. */
+/**
+ * Generates client requests and checks one guarantee along one path. It is part of the explored state and is cloned
+ * with it.
+ */
 export interface Promises<G extends Guarantee = Guarantee> {
-  /** The client at the node of this index asks for something new. */
+  /** Creates a new proposal from the client of the node at `index`. */
   propose(index: number): Input<G>;
   read(index: number): Input<G>;
   stop(): Input<G>;
-  /** Holds what a step says against all that was said before. `applied`: what this node's application had; returns what it has. */
+  /**
+   * Checks the effects of a step against the history of the path.
+   * @param applied The last index that the node's application had applied before the step.
+   * @returns The last applied index after the step.
+   */
   judge(node: NodeId, applied: number, effects: Effects<G>): number;
-  /** Classes whose promise shows in where the nodes stand: looks at all of them after every action. */
+  /** Compares the positions of all nodes after each transition, for guarantees that are visible there. */
   compare?(positions: ReadonlyMap<NodeId, Position<G>>): void;
-  /** The node's memory is gone; what it had delivered may come again. */
+  /** Called when a node crashes, after which it may deliver earlier decisions again. */
   crashed?(node: NodeId): void;
   clone(): Promises<G>;
-  /** Equal promises, equal data. */
+  /** Returns serializable data that is equal for equal oracle states. */
   key(): unknown;
 }
 
 export const SIGN: StopSign = { nextEpoch: 2, metadata: new Uint8Array(0) };
 
-/** Entries in the order of their keys, as data. */
+/** Returns a map's entries sorted by key. */
 export function sorted<K extends string | number, V>(entries: ReadonlyMap<K, V>): [K, V][] {
   return [...entries].sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0));
 }

@@ -18,11 +18,12 @@ function isAbove(a: Tag, b: Tag): boolean {
 }
 
 /**
- * One register. Tags are the order in which operations take effect: a tag has one value, a read's tag is not below, and a
- * write's is above, that of every operation that was over when it began. That is linearizability (Lynch, Shvartsman 1997).
+ * Checks that one register is linearizable, using tags as the linearization order (Lynch and Shvartsman 1997). Each tag
+ * has one value. Compared with every operation that completed before it began, a read has an equal or higher tag, and a
+ * write has a higher tag.
  */
 export class RegisterPromises implements Promises<G> {
-  /** Open operations, with the largest tag that was complete when they began. */
+  /** Pending operations, each with the highest tag that had completed when it began. */
   #open = new Map<Ticket, { readonly value: number | null; readonly above: Tag }>();
   #complete: Tag = UNWRITTEN;
   #values = new Map<string, number>();
@@ -60,10 +61,14 @@ export class RegisterPromises implements Promises<G> {
     if (late)
       violated(
         'linearizability',
-        `${node} answered ${asked.value === null ? 'a read' : 'a write'} with tag ${nameOf(position)}, ${nameOf(asked.above)} was complete before it began`,
+        `Node "${node}" answered ${asked.value === null ? 'a read' : 'a write'} with tag ${nameOf(position)}, but tag ${nameOf(asked.above)} had completed before it began.`,
       );
     const known = this.#values.get(nameOf(position)) ?? value;
-    if (known !== value) violated('agreement', `${node} has ${value} under tag ${nameOf(position)}, others ${known}`);
+    if (known !== value)
+      violated(
+        'agreement',
+        `Node "${node}" has value ${value} under tag ${nameOf(position)}, which belongs to value ${known}.`,
+      );
     this.#values.set(nameOf(position), value);
     if (isAbove(position, this.#complete)) this.#complete = { ts: position.ts, writer: position.writer };
   }
