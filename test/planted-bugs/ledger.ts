@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { mechanismsWithBugs } from './catalogue.ts';
-import type { Verdict } from './hunt.ts';
+import type { Verdict } from './evaluate.ts';
 import { mechanismPath } from '../sim/simulations.ts';
 
 /** The recorded results of the last search for all of a mechanism's planted bugs. They do not depend on the machine. */

@@ -2,7 +2,7 @@
 // the limits, and the unmodified code must pass on the same seeds.
 import { parseArgs } from 'node:util';
 import { mechanismsWithBugs, plantedBugs } from './catalogue.ts';
-import { hunt, type Verdict } from './hunt.ts';
+import { hunt, type Verdict } from './evaluate.ts';
 import { ledgerOf, writeLedger, type Ledger } from './ledger.ts';
 import type { PlantedBug } from './plant.ts';
 import { simulationOfMechanism } from '../sim/simulations.ts';

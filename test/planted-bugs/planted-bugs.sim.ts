@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { IS_STRICT } from '../strict.ts';
 import { mechanismsWithBugs, plantedBugs } from './catalogue.ts';
-import { hunt } from './hunt.ts';
+import { hunt } from './evaluate.ts';
 import { readLedger } from './ledger.ts';
 
 /** This test searches only for the bug that is caught fastest. `npm run planted-bugs` searches for all of them. */

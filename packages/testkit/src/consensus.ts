@@ -37,14 +37,14 @@ export { addTotals, runCampaign, unmet, type CampaignTotals } from './compliance
 export { STATE_CHECKS, stateProblem, type StateCheck } from './compliance/state-checks.ts';
 export { ATTACKERS, mutateBytes, randomBytes, type AttackerName } from './attackers/attackers.ts';
 export { colluders } from './attackers/twins.ts';
-export { attacker, type Attack, type AttackContext } from './attackers/shell.ts';
+export { attacker, type Attack, type AttackContext } from './attackers/wrapper.ts';
 export {
   vectorSpace,
   type ApproximateSpace,
   type PossibleInputs,
   type VectorSpaceOptions,
-} from './judges/approximate-space.ts';
-export { hullDistance } from './judges/hull.ts';
+} from './oracles/approximate-space.ts';
+export { hullDistance } from './oracles/hull.ts';
 export { convictionsAgree, neverDecreases, oneLeaderPerTerm, ordered } from './invariants.ts';
 export { ofAgreements } from './agreement-invariants.ts';
 export { explore, type ExploreOptions, type ExploreReport } from './explorer/explore.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Effects, MechanismPlugin } from '@hypersync/interface';
 import { accountsOf, colluders, runSimulation, VIOLATION_KINDS } from '../src/consensus.ts';
-import { honestHalves } from '../src/attackers/audience.ts';
+import { honestHalves } from '../src/attackers/twin-routing.ts';
 import { toySynod } from './fixtures/toy-synod.ts';
 
 /** The toy as a Byzantine mechanism would be described, whose nodes accuse as the test wants. */

@@ -2,13 +2,13 @@ import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Decision } from '@hypersync/interface';
 import { Prng } from '@hypersync/consensus-kit';
-import { ApproximateJudge } from '../src/judges/approximate.ts';
-import { vectorSpace } from '../src/judges/approximate-space.ts';
-import { hullDistance } from '../src/judges/hull.ts';
-import { judgeFor } from '../src/judges/index.ts';
+import { ApproximateJudge } from '../src/oracles/approximate.ts';
+import { vectorSpace } from '../src/oracles/approximate-space.ts';
+import { hullDistance } from '../src/oracles/hull.ts';
+import { judgeFor } from '../src/oracles/index.ts';
 import type { Operation } from '../src/simulator/operations.ts';
 import type { ViolationKind } from '../src/simulator/violation.ts';
-import { broken, makeWorld } from './fixtures/judged-world.ts';
+import { broken, makeWorld } from './fixtures/observed-world.ts';
 
 type G = 'approximate';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { CausalMemory } from '../src/judges/causal-memory.ts';
+import { CausalMemory } from '../src/oracles/causal-memory.ts';
 
 /** Dots as a mechanism would give them; values are named as their dots. */
 const dotOf = (name: string) => ({ node: name[0]!, counter: Number(name.slice(1)) });

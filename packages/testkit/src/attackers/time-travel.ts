@@ -1,5 +1,5 @@
 import type { ConsensusMechanism, Effects, Guarantee, Input, Micros, Token } from '@hypersync/interface';
-import { attacker, type Attack, type AttackContext } from './shell.ts';
+import { attacker, type Attack, type AttackContext } from './wrapper.ts';
 
 /**
  * Offsets the tokens of a replaced mechanism. The replacement reuses old tokens, but the driver needs increasing ones.

@@ -19,8 +19,8 @@ import type {
 } from '@hypersync/interface';
 import type { Prng } from '@hypersync/consensus-kit';
 import type { Attacker, Wish } from '../simulator/options.ts';
-import { colluding, open, split, type Audience, type Half, type MakeAudience } from './audience.ts';
-import { type AttackContext, contextOf } from './shell.ts';
+import { colluding, open, split, type Audience, type Half, type MakeAudience } from './twin-routing.ts';
+import { type AttackContext, contextOf } from './wrapper.ts';
 
 /**
  * Twins (Bano et al. 2020): two copies of the honest node share one identity. Each talks to a different group of peers

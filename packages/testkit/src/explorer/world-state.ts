@@ -6,7 +6,7 @@ import { SignatureOracle } from '../simulator/crypto.ts';
 import { violated } from '../simulator/violation.ts';
 import { ExploredNode } from './explored-node.ts';
 import type { ExploreOptions } from './explore.ts';
-import { promisesOf, type Promises } from './promises/index.ts';
+import { promisesOf, type Promises } from './oracles/index.ts';
 
 export interface Flying {
   readonly from: number;

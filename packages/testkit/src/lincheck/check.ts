@@ -1,7 +1,7 @@
 import { byKey, type CodedOperation, type KeyHistory } from './key-history.ts';
 import type { RecordedOperation } from './history.ts';
 import { searchOrder } from './search.ts';
-import { smallestCounterexample } from './smallest.ts';
+import { smallestCounterexample } from './minimize.ts';
 
 export interface CheckLimits {
   /** Polled periodically. Returning true aborts the check. */

@@ -13,7 +13,7 @@ import type {
   Status,
 } from '@hypersync/interface';
 import type { Prng } from '@hypersync/consensus-kit';
-import type { ApproximateSpace } from '../judges/approximate-space.ts';
+import type { ApproximateSpace } from '../oracles/approximate-space.ts';
 import type { Violation } from './violation.ts';
 
 /** The faults that the simulator can inject. `simulate` fails if a kind in an explicit plan never occurs. */

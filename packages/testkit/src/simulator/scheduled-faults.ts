@@ -1,6 +1,6 @@
 import type { Guarantee, Micros } from '@hypersync/interface';
 import type { Prng } from '@hypersync/consensus-kit';
-import { honestHalves } from '../attackers/audience.ts';
+import { honestHalves } from '../attackers/twin-routing.ts';
 import { isMessageKind, streamOf } from './faults.ts';
 import type { SimNode } from './node.ts';
 import { FAULT_KINDS, type FaultKind } from './options.ts';

@@ -7,7 +7,7 @@ import {
   type SimulationOptions,
   type SimulationReport,
 } from './options.ts';
-import { tellStory } from './story.ts';
+import { tellStory } from './failure-report.ts';
 import { withTraps } from './traps.ts';
 import { ViolationError, withoutChecks, type Violation } from './violation.ts';
 import { World } from './world.ts';

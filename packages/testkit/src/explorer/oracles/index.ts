@@ -4,11 +4,11 @@ import type { ExploreOptions } from '../explore.ts';
 import { ApproximatePromises } from './approximate.ts';
 import { CausalPromises } from './causal.ts';
 import { ConvergentPromises, convergentOp } from './convergent.ts';
-import { LogPromises } from './log.ts';
-import type { Promises } from './promises.ts';
+import { LogPromises } from './total-order.ts';
+import type { Promises } from './path-oracle.ts';
 import { RegisterPromises } from './register.ts';
 
-export type { Promises } from './promises.ts';
+export type { Promises } from './path-oracle.ts';
 
 /** Creates the oracle for the mechanism's guarantee, in its initial state. */
 export function promisesOf({ plugin, operations, space, config = {}, nodes }: ExploreOptions): Promises {

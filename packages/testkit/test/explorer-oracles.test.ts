@@ -9,9 +9,9 @@ import {
   type VersionVector,
 } from '@hypersync/interface';
 import { vectorSpace } from '../src/consensus.ts';
-import { ApproximatePromises } from '../src/explorer/promises/approximate.ts';
-import { CausalPromises } from '../src/explorer/promises/causal.ts';
-import { ConvergentPromises, convergentOp } from '../src/explorer/promises/convergent.ts';
+import { ApproximatePromises } from '../src/explorer/oracles/approximate.ts';
+import { CausalPromises } from '../src/explorer/oracles/causal.ts';
+import { ConvergentPromises, convergentOp } from '../src/explorer/oracles/convergent.ts';
 
 function delivering<G extends Guarantee>(position: Position<G>, value: Uint8Array, sequence = 1): Effects<G> {
   const certificate = new Uint8Array(0);

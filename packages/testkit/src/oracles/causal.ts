@@ -3,7 +3,7 @@ import type { SimNode } from '../simulator/node.ts';
 import { SWEEP_CLIENT, type Operation } from '../simulator/operations.ts';
 import { violated } from '../simulator/violation.ts';
 import { CausalMemory } from './causal-memory.ts';
-import type { Judge, JudgedWorld } from './judge.ts';
+import type { Judge, JudgedWorld } from './oracle.ts';
 
 type G = 'causal';
 

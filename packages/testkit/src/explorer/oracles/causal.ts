@@ -1,6 +1,6 @@
 import type { Decision, Effects, Input, NodeId, Outcome, Ticket, VersionVector } from '@hypersync/interface';
 import { violated } from '../../simulator/violation.ts';
-import { SIGN, sorted, type Promises } from './promises.ts';
+import { SIGN, sorted, type Promises } from './path-oracle.ts';
 
 type G = 'causal';
 

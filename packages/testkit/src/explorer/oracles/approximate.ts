@@ -1,10 +1,10 @@
 import { toHex } from '@hypersync/base';
 import { Prng } from '@hypersync/consensus-kit';
 import type { Decision, Effects, Input, NodeId, Ticket } from '@hypersync/interface';
-import { vectorOf } from '../../judges/approximate.ts';
-import type { ApproximateSpace } from '../../judges/approximate-space.ts';
+import { vectorOf } from '../../oracles/approximate.ts';
+import type { ApproximateSpace } from '../../oracles/approximate-space.ts';
 import { violated } from '../../simulator/violation.ts';
-import { SIGN, sorted, type Promises } from './promises.ts';
+import { SIGN, sorted, type Promises } from './path-oracle.ts';
 
 type G = 'approximate';
 type Vector = readonly number[];

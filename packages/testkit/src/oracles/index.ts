@@ -2,11 +2,11 @@ import type { Descriptor, Guarantee } from '@hypersync/interface';
 import { ApproximateJudge } from './approximate.ts';
 import { CausalJudge } from './causal.ts';
 import { ConvergentJudge } from './convergent.ts';
-import type { Judge, JudgedWorld } from './judge.ts';
+import type { Judge, JudgedWorld } from './oracle.ts';
 import { RegisterJudge } from './register.ts';
 import { TotalOrderJudge } from './total-order.ts';
 
-export type { Judge, JudgedWorld } from './judge.ts';
+export type { Judge, JudgedWorld } from './oracle.ts';
 
 /**
  * Creates the oracle for a descriptor's guarantee.

@@ -1,8 +1,8 @@
 import { toHex } from '@hypersync/base';
 import type { ConvergentOp, Effects, Input, NodeId, OpKind, Position, Ticket } from '@hypersync/interface';
-import { frontierText } from '../../judges/convergent.ts';
+import { frontierText } from '../../oracles/convergent.ts';
 import { violated } from '../../simulator/violation.ts';
-import { SIGN, sorted, type Promises } from './promises.ts';
+import { SIGN, sorted, type Promises } from './path-oracle.ts';
 
 type G = 'convergent';
 

@@ -1,12 +1,12 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Decision, Op, Position } from '@hypersync/interface';
-import { CausalJudge } from '../src/judges/causal.ts';
-import { ConvergentJudge } from '../src/judges/convergent.ts';
-import { RegisterJudge } from '../src/judges/register.ts';
+import { CausalJudge } from '../src/oracles/causal.ts';
+import { ConvergentJudge } from '../src/oracles/convergent.ts';
+import { RegisterJudge } from '../src/oracles/register.ts';
 import type { SimNode } from '../src/simulator/node.ts';
 import { SWEEP_CLIENT, type Operation } from '../src/simulator/operations.ts';
 import type { ViolationKind } from '../src/simulator/violation.ts';
-import { broken, decision, makeWorld } from './fixtures/judged-world.ts';
+import { broken, decision, makeWorld } from './fixtures/observed-world.ts';
 
 const FOREIGN = { class: 'approximate', epoch: 1, round: 1, epsilon: 0 };
 

@@ -5,7 +5,7 @@ import { isStrong } from '../linearizability.ts';
 import type { SimNode } from '../simulator/node.ts';
 import type { Operation } from '../simulator/operations.ts';
 import { violated } from '../simulator/violation.ts';
-import type { Judge, JudgedWorld } from './judge.ts';
+import type { Judge, JudgedWorld } from './oracle.ts';
 import { realTimeProblem, type Placed } from './real-time.ts';
 
 type G = 'total-order';

@@ -1,10 +1,10 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Decision, Position } from '@hypersync/interface';
-import { TotalOrderJudge } from '../src/judges/total-order.ts';
+import { TotalOrderJudge } from '../src/oracles/total-order.ts';
 import type { SimNode } from '../src/simulator/node.ts';
 import type { Operation } from '../src/simulator/operations.ts';
 import type { ViolationKind } from '../src/simulator/violation.ts';
-import { broken, decision, makeWorld } from './fixtures/judged-world.ts';
+import { broken, decision, makeWorld } from './fixtures/observed-world.ts';
 
 type G = 'total-order';
 

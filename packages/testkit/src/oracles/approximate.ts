@@ -4,7 +4,7 @@ import type { SimNode } from '../simulator/node.ts';
 import type { Operation } from '../simulator/operations.ts';
 import { violated } from '../simulator/violation.ts';
 import type { ApproximateSpace, PossibleInputs } from './approximate-space.ts';
-import type { Judge, JudgedWorld } from './judge.ts';
+import type { Judge, JudgedWorld } from './oracle.ts';
 
 type G = 'approximate';
 type Vector = readonly number[];

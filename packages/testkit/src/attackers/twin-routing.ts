@@ -1,6 +1,6 @@
 import type { Micros, NodeId } from '@hypersync/interface';
 import { concatBytes } from '@hypersync/base';
-import type { AttackContext } from './shell.ts';
+import type { AttackContext } from './wrapper.ts';
 
 /** Identifies one of the two twins. */
 export type Half = 0 | 1;

@@ -3,7 +3,7 @@ import type { ConvergentOp, Decision, Op, Position } from '@hypersync/interface'
 import type { SimNode } from '../simulator/node.ts';
 import { SWEEP_CLIENT, type Operation } from '../simulator/operations.ts';
 import { violated } from '../simulator/violation.ts';
-import type { Judge, JudgedWorld } from './judge.ts';
+import type { Judge, JudgedWorld } from './oracle.ts';
 
 type G = 'convergent';
 
