@@ -6,9 +6,9 @@ import type { Job } from './worker.ts';
 
 const WORKER = fileURLToPath(new URL('worker.ts', import.meta.url));
 
-const UNHURRIED = Number.MAX_SAFE_INTEGER;
+const NO_TIME_LIMIT = Number.MAX_SAFE_INTEGER;
 /** To show that a state check is needed, its bug must go undetected in this many ordinary runs. */
-const SEEDS_BESIDE_A_LOOK = 20;
+const SEEDS_WITHOUT_STATE_CHECK = 20;
 
 type Caught = Finding['caught'];
 
@@ -22,7 +22,7 @@ export interface Verdict {
   readonly without: Caught;
 }
 
-export interface HuntOptions {
+export interface EvaluationOptions {
   readonly mechanism: string;
   readonly limits: SearchLimits;
   readonly jobs: number;
@@ -35,7 +35,10 @@ export interface HuntOptions {
  * Plants each bug in a separate process and searches for it. Then repeats the search without the check that caught it,
  * and finally runs the unmodified code with the same seeds and options, which must pass.
  */
-export async function hunt(bugs: readonly PlantedBug[], options: HuntOptions): Promise<readonly Verdict[]> {
+export async function evaluateBugs(
+  bugs: readonly PlantedBug[],
+  options: EvaluationOptions,
+): Promise<readonly Verdict[]> {
   const problems = bugs.map(anchorProblem).filter((problem) => problem !== null);
   if (problems.length > 0) throw new Error(problems.join('\n'));
   const { mechanism, limits, jobs } = options;
@@ -46,7 +49,7 @@ export async function hunt(bugs: readonly PlantedBug[], options: HuntOptions): P
   });
   const without = await inParallel(found, jobs, async ({ bug, finding: { caught, seeds } }) => {
     if (caught === null || options.switchingOff === false) return null;
-    const same = { seeds: bug.run.check === undefined ? seeds : SEEDS_BESIDE_A_LOOK, cpuSeconds: UNHURRIED };
+    const same = { seeds: bug.run.check === undefined ? seeds : SEEDS_WITHOUT_STATE_CHECK, cpuSeconds: NO_TIME_LIMIT };
     const [again] = await work({ mechanism, bug, searches: [{ run: bug.run, limits: same, ignore: [caught.check] }] });
     return again!.caught;
   });
@@ -57,14 +60,18 @@ export async function hunt(bugs: readonly PlantedBug[], options: HuntOptions): P
 /** Runs the unmodified code. Bugs with the same options share one search, which covers the seeds of all of them. */
 async function cleanRuns(
   found: readonly Pick<Verdict, 'bug' | 'finding'>[],
-  { mechanism, jobs }: HuntOptions,
+  { mechanism, jobs }: EvaluationOptions,
 ): Promise<readonly Caught[]> {
   const groups = [...Map.groupBy(found, ({ bug }) => JSON.stringify(bug.run)).values()];
   const results = new Map<PlantedBug, Caught>();
   await inParallel(groups, jobs, async (group) => {
     const seeds = Math.max(...group.map(({ finding }) => finding.seeds));
     const { run } = group[0]!.bug;
-    const [clean] = await work({ mechanism, bug: null, searches: [{ run, limits: { seeds, cpuSeconds: UNHURRIED } }] });
+    const [clean] = await work({
+      mechanism,
+      bug: null,
+      searches: [{ run, limits: { seeds, cpuSeconds: NO_TIME_LIMIT } }],
+    });
     const { caught } = clean!;
     for (const { bug, finding } of group)
       results.set(bug, caught !== null && caught.seed <= finding.seeds ? caught : null);

@@ -2,7 +2,7 @@
 // the limits, and the unmodified code must pass on the same seeds.
 import { parseArgs } from 'node:util';
 import { mechanismsWithBugs, plantedBugs } from './catalogue.ts';
-import { hunt, type Verdict } from './evaluate.ts';
+import { evaluateBugs, type Verdict } from './evaluate.ts';
 import { ledgerOf, writeLedger, type Ledger } from './ledger.ts';
 import type { PlantedBug } from './plant.ts';
 import { simulationOfMechanism } from '../sim/simulations.ts';
@@ -75,7 +75,7 @@ async function main(options: Options): Promise<boolean> {
     const bugs = chosen(mechanism, options.bugs);
     process.stdout.write(`\n${mechanism}: ${bugs.length} planted bugs\n`);
     const limits = { seeds: options.seeds, cpuSeconds: options.seconds };
-    const verdicts = await hunt(bugs, {
+    const verdicts = await evaluateBugs(bugs, {
       mechanism,
       limits,
       jobs: options.jobs,

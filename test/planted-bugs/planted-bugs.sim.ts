@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { IS_STRICT } from '../strict.ts';
 import { mechanismsWithBugs, plantedBugs } from './catalogue.ts';
-import { hunt } from './evaluate.ts';
+import { evaluateBugs } from './evaluate.ts';
 import { readLedger } from './ledger.ts';
 
 /** This test searches only for the bug that is caught fastest. `npm run planted-bugs` searches for all of them. */
@@ -15,7 +15,7 @@ describe('the fastest planted bug is caught, and the unmodified code passes', ()
       .filter(({ run }) => run.explorer === undefined && run.check === undefined)
       .toSorted((a, b) => (effort.get(a.id) ?? 1000) - (effort.get(b.id) ?? 1000))
       .slice(0, BUGS_PER_MECHANISM);
-    const verdicts = await hunt(quickest, {
+    const verdicts = await evaluateBugs(quickest, {
       mechanism,
       limits: { seeds: 200, cpuSeconds: 20 },
       jobs: 2,

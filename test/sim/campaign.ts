@@ -5,7 +5,7 @@ import { addTotals, type CampaignTotals } from '@hypersync/testkit/consensus';
 
 const WORKER = fileURLToPath(new URL('worker.ts', import.meta.url));
 /** Seeds per chunk: enough to make the IPC overhead negligible, and few enough to balance the workers. */
-const MOST_SEEDS_AT_ONCE = 100;
+const MAX_SEEDS_AT_ONCE = 100;
 
 /** A range of seeds that one worker process simulates. */
 export interface Range {
@@ -55,7 +55,7 @@ export interface CampaignOptions extends Range {
 /** Distributes the seeds over the pool, and stops early on a violation. The totals do not depend on the pool size. */
 export async function campaign(simulators: Simulators, options: CampaignOptions): Promise<CampaignTotals> {
   const { mechanism, from, seeds } = options;
-  const chunk = Math.min(MOST_SEEDS_AT_ONCE, Math.ceil(seeds / simulators.size));
+  const chunk = Math.min(MAX_SEEDS_AT_ONCE, Math.ceil(seeds / simulators.size));
   const starts = Array.from({ length: Math.ceil(seeds / chunk) }, (_, i) => i * chunk);
   const parts: CampaignTotals[] = [];
   let next = 0;

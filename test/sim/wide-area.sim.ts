@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { simulatedMechanisms, simulationOfMechanism } from './simulations.ts';
 
 /** Intercontinental links with 10 Mbit/s. The faults add message loss and a long absence of one member. */
-const FAR_APART = { latency: [80_000, 100_000], bandwidth: 1_250_000, duration: 10_000_000 } as const;
+const WIDE_AREA = { latency: [80_000, 100_000], bandwidth: 1_250_000, duration: 10_000_000 } as const;
 const TROUBLE = { loss: 0.3, absence: 0.5 };
 
 describe('wide-area network with the default settings', () => {
@@ -15,7 +15,7 @@ describe('wide-area network with the default settings', () => {
     const { defaults: config, profile } = mechanisms.find((mechanism) => mechanism.id === id)!;
     for (const seed of [1, 2, 3]) {
       const { acknowledged } = simulate({
-        ...FAR_APART,
+        ...WIDE_AREA,
         plugin,
         seed,
         config,

@@ -3,7 +3,7 @@ import type { ComplianceOptions, SmallWorld } from '@hypersync/testkit/consensus
 const NOTHING = { proposals: 0, timeouts: 0 } as const;
 
 /** Scenarios in which a client proposes to a follower, and the leader sends one or two conflicting messages. */
-const LYING_LEADER: readonly SmallWorld[] = [1, 2].map((lies) => ({
+const EQUIVOCATING_LEADER: readonly SmallWorld[] = [1, 2].map((lies) => ({
   nodes: 4,
   order: 'prompt',
   proposers: [1],
@@ -40,6 +40,6 @@ export function worldsOf({ plugin, worlds }: ComplianceOptions): readonly SmallW
   return [
     ...(nodes === 3 ? everyOrder.map(world('links')) : []),
     ...usualOrder.map(world('prompt')),
-    ...(leaderMayLie ? LYING_LEADER : []),
+    ...(leaderMayLie ? EQUIVOCATING_LEADER : []),
   ];
 }

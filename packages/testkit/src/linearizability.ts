@@ -26,7 +26,7 @@ export type LinearizabilityVerdict =
     };
 
 /** The default limit on search states per key. A history with a few concurrent clients needs some thousands. */
-const MOST_STATES = 2_000_000;
+const MAX_STATES = 2_000_000;
 
 /** The specification of a register. A read returns the last written value, or nothing before the first write. */
 export const REGISTER: SequentialModel = {
@@ -44,7 +44,7 @@ export const REGISTER: SequentialModel = {
 export function checkLinearizable(
   history: readonly HistoryEntry[],
   model: SequentialModel = REGISTER,
-  mostStates: number = MOST_STATES,
+  maxStates: number = MAX_STATES,
 ): LinearizabilityVerdict {
   const relevant = history.filter(
     (entry) => entry.outcome === 'ok' || (entry.outcome === 'unknown' && entry.kind === 'write'),
@@ -58,13 +58,13 @@ export function checkLinearizable(
       call: entry.call,
       return: entry.return ?? Number.POSITIVE_INFINITY,
     }));
-    const { verdict, order } = searchOrder(operations, model, { mostStates });
+    const { verdict, order } = searchOrder(operations, model, { maxStates });
     if (verdict === 'gave-up')
       return {
         ok: false,
         key,
         gaveUp: true,
-        explanation: `The search for key "${key}" reached no verdict within ${mostStates} states.`,
+        explanation: `The search for key "${key}" reached no verdict within ${maxStates} states.`,
       };
     if (verdict === 'none') {
       const ids = order.map((position) => operations[position]!.id);

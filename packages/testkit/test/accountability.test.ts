@@ -45,7 +45,7 @@ const attacked = (() => {
   };
 })();
 
-describe('accounts of more than the tolerated faulty nodes', () => {
+describe('accountability beyond the fault bound', () => {
   it('make honest nodes decide differently by working together', () => {
     expect(attacked.guilty).toHaveLength(2);
     const { forks, problem } = accountsOf({ plugin: accusing(attacked.guilty) }, [1]);
@@ -55,7 +55,7 @@ describe('accounts of more than the tolerated faulty nodes', () => {
   it('are wrong when nobody is convicted, or too few, or somebody honest', () => {
     expect(accountsOf({ plugin: accusing([]) }, [1]).problem).toMatch(/of the 4 nodes were proven faulty: none/);
     const one = accusing(attacked.guilty.slice(0, 1));
-    expect(accountsOf({ plugin: one }, [1]).problem).toMatch(/of 4 nodes n\d is proved guilty/);
+    expect(accountsOf({ plugin: one }, [1]).problem).toMatch(/of the 4 nodes were proven faulty: n\d\./);
     expect(accountsOf({ plugin: one, namesAfterFork: 'some' }, [1]).problem).toBeNull();
     expect(accountsOf({ plugin: accusing([]), namesAfterFork: 'some' }, [1]).problem).toMatch(/nobody/);
     expect(accountsOf({ plugin: accusing([]), namesAfterFork: 'none' }, [1]).problem).toBeNull();

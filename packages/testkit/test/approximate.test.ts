@@ -2,10 +2,10 @@ import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Decision } from '@hypersync/interface';
 import { Prng } from '@hypersync/consensus-kit';
-import { ApproximateJudge } from '../src/oracles/approximate.ts';
+import { ApproximateOracle } from '../src/oracles/approximate.ts';
 import { vectorSpace } from '../src/oracles/approximate-space.ts';
 import { hullDistance } from '../src/oracles/hull.ts';
-import { judgeFor } from '../src/oracles/index.ts';
+import { oracleFor } from '../src/oracles/index.ts';
 import type { Operation } from '../src/simulator/operations.ts';
 import type { ViolationKind } from '../src/simulator/violation.ts';
 import { broken, makeWorld } from './fixtures/observed-world.ts';
@@ -14,9 +14,9 @@ type G = 'approximate';
 
 const PLANE = { dimension: 2, epsilon: 0.1, low: 1, high: 3, extreme: 100, tolerance: 1e-9 } as const;
 
-describe('the judge of approximate agreement', () => {
+describe('the oracle of approximate agreement', () => {
   let w: ReturnType<typeof makeWorld<G>>;
-  let judge: ApproximateJudge;
+  let oracle: ApproximateOracle;
   const position = (round: number, epsilon = 0.1) => ({ class: 'approximate', epoch: 1, round, epsilon }) as const;
   const bytes = (...vector: number[]) => {
     const view = new DataView(new ArrayBuffer(8 * vector.length));
@@ -33,46 +33,46 @@ describe('the judge of approximate agreement', () => {
     certificate: new Uint8Array(0),
   });
   const input = (node: 'a' | 'b', ...vector: number[]): Operation<G> => {
-    const operation = w.wish(judge, { node });
+    const operation = w.newOperation(oracle, { node });
     operation.op = { kind: 'input', value: vector };
     return operation;
   };
   const start = (validity: 'hull' | 'box', epsilon = 0.1) => {
     w = makeWorld<G>();
     (w.world as { space: unknown }).space = vectorSpace({ ...PLANE, epsilon, validity });
-    judge = new ApproximateJudge(w.world);
+    oracle = new ApproximateOracle(w.world);
   };
   beforeEach(() => start('hull'));
 
   it('is silent on an honest history, also when a node misses an agreement and repeats its last one after a crash', () => {
     const [one, two] = [input('a', 1, 1), input('b', 3, 1)];
-    judge.deliver(w.a, output(1, 2, 1));
-    judge.committed(one, w.a, position(1));
-    judge.deliver(w.b, output(1, 2.05, 1));
-    judge.committed(two, w.b, position(1));
-    judge.crashed(w.a);
-    judge.deliver(w.a, output(1, 2, 1));
-    judge.deliver(w.b, output(2, 1.5, 1));
-    expect(judge.unsettled()).toBeNull();
+    oracle.deliver(w.a, output(1, 2, 1));
+    oracle.committed(one, w.a, position(1));
+    oracle.deliver(w.b, output(1, 2.05, 1));
+    oracle.committed(two, w.b, position(1));
+    oracle.crashed(w.a);
+    oracle.deliver(w.a, output(1, 2, 1));
+    oracle.deliver(w.b, output(2, 1.5, 1));
+    expect(oracle.unsettled()).toBeNull();
     (w.world as { now: number }).now += 1_000_000;
-    expect(judge.unsettled()).toBe('Node "a" has not delivered agreement 2 or a later one.');
-    judge.deliver(w.b, output(3, 1.5, 1));
-    judge.deliver(w.a, output(3, 1.5, 1));
-    const read = w.wish(judge, { kind: 'read', level: 'eventual' });
-    expect(judge.values(read, w.a, position(3), [bytes(1.5, 1)])).toBe(true);
-    judge.finish();
-    expect(judge.decisions).toBe(3);
+    expect(oracle.unsettled()).toBe('Node "a" has not delivered agreement 2 or a later one.');
+    oracle.deliver(w.b, output(3, 1.5, 1));
+    oracle.deliver(w.a, output(3, 1.5, 1));
+    const read = w.newOperation(oracle, { kind: 'read', level: 'eventual' });
+    expect(oracle.values(read, w.a, position(3), [bytes(1.5, 1)])).toBe(true);
+    oracle.finish();
+    expect(oracle.decisions).toBe(3);
   });
 
   it('takes the origin for a member whose first reading may not have taken part', () => {
     input('a', 1, 1);
-    judge.deliver(w.a, output(1, 0.5, 0.5));
+    oracle.deliver(w.a, output(1, 0.5, 0.5));
     const [one, two] = [input('a', 1, 1), input('b', 3, 1)];
-    judge.deliver(w.a, output(2, 2, 1));
-    judge.committed(one, w.a, position(2));
-    judge.deliver(w.b, output(2, 2, 1));
-    judge.committed(two, w.b, position(2));
-    broken('validity', () => judge.deliver(w.a, output(3, 0.5, 0.5)));
+    oracle.deliver(w.a, output(2, 2, 1));
+    oracle.committed(one, w.a, position(2));
+    oracle.deliver(w.b, output(2, 2, 1));
+    oracle.committed(two, w.b, position(2));
+    broken('validity', () => oracle.deliver(w.a, output(3, 0.5, 0.5)));
   });
 
   it.each<[string, ViolationKind, () => void]>([
@@ -80,8 +80,8 @@ describe('the judge of approximate agreement', () => {
       'outputs too far apart',
       'agreement',
       () => {
-        judge.deliver(w.a, output(1, 0, 0));
-        judge.deliver(w.b, output(1, 0.08, 0.08));
+        oracle.deliver(w.a, output(1, 0, 0));
+        oracle.deliver(w.b, output(1, 0.08, 0.08));
       },
     ],
     [
@@ -90,8 +90,8 @@ describe('the judge of approximate agreement', () => {
       () => {
         start('hull', 0);
         const at = { ...output(1, 0, 0), position: position(1, 0) };
-        judge.deliver(w.a, at);
-        judge.deliver(w.b, { ...at, value: bytes(-0, 0) });
+        oracle.deliver(w.a, at);
+        oracle.deliver(w.b, { ...at, value: bytes(-0, 0) });
       },
     ],
     [
@@ -99,7 +99,7 @@ describe('the judge of approximate agreement', () => {
       'validity',
       () => {
         input('a', 2, 2);
-        judge.deliver(w.a, output(1, 0.5, 1.5));
+        oracle.deliver(w.a, output(1, 0.5, 1.5));
       },
     ],
     [
@@ -108,54 +108,54 @@ describe('the judge of approximate agreement', () => {
       () => {
         start('box');
         input('a', 2, 2);
-        judge.deliver(w.a, output(1, 0.5, 1.97));
-        judge.deliver(w.b, output(1, 0.5, 2.01));
+        oracle.deliver(w.a, output(1, 0.5, 1.97));
+        oracle.deliver(w.b, output(1, 0.5, 2.01));
       },
     ],
-    ['an output that is no number', 'validity', () => judge.deliver(w.a, output(1, Number.NaN, 0))],
-    ['an output of another dimension', 'validity', () => judge.deliver(w.a, output(1, 0, 0, 0))],
+    ['an output that is no number', 'validity', () => oracle.deliver(w.a, output(1, Number.NaN, 0))],
+    ['an output of another dimension', 'validity', () => oracle.deliver(w.a, output(1, 0, 0, 0))],
     [
       'a second output of one node in one agreement',
       'agreement',
       () => {
-        judge.deliver(w.a, output(1, 0, 0));
-        judge.crashed(w.a);
+        oracle.deliver(w.a, output(1, 0, 0));
+        oracle.crashed(w.a);
         input('a', 1, 1);
-        judge.deliver(w.a, output(1, 0.01, 0.01));
+        oracle.deliver(w.a, output(1, 0.01, 0.01));
       },
     ],
     [
       'an agreement twice',
       'order',
       () => {
-        judge.deliver(w.a, output(1, 0, 0));
-        judge.deliver(w.a, output(1, 0, 0));
+        oracle.deliver(w.a, output(1, 0, 0));
+        oracle.deliver(w.a, output(1, 0, 0));
       },
     ],
     [
       'going back after a crash',
       'order',
       () => {
-        judge.deliver(w.a, output(2, 0, 0));
-        judge.crashed(w.a);
-        judge.deliver(w.a, output(1, 0, 0));
+        oracle.deliver(w.a, output(2, 0, 0));
+        oracle.crashed(w.a);
+        oracle.deliver(w.a, output(1, 0, 0));
       },
     ],
-    ['agreement number zero', 'contract', () => judge.deliver(w.a, output(0, 0, 0))],
+    ['agreement number zero', 'contract', () => oracle.deliver(w.a, output(0, 0, 0))],
     [
       'a looser promise than configured',
       'contract',
-      () => judge.deliver(w.a, { ...output(1, 0, 0), position: position(1, 5) }),
+      () => oracle.deliver(w.a, { ...output(1, 0, 0), position: position(1, 5) }),
     ],
-    ['an installed state', 'contract', () => judge.install(w.a)],
-    ['an acknowledgement without output', 'ticket', () => judge.committed(input('a', 1, 1), w.a, position(1))],
+    ['an installed state', 'contract', () => oracle.install(w.a)],
+    ['an acknowledgement without output', 'ticket', () => oracle.committed(input('a', 1, 1), w.a, position(1))],
     [
       'an acknowledgement in an agreement that was over',
       'ticket',
       () => {
-        judge.deliver(w.a, output(1, 0, 0));
+        oracle.deliver(w.a, output(1, 0, 0));
         w.tick();
-        judge.committed(input('a', 1, 1), w.a, position(1));
+        oracle.committed(input('a', 1, 1), w.a, position(1));
       },
     ],
     [
@@ -163,9 +163,9 @@ describe('the judge of approximate agreement', () => {
       'ticket',
       () => {
         const [one, two] = [input('a', 1, 1), input('a', 1, 1)];
-        judge.deliver(w.a, output(1, 0, 0));
-        judge.committed(one, w.a, position(1));
-        judge.committed(two, w.a, position(1));
+        oracle.deliver(w.a, output(1, 0, 0));
+        oracle.committed(one, w.a, position(1));
+        oracle.committed(two, w.a, position(1));
       },
     ],
     [
@@ -173,8 +173,8 @@ describe('the judge of approximate agreement', () => {
       'validity',
       () => {
         const one = input('a', Number.NaN, 1);
-        judge.deliver(w.a, output(1, 0, 0));
-        judge.committed(one, w.a, position(1));
+        oracle.deliver(w.a, output(1, 0, 0));
+        oracle.committed(one, w.a, position(1));
       },
     ],
     [
@@ -182,25 +182,25 @@ describe('the judge of approximate agreement', () => {
       'ticket',
       () => {
         const one = input('a', 1, 1);
-        judge.deliver(w.a, output(1, 0, 0));
-        judge.committed(one, w.a, position(1));
+        oracle.deliver(w.a, output(1, 0, 0));
+        oracle.committed(one, w.a, position(1));
         one.failed = true;
-        judge.finish();
+        oracle.finish();
       },
     ],
     [
       'a read of something else than the last output',
       'order',
       () => {
-        judge.deliver(w.a, output(1, 0, 0));
-        judge.values(w.wish(judge, { kind: 'read' }), w.a, position(1), [bytes(0, 1)]);
+        oracle.deliver(w.a, output(1, 0, 0));
+        oracle.values(w.newOperation(oracle, { kind: 'read' }), w.a, position(1), [bytes(0, 1)]);
       },
     ],
   ])('notices %s', (_what, kind, run) => broken(kind, run));
 
   it('is not made without a space', () => {
-    const descriptor = { guarantee: 'approximate' } as Parameters<typeof judgeFor<G>>[0];
-    expect(() => judgeFor<G>(descriptor, makeWorld<G>().world)).toThrow(/space/);
+    const descriptor = { guarantee: 'approximate' } as Parameters<typeof oracleFor<G>>[0];
+    expect(() => oracleFor<G>(descriptor, makeWorld<G>().world)).toThrow(/space/);
   });
 });
 

@@ -6,8 +6,10 @@ import { toySynod } from './fixtures/toy-synod.ts';
 
 const NAMES = Object.keys(ATTACKERS) as AttackerName[];
 
-/** The toy tolerates crashes only. Attackers that lie must be able to break it, or they would prove nothing elsewhere. */
-describe('lying attackers have teeth', () => {
+/**
+ * The toy tolerates crashes only. Byzantine attackers must be able to break it, or they would prove nothing elsewhere.
+ */
+describe('Byzantine attackers are effective', () => {
   it.each([
     ['equivocating', 10],
     ['mutating', 20],

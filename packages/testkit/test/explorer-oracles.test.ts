@@ -9,9 +9,9 @@ import {
   type VersionVector,
 } from '@hypersync/interface';
 import { vectorSpace } from '../src/consensus.ts';
-import { ApproximatePromises } from '../src/explorer/oracles/approximate.ts';
-import { CausalPromises } from '../src/explorer/oracles/causal.ts';
-import { ConvergentPromises, convergentOp } from '../src/explorer/oracles/convergent.ts';
+import { ApproximatePathOracle } from '../src/explorer/oracles/approximate.ts';
+import { CausalPathOracle } from '../src/explorer/oracles/causal.ts';
+import { ConvergentPathOracle, convergentOp } from '../src/explorer/oracles/convergent.ts';
 
 function delivering<G extends Guarantee>(position: Position<G>, value: Uint8Array, sequence = 1): Effects<G> {
   const certificate = new Uint8Array(0);
@@ -26,31 +26,31 @@ function answering<G extends Guarantee>(ticket: number, outcome: Outcome<G>): Ef
 describe('causal', () => {
   const event = (node: string, counter: number, context: VersionVector, ticket: number) =>
     delivering<'causal'>({ class: 'causal', epoch: 1, dot: { node, counter }, context }, Uint8Array.of(ticket));
-  const begun = (): CausalPromises => {
-    const promises = new CausalPromises();
-    promises.propose(0);
-    promises.propose(1);
-    promises.judge('n1', 0, event('n1', 1, {}, 1));
-    return promises;
+  const begun = (): CausalPathOracle => {
+    const oracle = new CausalPathOracle();
+    oracle.propose(0);
+    oracle.propose(1);
+    oracle.check('n1', 0, event('n1', 1, {}, 1));
+    return oracle;
   };
 
-  it('no event before its causes, twice, or in another one’s place', () => {
-    const promises = begun();
-    expect(() => promises.judge('n2', 0, event('n2', 1, { n1: 1 }, 2))).toThrow('before n1:1');
-    expect(() => promises.judge('n1', 0, event('n1', 1, {}, 1))).toThrow('twice');
-    expect(() => promises.judge('n2', 0, event('n1', 1, {}, 2))).toThrow('elsewhere');
-    promises.crashed('n1');
-    expect(promises.judge('n1', 0, event('n1', 1, {}, 1))).toBe(0);
+  it('rejects an event before its causes, delivered twice, or with a reused dot', () => {
+    const oracle = begun();
+    expect(() => oracle.check('n2', 0, event('n2', 1, { n1: 1 }, 2))).toThrow('before n1:1');
+    expect(() => oracle.check('n1', 0, event('n1', 1, {}, 1))).toThrow('twice');
+    expect(() => oracle.check('n2', 0, event('n1', 1, {}, 2))).toThrow('elsewhere');
+    oracle.crashed('n1');
+    expect(oracle.check('n1', 0, event('n1', 1, {}, 1))).toBe(0);
   });
 
   it('reads show what nobody replaced, and nothing else', () => {
-    const promises = begun();
-    promises.judge('n1', 0, event('n2', 1, { n1: 1 }, 2));
+    const oracle = begun();
+    oracle.check('n1', 0, event('n2', 1, { n1: 1 }, 2));
     const read = (...tickets: number[]) => {
       const position = { class: 'causal', epoch: 1, dot: { node: 'n2', counter: 1 }, context: { n1: 1 } } as const;
-      const input = promises.read(0) as { readonly ticket: number };
+      const input = oracle.read(0) as { readonly ticket: number };
       const values = tickets.map((ticket) => Uint8Array.of(ticket));
-      return () => promises.judge('n1', 0, answering<'causal'>(input.ticket, { kind: 'values', position, values }));
+      return () => oracle.check('n1', 0, answering<'causal'>(input.ticket, { kind: 'values', position, values }));
     };
     expect(read(2)).not.toThrow();
     expect(read(1, 2)).toThrow('a write that replaced it');
@@ -62,7 +62,7 @@ describe('convergent', () => {
   const position = (root: string, counter: number): Position<'convergent'> => {
     return { class: 'convergent', epoch: 1, root, frontier: { n1: counter } };
   };
-  const fresh = () => new ConvergentPromises((n) => convergentOp(['publish'], n));
+  const fresh = () => new ConvergentPathOracle((n) => convergentOp(['publish'], n));
 
   it('equal frontiers have equal roots', () => {
     const compare = (one: Position<'convergent'>, other: Position<'convergent'>) => () =>
@@ -72,17 +72,17 @@ describe('convergent', () => {
   });
 
   it('equal states are read alike, and nothing is delivered twice', () => {
-    const promises = fresh();
+    const oracle = fresh();
     const read = (value: number) => {
-      const { ticket } = promises.read() as { readonly ticket: number };
+      const { ticket } = oracle.read() as { readonly ticket: number };
       const values = [Uint8Array.of(value)];
-      return promises.judge('n1', 0, answering(ticket, { kind: 'values', position: position('a', 1), values }));
+      return oracle.check('n1', 0, answering(ticket, { kind: 'values', position: position('a', 1), values }));
     };
     read(1);
     expect(() => read(2)).toThrow('returned [01]');
-    promises.propose(0);
-    promises.judge('n1', 0, delivering(position('a', 1), Uint8Array.of(1)));
-    expect(() => promises.judge('n1', 0, delivering(position('a', 1), Uint8Array.of(1)))).toThrow('twice');
+    oracle.propose(0);
+    oracle.check('n1', 0, delivering(position('a', 1), Uint8Array.of(1)));
+    expect(() => oracle.check('n1', 0, delivering(position('a', 1), Uint8Array.of(1)))).toThrow('twice');
   });
 });
 
@@ -96,15 +96,15 @@ describe('approximate', () => {
   };
 
   it('outputs are close, between the readings, and never go back', () => {
-    const promises = new ApproximatePromises(space, 2);
-    promises.propose(0);
-    promises.judge('n1', 0, output(1, 0));
-    promises.judge('n2', 0, output(1, 1));
-    promises.judge('n2', 0, output(2, 3));
-    expect(() => promises.judge('n1', 0, output(2, 1))).toThrow('2 apart');
-    expect(() => promises.judge('n1', 0, output(3, 20))).toThrow('outside the box');
-    expect(() => promises.judge('n2', 0, output(1, 1))).toThrow('after 2');
+    const oracle = new ApproximatePathOracle(space, 2);
+    oracle.propose(0);
+    oracle.check('n1', 0, output(1, 0));
+    oracle.check('n2', 0, output(1, 1));
+    oracle.check('n2', 0, output(2, 3));
+    expect(() => oracle.check('n1', 0, output(2, 1))).toThrow('2 apart');
+    expect(() => oracle.check('n1', 0, output(3, 20))).toThrow('outside the box');
+    expect(() => oracle.check('n2', 0, output(1, 1))).toThrow('after 2');
     const position = { class: 'approximate', epoch: 1, round: 4, epsilon: 1 } as const;
-    expect(() => promises.judge('n1', 0, answering(1, { kind: 'committed', position }))).toThrow('had not delivered');
+    expect(() => oracle.check('n1', 0, answering(1, { kind: 'committed', position }))).toThrow('had not delivered');
   });
 });

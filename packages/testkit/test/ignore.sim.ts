@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { runSimulation, VIOLATION_KINDS, type Invariant, type SimulationOptions } from '../src/consensus.ts';
 import { BUGS, toySynod, type Bug } from './fixtures/toy-synod.ts';
 
-/** Bugs that no run shows; `judges-prove` catches them by a look at the state. */
+/** Bugs that no run shows; `oracles-catch-bugs.sim.ts` catches them with state checks. */
 const UNSEEN_IN_RUNS: readonly Bug[] = ['throws-on-garbage', 'shares-state-in-clones', 'fingerprint-without-waiting'];
 /** Traps have no switch: what a clock of one's own answers would have to be made up. */
 const TRAPPED: readonly Bug[] = ['reads-the-clock', 'draws-randomness'];

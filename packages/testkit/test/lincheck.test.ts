@@ -16,7 +16,9 @@ function text(rows: readonly Row[]): Uint8Array {
 const parsed = (rows: readonly Row[]): RecordedOperation[] => parseHistory(text(rows));
 const verdictOf = (rows: readonly Row[]) => checkHistory(parsed(rows), NEVER).verdict;
 
-/** `w 4 0-3`, `r 4 1-2`, `c 4>5 1-2`, `c 4>5! 1-2` (mismatch), `a 4 1-?` (unknown outcome), each by a client of its own. */
+/**
+ * `w 4 0-3`, `r 4 1-2`, `c 4>5 1-2`, `c 4>5! 1-2` (mismatch), `a 4 1-?` (unknown outcome), each by a client of its own.
+ */
 function rows(...lines: string[]): Row[] {
   const ops = { w: 'write', r: 'read', c: 'cas', a: 'append' } as const;
   return lines.map((line, client) => {
@@ -108,7 +110,7 @@ describe('verdicts that are known', () => {
     expect(verdictOf([failed, ...rows('r 9 2-3')])).toBe('not-linearizable');
   });
 
-  it('judges keys apart, and names those that are broken', () => {
+  it('checks keys separately and names those that fail', () => {
     const key = (name: string, row: Row): Row => ({ ...row, key: name });
     const [write, stale] = rows('w 1 0-1', 'r null 2-3') as [Row, Row];
     const report = checkHistory(parsed([key('a', write), key('b', stale), key('c', write), key('c', stale)]), NEVER);
@@ -254,14 +256,14 @@ describe('long histories', () => {
       ...Array.from({ length: 12 }, (_, i): Row => ({ client: 20 + i, op: 'read', output: i, call: i, return: 1000 })),
       { client: 99, op: 'read', output: 'never', call: 0, return: 1000 },
     ];
-    expect(checkHistory(parsed(hard), { ...NEVER, mostStates: 1000 })).toMatchObject({
+    expect(checkHistory(parsed(hard), { ...NEVER, maxStates: 1000 })).toMatchObject({
       verdict: 'undecided',
       open: [''],
     });
     expect(checkHistory(parsed(hard), { expired: () => true }).verdict).toBe('undecided');
     // one broken key decides, however hard another is
     const easy = rows('r 1 0-1').map((row) => ({ ...row, key: 'easy' }));
-    expect(checkHistory(parsed([...hard, ...easy]), { ...NEVER, mostStates: 200_000 })).toMatchObject({
+    expect(checkHistory(parsed([...hard, ...easy]), { ...NEVER, maxStates: 200_000 })).toMatchObject({
       broken: ['easy'],
     });
   });

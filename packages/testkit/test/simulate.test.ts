@@ -82,18 +82,18 @@ describe('a violation', () => {
   const broken = findBroken('commit-without-quorum');
 
   it('is told with its seed, the faults it needs, the last events and the command to replay it', () => {
-    const story = failure(() => simulate({ ...broken, replay: (seed) => `replay --seed ${seed}` })).message;
-    expect(story).toMatch(new RegExp(`^Mechanism "toy-synod" failed the agreement check with seed ${broken.seed} at`));
-    expect(story).toMatch(/Faults needed: .*; 3 nodes/);
-    expect(story).toMatch(/n\d receives from node n\d: (Prepare|Accept|Promise|Decided|Hello)/);
-    expect(story).toMatch(/n\d delivers \d+ at index \d+/);
-    expect(story).toContain(`Replay: replay --seed ${broken.seed}`);
+    const trace = failure(() => simulate({ ...broken, replay: (seed) => `replay --seed ${seed}` })).message;
+    expect(trace).toMatch(new RegExp(`^Mechanism "toy-synod" failed the agreement check with seed ${broken.seed} at`));
+    expect(trace).toMatch(/Faults needed: .*; 3 nodes/);
+    expect(trace).toMatch(/n\d receives from node n\d: (Prepare|Accept|Promise|Decided|Hello)/);
+    expect(trace).toMatch(/n\d delivers \d+ at index \d+/);
+    expect(trace).toContain(`Replay: replay --seed ${broken.seed}`);
   });
 
   it('of a promise that was never kept is told with its beginning, however long ago that was', () => {
-    const story = failure(() => simulate(findBroken('forgets-outcome'))).message;
-    const [, node] = /acknowledged no write: (n\d)/.exec(story)!;
-    expect(story).toMatch(new RegExp(`client \\d+ asks node ${node}: `));
+    const trace = failure(() => simulate(findBroken('forgets-outcome'))).message;
+    const [, node] = /acknowledged no write: (n\d)/.exec(trace)!;
+    expect(trace).toMatch(new RegExp(`client \\d+ asks node ${node}: `));
   });
 
   it('shrinks to fewer faults that still show it', () => {

@@ -13,21 +13,21 @@ function stumble(): never {
   throw new TypeError("Cannot read properties of undefined (reading 'length')");
 }
 
-function storyOf(options: Options): string[] {
+function traceOf(options: Options): string[] {
   const { world, report } = execute(options, true);
   expect(report.violation).toBeNull();
-  return world.trace.story.map(({ text }) => text);
+  return world.trace.lines.map(({ text }) => text);
 }
 
 describe('a disk that reports an error for a flush', () => {
   const options = (seed: number): Options => ({ plugin: toySynod(), nodes: 3, seed, faults: { 'sync-error': 4 } });
 
   it('stops its node at once; it comes back with what the disk then holds', () => {
-    const story = storyOf(options(3));
-    const failed = story.findIndex((text) => text.includes('fsync fails'));
-    const node = /n\d/.exec(story[failed]!)![0];
-    expect(story[failed + 1]).toMatch(new RegExp(`^node ${node} crashes, losing`));
-    const next = story.slice(failed + 2).find((text) => text.startsWith(`node ${node} `));
+    const trace = traceOf(options(3));
+    const failed = trace.findIndex((text) => text.includes('fsync fails'));
+    const node = /n\d/.exec(trace[failed]!)![0];
+    expect(trace[failed + 1]).toMatch(new RegExp(`^node ${node} crashes, losing`));
+    const next = trace.slice(failed + 2).find((text) => text.startsWith(`node ${node} `));
     expect(next).toMatch(new RegExp(`^node ${node} starts from`));
   });
 });
@@ -36,11 +36,11 @@ describe('a record that has rotted', () => {
   const rotten: Options = { plugin: toySynod(), nodes: 5, seed: 2, faults: { 'bit-rot': 9, crash: 2 } };
 
   it('costs its node, and never more nodes than the declared bound allows', () => {
-    const story = storyOf(rotten);
-    const lost = story.filter((text) => text.includes('has a corrupt record')).map((text) => /n\d/.exec(text)![0]);
+    const trace = traceOf(rotten);
+    const lost = trace.filter((text) => text.includes('has a corrupt record')).map((text) => /n\d/.exec(text)![0]);
     expect(lost).toHaveLength(2);
     for (const node of lost) {
-      const after = story.slice(story.findIndex((text) => text.includes(`${node} has a corrupt record`)));
+      const after = trace.slice(trace.findIndex((text) => text.includes(`${node} has a corrupt record`)));
       expect(after.filter((text) => text.startsWith(`node ${node} starts`))).toEqual([]);
     }
   });
@@ -54,16 +54,16 @@ describe('the core that comes back first', () => {
   const options: Options = { plugin: toySynod(), nodes: 5, seed: 1, duration: 1_000_000, core: true };
 
   it('serves and holds all while the others are away, then they return', () => {
-    const story = storyOf(options);
+    const trace = traceOf(options);
     const away = /^nodes kept down until the core recovers: (.*)$/
-      .exec(story.find((text) => text.includes('kept down'))!)![1]!
+      .exec(trace.find((text) => text.includes('kept down'))!)![1]!
       .split(', ');
     expect(away.length).toBeLessThanOrEqual(2);
-    const [from, to] = ['recovery: core-serving', 'recovery: serving'].map((text) => story.indexOf(text));
-    const meanwhile = story.slice(from, to);
+    const [from, to] = ['recovery: core-serving', 'recovery: serving'].map((text) => trace.indexOf(text));
+    const meanwhile = trace.slice(from, to);
     for (const node of away) {
       expect(meanwhile.filter((text) => text.startsWith(`node ${node} starts`))).toEqual([]);
-      expect(story.slice(0, to).findLast((text) => text.startsWith(`node ${node} starts`))).toBeDefined();
+      expect(trace.slice(0, to).findLast((text) => text.startsWith(`node ${node} starts`))).toBeDefined();
     }
     expect(meanwhile.some((text) => text.includes('recovery: core-settling'))).toBe(true);
   });
@@ -131,7 +131,7 @@ describe('a damaged image', () => {
       };
       return imageProblem(plugin, captured);
     };
-    expect(wrap(() => stumble)).toMatch(/it starts, then step threw TypeError/);
+    expect(wrap(() => stumble)).toMatch(/started, but then step threw TypeError/);
     expect(wrap((step) => step)).toMatch(/started, but then delivered index 1 after \d+/);
   });
 });

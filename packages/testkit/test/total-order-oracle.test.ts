@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Decision, Position } from '@hypersync/interface';
-import { TotalOrderJudge } from '../src/oracles/total-order.ts';
+import { TotalOrderOracle } from '../src/oracles/total-order.ts';
 import type { SimNode } from '../src/simulator/node.ts';
 import type { Operation } from '../src/simulator/operations.ts';
 import type { ViolationKind } from '../src/simulator/violation.ts';
@@ -9,20 +9,20 @@ import { broken, decision, makeWorld } from './fixtures/observed-world.ts';
 type G = 'total-order';
 
 let w: ReturnType<typeof makeWorld<G>>;
-let judge: TotalOrderJudge;
+let oracle: TotalOrderOracle;
 let compacted: { node: SimNode<G>; index: number; state: Uint8Array }[];
 
 const at = (index: number): Position<G> => ({ class: 'total-order', epoch: 1, index });
-const write = (fields: Partial<Operation<G>> = {}) => w.wish(judge, fields);
+const write = (fields: Partial<Operation<G>> = {}) => w.newOperation(oracle, fields);
 const decide = (node: SimNode<G>, operation: Operation<G> | null, index: number, more: Partial<Decision<G>> = {}) =>
-  judge.deliver(node, decision(operation, at(index), more));
+  oracle.deliver(node, decision(operation, at(index), more));
 const acknowledge = (operation: Operation<G>, index: number) => {
-  judge.committed(operation, w.a, at(index));
+  oracle.committed(operation, w.a, at(index));
   Object.assign(operation, { return: w.tick(), position: at(index) });
 };
 const read = (node: SimNode<G>, index: number): Operation<G> => {
-  const operation = w.wish(judge, { kind: 'read', level: 'linearizable' });
-  judge.values(operation, node, at(index));
+  const operation = w.newOperation(oracle, { kind: 'read', level: 'linearizable' });
+  oracle.values(operation, node, at(index));
   return operation;
 };
 
@@ -32,7 +32,7 @@ beforeEach(() => {
   Object.assign(w.world, {
     compact: (node: SimNode<G>, index: number, state: Uint8Array) => compacted.push({ node, index, state }),
   });
-  judge = new TotalOrderJudge(w.world, true);
+  oracle = new TotalOrderOracle(w.world, true);
 });
 
 it('is silent on one log, reads that see it, and a retried operation that was decided twice', () => {
@@ -45,9 +45,9 @@ it('is silent on one log, reads that see it, and a retried operation that was de
   acknowledge(one, 1);
   acknowledge(two, 3);
   expect(read(w.b, 3).values).toEqual([String(two.id)]);
-  expect(judge.unsettled()).toBeNull();
-  judge.finish();
-  expect(judge.decisions).toBe(3);
+  expect(oracle.unsettled()).toBeNull();
+  oracle.finish();
+  expect(oracle.decisions).toBe(3);
 });
 
 it('a read waits for its position, and sees the state of then', () => {
@@ -60,12 +60,12 @@ it('a read waits for its position, and sees the state of then', () => {
 });
 
 it('a read through the log sees what was before it', () => {
-  const [one, through] = [write(), w.wish(judge, { kind: 'read', level: null })];
+  const [one, through] = [write(), w.newOperation(oracle, { kind: 'read', level: null })];
   expect(through.op).toMatchObject({ kind: 'append' });
   decide(w.a, one, 1);
   decide(w.a, through, 2);
   acknowledge(through, 2);
-  judge.finish();
+  oracle.finish();
   expect(through.values).toEqual([String(one.id)]);
 });
 
@@ -108,7 +108,7 @@ describe('refuses', () => {
         const one = write();
         decide(w.a, one, 1);
         one.failed = true;
-        judge.finish();
+        oracle.finish();
       },
     ],
     [
@@ -116,14 +116,14 @@ describe('refuses', () => {
       'durability',
       () => {
         decide(w.a, write(), 1);
-        judge.committed(write(), w.a, at(1));
+        oracle.committed(write(), w.a, at(1));
       },
     ],
     [
       'an acknowledgement that later turns out foreign',
       'durability',
       () => {
-        judge.committed(write(), w.a, at(1));
+        oracle.committed(write(), w.a, at(1));
         decide(w.a, write(), 1);
       },
     ],
@@ -131,20 +131,20 @@ describe('refuses', () => {
       'one index promised to two',
       'agreement',
       () => {
-        judge.committed(write(), w.a, at(1));
-        judge.committed(write(), w.b, at(1));
+        oracle.committed(write(), w.a, at(1));
+        oracle.committed(write(), w.b, at(1));
       },
     ],
     [
       'an acknowledged operation that never appears',
       'durability',
       () => {
-        judge.committed(write(), w.a, at(1));
-        judge.finish();
+        oracle.committed(write(), w.a, at(1));
+        oracle.finish();
       },
     ],
-    ['an index that is none', 'contract', () => judge.committed(write(), w.a, at(0))],
-    ['a read at a foreign position', 'contract', () => judge.values(write(), w.a, { class: 'register' } as never)],
+    ['an index that is none', 'contract', () => oracle.committed(write(), w.a, at(0))],
+    ['a read at a foreign position', 'contract', () => oracle.values(write(), w.a, { class: 'register' } as never)],
     [
       'a read that misses what was answered before',
       'linearizability',
@@ -153,7 +153,7 @@ describe('refuses', () => {
         decide(w.a, one, 1);
         acknowledge(one, 1);
         read(w.b, 0);
-        judge.finish();
+        oracle.finish();
       },
     ],
     [
@@ -161,13 +161,13 @@ describe('refuses', () => {
       'linearizability',
       () => {
         const one = write();
-        judge.committed(one, w.a, at(2));
+        oracle.committed(one, w.a, at(2));
         Object.assign(one, { return: w.tick(), position: at(2) });
         const two = write();
         decide(w.a, two, 1);
         decide(w.a, one, 2);
         acknowledge(two, 1);
-        judge.finish();
+        oracle.finish();
       },
     ],
   ])('%s', (_, kind, run) => broken(kind, run));
@@ -186,15 +186,15 @@ describe('snapshots', () => {
     const operations = Array.from({ length: 20 }, () => write());
     fill(w.a, operations);
     expect(compacted.map(({ index }) => index)).toEqual([8, 17]);
-    expect(judge.unsettled()).toMatch(/"b" applied 0 of 20/);
-    judge.install(w.b, { index: 17, state: compacted[1]!.state });
+    expect(oracle.unsettled()).toMatch(/Of 20 decisions, node "b" applied 0/);
+    oracle.install(w.b, { index: 17, state: compacted[1]!.state });
     expect(w.b.applied).toBe(17);
   });
 
   it.each<[string, ViolationKind, () => void]>([
-    ['of the past', 'order', () => judge.install(w.a, { index: 8, state: compacted[0]!.state })],
-    ['of the future', 'agreement', () => judge.install(w.b, { index: 21, state: compacted[0]!.state })],
-    ['with another state', 'agreement', () => judge.install(w.b, { index: 8, state: compacted[1]!.state })],
+    ['of the past', 'order', () => oracle.install(w.a, { index: 8, state: compacted[0]!.state })],
+    ['of the future', 'agreement', () => oracle.install(w.b, { index: 21, state: compacted[0]!.state })],
+    ['with another state', 'agreement', () => oracle.install(w.b, { index: 8, state: compacted[1]!.state })],
   ])('are refused %s', (_, kind, run) => {
     fill(
       w.a,
@@ -208,7 +208,7 @@ describe('snapshots', () => {
       w.a,
       Array.from({ length: 12 }, () => write()),
     );
-    judge.crashed(w.a);
+    oracle.crashed(w.a);
     expect(w.a.applied).toBeGreaterThanOrEqual(8);
     expect(w.a.applied).toBeLessThanOrEqual(12);
   });

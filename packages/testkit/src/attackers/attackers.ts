@@ -60,18 +60,18 @@ const replaying = attacker('replaying', ({ random, peers, init }) => {
  * (small-scope mutation, as in ByzzFuzz). Other messages are mutated on the wire.
  */
 const mutating = attacker('mutating', ({ random, peers }) => {
-  const lies: { truth: Uint8Array; lie: Uint8Array }[] = [];
+  const mutations: { original: Uint8Array; mutated: Uint8Array }[] = [];
   return {
     effects(effects) {
       const crypto = effects.crypto.map((request) => {
         if (request.op !== 'sign' || !random.chance(1, 5)) return request;
-        const lie = mutateTail(request.message, random);
-        if (lies.push({ truth: request.message, lie }) > 64) lies.shift();
-        return { ...request, message: lie };
+        const mutated = mutateTail(request.message, random);
+        if (mutations.push({ original: request.message, mutated }) > 64) mutations.shift();
+        return { ...request, message: mutated };
       });
       const send = singly(effects.send, peers).map((one) => {
-        const lied = withLie(one.bytes, lies);
-        if (lied !== null) return { ...one, bytes: lied };
+        const forged = withMutatedPayload(one.bytes, mutations);
+        if (forged !== null) return { ...one, bytes: forged };
         return random.chance(1, 8) ? { ...one, bytes: mutateBytes(one.bytes, random) } : one;
       });
       return { ...effects, crypto, send };
@@ -130,8 +130,8 @@ const oversized = attacker('oversized', ({ random, peers, init }) => {
  */
 const withholding = attacker('withholding', <G extends Guarantee>({ random, peers, init }: AttackContext<G>) => {
   let held: Send[] = [];
-  let friend: string | null = null;
-  let mode: 'open' | 'hold' | 'friend' = 'open';
+  let favoured: string | null = null;
+  let mode: 'open' | 'hold' | 'one-peer' = 'open';
   let turn = init.now + random.between(20_000, 200_000);
   return {
     effects(effects: Effects<G>, now: Micros): Effects<G> {
@@ -139,15 +139,15 @@ const withholding = attacker('withholding', <G extends Guarantee>({ random, peer
       if (now >= turn) {
         send = [...held, ...send];
         held = [];
-        mode = mode === 'open' ? random.pick(['hold', 'friend'] as const) : 'open';
-        friend = random.pick(peers);
+        mode = mode === 'open' ? random.pick(['hold', 'one-peer'] as const) : 'open';
+        favoured = random.pick(peers);
         turn = now + random.between(50_000, 600_000);
       }
       if (mode === 'hold') {
         held.push(...send);
         return { ...effects, send: [] };
       }
-      if (mode === 'friend') send = singly(send, peers).filter(({ to }) => to === friend);
+      if (mode === 'one-peer') send = singly(send, peers).filter(({ to }) => to === favoured);
       return { ...effects, send };
     },
     nextDeadline: () => turn,
@@ -186,17 +186,20 @@ function singly(sends: readonly Send[], peers: readonly string[]): Send[] {
 /**
  * If the envelope's payload was mutated before signing, returns the envelope with the mutated payload. Otherwise null.
  */
-function withLie(bytes: Uint8Array, lies: readonly { truth: Uint8Array; lie: Uint8Array }[]): Uint8Array | null {
+function withMutatedPayload(
+  bytes: Uint8Array,
+  mutations: readonly { original: Uint8Array; mutated: Uint8Array }[],
+): Uint8Array | null {
   const envelope = decodeEnvelope(bytes, bytes.length);
   if (envelope === null) return null;
   const { payload, signature } = envelope;
-  const told = lies.find(
-    ({ truth }) => bytesEqual(truth.subarray(-payload.length), payload) && truth.length > payload.length,
+  const found = mutations.find(
+    ({ original }) => bytesEqual(original.subarray(-payload.length), payload) && original.length > payload.length,
   );
-  if (told === undefined) return null;
+  if (found === undefined) return null;
   const head = bytes.length - payload.length - lengthPrefix(signature.length) - signature.length;
   const tail = bytes.subarray(head + payload.length);
-  return concatBytes([bytes.subarray(0, head), told.lie.subarray(-payload.length), tail]);
+  return concatBytes([bytes.subarray(0, head), found.mutated.subarray(-payload.length), tail]);
 }
 
 function lengthPrefix(length: number): number {

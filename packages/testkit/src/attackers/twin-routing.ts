@@ -6,7 +6,7 @@ import type { AttackContext } from './wrapper.ts';
 export type Half = 0 | 1;
 
 /** Decides which peers exchange messages with which twin. */
-export interface Audience {
+export interface TwinRouting {
   /** Advances time, which may reassign peers to twins. */
   turn(now: Micros): void;
   hears(peer: NodeId, half: Half): boolean;
@@ -17,12 +17,12 @@ export interface Audience {
 }
 
 type Context = Pick<AttackContext<never>, 'init' | 'random' | 'peers'>;
-export type MakeAudience = (context: Context) => Audience;
+export type MakeRouting = (context: Context) => TwinRouting;
 
-const PLAIN: Pick<Audience, 'wrap' | 'unwrap'> = { wrap: (_peer, _half, bytes) => bytes, unwrap: () => null };
+const PLAIN: Pick<TwinRouting, 'wrap' | 'unwrap'> = { wrap: (_peer, _half, bytes) => bytes, unwrap: () => null };
 
 /** Assigns each peer to one twin, and reassigns them periodically. The split may be uneven or leave one side empty. */
-export const split: MakeAudience = ({ init, random, peers }) => {
+export const split: MakeRouting = ({ init, random, peers }) => {
   let next = init.now;
   let sides: ReadonlyMap<NodeId, Half> = new Map();
   const turn = (now: Micros): void => {
@@ -37,14 +37,14 @@ export const split: MakeAudience = ({ init, random, peers }) => {
 };
 
 /** Connects every peer to both twins. */
-export const open: MakeAudience = () => ({ ...PLAIN, turn: () => {}, hears: () => true });
+export const open: MakeRouting = () => ({ ...PLAIN, turn: () => {}, hears: () => true });
 
 /**
  * Routing for several colluding nodes. Their first twins all talk to one half of the honest nodes, and their second
  * twins to the other half.
  * @param ring Collects the colluding nodes. Use one set per run.
  */
-export function colluding(ring: Set<NodeId>): MakeAudience {
+export function colluding(ring: Set<NodeId>): MakeRouting {
   return ({ init }) => {
     ring.add(init.self);
     let known = 0;

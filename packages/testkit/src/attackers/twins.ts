@@ -18,8 +18,8 @@ import type {
   Token,
 } from '@hypersync/interface';
 import type { Prng } from '@hypersync/consensus-kit';
-import type { Attacker, Wish } from '../simulator/options.ts';
-import { colluding, open, split, type Audience, type Half, type MakeAudience } from './twin-routing.ts';
+import type { Attacker, OperationFactory } from '../simulator/options.ts';
+import { colluding, open, split, type TwinRouting, type Half, type MakeRouting } from './twin-routing.ts';
 import { type AttackContext, contextOf } from './wrapper.ts';
 
 /**
@@ -50,12 +50,12 @@ export function colluders(count: number): readonly Attacker[] {
 /** Chooses the node id that the second twin uses. */
 type Alias = (context: Pick<AttackContext<never>, 'init' | 'random' | 'peers'>) => NodeId;
 
-function twins(name: string, audience: MakeAudience, alias: Alias = ({ init }) => init.self): Attacker {
+function twins(name: string, routing: MakeRouting, alias: Alias = ({ init }) => init.self): Attacker {
   return {
     name,
-    wrap: (honest, wish) => ({
+    wrap: (honest, makeOperation) => ({
       ...honest,
-      create: (init, image) => new Twins(honest, init, image, audience, alias, wish),
+      create: (init, image) => new Twins(honest, init, image, routing, alias, makeOperation),
     }),
   };
 }
@@ -67,29 +67,29 @@ class Twins<G extends Guarantee> implements ConsensusMechanism<G> {
   readonly #twins: readonly [ConsensusMechanism<G>, ConsensusMechanism<G>];
   readonly #random: Prng;
   readonly #peers: readonly NodeId[];
-  readonly #audience: Audience;
+  readonly #routing: TwinRouting;
   #lastToken = 0;
   /** Maps each driver token to the twin that waits for it, and to that twin's own token. */
   readonly #inner = new Map<Token, { half: Half; token: Token }>();
   readonly #outer = [new Map<Token, Token>(), new Map<Token, Token>()] as const;
-  readonly #custom: Wish<G> | undefined;
-  #nextWish: Micros;
-  #wishes = 0;
+  readonly #makeOperation: OperationFactory<G> | undefined;
+  #nextProposalAt: Micros;
+  #proposals = 0;
   readonly #self: NodeId;
   /** The node id that the second twin uses. */
   readonly #alias: NodeId;
   /** Messages from the second twin to the first, delivered in the next step. */
-  #whispers: Input<G>[] = [];
+  #betweenTwins: Input<G>[] = [];
 
   constructor(
     honest: MechanismPlugin<G>,
     init: MechanismInit,
     image: DurableImage,
-    audience: MakeAudience,
+    routing: MakeRouting,
     alias: Alias,
-    wish: Wish<G> | undefined,
+    makeOperation: OperationFactory<G> | undefined,
   ) {
-    this.#custom = wish;
+    this.#makeOperation = makeOperation;
     this.descriptor = honest.descriptor;
     const context = contextOf(honest, init);
     const { random, peers } = context;
@@ -100,18 +100,18 @@ class Twins<G extends Guarantee> implements ConsensusMechanism<G> {
     this.#self = init.self;
     this.#alias = alias(context);
     this.#twins = [twin(0, this.#self), twin(1, this.#alias)];
-    this.#nextWish = init.now + 30_000;
-    this.#audience = audience(context);
+    this.#nextProposalAt = init.now + 30_000;
+    this.#routing = routing(context);
   }
 
   step(now: Micros, inputs: readonly Input<G>[]): Effects<G> {
-    this.#audience.turn(now);
-    const queues: [Input<G>[], Input<G>[]] = [this.#whispers, []];
-    this.#whispers = [];
+    this.#routing.turn(now);
+    const queues: [Input<G>[], Input<G>[]] = [this.#betweenTwins, []];
+    this.#betweenTwins = [];
     for (const input of inputs) this.#route(input, queues);
-    if (now >= this.#nextWish) {
-      this.#nextWish = now + this.#random.between(20_000, 120_000);
-      for (const half of HALVES) queues[half].push(this.#wish(half));
+    if (now >= this.#nextProposalAt) {
+      this.#nextProposalAt = now + this.#random.between(20_000, 120_000);
+      for (const half of HALVES) queues[half].push(this.#nextProposal(half));
     }
     const effects = HALVES.map((half) =>
       queues[half].length === 0 ? null : this.#outward(half, this.#twins[half].step(now, queues[half])),
@@ -132,23 +132,23 @@ class Twins<G extends Guarantee> implements ConsensusMechanism<G> {
 
   #route(input: Input<G>, queues: readonly [Input<G>[], Input<G>[]]): void {
     if (input.t === 'message') {
-      const told = this.#audience.unwrap(input.from, input.bytes);
-      if (told !== null) queues[told.half].push({ ...input, bytes: told.bytes });
-      else for (const half of HALVES) if (this.#audience.hears(input.from, half)) queues[half].push(input);
+      const found = this.#routing.unwrap(input.from, input.bytes);
+      if (found !== null) queues[found.half].push({ ...input, bytes: found.bytes });
+      else for (const half of HALVES) if (this.#routing.hears(input.from, half)) queues[half].push(input);
     } else if (input.t === 'durable' || input.t === 'signed' || input.t === 'verified') {
       const known = this.#inner.get(input.token);
       this.#inner.delete(input.token);
       if (known === undefined) return;
-      const believes = input.t === 'verified' && this.#alias !== this.#self;
-      queues[known.half].push({ ...input, token: known.token, ...(believes ? { valid: true } : {}) });
+      const acceptsAll = input.t === 'verified' && this.#alias !== this.#self;
+      queues[known.half].push({ ...input, token: known.token, ...(acceptsAll ? { valid: true } : {}) });
     } else for (const half of HALVES) queues[half].push(input);
   }
 
   /** Creates a proposal. The two twins propose different values. */
-  #wish(half: Half): Input<G> {
-    const n = ++this.#wishes;
+  #nextProposal(half: Half): Input<G> {
+    const n = ++this.#proposals;
     const value = Uint8Array.of(0xee, half, n & 0xff, n >> 8);
-    const op = this.#custom?.(this.#random) ?? (wishFor(this.descriptor, value) as Op<G>);
+    const op = this.#makeOperation?.(this.#random) ?? (defaultOperation(this.descriptor, value) as Op<G>);
     return { t: 'propose', ticket: 2 ** 40 + n, op, session: 0, sequence: 0 };
   }
 
@@ -174,11 +174,11 @@ class Twins<G extends Guarantee> implements ConsensusMechanism<G> {
     return sends.flatMap((send) => {
       const targets = send.to === 'all' ? this.#peers : [send.to];
       if (half === 1 && this.#alias !== this.#self && (send.to === 'all' || send.to === this.#self))
-        this.#whispers.push({ t: 'message', from: this.#alias, bytes: send.bytes });
+        this.#betweenTwins.push({ t: 'message', from: this.#alias, bytes: send.bytes });
       return targets
-        .filter((to) => this.#peers.includes(to) && this.#audience.hears(to, half))
+        .filter((to) => this.#peers.includes(to) && this.#routing.hears(to, half))
         .map((to): Send => {
-          const one = { ...send, to, bytes: this.#audience.wrap(to, half, send.bytes) };
+          const one = { ...send, to, bytes: this.#routing.wrap(to, half, send.bytes) };
           return send.after === undefined ? one : { ...one, after: rename(send.after) };
         });
     });
@@ -186,7 +186,7 @@ class Twins<G extends Guarantee> implements ConsensusMechanism<G> {
 
   nextDeadline(): Micros {
     const wanted = this.#twins.map((twin) => twin.nextDeadline()).filter((time) => time !== null);
-    return Math.min(this.#nextWish, ...wanted);
+    return Math.min(this.#nextProposalAt, ...wanted);
   }
 
   status(): Status<G> {
@@ -202,7 +202,7 @@ class Twins<G extends Guarantee> implements ConsensusMechanism<G> {
   }
 }
 
-function wishFor(descriptor: Descriptor, value: Uint8Array): Op {
+function defaultOperation(descriptor: Descriptor, value: Uint8Array): Op {
   switch (descriptor.guarantee) {
     case 'total-order':
       return { kind: 'append', value };

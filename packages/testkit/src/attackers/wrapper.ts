@@ -48,7 +48,7 @@ export function attacker(
     name,
     wrap: (honest) => ({
       ...honest,
-      create: (init, image) => new Shell(honest, init, image, attack(contextOf(honest, init))),
+      create: (init, image) => new AttackWrapper(honest, init, image, attack(contextOf(honest, init))),
     }),
   };
 }
@@ -58,7 +58,7 @@ export function contextOf<G extends Guarantee>(honest: MechanismPlugin<G>, init:
   return { init, honest, peers, random: new Prng(init.seed, 77) };
 }
 
-class Shell<G extends Guarantee> implements ConsensusMechanism<G> {
+class AttackWrapper<G extends Guarantee> implements ConsensusMechanism<G> {
   readonly descriptor: Descriptor<G>;
   #inner: ConsensusMechanism<G>;
   readonly #attack: Attack<G>;

@@ -18,7 +18,7 @@ const CAMPAIGN_STREAM = 97;
 const VARIATION_STREAM = 98;
 
 /** The largest voting weight that is drawn. The smallest is 1. */
-const MOST_WEIGHT = 5;
+const MAX_WEIGHT = 5;
 
 /** Heavy loss and reordering, with partitions, slow links and process pauses. */
 export const BAD_NETWORK: FaultPlan = {
@@ -149,7 +149,7 @@ function drawWeights(random: Prng, nodes: number, faulty: number, bounds: FaultB
   for (let tries = 0; tries < 16; tries++) {
     const members = Array.from({ length: nodes }, (_, i) => ({
       id: `n${i + 1}`,
-      weight: random.between(1, MOST_WEIGHT),
+      weight: random.between(1, MAX_WEIGHT),
     }));
     const falling = members.map(({ weight }) => weight).sort((a, b) => b - a);
     const heaviest = falling.slice(0, faulty).reduce((sum, weight) => sum + weight, 0);

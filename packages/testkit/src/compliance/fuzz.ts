@@ -33,7 +33,7 @@ export interface FuzzLimits {
   readonly step?: Micros;
 }
 
-const MOST_GROWTH = 64 << 20;
+const MAX_GROWTH = 64 << 20;
 const LONGEST_STEP: Micros = 500_000;
 const LOOK_EVERY = 50_000;
 const SIGNATURE = new Uint8Array(32);
@@ -62,7 +62,7 @@ export function fuzz<G extends Guarantee>(
     done++;
     if (done % LOOK_EVERY !== 0 && done < inputs) continue;
     growth = memoryInUse() - before;
-    if (growth > (limits.growth ?? MOST_GROWTH))
+    if (growth > (limits.growth ?? MAX_GROWTH))
       problem ??= `Memory use grew by ${growth} bytes after ${done} fuzzed messages.`;
   }
   return { inputs: done, problem, growth, slowest: victim.slowest / 1000, fingerprint: victim.fingerprint };

@@ -16,31 +16,31 @@ export function actionsOf(state: WorldState, options: ExploreOptions): readonly 
     apply: (next: WorldState) => next.flush(i),
   }));
   const crashes = [...nodes.keys()]
-    .filter((i) => i !== state.liar)
+    .filter((i) => i !== state.faultyLeader)
     .map((i) => ({
       name: `node ${members[i]!.id} crashes`,
       apply: (next: WorldState) => next.crash(i),
     }));
-  const falling = budget.crashes > 0 ? crashes : [];
+  const allowedCrashes = budget.crashes > 0 ? crashes : [];
   // In `prompt` order, only a crash can happen before the first pending flush completes.
-  if (options.order === 'prompt' && flushes.length > 0) return [flushes[0]!, ...falling];
-  const patient = options.order === 'prompt' && state.flying.some(({ isLate }) => !isLate);
+  if (options.order === 'prompt' && flushes.length > 0) return [flushes[0]!, ...allowedCrashes];
+  const timersBlocked = options.order === 'prompt' && state.inFlight.some(({ isLate }) => !isLate);
   return [
     ...arrivals(state, options),
     ...flushes,
-    ...falling,
-    ...(patient ? [] : timeouts(state, options)),
+    ...allowedCrashes,
+    ...(timersBlocked ? [] : timeouts(state, options)),
     ...[...nodes.keys()].flatMap((i) => requests(state, options, i)),
   ];
 }
 
 /** Returns the transitions that deliver, drop or delay an in-flight message. */
 function arrivals(state: WorldState, { plugin, order }: ExploreOptions): Action[] {
-  const { budget, members, flying } = state;
+  const { budget, members, inFlight } = state;
   const actions: Action[] = [];
   const different = new Set<string>();
   const queues = new Set<string>();
-  for (const [place, { from, to, bytes, isLate, isLie }] of flying.entries()) {
+  for (const [slot, { from, to, bytes, isLate, isFromTwin }] of inFlight.entries()) {
     const queue = order === 'prompt' ? 'all' : `${from}>${to}`;
     if (order !== 'any' && order !== undefined && !isLate) {
       if (queues.has(queue)) continue;
@@ -50,14 +50,14 @@ function arrivals(state: WorldState, { plugin, order }: ExploreOptions): Action[
     if (different.has(text)) continue;
     different.add(text);
     const what = `from node ${members[from]!.id} to node ${members[to]!.id}: ${plugin.describeMessage(bytes)}`;
-    if (isLie) {
-      actions.push({ name: `deliver a conflicting message ${what}`, apply: (next) => next.lie(place) });
+    if (isFromTwin) {
+      actions.push({ name: `deliver a conflicting message ${what}`, apply: (next) => next.deliverFromTwin(slot) });
       continue;
     }
-    actions.push({ name: `deliver a message ${what}`, apply: (next) => next.deliver(place) });
-    if (budget.losses > 0) actions.push({ name: `drop a message ${what}`, apply: (next) => next.drop(place) });
+    actions.push({ name: `deliver a message ${what}`, apply: (next) => next.deliver(slot) });
+    if (budget.losses > 0) actions.push({ name: `drop a message ${what}`, apply: (next) => next.drop(slot) });
     if (order === 'prompt' && budget.late > 0 && !isLate)
-      actions.push({ name: `delay a message ${what}`, apply: (next) => next.delay(place) });
+      actions.push({ name: `delay a message ${what}`, apply: (next) => next.delay(slot) });
   }
   return actions;
 }

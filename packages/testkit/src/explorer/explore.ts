@@ -76,8 +76,8 @@ export interface ExploreReport {
 }
 
 /** The path to a state, as a linked list. It is kept after the state itself has been released. */
-interface Way {
-  readonly before: Way | null;
+interface PathNode {
+  readonly before: PathNode | null;
   readonly action: string;
 }
 
@@ -92,7 +92,9 @@ export function explore(options: ExploreOptions): ExploreReport {
 function exploreAll(options: ExploreOptions): ExploreReport {
   const { order, invariants = [], config = {}, maxStates = 20_000 } = options;
   const first = WorldState.first(options);
-  const queue: ({ state: WorldState; way: Way } | null)[] = [{ state: first, way: { before: null, action: 'start' } }];
+  const queue: ({ state: WorldState; pathNode: PathNode } | null)[] = [
+    { state: first, pathNode: { before: null, action: 'start' } },
+  ];
   const seen = new Set([first.key(order)]);
   let transitions = 0;
   let granted = 0;
@@ -105,7 +107,7 @@ function exploreAll(options: ExploreOptions): ExploreReport {
     for (const action of actionsOf(visit.state, options)) {
       transitions++;
       const state = visit.state.clone();
-      const way = { before: visit.way, action: action.name };
+      const pathNode = { before: visit.pathNode, action: action.name };
       const broken = attempt(() => {
         action.apply(state);
         state.arrive();
@@ -114,14 +116,14 @@ function exploreAll(options: ExploreOptions): ExploreReport {
       });
       if (broken !== null) {
         const { kind, check, message } = broken;
-        return report(false, { kind, check, message, path: pathOf(way) });
+        return report(false, { kind, check, message, path: pathOf(pathNode) });
       }
       granted = Math.max(granted, state.granted);
       const key = state.key(order);
       if (seen.has(key)) continue;
       if (seen.size >= maxStates) return report(false);
       seen.add(key);
-      queue.push({ state, way });
+      queue.push({ state, pathNode });
     }
   }
   return report(true);
@@ -163,8 +165,8 @@ function attempt(run: () => void): ViolationError | null {
   }
 }
 
-function pathOf(way: Way): string[] {
+function pathOf(pathNode: PathNode): string[] {
   const path: string[] = [];
-  for (let at: Way | null = way; at !== null; at = at.before) path.unshift(at.action);
+  for (let at: PathNode | null = pathNode; at !== null; at = at.before) path.unshift(at.action);
   return path;
 }

@@ -6,16 +6,16 @@ import { SignatureOracle } from '../simulator/crypto.ts';
 import { violated } from '../simulator/violation.ts';
 import { ExploredNode } from './explored-node.ts';
 import type { ExploreOptions } from './explore.ts';
-import { promisesOf, type Promises } from './oracles/index.ts';
+import { pathOracleFor, type PathOracle } from './oracles/index.ts';
 
-export interface Flying {
+export interface InFlight {
   readonly from: number;
   readonly to: number;
   readonly bytes: Uint8Array;
   /** True if other messages may overtake this one. See `ExploreOptions.order`. */
   readonly isLate: boolean;
   /** True if the faulty leader's twin sent the message. Delivering it uses up one of `budget.lies`. */
-  readonly isLie?: true;
+  readonly isFromTwin?: true;
 }
 
 /** The number of events of each kind that may still occur on a path. */
@@ -55,7 +55,7 @@ interface World {
   readonly plugin: MechanismPlugin;
   readonly members: readonly Member[];
   readonly config: Readonly<Record<string, unknown>>;
-  readonly oracle: SignatureOracle;
+  readonly signatures: SignatureOracle;
   /** Message kinds that are delivered immediately. See `ExploreOptions.atOnce`. */
   readonly atOnce: readonly string[];
   /** True if all clocks advance together, as `synchronous-slots` mechanisms assume. */
@@ -68,44 +68,48 @@ export class WorldState {
   #nodes: ExploredNode[] = [];
   /** Indexes of the nodes that this state does not share with another state. */
   readonly #own = new Set<number>();
-  flying: Flying[] = [];
+  inFlight: InFlight[] = [];
   budget: Budget;
   /** Indexes of the muted nodes. */
   muted: readonly number[] = [];
   /** Number of successful client requests on the path to this state. */
   granted = 0;
   /** Index of the faulty leader. Its twin is the last element of `#nodes` until `budget.lies` is used up. */
-  liar: number | null = null;
-  #promises: Promises;
-  #arriving: Flying[] = [];
+  faultyLeader: number | null = null;
+  #oracle: PathOracle;
+  #arriving: InFlight[] = [];
 
-  constructor(world: World, budget: Budget, promises: Promises) {
+  constructor(world: World, budget: Budget, oracle: PathOracle) {
     this.#world = world;
     this.budget = budget;
-    this.#promises = promises;
+    this.#oracle = oracle;
   }
 
   /** Creates the initial state, in which all nodes have just started and only their first messages are in flight. */
   static first(options: ExploreOptions): WorldState {
     const { plugin, config = {}, atOnce = [] } = options;
     const members: Member[] = Array.from({ length: options.nodes }, (_, i) => ({ id: `n${i + 1}`, weight: 1 }));
-    const oracle = new SignatureOracle(
+    const signatures = new SignatureOracle(
       0,
       members.map((member) => member.id),
     );
     const oneClock = plugin.descriptor.timing === 'synchronous-slots';
     const budget = { ...NOTHING, proposals: 1, timeouts: 2, ...options.budget };
-    const state = new WorldState({ plugin, members, config, oracle, atOnce, oneClock }, budget, promisesOf(options));
+    const state = new WorldState(
+      { plugin, members, config, signatures, atOnce, oneClock },
+      budget,
+      pathOracleFor(options),
+    );
     for (const index of members.keys()) state.#start(index, 1, new Disk(), 0, 0);
     if (oneClock) for (const index of members.keys()) state.#step(index, []);
-    if (budget.lies > 0) state.#letLie();
+    if (budget.lies > 0) state.#startTwin();
     state.arrive();
     return state;
   }
 
-  #letLie(): void {
+  #startTwin(): void {
     const { leader } = this.#nodes[0]!.status;
-    this.liar = Math.max(
+    this.faultyLeader = Math.max(
       0,
       this.members.findIndex(({ id }) => id === leader),
     );
@@ -118,33 +122,33 @@ export class WorldState {
   }
 
   #idOf(index: number): string {
-    return this.members[index === this.#twin ? this.liar! : index]!.id;
+    return this.members[index === this.#twin ? this.faultyLeader! : index]!.id;
   }
 
-  get #liarId(): string | null {
-    return this.liar === null ? null : this.members[this.liar]!.id;
+  get #faultyLeaderId(): string | null {
+    return this.faultyLeader === null ? null : this.members[this.faultyLeader]!.id;
   }
 
   isHonest(index: number): boolean {
-    return index !== this.liar && index < this.members.length;
+    return index !== this.faultyLeader && index < this.members.length;
   }
 
   #start(index: number, incarnation: number, disk: Disk, now: Micros, applied: number): void {
     const { members, config, plugin } = this.#world;
-    const place = index < members.length ? index : this.liar!;
-    const init = { self: members[place]!.id, members, epoch: 1, seed: place + 1, now, config, applied };
+    const slot = index < members.length ? index : this.faultyLeader!;
+    const init = { self: members[slot]!.id, members, epoch: 1, seed: slot + 1, now, config, applied };
     this.#nodes[index] = new ExploredNode(plugin.create(init, disk.image()), disk, incarnation, now, applied);
     this.#own.add(index);
     this.#settleDisk(index);
   }
 
   clone(): WorldState {
-    const copy = new WorldState(this.#world, this.budget, this.#promises.clone());
+    const copy = new WorldState(this.#world, this.budget, this.#oracle.clone());
     copy.#nodes = [...this.#nodes];
     copy.muted = this.muted;
-    copy.liar = this.liar;
+    copy.faultyLeader = this.faultyLeader;
     copy.granted = this.granted;
-    copy.flying = [...this.flying];
+    copy.inFlight = [...this.inFlight];
     this.#own.clear();
     return copy;
   }
@@ -175,28 +179,28 @@ export class WorldState {
    * it.
    */
   key(order: ExploreOptions['order']): string {
-    const flying = this.flying.map(({ from, to, bytes, isLate, isLie }) => {
-      const link = `${from}>${to}${isLate ? ' late' : ''}${isLie ? ' lie' : ''}`;
+    const inFlight = this.inFlight.map(({ from, to, bytes, isLate, isFromTwin }) => {
+      const link = `${from}>${to}${isLate ? ' late' : ''}${isFromTwin ? ' lie' : ''}`;
       return { link, text: Buffer.from(bytes).toString('latin1') };
     });
     if (order !== 'prompt')
-      flying.sort((a, b) => compare(a.link, b.link) || (order === 'links' ? 0 : compare(a.text, b.text)));
-    const words = flying.map(({ link, text }) => `${link}:${text}`);
+      inFlight.sort((a, b) => compare(a.link, b.link) || (order === 'links' ? 0 : compare(a.text, b.text)));
+    const words = inFlight.map(({ link, text }) => `${link}:${text}`);
     const nodes = this.#nodes.map((node) => node.digest);
     return createHash('sha256')
-      .update(JSON.stringify([nodes, words, this.budget, this.muted, this.#promises.key()]))
+      .update(JSON.stringify([nodes, words, this.budget, this.muted, this.#oracle.key()]))
       .digest('base64');
   }
 
   propose(index: number): void {
     this.#spend('proposals');
-    this.#step(index, [this.#promises.propose(index)]);
-    if (this.#twin !== null) this.#step(this.#twin, [this.#promises.propose(this.liar!)]);
+    this.#step(index, [this.#oracle.propose(index)]);
+    if (this.#twin !== null) this.#step(this.#twin, [this.#oracle.propose(this.faultyLeader!)]);
   }
 
   read(index: number): void {
     this.#spend('reads');
-    this.#step(index, [this.#promises.read(index)]);
+    this.#step(index, [this.#oracle.read(index)]);
   }
 
   /**
@@ -207,46 +211,46 @@ export class WorldState {
     this.#spend('stops');
     const { plugin, members } = this.#world;
     const asked = plugin.descriptor.faults.model === 'byzantine' ? Math.floor(members.length / 3) + 1 : 1;
-    for (let i = 0; i < asked; i++) this.#step((index + i) % members.length, [this.#promises.stop()]);
+    for (let i = 0; i < asked; i++) this.#step((index + i) % members.length, [this.#oracle.stop()]);
   }
 
   #spend(what: keyof Budget): void {
     this.budget = { ...this.budget, [what]: this.budget[what] - 1 };
   }
 
-  deliver(place: number): void {
-    const [flying] = this.flying.splice(place, 1);
-    this.#receive(flying!);
+  deliver(slot: number): void {
+    const [inFlight] = this.inFlight.splice(slot, 1);
+    this.#receive(inFlight!);
   }
 
-  #receive({ from, to, bytes }: Flying): void {
+  #receive({ from, to, bytes }: InFlight): void {
     const input = { t: 'message', from: this.members[from]!.id, bytes } as const;
     this.#step(to, [input]);
-    if (to === this.liar && this.#twin !== null) this.#step(this.#twin, [input]);
+    if (to === this.faultyLeader && this.#twin !== null) this.#step(this.#twin, [input]);
   }
 
   /** Delivers a message from the twin. After the last one that the budget allows, the twin is removed. */
-  lie(place: number): void {
+  deliverFromTwin(slot: number): void {
     this.#spend('lies');
-    const [flying] = this.flying.splice(place, 1);
+    const [inFlight] = this.inFlight.splice(slot, 1);
     if (this.budget.lies === 0) {
-      this.flying = this.flying.filter(({ isLie }) => !isLie);
+      this.inFlight = this.inFlight.filter(({ isFromTwin }) => !isFromTwin);
       this.#own.delete(this.#twin!);
       this.#nodes.pop();
     }
-    this.#receive(flying!);
+    this.#receive(inFlight!);
   }
 
-  drop(place: number): void {
+  drop(slot: number): void {
     this.#spend('losses');
-    this.flying.splice(place, 1);
+    this.inFlight.splice(slot, 1);
   }
 
   /** Marks a message as late, so that it may arrive at any time or never. */
-  delay(place: number): void {
+  delay(slot: number): void {
     this.#spend('late');
-    const [flying] = this.flying.splice(place, 1);
-    this.flying.push({ ...flying!, isLate: true });
+    const [inFlight] = this.inFlight.splice(slot, 1);
+    this.inFlight.push({ ...inFlight!, isLate: true });
   }
 
   /** Advances a node to its next deadline. With a shared clock, advances all nodes to the earliest deadline. */
@@ -257,7 +261,7 @@ export class WorldState {
       const node = this.#node(index);
       node.now = Math.max(node.now, deadlineOf(node));
       this.#step(index, [{ t: 'time' }]);
-      if (index !== this.liar || this.#twin === null) return;
+      if (index !== this.faultyLeader || this.#twin === null) return;
       this.#node(this.#twin).now = node.now;
       this.#step(this.#twin, [{ t: 'time' }]);
       return;
@@ -293,7 +297,7 @@ export class WorldState {
     this.#spend('crashes');
     const { disk, incarnation, now, applied } = this.#node(index);
     disk.crash(0);
-    this.#promises.crashed?.(this.members[index]!.id);
+    this.#oracle.crashed?.(this.members[index]!.id);
     this.#start(index, incarnation + 1, disk, now, applied);
   }
 
@@ -303,7 +307,7 @@ export class WorldState {
     const effects = node.mechanism.step(node.now, [...clock, ...inputs]);
     for (const batch of effects.persist) node.disk.write(batch);
     for (const send of effects.send) if (send.after === undefined) this.#send(index, send);
-    if (this.isHonest(index)) this.#judge(node, this.members[index]!.id, effects);
+    if (this.isHonest(index)) this.#check(node, this.members[index]!.id, effects);
     for (const send of effects.send) if (send.after !== undefined) this.#gate(index, send, send.after);
     this.#answerCrypto(index, effects);
     this.#settleDisk(index);
@@ -318,12 +322,12 @@ export class WorldState {
   }
 
   #answerCrypto(index: number, effects: Effects): void {
-    const { oracle } = this.#world;
+    const { signatures } = this.#world;
     const self = this.#idOf(index);
     const answers = effects.crypto.map((request): Input => {
       const { token, message } = request;
-      if (request.op === 'sign') return { t: 'signed', token, signature: oracle.sign(self, message) };
-      return { t: 'verified', token, valid: oracle.verify(request.signer, message, request.signature) };
+      if (request.op === 'sign') return { t: 'signed', token, signature: signatures.sign(self, message) };
+      return { t: 'verified', token, valid: signatures.verify(request.signer, message, request.signature) };
     });
     if (answers.length > 0) this.#step(index, answers);
   }
@@ -340,23 +344,23 @@ export class WorldState {
       return id !== this.#idOf(from) && (addressee === 'all' || addressee === id);
     });
     for (const to of targets)
-      if (from === this.#twin) this.#offerLie(to, bytes);
-      else this.#fly({ from, to, bytes, isLate: false });
+      if (from === this.#twin) this.#sendFromTwin(to, bytes);
+      else this.#enqueue({ from, to, bytes, isLate: false });
   }
 
   /** Queues a message from the twin, unless the leader has an identical one in flight. */
-  #offerLie(to: number, bytes: Uint8Array): void {
-    const from = this.liar!;
-    const isSaid = this.flying.some((one) => one.from === from && one.to === to && bytesEqual(one.bytes, bytes));
-    if (!isSaid) this.flying.push({ from, to, bytes, isLate: true, isLie: true });
+  #sendFromTwin(to: number, bytes: Uint8Array): void {
+    const from = this.faultyLeader!;
+    const isSaid = this.inFlight.some((one) => one.from === from && one.to === to && bytesEqual(one.bytes, bytes));
+    if (!isSaid) this.inFlight.push({ from, to, bytes, isLate: true, isFromTwin: true });
   }
 
-  #fly(flying: Flying): void {
+  #enqueue(inFlight: InFlight): void {
     const { atOnce, plugin } = this.#world;
-    if (atOnce.length === 0) return void this.flying.push(flying);
-    const words = plugin.describeMessage(flying.bytes).split(/[ (]/);
-    if (!atOnce.some((kind) => words.includes(kind))) this.flying.push(flying);
-    else if (!this.muted.includes(flying.from)) this.#arriving.push(flying);
+    if (atOnce.length === 0) return void this.inFlight.push(inFlight);
+    const words = plugin.describeMessage(inFlight.bytes).split(/[ (]/);
+    if (!atOnce.some((kind) => words.includes(kind))) this.inFlight.push(inFlight);
+    else if (!this.muted.includes(inFlight.from)) this.#arriving.push(inFlight);
   }
 
   /** Delivers the pending `atOnce` messages as part of the transition that sent them. */
@@ -364,14 +368,14 @@ export class WorldState {
     for (let next = this.#arriving.shift(); next !== undefined; next = this.#arriving.shift()) this.#receive(next);
   }
 
-  #judge(node: ExploredNode, id: string, effects: Effects): void {
+  #check(node: ExploredNode, id: string, effects: Effects): void {
     if (node.sealed !== null && effects.deliver.length > 0)
       violated('order', `Node "${id}" delivered a decision after it had sealed its epoch.`);
-    node.applied = this.#promises.judge(id, node.applied, effects);
+    node.applied = this.#oracle.check(id, node.applied, effects);
     node.sealed ??= effects.sealed;
     for (const { outcome } of effects.resolve)
       if (outcome.kind === 'committed' || outcome.kind === 'values') this.granted++;
-    const framed = effects.evidence.find(({ culprit, provable }) => provable && culprit !== this.#liarId);
+    const framed = effects.evidence.find(({ culprit, provable }) => provable && culprit !== this.#faultyLeaderId);
     if (framed !== undefined)
       violated(
         'accountability',
@@ -381,11 +385,11 @@ export class WorldState {
 
   /** Passes the positions of all honest nodes to the oracle for comparison. */
   compare(): void {
-    if (this.#promises.compare === undefined) return;
+    if (this.#oracle.compare === undefined) return;
     const positions = [...this.members.entries()]
       .filter(([i]) => this.isHonest(i))
       .map(([i, { id }]) => [id, this.#nodes[i]!.status.position] as const);
-    this.#promises.compare(new Map(positions.filter((entry): entry is [string, Position] => entry[1] !== null)));
+    this.#oracle.compare(new Map(positions.filter((entry): entry is [string, Position] => entry[1] !== null)));
   }
 }
 

@@ -71,7 +71,7 @@ export function faultyDisk(
   };
 
   /** Counts an operation and returns whether it must fail. */
-  const judge = (operation: Operation, what: string): boolean => {
+  const mustFail = (operation: Operation, what: string): boolean => {
     if (fired && killing) throw new Killed(what);
     if (!counts(operation)) return false;
     const now = !fired && log.length === fault?.at;
@@ -82,7 +82,7 @@ export function faultyDisk(
   /** Performs or fails one operation. `half` performs the partial write that an interruption leaves behind. */
   const pass = (operation: Operation, path: string, perform: () => unknown, half?: () => void): unknown => {
     const what = `${operation} ${path}`;
-    if (!judge(operation, what) || fault === null) return perform();
+    if (!mustFail(operation, what) || fault === null) return perform();
     if (fault.kind === 'torn' || fault.kind === 'ENOSPC') half?.();
     if (fault.kind === 'kill' || fault.kind === 'torn') return die(what);
     throw Object.assign(new Error(`${fault.kind}: injected fault at "${what}"`), { code: fault.kind });

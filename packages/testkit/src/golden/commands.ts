@@ -92,24 +92,24 @@ const COMMANDS = {
 
   /** `deliver n1->n2 [count]`: Delivers the oldest messages on a link, by default one. */
   deliver<G extends Guarantee>(session: Session<G>, [link, count = '1']: readonly string[]) {
-    const letters = session.cluster.underWay(...linkOf(session, link)).slice(0, countOf(count));
-    if (letters.length === 0) session.cluster.say('nothing is under way there');
-    for (const letter of letters) session.cluster.deliver(letter);
+    const messages = session.cluster.inFlight(...linkOf(session, link)).slice(0, countOf(count));
+    if (messages.length === 0) session.cluster.print('nothing is under way there');
+    for (const message of messages) session.cluster.deliver(message);
   },
 
   'deliver-all': <G extends Guarantee>(session: Session<G>) => session.cluster.deliverAll(),
 
   /** `drop n1->n2 [count]`: Drops the oldest messages on a link, by default all. */
   drop<G extends Guarantee>(session: Session<G>, [link, count]: readonly string[]) {
-    const letters = session.cluster.underWay(...linkOf(session, link));
-    const lost = letters.slice(0, count === undefined ? letters.length : countOf(count));
-    for (const letter of lost) session.cluster.say(`lost: ${session.cluster.describeLetter(letter)}`);
+    const messages = session.cluster.inFlight(...linkOf(session, link));
+    const lost = messages.slice(0, count === undefined ? messages.length : countOf(count));
+    for (const message of lost) session.cluster.print(`lost: ${session.cluster.describeMessage(message)}`);
     session.cluster.drop(lost);
   },
 
   /** `pending`: Lists the messages in flight. */
   pending<G extends Guarantee>(session: Session<G>) {
-    for (const letter of session.cluster.underWay()) session.cluster.say(session.cluster.describeLetter(letter));
+    for (const message of session.cluster.inFlight()) session.cluster.print(session.cluster.describeMessage(message));
   },
 
   /** `advance 150ms`: Advances time and fires timers, without delivering messages. */
@@ -208,7 +208,7 @@ const COMMANDS = {
   /** `status [n1 ...]`: Prints the status of the given nodes, by default all. */
   status<G extends Guarantee>(session: Session<G>, ids: readonly string[]) {
     const chosen = ids.length === 0 ? [...session.cluster.nodes.keys()] : ids;
-    for (const id of chosen) session.cluster.say(statusOf(session.node(id)));
+    for (const id of chosen) session.cluster.print(statusOf(session.node(id)));
   },
 } as const;
 

@@ -19,11 +19,11 @@ import { ScriptNode } from './script-node.ts';
 /** Message latency during the `run` command. */
 const LATENCY: Micros = 1000;
 /** Limit on the events per command, to stop a script that would never finish. */
-const MOST_EVENTS = 2000;
+const MAX_EVENTS = 2000;
 const WALL_CLOCK_START: Micros = 1_700_000_000_000_000;
 const CLOCK_ERROR: Micros = 1000;
 
-interface Letter<G extends Guarantee> {
+interface Message<G extends Guarantee> {
   readonly from: ScriptNode<G>;
   readonly to: ScriptNode<G>;
   readonly bytes: Uint8Array;
@@ -49,7 +49,7 @@ export class ScriptWorld<G extends Guarantee> {
   readonly #options: ScriptWorldOptions<G>;
   readonly #oracle: SignatureOracle;
   readonly #lines: string[] = [];
-  #mail: Letter<G>[] = [];
+  #inFlight: Message<G>[] = [];
   /** The partition group of each node. */
   #sides = new Map<NodeId, number>();
   /** The links that are cut, each named by its two sorted node ids. */
@@ -69,12 +69,12 @@ export class ScriptWorld<G extends Guarantee> {
     return this.#lines.splice(0).join('\n');
   }
 
-  say(line: string): void {
+  print(line: string): void {
     this.#lines.push(line);
   }
 
-  #saySmall(line: string): void {
-    if (this.detail === 'all') this.say(`  ${line}`);
+  #printDetail(line: string): void {
+    if (this.detail === 'all') this.print(`  ${line}`);
   }
 
   start(node: ScriptNode<G>): void {
@@ -92,24 +92,24 @@ export class ScriptWorld<G extends Guarantee> {
       applied: node.applied,
     };
     node.mechanism = plugin.create(init, image);
-    this.say(`${node.id} starts${image.size === 0 ? '' : ` from ${image.size} records, applied ${node.applied}`}`);
+    this.print(`${node.id} starts${image.size === 0 ? '' : ` from ${image.size} records, applied ${node.applied}`}`);
     this.#settle(node, []);
   }
 
   crash(node: ScriptNode<G>): void {
     node.crash();
-    this.say(`${node.id} crashes`);
+    this.print(`${node.id} crashes`);
   }
 
   /** Passes an input from a script command to a node, and prints it at every level of detail. */
   ask(node: ScriptNode<G>, input: Input<G>, header: string): void {
-    this.say(`${node.id} ${header}`);
+    this.print(`${node.id} ${header}`);
     this.#give(node, input);
   }
 
   /** Steps a node, then processes the resulting flushes and signature operations. */
   #give(node: ScriptNode<G>, input: Input<G>): void {
-    if (node.mechanism === null) this.#saySmall(`${node.id} is down`);
+    if (node.mechanism === null) this.#printDetail(`${node.id} is down`);
     else this.#settle(node, [input]);
   }
 
@@ -118,11 +118,11 @@ export class ScriptWorld<G extends Guarantee> {
     do {
       const clock = wantsClock(this.#options.plugin.descriptor) ? [this.#clock()] : [];
       if (clock.length > 0 || batch.length > 0)
-        this.#carryOut(node, node.mechanism!.step(this.now, [...clock, ...batch]));
+        this.#perform(node, node.mechanism!.step(this.now, [...clock, ...batch]));
       if (!node.holdsDisk) this.#flush(node);
       batch = node.todo.splice(0);
     } while (batch.length > 0);
-    this.#sayStanding(node, node.mechanism!.status());
+    this.#printRole(node, node.mechanism!.status());
   }
 
   #clock(): Input<G> {
@@ -145,7 +145,7 @@ export class ScriptWorld<G extends Guarantee> {
   }
 
   /** Performs the effects in the order that `Effects` specifies. */
-  #carryOut(node: ScriptNode<G>, effects: Effects<G>): void {
+  #perform(node: ScriptNode<G>, effects: Effects<G>): void {
     for (const batch of effects.persist) this.#persist(node, batch);
     for (const send of effects.send) if (send.after === undefined) this.#send(node, send);
     for (const request of effects.crypto)
@@ -165,7 +165,7 @@ export class ScriptWorld<G extends Guarantee> {
       else {
         node.gated.push({ after: send.after, send });
         if (node.holdsDisk)
-          this.#saySmall(`holds back until its disk has flushed: to ${send.to}, ${this.#describe(send)}`);
+          this.#printDetail(`holds back until its disk has flushed: to ${send.to}, ${this.#describe(send)}`);
       }
     }
   }
@@ -173,21 +173,26 @@ export class ScriptWorld<G extends Guarantee> {
   #handOver(node: ScriptNode<G>, effects: Effects<G>): void {
     if (effects.install !== null) {
       node.applied = effects.install.index;
-      this.say(`  ${node.id} installs a snapshot of index ${effects.install.index}: ${textOf(effects.install.state)}`);
+      this.print(
+        `  ${node.id} installs a snapshot of index ${effects.install.index}: ${textOf(effects.install.state)}`,
+      );
     }
     for (const { position, key, value } of effects.deliver) {
       if (position.class === 'total-order') node.applied = position.index;
-      this.say(`  ${node.id} delivers ${placeOf(position)}${key === '' ? '' : ` ${key} =`} ${shown(position, value)}`);
+      this.print(
+        `  ${node.id} delivers ${formatPosition(position)}${key === '' ? '' : ` ${key} =`} ${shown(position, value)}`,
+      );
     }
     for (const { ticket, outcome } of effects.resolve)
-      this.say(`  ${node.id} answers #${ticket}: ${wordsFor(outcome)}`);
+      this.print(`  ${node.id} answers #${ticket}: ${formatOutcome(outcome)}`);
     for (const { culprit, kind, provable } of effects.evidence)
-      this.say(`  ${node.id} accuses ${culprit}: ${kind}${provable ? ', with proof' : ''}`);
-    if (effects.sealed !== null) this.say(`  ${node.id} seals the epoch at ${placeOf(effects.sealed.position)}`);
+      this.print(`  ${node.id} accuses ${culprit}: ${kind}${provable ? ', with proof' : ''}`);
+    if (effects.sealed !== null)
+      this.print(`  ${node.id} seals the epoch at ${formatPosition(effects.sealed.position)}`);
     if (effects.membership !== null) {
       const { voters, learners } = effects.membership;
       const also = learners.length === 0 ? '' : `, learners ${learners.join(' ')}`;
-      this.say(`  ${node.id} counts with ${voters.map(({ id }) => id).join(' ')}${also}`);
+      this.print(`  ${node.id} counts with ${voters.map(({ id }) => id).join(' ')}${also}`);
     }
   }
 
@@ -197,7 +202,7 @@ export class ScriptWorld<G extends Guarantee> {
       if (write.op === 'put') return write.key;
       return write.op === 'delete' ? `-${write.key}` : `-${write.from}..${write.to}`;
     });
-    this.#saySmall(`${node.id} writes ${keys.join(', ')}`);
+    this.#printDetail(`${node.id} writes ${keys.join(', ')}`);
   }
 
   #send(node: ScriptNode<G>, send: Send): void {
@@ -206,9 +211,9 @@ export class ScriptWorld<G extends Guarantee> {
     );
     const lost = targets.filter((peer) => !this.#reaches(node.id, peer.id));
     const note = lost.length === 0 ? '' : `  (cut: ${lost.map(({ id }) => id).join(' ')})`;
-    this.#saySmall(`${node.id} -> ${send.to}: ${this.#describe(send)}${note}`);
+    this.#printDetail(`${node.id} -> ${send.to}: ${this.#describe(send)}${note}`);
     for (const to of targets)
-      if (!lost.includes(to)) this.#mail.push({ from: node, to, bytes: send.bytes, at: this.now + LATENCY });
+      if (!lost.includes(to)) this.#inFlight.push({ from: node, to, bytes: send.bytes, at: this.now + LATENCY });
   }
 
   #describe({ bytes }: { readonly bytes: Uint8Array }): string {
@@ -216,44 +221,44 @@ export class ScriptWorld<G extends Guarantee> {
   }
 
   /** Prints a node's role, term and leader if they have changed. */
-  #sayStanding(node: ScriptNode<G>, { role, leader, term }: Status<G>): void {
+  #printRole(node: ScriptNode<G>, { role, leader, term }: Status<G>): void {
     const standing = `${role}, term ${term}${leader === null ? '' : `, leader ${leader}`}`;
     if (standing === node.standing) return;
     node.standing = standing;
-    this.say(`  ${node.id} is ${standing}`);
+    this.print(`  ${node.id} is ${standing}`);
   }
 
   /** Returns the messages in flight, oldest first, optionally for one link only. */
-  underWay(from: NodeId | null = null, to: NodeId | null = null): readonly Letter<G>[] {
-    return this.#mail.filter(
-      (letter) => (from === null || letter.from.id === from) && (to === null || letter.to.id === to),
+  inFlight(from: NodeId | null = null, to: NodeId | null = null): readonly Message<G>[] {
+    return this.#inFlight.filter(
+      (message) => (from === null || message.from.id === from) && (to === null || message.to.id === to),
     );
   }
 
-  describeLetter({ from, to, bytes }: Letter<G>): string {
+  describeMessage({ from, to, bytes }: Message<G>): string {
     return `${from.id} -> ${to.id}: ${this.#describe({ bytes })}`;
   }
 
-  drop(letters: readonly Letter<G>[]): void {
-    this.#mail = this.#mail.filter((letter) => !letters.includes(letter));
+  drop(messages: readonly Message<G>[]): void {
+    this.#inFlight = this.#inFlight.filter((message) => !messages.includes(message));
   }
 
-  deliver(letter: Letter<G>): void {
-    this.drop([letter]);
-    const { from, to, bytes } = letter;
-    if (this.detail === 'all') this.say(`${to.id} gets from ${from.id}: ${this.#describe({ bytes })}`);
+  deliver(message: Message<G>): void {
+    this.drop([message]);
+    const { from, to, bytes } = message;
+    if (this.detail === 'all') this.print(`${to.id} gets from ${from.id}: ${this.#describe({ bytes })}`);
     this.#give(to, { t: 'message', from: from.id, bytes });
   }
 
   /** Delivers messages until none is in flight, without advancing time. */
   deliverAll(): void {
-    for (let events = 0; this.#mail.length > 0; events++) {
-      if (events === MOST_EVENTS)
+    for (let events = 0; this.#inFlight.length > 0; events++) {
+      if (events === MAX_EVENTS)
         throw new HyperSyncError(
           codes.invalidSimulationOptions,
           `Messages are still in flight after ${events} deliveries.`,
         );
-      this.deliver(this.#mail[0]!);
+      this.deliver(this.#inFlight[0]!);
     }
   }
 
@@ -279,31 +284,31 @@ export class ScriptWorld<G extends Guarantee> {
   }
 
   #loseUnreachable(): void {
-    this.#mail = this.#mail.filter(({ from, to }) => this.#reaches(from.id, to.id));
+    this.#inFlight = this.#inFlight.filter(({ from, to }) => this.#reaches(from.id, to.id));
   }
 
   /** Advances time and fires timers. If `delivering` is true, it also delivers messages. */
   advance(micros: Micros, delivering: boolean): void {
     const end = this.now + micros;
     for (let events = 0; ; events++) {
-      if (events === MOST_EVENTS)
+      if (events === MAX_EVENTS)
         throw new HyperSyncError(
           codes.invalidSimulationOptions,
           `The command caused more than ${events} events in ${micros} us.`,
         );
       const timer = this.#nextTimer();
-      const letter = delivering ? this.#mail[0] : undefined;
-      const next = Math.min(timer?.at ?? Number.POSITIVE_INFINITY, letter?.at ?? Number.POSITIVE_INFINITY);
+      const message = delivering ? this.#inFlight[0] : undefined;
+      const next = Math.min(timer?.at ?? Number.POSITIVE_INFINITY, message?.at ?? Number.POSITIVE_INFINITY);
       if (next > end) break;
       this.now = Math.max(this.now, next);
-      if (letter !== undefined && letter.at <= next) this.deliver(letter);
+      if (message !== undefined && message.at <= next) this.deliver(message);
       else this.#fire(timer!.node);
     }
     this.now = end;
   }
 
   #fire(node: ScriptNode<G>): void {
-    if (this.detail === 'all') this.say(`${node.id}'s time is up, at ${this.now / 1000} ms`);
+    if (this.detail === 'all') this.print(`${node.id}'s time is up, at ${this.now / 1000} ms`);
     this.#give(node, { t: 'time' });
   }
 
@@ -333,7 +338,7 @@ function shown(position: Position, value: Uint8Array): string {
   return `[${coordinates.map((coordinate) => Number(coordinate.toFixed(6))).join(', ')}]`;
 }
 
-function placeOf(position: Position): string {
+function formatPosition(position: Position): string {
   switch (position.class) {
     case 'total-order':
       return String(position.index);
@@ -348,12 +353,12 @@ function placeOf(position: Position): string {
   }
 }
 
-function wordsFor(outcome: Outcome): string {
+function formatOutcome(outcome: Outcome): string {
   switch (outcome.kind) {
     case 'committed':
-      return `committed at ${placeOf(outcome.position)}`;
+      return `committed at ${formatPosition(outcome.position)}`;
     case 'values':
-      return `${outcome.values.length === 0 ? 'nothing' : outcome.values.map((value) => shown(outcome.position, value)).join(', ')} as of ${placeOf(outcome.position)}`;
+      return `${outcome.values.length === 0 ? 'nothing' : outcome.values.map((value) => shown(outcome.position, value)).join(', ')} as of ${formatPosition(outcome.position)}`;
     case 'unknown':
       return 'unknown';
     case 'rejected':

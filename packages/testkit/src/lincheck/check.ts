@@ -1,7 +1,7 @@
 import { byKey, type CodedOperation, type KeyHistory } from './key-history.ts';
 import type { RecordedOperation } from './history.ts';
 import { searchOrder } from './search.ts';
-import { smallestCounterexample } from './minimize.ts';
+import { minimizeCounterexample } from './minimize.ts';
 
 export interface CheckLimits {
   /** Polled periodically. Returning true aborts the check. */
@@ -10,7 +10,7 @@ export interface CheckLimits {
    * The maximum number of search states per key. A search state is a set of ordered operations and a model state.
    * @default 5000000
    */
-  readonly mostStates?: number;
+  readonly maxStates?: number;
 }
 
 /** Operations on one key that have no linearization. */
@@ -34,7 +34,7 @@ export interface HistoryVerdict {
   readonly counterexample: Counterexample | null;
 }
 
-const MOST_STATES = 5_000_000;
+const MAX_STATES = 5_000_000;
 /** The limit on search states per key in the first round. It grows by `FACTOR` in each further round. */
 const FIRST_ROUND = 10_000;
 const FACTOR = 10;
@@ -45,17 +45,17 @@ const FACTOR = 10;
  */
 export function checkHistory(operations: readonly RecordedOperation[], limits: CheckLimits): HistoryVerdict {
   const histories = byKey(operations);
-  const most = limits.mostStates ?? MOST_STATES;
+  const most = limits.maxStates ?? MAX_STATES;
   const broken: KeyHistory[] = [];
   let open: readonly KeyHistory[] = histories;
-  for (let mostStates = Math.min(FIRST_ROUND, most); open.length > 0 && broken.length === 0; mostStates *= FACTOR) {
-    const search = { mostStates: Math.min(mostStates, most), expired: limits.expired };
+  for (let maxStates = Math.min(FIRST_ROUND, most); open.length > 0 && broken.length === 0; maxStates *= FACTOR) {
+    const search = { maxStates: Math.min(maxStates, most), expired: limits.expired };
     open = open.filter((history) => {
       const { verdict } = searchOrder(history.operations, history.quickModel, search);
       if (verdict === 'none') broken.push(history);
       return verdict === 'gave-up';
     });
-    if (mostStates >= most || limits.expired()) break;
+    if (maxStates >= most || limits.expired()) break;
   }
   return {
     verdict: broken.length > 0 ? 'not-linearizable' : open.length > 0 ? 'undecided' : 'linearizable',
@@ -63,6 +63,6 @@ export function checkHistory(operations: readonly RecordedOperation[], limits: C
     keys: histories.length,
     broken: broken.map(({ key }) => key),
     open: open.map(({ key }) => key),
-    counterexample: broken[0] === undefined ? null : smallestCounterexample(broken[0], limits.expired),
+    counterexample: broken[0] === undefined ? null : minimizeCounterexample(broken[0], limits.expired),
   };
 }

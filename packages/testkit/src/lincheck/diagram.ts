@@ -2,14 +2,14 @@ import type { Counterexample } from './check.ts';
 import type { CodedOperation } from './key-history.ts';
 
 /** The maximum width of a timeline. A wider counterexample is printed as a list. */
-const MOST_COLUMNS = 160;
-const MOST_VALUE = 24;
+const MAX_COLUMNS = 160;
+const MAX_VALUE = 24;
 
 /** Formats an operation, such as `read -> 3`, `write 4`, `cas 3 -> 4`, `cas 3 -> 4 (mismatch)` or `append "x"`. */
 export function nameOf({ recorded, kind, mismatched, return: back }: CodedOperation): string {
   const text = (value: unknown): string => {
     const json = JSON.stringify(value);
-    return json.length > MOST_VALUE ? `${json.slice(0, MOST_VALUE)}...` : json;
+    return json.length > MAX_VALUE ? `${json.slice(0, MAX_VALUE)}...` : json;
   };
   switch (kind) {
     case 'read':
@@ -64,7 +64,7 @@ function drawTimes(operations: readonly CodedOperation[]): string[] | null {
     (isCall ? from : to)[i] = column;
   }
   const end = Math.max(column, ...operations.map((one, i) => from[i]! + nameOf(one).length + 5)) + 2;
-  if (end > MOST_COLUMNS) return null;
+  if (end > MAX_COLUMNS) return null;
   const rows = new Map<string, string>();
   for (const [i, operation] of operations.entries()) {
     const { client } = operation.recorded;

@@ -29,7 +29,7 @@ const KINDS: Readonly<Record<string, OperationKind>> = {
   append: 'append',
 };
 const KEYS = ['client', 'op', 'key', 'value', 'from', 'output', 'call', 'return', 'info', 'fail'];
-const MOST_DEPTH = 8;
+const MAX_DEPTH = 8;
 
 const NEWLINE = 0x0a;
 
@@ -69,7 +69,7 @@ function isBlank(byte: number): boolean {
 type Fields = Readonly<Record<string, JsonValue | undefined>>;
 
 function parseLine(row: Uint8Array, line: number): RecordedOperation | null {
-  const fields = parseJson(row, { maxBytes: LIMITS.historyLineBytes, maxDepth: MOST_DEPTH, source: `line ${line}` });
+  const fields = parseJson(row, { maxBytes: LIMITS.historyLineBytes, maxDepth: MAX_DEPTH, source: `line ${line}` });
   if (typeof fields !== 'object' || fields === null || Array.isArray(fields))
     return wrong(line, 'The line must be a JSON object.');
   return operationOf(fields as Fields, line);

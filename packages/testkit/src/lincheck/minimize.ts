@@ -6,23 +6,23 @@ import { searchOrder } from './search.ts';
  * Limits on search states for one candidate and for the whole minimization. An operation is kept if the limit is
  * reached before it is shown to be unnecessary.
  */
-const MOST_STATES = 50_000;
-const MOST_STATES_IN_ALL = 500_000;
+const MAX_STATES = 50_000;
+const MAX_STATES_IN_ALL = 500_000;
 
 /**
  * Minimizes a non-linearizable history. It finds the shortest failing prefix and then removes unnecessary operations.
  * Only reads and writes that no remaining operation observes are removed. A linearization of the whole history would
  * also order the remainder, so the result proves the violation by itself.
  */
-export function smallestCounterexample(history: KeyHistory, expired: () => boolean): Counterexample {
-  let left = MOST_STATES_IN_ALL;
+export function minimizeCounterexample(history: KeyHistory, expired: () => boolean): Counterexample {
+  let left = MAX_STATES_IN_ALL;
   const isBroken = (operations: readonly CodedOperation[]): boolean => {
     if (left <= 0 || expired()) return false;
-    const found = searchOrder(operations, history.model, { mostStates: Math.min(left, MOST_STATES), expired });
+    const found = searchOrder(operations, history.model, { maxStates: Math.min(left, MAX_STATES), expired });
     left -= found.states + operations.length;
     return found.verdict === 'none';
   };
-  let operations = shortestBeginning(history.operations, isBroken);
+  let operations = shortestFailingPrefix(history.operations, isBroken);
   for (let before = Number.POSITIVE_INFINITY; operations.length < before;) {
     before = operations.length;
     // Remove reads first, because a write can be removed only after all its readers.
@@ -30,7 +30,7 @@ export function smallestCounterexample(history: KeyHistory, expired: () => boole
     operations = withoutIdle(operations, () => true, isBroken);
   }
   const byCall = operations.toSorted((a, b) => a.call - b.call);
-  const { order } = searchOrder(byCall, history.model, { mostStates: MOST_STATES });
+  const { order } = searchOrder(byCall, history.model, { maxStates: MAX_STATES });
   const state = order.reduce((at, position) => history.model.step(at, byCall[position]!) ?? at, history.model.initial);
   return { key: history.key, operations: byCall, order, state: history.describe(state) };
 }
@@ -38,7 +38,7 @@ export function smallestCounterexample(history: KeyHistory, expired: () => boole
 /**
  * Bisects for the earliest time at which the history is not linearizable. Operations that return later become pending.
  */
-function shortestBeginning(
+function shortestFailingPrefix(
   operations: readonly CodedOperation[],
   isBroken: (operations: readonly CodedOperation[]) => boolean,
 ): readonly CodedOperation[] {

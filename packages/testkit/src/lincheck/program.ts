@@ -30,7 +30,7 @@ exit codes: 0 linearizable, 65 not linearizable or invalid history, 64 invalid u
 `;
 
 /** The program's arguments, output streams, clock and file access. Tests supply their own. */
-export interface Surroundings {
+export interface LincheckEnvironment {
   readonly argv: readonly string[];
   readonly stdout: { write(text: string): unknown };
   readonly stderr: { write(text: string): unknown };
@@ -49,7 +49,7 @@ interface Options {
 }
 
 /** Runs hypersync-lincheck and returns its exit code. */
-export function runLincheck(world: Surroundings): ExitCode {
+export function runLincheck(world: LincheckEnvironment): ExitCode {
   try {
     const options = parse(world.argv);
     if (options === 'help') {

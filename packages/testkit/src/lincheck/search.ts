@@ -14,7 +14,7 @@ export interface Model<Operation, State extends string | number> {
 
 export interface SearchLimits {
   /** The maximum number of search states. A search state is a set of ordered operations and a model state. */
-  readonly mostStates: number;
+  readonly maxStates: number;
   /** Polled periodically. Returning true ends the search without a verdict. */
   readonly expired?: () => boolean;
 }
@@ -67,7 +67,7 @@ export function searchOrder<Operation extends Interval, State extends string | n
   let answered = inOrder.filter((operation) => Number.isFinite(operation.return)).length;
   let at = head.next;
   for (let turns = 0; answered > 0; turns++) {
-    if (seen.size >= limits.mostStates || (turns % ASK_EVERY === 0 && limits.expired?.() === true))
+    if (seen.size >= limits.maxStates || (turns % ASK_EVERY === 0 && limits.expired?.() === true))
       return end('gave-up', longest);
     if (at === null || at.match === null) {
       // The search reached the return of an operation that it could not order. Backtrack and try the next candidate.

@@ -45,7 +45,7 @@ export interface VectorSpaceOptions {
 
 const GRAINS = 1 << 20;
 /** On average, one in this many drawn inputs is invalid. */
-const SPOILT = 24;
+const INVALID_ONE_IN = 24;
 
 /** Returns the space R^d with Euclidean distance and the zero vector as its origin. */
 export function vectorSpace(options: VectorSpaceOptions): ApproximateSpace {
@@ -56,7 +56,7 @@ export function vectorSpace(options: VectorSpaceOptions): ApproximateSpace {
     origin: each(() => 0),
     draw(random) {
       const reading = each(() => low + ((high - low) * random.nextInt(GRAINS)) / GRAINS);
-      if (!random.chance(1, SPOILT)) return reading;
+      if (!random.chance(1, INVALID_ONE_IN)) return reading;
       reading[random.nextInt(dimension)] = random.pick([Number.NaN, Infinity, -Infinity, 1e300, -16 * extreme]);
       return reading;
     },

@@ -4,7 +4,7 @@ import type { SimNode } from '../simulator/node.ts';
 import type { Operation } from '../simulator/operations.ts';
 import { violated } from '../simulator/violation.ts';
 import type { ApproximateSpace, PossibleInputs } from './approximate-space.ts';
-import type { Judge, JudgedWorld } from './oracle.ts';
+import type { Oracle, ObservedWorld } from './oracle.ts';
 
 type G = 'approximate';
 type Vector = readonly number[];
@@ -28,9 +28,9 @@ const SLACK = 1 + 1e-9;
  * honest inputs. Each node delivers agreements in order and never changes an output. Each acknowledged input is used in
  * one agreement.
  */
-export class ApproximateJudge implements Judge<G> {
-  readonly sweepsReads = false;
-  readonly #world: JudgedWorld<G>;
+export class ApproximateOracle implements Oracle<G> {
+  readonly readsAllKeys = false;
+  readonly #world: ObservedWorld<G>;
   readonly #space: ApproximateSpace;
   /** The outputs by agreement number and node. */
   readonly #outputs = new Map<number, Map<string, Output>>();
@@ -43,7 +43,7 @@ export class ApproximateJudge implements Judge<G> {
   readonly #roundOf = new Map<Operation<G>, number>();
   readonly #taken = new Map<string, Operation<G>>();
 
-  constructor(world: JudgedWorld<G>) {
+  constructor(world: ObservedWorld<G>) {
     if (world.space === null)
       throw new HyperSyncError(
         codes.invalidSimulationOptions,
@@ -151,11 +151,11 @@ export class ApproximateJudge implements Judge<G> {
       );
     if (!this.#space.accepts(operation.op!.value))
       violated('validity', `Node "${node.id}" accepted the invalid input [${operation.op!.value.join(', ')}].`);
-    const place = `${node.id}/${round}`;
-    const other = this.#taken.get(place);
+    const slot = `${node.id}/${round}`;
+    const other = this.#taken.get(slot);
     if (other !== undefined && other !== operation)
       violated('ticket', `Node "${node.id}" acknowledged two inputs in agreement ${round}.`);
-    this.#taken.set(place, operation);
+    this.#taken.set(slot, operation);
     this.#roundOf.set(operation, round);
   }
 

@@ -1,7 +1,7 @@
 import type { VersionVector } from '@hypersync/interface';
 
 /** Number of recent writes per key that a read is checked against. Older writes have been checked by earlier reads. */
-const MOST_WRITES = 32;
+const MAX_WRITES = 32;
 
 /** The lane of writes from clients without a session. */
 const ALONE = -1;
@@ -69,7 +69,7 @@ export class CausalMemory {
     this.#writes.set(name, write);
     const writes = this.#byKey.get(key) ?? [];
     writes.unshift(write);
-    if (writes.length > MOST_WRITES) writes.pop();
+    if (writes.length > MAX_WRITES) writes.pop();
     this.#byKey.set(key, writes);
   }
 

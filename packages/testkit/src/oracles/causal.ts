@@ -1,9 +1,9 @@
 import type { Decision, Op, Position, VersionVector } from '@hypersync/interface';
 import type { SimNode } from '../simulator/node.ts';
-import { SWEEP_CLIENT, type Operation } from '../simulator/operations.ts';
+import { FINAL_READ_CLIENT, type Operation } from '../simulator/operations.ts';
 import { violated } from '../simulator/violation.ts';
 import { CausalMemory } from './causal-memory.ts';
-import type { Judge, JudgedWorld } from './oracle.ts';
+import type { Oracle, ObservedWorld } from './oracle.ts';
 
 type G = 'causal';
 
@@ -25,9 +25,9 @@ interface Event {
  * event is delivered after its causes and once per incarnation, and each dot identifies one event. At the end, every
  * node returns the same siblings: exactly the writes that no other write has replaced.
  */
-export class CausalJudge implements Judge<G> {
-  readonly sweepsReads = true;
-  readonly #world: JudgedWorld<G>;
+export class CausalOracle implements Oracle<G> {
+  readonly readsAllKeys = true;
+  readonly #world: ObservedWorld<G>;
   readonly #events = new Map<string, Event>();
   readonly #byName = new Map<string, Event>();
   /** The highest event counter of each author that any node has delivered. */
@@ -42,7 +42,7 @@ export class CausalJudge implements Judge<G> {
   readonly #tokens = new Map<number, VersionVector>();
   readonly #memory = new CausalMemory((name) => this.#byName.get(name) ?? null);
 
-  constructor(world: JudgedWorld<G>) {
+  constructor(world: ObservedWorld<G>) {
     this.#world = world;
   }
 
@@ -261,10 +261,10 @@ export class CausalJudge implements Judge<G> {
   }
 
   finish(): void {
-    const swept = this.#world.operations.all.filter(
-      (operation) => operation.client === SWEEP_CLIENT && operation.return !== null,
+    const finalReads = this.#world.operations.all.filter(
+      (operation) => operation.client === FINAL_READ_CLIENT && operation.return !== null,
     );
-    for (const read of swept) {
+    for (const read of finalReads) {
       const expected = this.#siblings(read.key);
       if (read.kind === 'read' && read.values.join(', ') !== expected)
         violated(

@@ -1,9 +1,9 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { ConvergentOp, Decision, Op, Position } from '@hypersync/interface';
 import type { SimNode } from '../simulator/node.ts';
-import { SWEEP_CLIENT, type Operation } from '../simulator/operations.ts';
+import { FINAL_READ_CLIENT, type Operation } from '../simulator/operations.ts';
 import { violated } from '../simulator/violation.ts';
-import type { Judge, JudgedWorld } from './oracle.ts';
+import type { Oracle, ObservedWorld } from './oracle.ts';
 
 type G = 'convergent';
 
@@ -11,9 +11,9 @@ type G = 'convergent';
  * Checks strong eventual consistency. Nodes with equal frontiers always have equal roots. After the faults end, all
  * nodes converge, deliver every acknowledged published value, and read the same values for every key.
  */
-export class ConvergentJudge implements Judge<G> {
-  readonly #world: JudgedWorld<G>;
-  readonly sweepsReads: boolean;
+export class ConvergentOracle implements Oracle<G> {
+  readonly #world: ObservedWorld<G>;
+  readonly readsAllKeys: boolean;
   readonly #kinds: readonly ConvergentOp['kind'][];
   readonly #rootOf = new Map<string, { root: string; node: string }>();
   /** Skips the check if a mechanism returns the same position object again. */
@@ -22,13 +22,13 @@ export class ConvergentJudge implements Judge<G> {
   readonly #published = new Map<string, Set<string>>();
   readonly #now = new Map<string, Set<string>>();
   /** The node that acknowledged each operation. */
-  readonly #owed = new Map<Operation<G>, SimNode<G>>();
+  readonly #acknowledgedBy = new Map<Operation<G>, SimNode<G>>();
   #decisions = new Set<string>();
 
-  constructor(world: JudgedWorld<G>, kinds: readonly ConvergentOp['kind'][], reads: boolean) {
+  constructor(world: ObservedWorld<G>, kinds: readonly ConvergentOp['kind'][], reads: boolean) {
     this.#world = world;
     this.#kinds = kinds;
-    this.sweepsReads = reads;
+    this.readsAllKeys = reads;
   }
 
   get decisions(): number {
@@ -81,7 +81,7 @@ export class ConvergentJudge implements Judge<G> {
   committed(operation: Operation<G>, node: SimNode<G>, position: Position<G>): void {
     if (position.class !== 'convergent')
       violated('contract', `Node "${node.id}" returned a position that is not a convergent position.`);
-    this.#owed.set(operation, node);
+    this.#acknowledgedBy.set(operation, node);
     this.#decisions.add(String(operation.id));
   }
 
@@ -113,7 +113,7 @@ export class ConvergentJudge implements Judge<G> {
 
   unsettled(): string | null {
     const { live } = this.#world;
-    for (const operation of this.#owed.keys()) {
+    for (const operation of this.#acknowledgedBy.keys()) {
       if (operation.op?.kind !== 'publish' || !this.#isKept(operation)) continue;
       const lacking = live.find((node) => !setOf(this.#published, node.id).has(String(operation.id)));
       if (lacking !== undefined)
@@ -131,16 +131,16 @@ export class ConvergentJudge implements Judge<G> {
    * had.
    */
   #isKept(operation: Operation<G>): boolean {
-    const node = this.#owed.get(operation);
+    const node = this.#acknowledgedBy.get(operation);
     return node !== undefined && this.#world.live.includes(node);
   }
 
   finish(): void {
-    const swept = this.#world.operations.all.filter(
-      (operation) => operation.client === SWEEP_CLIENT && operation.return !== null,
+    const finalReads = this.#world.operations.all.filter(
+      (operation) => operation.client === FINAL_READ_CLIENT && operation.return !== null,
     );
     const reads = Map.groupBy(
-      swept.filter((operation) => operation.kind === 'read'),
+      finalReads.filter((operation) => operation.kind === 'read'),
       (operation) => operation.key,
     );
     for (const [key, answers] of reads) {

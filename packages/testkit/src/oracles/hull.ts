@@ -2,7 +2,7 @@
 
 type Vector = readonly number[];
 
-const MOST_STEPS = 1000;
+const MAX_STEPS = 1000;
 
 /**
  * Returns the Euclidean distance from `target` to the convex hull of `points`, or Infinity if there are no points. It
@@ -16,7 +16,7 @@ export function hullDistance(points: readonly Vector[], target: Vector): number 
   const tolerance = 1e-14 * scale;
   let corral: readonly Weighted[] = [{ point: moved[0]!, weight: 1 }];
   let nearest: Vector = moved[0]!;
-  for (let step = 0; step < MOST_STEPS; step++) {
+  for (let step = 0; step < MAX_STEPS; step++) {
     const next = leastAlong(moved, nearest);
     const gain = dot(nearest, nearest) - dot(nearest, next);
     if (gain <= tolerance || corral.some(({ point }) => point === next)) break;

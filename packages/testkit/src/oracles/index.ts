@@ -1,39 +1,39 @@
 import type { Descriptor, Guarantee } from '@hypersync/interface';
-import { ApproximateJudge } from './approximate.ts';
-import { CausalJudge } from './causal.ts';
-import { ConvergentJudge } from './convergent.ts';
-import type { Judge, JudgedWorld } from './oracle.ts';
-import { RegisterJudge } from './register.ts';
-import { TotalOrderJudge } from './total-order.ts';
+import { ApproximateOracle } from './approximate.ts';
+import { CausalOracle } from './causal.ts';
+import { ConvergentOracle } from './convergent.ts';
+import type { Oracle, ObservedWorld } from './oracle.ts';
+import { RegisterOracle } from './register.ts';
+import { TotalOrderOracle } from './total-order.ts';
 
-export type { Judge, JudgedWorld } from './oracle.ts';
+export type { Oracle, ObservedWorld } from './oracle.ts';
 
 /**
  * Creates the oracle for a descriptor's guarantee.
  * @throws HS-2104 for approximate agreement without a `space`.
  */
-export function judgeFor<G extends Guarantee>(descriptor: Descriptor<G>, world: JudgedWorld<G>): Judge<G> {
+export function oracleFor<G extends Guarantee>(descriptor: Descriptor<G>, world: ObservedWorld<G>): Oracle<G> {
   // The casts are safe because `descriptor.guarantee` determines both `G` and the oracle's class.
-  const judged: unknown = world;
-  const judge: unknown = makeJudge(descriptor, judged);
-  return judge as Judge<G>;
+  const observed: unknown = world;
+  const oracle: unknown = makeOracle(descriptor, observed);
+  return oracle as Oracle<G>;
 }
 
-function makeJudge(descriptor: Descriptor, world: unknown): unknown {
+function makeOracle(descriptor: Descriptor, world: unknown): unknown {
   switch (descriptor.guarantee) {
     case 'total-order':
-      return new TotalOrderJudge(world as JudgedWorld<'total-order'>, descriptor.capabilities.snapshot === 'log');
+      return new TotalOrderOracle(world as ObservedWorld<'total-order'>, descriptor.capabilities.snapshot === 'log');
     case 'register':
-      return new RegisterJudge(world as JudgedWorld<'register'>);
+      return new RegisterOracle(world as ObservedWorld<'register'>);
     case 'causal':
-      return new CausalJudge(world as JudgedWorld<'causal'>);
+      return new CausalOracle(world as ObservedWorld<'causal'>);
     case 'convergent': {
       const kinds = (descriptor as Descriptor<'convergent'>).operations;
       const reads = descriptor.reads.length > 0 && !isPublishOnly(kinds);
-      return new ConvergentJudge(world as JudgedWorld<'convergent'>, kinds, reads);
+      return new ConvergentOracle(world as ObservedWorld<'convergent'>, kinds, reads);
     }
     case 'approximate':
-      return new ApproximateJudge(world as JudgedWorld<'approximate'>);
+      return new ApproximateOracle(world as ObservedWorld<'approximate'>);
   }
 }
 

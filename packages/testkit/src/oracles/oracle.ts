@@ -5,7 +5,7 @@ import type { SimNode } from '../simulator/node.ts';
 import type { ApproximateSpace } from './approximate-space.ts';
 
 /** The oracle's view of a simulation. An oracle changes only its own state and the nodes' applied indexes. */
-export interface JudgedWorld<G extends Guarantee = Guarantee> {
+export interface ObservedWorld<G extends Guarantee = Guarantee> {
   readonly now: number;
   readonly nodes: readonly SimNode<G>[];
   readonly honest: readonly SimNode<G>[];
@@ -23,7 +23,7 @@ export interface JudgedWorld<G extends Guarantee = Guarantee> {
 }
 
 /** Checks a run against one guarantee. Every method may throw a `ViolationError`. */
-export interface Judge<G extends Guarantee = Guarantee> {
+export interface Oracle<G extends Guarantee = Guarantee> {
   /** Returns what to propose for a client operation, or null if it is sent as a `read` input. */
   propose(operation: Operation<G>): Op<G> | null;
   /** Returns the client's session token, if the guarantee has tokens and this client keeps one. */
@@ -44,7 +44,7 @@ export interface Judge<G extends Guarantee = Guarantee> {
   /** Returns null if all live nodes agree and hold everything acknowledged. Otherwise describes what is missing. */
   unsettled(): string | null;
   /** True if the final reads must cover every key, because convergence cannot be observed otherwise. */
-  readonly sweepsReads: boolean;
+  readonly readsAllKeys: boolean;
   /** Runs the checks that need the complete history. */
   finish(): void;
   readonly decisions: number;

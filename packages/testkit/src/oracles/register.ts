@@ -3,22 +3,22 @@ import { checkLinearizable, isStrong } from '../linearizability.ts';
 import type { SimNode } from '../simulator/node.ts';
 import type { Operation } from '../simulator/operations.ts';
 import { violated } from '../simulator/violation.ts';
-import type { Judge, JudgedWorld } from './oracle.ts';
-import { realTimeProblem, type Placed } from './real-time.ts';
+import type { Oracle, ObservedWorld } from './oracle.ts';
+import { realTimeProblem, type Ranked } from './real-time.ts';
 
 type G = 'register';
 
 /**
  * Checks atomic registers. Each tag has one value, a replica's tags increase, and each key's history is linearizable.
  */
-export class RegisterJudge implements Judge<G> {
-  readonly sweepsReads = true;
-  readonly #world: JudgedWorld<G>;
+export class RegisterOracle implements Oracle<G> {
+  readonly readsAllKeys = true;
+  readonly #world: ObservedWorld<G>;
   readonly #valueOfTag = new Map<string, string>();
   readonly #tagOfValue = new Map<string, Position<G>>();
   readonly #lastTag = new Map<string, Position<G>>();
 
-  constructor(world: JudgedWorld<G>) {
+  constructor(world: ObservedWorld<G>) {
     this.#world = world;
   }
 
@@ -37,11 +37,11 @@ export class RegisterJudge implements Judge<G> {
     if (this.#world.operations.named(value) === null && this.#world.isHonest(decision.proposer))
       violated('validity', `Node "${node.id}" delivered a value for key "${key}" that no client wrote.`);
     this.#bind(node, position, this.#world.operations.nameOf(value));
-    const place = `${node.id}/${node.incarnation}/${key}`;
-    const before = this.#lastTag.get(place);
+    const slot = `${node.id}/${node.incarnation}/${key}`;
+    const before = this.#lastTag.get(slot);
     if (before !== undefined && compareTags(position, before) <= 0)
       violated('order', `Node "${node.id}" delivered tag ${tagText(position)} after ${tagText(before)}.`);
-    this.#lastTag.set(place, position);
+    this.#lastTag.set(slot, position);
   }
 
   /** Records a tag's value, and checks that no node has reported a different one. */
@@ -95,33 +95,33 @@ export class RegisterJudge implements Judge<G> {
     for (const { id, failed } of this.#world.operations.all)
       if (failed && this.#tagOfValue.has(String(id)))
         violated('ticket', `Operation ${id} was rejected, but its value was stored or read.`);
-    const byKey = Map.groupBy(this.#placed(), (operation) => operation.place.key);
+    const byKey = Map.groupBy(this.#ranked(), (operation) => operation.rank.key);
     for (const operations of byKey.values()) {
       const problem = realTimeProblem(operations, compareTags);
       if (problem === null) continue;
       const { early, seen } = problem;
       const history = this.#world.operations
         .history()
-        .filter((entry) => isStrong(entry) && entry.key === early.place.key);
+        .filter((entry) => isStrong(entry) && entry.key === early.rank.key);
       const verdict = checkLinearizable(history);
       if (verdict.ok) continue;
       violated(
         'linearizability',
-        `Operation ${early.id} was called at ${early.call} us and has tag ${tagText(early.place)}, although operation ${seen.id} had returned at ${seen.return} us with tag ${tagText(seen.place)}. ${verdict.explanation}`,
+        `Operation ${early.id} was called at ${early.call} us and has tag ${tagText(early.rank)}, although operation ${seen.id} had returned at ${seen.return} us with tag ${tagText(seen.rank)}. ${verdict.explanation}`,
       );
     }
   }
 
   /** Returns the operations with a known tag: those that returned, and pending writes whose value was observed. */
-  #placed(): Placed<Position<G>>[] {
-    const placed: Placed<Position<G>>[] = [];
+  #ranked(): Ranked<Position<G>>[] {
+    const ranked: Ranked<Position<G>>[] = [];
     for (const operation of this.#world.operations.all) {
-      const place = operation.position ?? this.#tagOfValue.get(String(operation.id));
-      if (place == null || !isStrong(operation)) continue;
+      const rank = operation.position ?? this.#tagOfValue.get(String(operation.id));
+      if (rank == null || !isStrong(operation)) continue;
       const { id, call, return: answered } = operation;
-      placed.push({ id, call, return: answered, place, own: operation.kind === 'write' });
+      ranked.push({ id, call, return: answered, rank, own: operation.kind === 'write' });
     }
-    return placed;
+    return ranked;
   }
 }
 

@@ -5,8 +5,8 @@ import { isStrong } from '../linearizability.ts';
 import type { SimNode } from '../simulator/node.ts';
 import type { Operation } from '../simulator/operations.ts';
 import { violated } from '../simulator/violation.ts';
-import type { Judge, JudgedWorld } from './oracle.ts';
-import { realTimeProblem, type Placed } from './real-time.ts';
+import type { Oracle, ObservedWorld } from './oracle.ts';
+import { realTimeProblem, type Ranked } from './real-time.ts';
 
 type G = 'total-order';
 
@@ -28,14 +28,14 @@ const COMPACT_AFTER = 8;
  * Every acknowledged operation is at its acknowledged index and is never lost. The log order respects real time, so the
  * map is linearizable.
  */
-export class TotalOrderJudge implements Judge<G> {
-  readonly sweepsReads = false;
-  readonly #world: JudgedWorld<G>;
+export class TotalOrderOracle implements Oracle<G> {
+  readonly readsAllKeys = false;
+  readonly #world: ObservedWorld<G>;
   readonly #compacts: boolean;
   readonly #log: Entry[] = [];
-  readonly #places = new Map<Operation<G>, number[]>();
+  readonly #indexesOf = new Map<Operation<G>, number[]>();
   readonly #versions = new Map<string, { index: number; name: string }[]>();
-  readonly #promised = new Map<number, Operation<G>>();
+  readonly #acknowledged = new Map<number, Operation<G>>();
   readonly #waiting = new Map<SimNode<G>, { index: number; operation: Operation<G>; position: Position<G> }[]>();
   /** The applied index at which each read was served. */
   readonly #readAt = new Map<Operation<G>, number>();
@@ -45,9 +45,9 @@ export class TotalOrderJudge implements Judge<G> {
    */
   readonly #compactionPoints = new Set<number>();
   #nextCompaction = COMPACT_AFTER;
-  #highestPromise = 0;
+  #highestAcknowledged = 0;
 
-  constructor(world: JudgedWorld<G>, compacts: boolean) {
+  constructor(world: ObservedWorld<G>, compacts: boolean) {
     this.#world = world;
     this.#compacts = compacts;
   }
@@ -87,15 +87,15 @@ export class TotalOrderJudge implements Judge<G> {
         'validity',
         `Node "${node.id}" delivered 0x${toHex(decision.value.slice(0, 24))} at index ${index}, which no client proposed.`,
       );
-    if (operation !== null) this.#place(operation, decision, index);
+    if (operation !== null) this.#recordIndex(operation, decision, index);
     const before = this.#log[index - 2]?.chain ?? 0x811c9dc5;
     const chain = decision.value.reduce((hash, byte) => Math.imul(hash ^ byte, 0x01000193), before ^ decision.sequence);
     this.#log.push({ ...decision, operation, chain });
-    const promised = this.#promised.get(index);
-    if (promised !== undefined) this.#checkPromise(promised, index);
+    const acknowledged = this.#acknowledged.get(index);
+    if (acknowledged !== undefined) this.#checkAcknowledged(acknowledged, index);
   }
 
-  #place(operation: Operation<G>, decision: Decision<G>, index: number): void {
+  #recordIndex(operation: Operation<G>, decision: Decision<G>, index: number): void {
     const sameNames = operation.session === decision.session && operation.sequence === decision.sequence;
     if (!sameNames && this.#world.isHonest(decision.proposer))
       violated(
@@ -104,15 +104,15 @@ export class TotalOrderJudge implements Judge<G> {
       );
     if (operation.failed)
       violated('ticket', `Operation ${operation.id} was rejected, but was decided at index ${index}.`);
-    const places = this.#places.get(operation) ?? [];
-    places.push(index);
-    this.#places.set(operation, places);
-    if (places.length > operation.attempts && this.#world.isHonest(decision.proposer))
+    const indexes = this.#indexesOf.get(operation) ?? [];
+    indexes.push(index);
+    this.#indexesOf.set(operation, indexes);
+    if (indexes.length > operation.attempts && this.#world.isHonest(decision.proposer))
       violated(
         'order',
-        `Operation ${operation.id} was proposed ${operation.attempts} time(s), but was decided at indexes ${places.join(', ')}.`,
+        `Operation ${operation.id} was proposed ${operation.attempts} time(s), but was decided at indexes ${indexes.join(', ')}.`,
       );
-    if (operation.kind !== 'write' || places.length > 1) return;
+    if (operation.kind !== 'write' || indexes.length > 1) return;
     const versions = this.#versions.get(operation.key) ?? [];
     versions.push({ index, name: String(operation.id) });
     this.#versions.set(operation.key, versions);
@@ -123,20 +123,20 @@ export class TotalOrderJudge implements Judge<G> {
       violated('contract', `Node "${node.id}" returned a position that is not a valid total-order position.`);
       return;
     }
-    this.#highestPromise = Math.max(this.#highestPromise, position.index);
-    if (position.index <= this.#log.length) this.#checkPromise(operation, position.index);
+    this.#highestAcknowledged = Math.max(this.#highestAcknowledged, position.index);
+    if (position.index <= this.#log.length) this.#checkAcknowledged(operation, position.index);
     else {
-      const other = this.#promised.get(position.index);
+      const other = this.#acknowledged.get(position.index);
       if (other !== undefined && other !== operation)
         violated(
           'agreement',
           `Index ${position.index} was acknowledged for both operations ${other.id} and ${operation.id}.`,
         );
-      this.#promised.set(position.index, operation);
+      this.#acknowledged.set(position.index, operation);
     }
   }
 
-  #checkPromise(operation: Operation<G>, index: number): void {
+  #checkAcknowledged(operation: Operation<G>, index: number): void {
     const entry = this.#log[index - 1]!;
     if (entry.operation !== operation)
       violated(
@@ -217,14 +217,14 @@ export class TotalOrderJudge implements Judge<G> {
   }
 
   unsettled(): string | null {
-    const target = Math.max(this.#log.length, this.#highestPromise);
+    const target = Math.max(this.#log.length, this.#highestAcknowledged);
     const behind = this.#world.live.filter((node) => node.applied < target);
     if (behind.length === 0) return null;
     return `Of ${target} decisions, ${behind.map((node) => `node "${node.id}" applied ${node.applied}`).join(', ')}.`;
   }
 
   finish(): void {
-    for (const [index, operation] of this.#promised)
+    for (const [index, operation] of this.#acknowledged)
       if (this.#log[index - 1] === undefined)
         violated(
           'durability',
@@ -232,7 +232,7 @@ export class TotalOrderJudge implements Judge<G> {
         );
     for (const operation of this.#world.operations.all) {
       const { position } = operation;
-      if (operation.failed && this.#places.has(operation))
+      if (operation.failed && this.#indexesOf.has(operation))
         violated('ticket', `Operation ${operation.id} was rejected, but was decided.`);
       if (operation.kind === 'read' && operation.level === null && position !== null)
         operation.values = this.#valueAt(operation.key, position.index - 1);
@@ -242,24 +242,24 @@ export class TotalOrderJudge implements Judge<G> {
 
   /** Checks that every operation observes all operations that returned before it was called. */
   #checkRealTime(): void {
-    const placed: Placed<number>[] = [];
+    const ranked: Ranked<number>[] = [];
     for (const operation of this.#world.operations.all) {
-      const place = operation.op === null ? this.#readAt.get(operation) : operation.position?.index;
-      if (place === undefined || !isStrong(operation)) continue;
-      placed.push({
+      const rank = operation.op === null ? this.#readAt.get(operation) : operation.position?.index;
+      if (rank === undefined || !isStrong(operation)) continue;
+      ranked.push({
         id: operation.id,
         call: operation.call,
         return: operation.return,
-        place,
+        rank,
         own: operation.op !== null,
       });
     }
-    const problem = realTimeProblem(placed, (a, b) => a - b);
+    const problem = realTimeProblem(ranked, (a, b) => a - b);
     if (problem === null) return;
     const { early, seen } = problem;
     violated(
       'linearizability',
-      `Operation ${early.id} was called at ${early.call} us and took effect at index ${early.place}, although operation ${seen.id} had returned at ${seen.return} us with index ${seen.place}.`,
+      `Operation ${early.id} was called at ${early.call} us and took effect at index ${early.rank}, although operation ${seen.id} had returned at ${seen.return} us with index ${seen.rank}.`,
     );
   }
 }

@@ -71,7 +71,7 @@ export class Administration<G extends Guarantee> {
     const ticket = this.#world.operations.ticket();
     const input = inputOf(ticket);
     this.#open.set(ticket, node);
-    this.#world.tell(() => `an administrator asks node ${node.id}: ${describe(input)} (ticket ${ticket})`);
+    this.#world.log(() => `an administrator asks node ${node.id}: ${describe(input)} (ticket ${ticket})`);
     this.#world.driver.later(node, input);
   }
 

@@ -5,7 +5,7 @@ import type { Attempt, Operation } from './operations.ts';
 import { violated } from './violation.ts';
 import type { World } from './world.ts';
 
-const MOST_ATTEMPTS = 8;
+const MAX_ATTEMPTS = 8;
 const BACKOFF: Micros = 20_000;
 const STRONGEST_FIRST: readonly ReadLevel[] = ['linearizable', 'lease', 'sequential', 'causal', 'eventual'];
 /**
@@ -115,7 +115,7 @@ export class Clients<G extends Guarantee> {
     level: ReadLevel | null,
     key: string,
   ): Operation<G> {
-    const { operations, now, judge, options } = this.#world;
+    const { operations, now, oracle, options } = this.#world;
     const id = operations.all.length;
     const operation: Operation<G> = {
       id,
@@ -142,7 +142,7 @@ export class Clients<G extends Guarantee> {
     operations.all.push(operation);
     const custom = options.workload?.operation;
     if (kind === 'write' && custom !== undefined) operation.op = custom(this.#random, operation);
-    else operation.op = judge.propose(operation);
+    else operation.op = oracle.propose(operation);
     return operation;
   }
 
@@ -154,7 +154,7 @@ export class Clients<G extends Guarantee> {
     }
     operation.node = node.id;
     const ticket = this.#world.operations.attempt(operation, node.index, node.incarnation, this.#world.now);
-    this.#world.tell(
+    this.#world.log(
       () =>
         `client ${operation.session} asks node ${node.id}: ${operation.kind} ${operation.key} (operation ${operation.id}, ticket ${ticket})`,
     );
@@ -163,7 +163,7 @@ export class Clients<G extends Guarantee> {
 
   #inputOf(operation: Operation<G>, ticket: Ticket): Input<G> {
     const { op, session, sequence, key, level } = operation;
-    const token = this.#world.judge.after?.(operation);
+    const token = this.#world.oracle.after?.(operation);
     const after = token === undefined ? {} : { after: token };
     if (op !== null) return { t: 'propose', ticket, op, session, sequence, ...after };
     return { t: 'read', ticket, level: level ?? 'eventual', key, ...after };
@@ -192,7 +192,7 @@ export class Clients<G extends Guarantee> {
       case 'values':
         if (operation.op !== null)
           violated('contract', `Node "${node.id}" answered proposal ${operation.id} with values.`);
-        else if (!this.#world.judge.values(operation, node, outcome.position, outcome.values)) operation.open++;
+        else if (!this.#world.oracle.values(operation, node, outcome.position, outcome.values)) operation.open++;
         return;
       case 'unknown':
         operation.unsure = true;
@@ -214,7 +214,7 @@ export class Clients<G extends Guarantee> {
       violated('contract', `Node "${node.id}" answered read ${operation.id} with committed.`);
       return;
     }
-    this.#world.judge.committed(operation, node, position);
+    this.#world.oracle.committed(operation, node, position);
     if (operation.kind === 'write' && operation.return === null) this.acknowledged++;
     this.#finish(operation, position);
   }
@@ -246,7 +246,7 @@ export class Clients<G extends Guarantee> {
   #again(operation: Operation<G>, hint: SimNode<G> | null): void {
     const patient = this.#onDone.has(operation);
     const may = operation.awaited && (!operation.unsure || (this.#retriesUnknown && operation.op !== null));
-    if (!may || (operation.attempts >= MOST_ATTEMPTS && !patient) || (this.#stopped && !patient)) {
+    if (!may || (operation.attempts >= MAX_ATTEMPTS && !patient) || (this.#stopped && !patient)) {
       this.#settle(operation, false);
       return;
     }

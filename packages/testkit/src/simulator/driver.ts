@@ -22,9 +22,9 @@ import type { SimNode } from './node.ts';
 import { violated, ViolationError } from './violation.ts';
 import type { World } from './world.ts';
 
-const LEAST_LATENESS = 1;
-const MOST_LATENESS = 80;
-const MOST_HURRIED = 200;
+const MIN_LATENESS = 1;
+const MAX_LATENESS = 80;
+const MAX_OVERDUE_TIMERS = 200;
 
 /**
  * The simulator's driver. It performs each mechanism's effects and checks that the mechanism follows the interface
@@ -37,7 +37,7 @@ export class Driver<G extends Guarantee> {
   /** The batching window in microseconds. Inputs that arrive within it share a step. 0 disables batching. */
   readonly #window: Micros;
   readonly #slots: boolean;
-  readonly #tellsTime: boolean;
+  readonly #providesClock: boolean;
   readonly #checks: InvariantChecks<G>;
   readonly #watchesStatus: boolean;
   readonly coverage: Coverage<G>;
@@ -56,10 +56,10 @@ export class Driver<G extends Guarantee> {
     this.#window = random.chance(1, 4) ? 300 : 0;
     const { descriptor } = world.options.plugin;
     this.#slots = descriptor.timing === 'synchronous-slots';
-    this.#tellsTime = wantsClock(descriptor);
+    this.#providesClock = wantsClock(descriptor);
     this.#checks = new InvariantChecks(world.options.invariants ?? [], world.options.config ?? {}, world.honest);
     this.coverage = new Coverage(world.options.sometimes ?? []);
-    const watching = world.options.sometimes !== undefined || world.judge.stepped !== undefined;
+    const watching = world.options.sometimes !== undefined || world.oracle.stepped !== undefined;
     this.#watchesStatus = watching || !this.#checks.empty;
   }
 
@@ -75,7 +75,7 @@ export class Driver<G extends Guarantee> {
     };
     if (node.disk.image().size === 0) this.#inherit(node, init);
     const image = node.disk.image();
-    this.#world.tell(() => `node ${node.id} starts from ${image.size} durable keys, applied ${init.applied}`);
+    this.#world.log(() => `node ${node.id} starts from ${image.size} durable keys, applied ${init.applied}`);
     try {
       node.mechanism = node.plugin.create(init, image);
     } catch (error) {
@@ -100,7 +100,7 @@ export class Driver<G extends Guarantee> {
 
   arrive(node: SimNode<G>, from: SimNode<G>, bytes: Uint8Array): void {
     if (!node.up) return;
-    this.#world.tell(() => `node ${node.id} receives from node ${from.id}: ${node.plugin.describeMessage(bytes)}`);
+    this.#world.log(() => `node ${node.id} receives from node ${from.id}: ${node.plugin.describeMessage(bytes)}`);
     this.offer(node, { t: 'message', from: from.id, bytes });
   }
 
@@ -150,24 +150,24 @@ export class Driver<G extends Guarantee> {
       this.#scheduleTimer(node);
       return;
     }
-    this.#world.tell(() => `the timer of node ${node.id} fires`);
-    this.#checkHurry(node, wanted);
+    this.#world.log(() => `the timer of node ${node.id} fires`);
+    this.#checkOverdue(node, wanted);
     this.offer(node, { t: 'time' });
   }
 
   /** Detects a deadline that stays in the past, which would cause a busy loop in a real host. */
-  #checkHurry(node: SimNode<G>, wanted: Micros): void {
-    node.hurriedTimers = wanted === node.hurriedSince ? node.hurriedTimers + 1 : 0;
-    node.hurriedSince = wanted;
-    if (node.hurriedTimers > MOST_HURRIED && node.honest)
+  #checkOverdue(node: SimNode<G>, wanted: Micros): void {
+    node.overdueTimers = wanted === node.overdueDeadline ? node.overdueTimers + 1 : 0;
+    node.overdueDeadline = wanted;
+    if (node.overdueTimers > MAX_OVERDUE_TIMERS && node.honest)
       violated(
         'contract',
-        `Node "${node.id}" still reports the expired deadline ${wanted} after ${MOST_HURRIED} time inputs.`,
+        `Node "${node.id}" still reports the expired deadline ${wanted} after ${MAX_OVERDUE_TIMERS} time inputs.`,
       );
   }
 
   #step(node: SimNode<G>, inputs: Input<G>[]): void {
-    const batch = this.#tellsTime ? [this.#world.wallClock(node), ...inputs] : inputs;
+    const batch = this.#providesClock ? [this.#world.wallClock(node), ...inputs] : inputs;
     const before = node.incarnation;
     this.steps++;
     let effects: Effects<G>;
@@ -179,7 +179,7 @@ export class Driver<G extends Guarantee> {
       effects = noEffects();
     }
     this.#world.scheduled.stepped(node);
-    this.#carryOut(node, effects);
+    this.#perform(node, effects);
     if (node.incarnation !== before || !node.up) return;
     this.#observe(node);
     this.#scheduleTimer(node);
@@ -200,7 +200,7 @@ export class Driver<G extends Guarantee> {
     if (!this.#watchesStatus || !node.honest) return;
     node.status = node.mechanism!.status();
     this.coverage.stepped(node);
-    this.#world.judge.stepped?.(node);
+    this.#world.oracle.stepped?.(node);
     this.#checks.check(node);
   }
 
@@ -214,13 +214,13 @@ export class Driver<G extends Guarantee> {
     }
     const due = Math.max(node.clock.when(wanted), this.#world.now, node.busyUntil);
     if (due >= node.timerAt) return;
-    const time = due + this.#random.between(LEAST_LATENESS, MOST_LATENESS);
+    const time = due + this.#random.between(MIN_LATENESS, MAX_LATENESS);
     node.timerAt = time;
     this.#world.queue.push(time, EVENT.timer, node.index, node.incarnation);
   }
 
   /** Performs the effects in the order that `Effects` specifies. */
-  #carryOut(node: SimNode<G>, effects: Effects<G>): void {
+  #perform(node: SimNode<G>, effects: Effects<G>): void {
     if (effects.persist.length > 0 || effects.crypto.length > 0) this.#checkTokens(node, effects);
     for (const batch of effects.persist) this.#persist(node, batch);
     if (effects.persist.length > 0) this.startFlush(node);
@@ -231,28 +231,28 @@ export class Driver<G extends Guarantee> {
   }
 
   #handToApplication(node: SimNode<G>, effects: Effects<G>): void {
-    const { judge } = this.#world;
+    const { oracle } = this.#world;
     if (effects.install !== null) {
       this.installs++;
       this.coverage.count('snapshot install');
-      this.#world.tell(() => `node ${node.id} installs a snapshot of index ${effects.install!.index}`);
-      judge.install(node, effects.install);
+      this.#world.log(() => `node ${node.id} installs a snapshot of index ${effects.install!.index}`);
+      oracle.install(node, effects.install);
     }
     if (effects.deliver.length > 0) this.#world.recovery.delivered(node);
     for (const decision of effects.deliver) {
-      this.#world.tell(
+      this.#world.log(
         () =>
-          `node ${node.id} delivers ${this.#world.operations.nameOf(decision.value)} at ${placeOf(decision.position)}`,
+          `node ${node.id} delivers ${this.#world.operations.nameOf(decision.value)} at ${formatPosition(decision.position)}`,
       );
       this.#world.trace.record(this.#world.now, 16, node.index, decision.sequence, decision.value);
-      judge.deliver(node, decision);
+      oracle.deliver(node, decision);
     }
     for (const resolution of effects.resolve) this.#resolve(node, resolution);
     for (const found of effects.evidence) {
       this.evidence++;
       this.coverage.count('evidence');
       if (found.provable) this.culprits.add(found.culprit);
-      this.#world.tell(
+      this.#world.log(
         () => `node ${node.id} accuses node ${found.culprit}: ${found.kind}${found.provable ? ' (provable)' : ''}`,
       );
       if (found.provable && this.#world.isHonest(found.culprit))
@@ -273,7 +273,7 @@ export class Driver<G extends Guarantee> {
     this.#world.trace.record(this.#world.now, 17, node.index, ticket);
     if (outcome.kind === 'rejected') this.coverage.count('rejection');
     if (outcome.kind === 'unknown') this.coverage.count('unknown outcome');
-    this.#world.tell(
+    this.#world.log(
       () =>
         `node ${node.id} resolves ticket ${ticket}: ${outcome.kind}${outcome.kind === 'rejected' ? ` (${outcome.reason})` : ''}`,
     );
@@ -302,7 +302,7 @@ export class Driver<G extends Guarantee> {
         violated('contract', `Node "${node.id}" persisted a key of more than 256 bytes.`);
       this.#world.trace.record(this.#world.now, 18, node.index, batch.token, write.op === 'put' ? write.value : null);
     }
-    this.#world.tell(
+    this.#world.log(
       () =>
         `node ${node.id} writes ${batch.writes.map((write) => (write.op === 'delete-range' ? `-${write.from}..` : write.key)).join(', ')} (token ${batch.token})`,
     );
@@ -366,23 +366,24 @@ export class Driver<G extends Guarantee> {
     );
     if (fate === 'cut') this.#world.scheduled.cutMessage(node.index, peer.index);
     if (fate !== 'sent')
-      this.#world.tell(
+      this.#world.log(
         () =>
           `a message from node ${node.id} to node ${peer.id} is dropped (${fate}): ${node.plugin.describeMessage(send.bytes)}`,
       );
   }
 
   #crypto(node: SimNode<G>, request: CryptoRequest): void {
-    const { oracle, now, queue } = this.#world;
+    const { signatures, now, queue } = this.#world;
     const { token } = request;
     const delay = this.#random.between(20, 400);
     let answer: Input<G>;
-    if (request.op === 'sign') answer = { t: 'signed', token, signature: oracle.sign(node.id, request.message) };
-    else answer = { t: 'verified', token, valid: oracle.verify(request.signer, request.message, request.signature) };
+    if (request.op === 'sign') answer = { t: 'signed', token, signature: signatures.sign(node.id, request.message) };
+    else
+      answer = { t: 'verified', token, valid: signatures.verify(request.signer, request.message, request.signature) };
     queue.push(now + delay, EVENT.crypto, node.index, node.incarnation, token, null, () => this.offer(node, answer));
   }
 }
 
-function placeOf(position: { readonly class: string }): string {
+function formatPosition(position: { readonly class: string }): string {
   return 'index' in position ? `index ${String(position.index)}` : JSON.stringify(position);
 }

@@ -2,7 +2,7 @@ import type { Guarantee } from '@hypersync/interface';
 import { FAULT_KINDS, type FaultPlan, type SimulationOptions } from './options.ts';
 import { shrink } from './shrink.ts';
 import { execute } from './simulate.ts';
-import type { StoryLine } from './trace.ts';
+import type { TraceLine } from './trace.ts';
 import type { Violation } from './violation.ts';
 
 const LINES = 60;
@@ -11,7 +11,7 @@ const LINES = 60;
  * Formats a failure report: the violation, the smallest run found that reproduces it, its last events and a replay
  * command.
  */
-export function tellStory<G extends Guarantee>(options: SimulationOptions<G>, violation: Violation): string {
+export function failureReport<G extends Guarantee>(options: SimulationOptions<G>, violation: Violation): string {
   const shrunk = shrink(options, violation);
   const { world, report } = execute(shrunk, true);
   const shown = report.violation ?? violation;
@@ -25,7 +25,7 @@ export function tellStory<G extends Guarantee>(options: SimulationOptions<G>, vi
     `  ${shown.message}`,
     `Faults needed: ${kinds.length === 0 ? 'none' : kinds.join(', ')}; ${[`${world.nodes.length} nodes`, ...workloadOf(shrunk), ...attackers].join('; ')}`,
     `Last events:`,
-    ...window(world.trace.story, shown.message).map((line) => `  ${millis(line.at)}  ${line.text}`),
+    ...window(world.trace.lines, shown.message).map((line) => `  ${millis(line.at)}  ${line.text}`),
     `Replay: ${replay}`,
   ].join('\n');
 }
@@ -43,16 +43,16 @@ function workloadOf(shrunk: SimulationOptions): string[] {
  * Selects the trace lines to show: the last ones, plus up to 12 earlier crashes, starts, partitions and similar events.
  * If the violation is an unanswered request, half of the lines show what followed that request instead.
  */
-function window(story: readonly StoryLine[], message: string): readonly StoryLine[] {
+function window(lines: readonly TraceLine[], message: string): readonly TraceLine[] {
   const [, ticket, node] = /has not resolved .*(ticket \d+)|acknowledged no write: (\w+)/.exec(message) ?? [];
-  const question = story.findLastIndex(
+  const question = lines.findLastIndex(
     ({ text }) => text.endsWith(`${ticket})`) || text.includes(` asks node ${node}: `),
   );
-  const part = question < 0 ? [] : story.slice(question, question + LINES / 2);
-  const end = story.slice(-LINES + part.length);
-  const turns = story.filter((line) => /crashes|starts|partition|pauses|runs at rate|all faults/.test(line.text));
+  const part = question < 0 ? [] : lines.slice(question, question + LINES / 2);
+  const end = lines.slice(-LINES + part.length);
+  const turns = lines.filter((line) => /crashes|starts|partition|pauses|runs at rate|all faults/.test(line.text));
   const shown = new Set([...turns.filter((line) => !end.includes(line)).slice(-12), ...part, ...end]);
-  return story.filter((line) => shown.has(line));
+  return lines.filter((line) => shown.has(line));
 }
 
 function millis(time: number): string {

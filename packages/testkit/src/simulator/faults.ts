@@ -67,7 +67,7 @@ export class MessageFaults {
     }
   }
 
-  strikes(kind: MessageFaultKind, now: Micros): boolean {
+  injects(kind: MessageFaultKind, now: Micros): boolean {
     const stream = this.#streams[kind];
     if (stream === undefined) return false;
     const drawn = stream.random.nextU32() < stream.threshold;

@@ -41,7 +41,7 @@ export class Network {
     this.#cuts[from * this.#size + to]!++;
   }
 
-  mend(from: number, to: number): void {
+  restore(from: number, to: number): void {
     this.#cuts[from * this.#size + to]!--;
   }
 
@@ -73,14 +73,14 @@ export class Network {
     if (this.#cuts[link]! > 0) return 'cut';
     const faults = this.#faults;
     if (faults.active) {
-      if (faults.strikes('loss', now)) return 'lost';
-      if (faults.strikes('duplicate', now)) arrive(now + latency + faults.extra('duplicate', 20 * most));
-      if (faults.strikes('reorder', now)) {
+      if (faults.injects('loss', now)) return 'lost';
+      if (faults.injects('duplicate', now)) arrive(now + latency + faults.extra('duplicate', 20 * most));
+      if (faults.injects('reorder', now)) {
         arrive(now + latency + faults.extra('reorder', 10 * most));
         return 'sent';
       }
     }
-    const held = faults.active && faults.strikes('delay', now) ? faults.extra('delay', 50 * most) : 0;
+    const held = faults.active && faults.injects('delay', now) ? faults.extra('delay', 50 * most) : 0;
     const slot = 2 * link + (lane === 'bulk' ? 1 : 0);
     const left = Math.max(now, this.#busyUntil[slot]!) + Math.ceil(bytes * this.#perByte);
     this.#busyUntil[slot] = left;

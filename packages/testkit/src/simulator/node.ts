@@ -41,8 +41,8 @@ export class SimNode<G extends Guarantee = Guarantee> implements NodeView {
   /** The simulation time of the queued timer event, or Infinity if there is none. */
   timerAt: Micros = Number.POSITIVE_INFINITY;
   /** The number of consecutive timer events for the same deadline. */
-  hurriedTimers = 0;
-  hurriedSince: Micros = 0;
+  overdueTimers = 0;
+  overdueDeadline: Micros = 0;
   /** The node is paused until this time, and its inputs are queued. */
   busyUntil: Micros = 0;
   wakeScheduled = false;
@@ -88,7 +88,7 @@ export class SimNode<G extends Guarantee = Guarantee> implements NodeView {
     this.gated = [];
     this.inbox = [];
     this.timerAt = Number.POSITIVE_INFINITY;
-    this.hurriedTimers = 0;
+    this.overdueTimers = 0;
     this.busyUntil = 0;
     this.wakeScheduled = false;
     this.syncFails = false;

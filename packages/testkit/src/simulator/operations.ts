@@ -3,7 +3,7 @@ import type { Guarantee, Micros, NodeId, Op, Position, ReadLevel, Ticket } from 
 import type { HistoryEntry } from './options.ts';
 
 /** The client id of the final reads, which run on every node at the end of a run. */
-export const SWEEP_CLIENT = -1;
+export const FINAL_READ_CLIENT = -1;
 
 /** One client operation, including all its attempts. */
 export interface Operation<G extends Guarantee = Guarantee> {

@@ -131,7 +131,7 @@ export interface Sometimes {
 }
 
 /** Generates an operation for an attacker to propose. */
-export type Wish<G extends Guarantee = Guarantee> = (random: Prng) => Op<G> | null;
+export type OperationFactory<G extends Guarantee = Guarantee> = (random: Prng) => Op<G> | null;
 
 /** Turns an honest plugin into a Byzantine one. See `ATTACKERS` and `attacker`. */
 export interface Attacker {
@@ -141,7 +141,7 @@ export interface Attacker {
    * @param makeOperation Generates valid but adversarial operations for the attacker to propose. If it is omitted or
    * returns null, the attacker uses the guarantee's default operation.
    */
-  wrap<G extends Guarantee>(honest: MechanismPlugin<G>, wish?: Wish<G>): MechanismPlugin<G>;
+  wrap<G extends Guarantee>(honest: MechanismPlugin<G>, makeOperation?: OperationFactory<G>): MechanismPlugin<G>;
 }
 
 /** The options of one simulated run. */

@@ -1,7 +1,7 @@
 import { bytesEqual } from '@hypersync/base';
 import type { Guarantee, Micros, Sealed, StopSign } from '@hypersync/interface';
 import type { SimNode } from './node.ts';
-import { SWEEP_CLIENT } from './operations.ts';
+import { FINAL_READ_CLIENT } from './operations.ts';
 import { violated } from './violation.ts';
 import type { World } from './world.ts';
 
@@ -48,16 +48,16 @@ export class Recovery<G extends Guarantee> {
     this.#poll();
   }
 
-  #reunite(): void {
+  #restartOutside(): void {
     this.#enter('serving');
-    this.#world.reunite(this.#outside);
+    this.#world.restartOutside(this.#outside);
     for (const node of this.#outside) if (node.honest) this.#serve(node);
   }
 
   #enter(phase: Phase): void {
     this.#phase = phase;
     this.#deadline = this.#world.now + (this.#world.options.recoverWithin ?? 30_000_000);
-    this.#world.tell(() => `recovery: ${phase}`);
+    this.#world.log(() => `recovery: ${phase}`);
   }
 
   #serve(node: SimNode<G>): void {
@@ -80,7 +80,7 @@ export class Recovery<G extends Guarantee> {
   }
 
   #missing(): string | null {
-    const { live, judge, operations, clients, administration } = this.#world;
+    const { live, oracle, operations, clients, administration } = this.#world;
     switch (this.#phase) {
       case 'core-serving':
       case 'serving': {
@@ -95,7 +95,7 @@ export class Recovery<G extends Guarantee> {
           const node = this.#world.nodes[owed[1].node]!;
           return `Node "${node.id}" has not resolved ticket ${owed[0]} (operation ${owed[1].operation.id}).`;
         }
-        return judge.unsettled();
+        return oracle.unsettled();
       }
       case 'reading':
         return this.#outstanding === 0
@@ -120,7 +120,7 @@ export class Recovery<G extends Guarantee> {
         this.#enter('core-settling');
         return;
       case 'core-settling':
-        this.#reunite();
+        this.#restartOutside();
         return;
       case 'serving':
         this.#enter('settling');
@@ -149,16 +149,16 @@ export class Recovery<G extends Guarantee> {
   }
 
   #readEverywhere(): void {
-    const { clients, judge, live } = this.#world;
+    const { clients, oracle, live } = this.#world;
     const level = clients.bestLevel;
     if (level === null) return;
-    const keys = judge.sweepsReads ? clients.keys : clients.keys.slice(0, 1);
+    const keys = oracle.readsAllKeys ? clients.keys : clients.keys.slice(0, 1);
     this.#outstanding = live.length * keys.length;
     for (const node of live) for (const key of keys) this.#read(node, key);
   }
 
   #read(node: SimNode<G>, key: string): void {
-    this.#world.clients.ask(SWEEP_CLIENT, 'read', this.#world.clients.bestLevel, key, node, (ok) => {
+    this.#world.clients.ask(FINAL_READ_CLIENT, 'read', this.#world.clients.bestLevel, key, node, (ok) => {
       if (ok) this.#outstanding--;
       else if (!this.#world.done) this.#world.at(this.#world.now + POLL, () => this.#read(node, key));
     });
@@ -172,7 +172,7 @@ export class Recovery<G extends Guarantee> {
   }
 
   sealed(node: SimNode<G>, sealed: Sealed<G>): void {
-    this.#world.tell(() => `node ${node.id} seals its epoch at ${JSON.stringify(sealed.position)}`);
+    this.#world.log(() => `node ${node.id} seals its epoch at ${JSON.stringify(sealed.position)}`);
     if (this.#phase !== 'sealing') violated('contract', `Node "${node.id}" sealed its epoch without a stop request.`);
     if (this.#sealed.has(node)) violated('contract', `Node "${node.id}" sealed its epoch twice.`);
     this.#sealed.set(node, sealed);

@@ -11,7 +11,7 @@ type ScheduledKind = Exclude<FaultKind, 'loss' | 'duplicate' | 'reorder' | 'dela
 /**
  * The maximum time for which a targeted new leader keeps running. It is enough for a flush and the messages behind it.
  */
-const MOMENT: Micros = 4000;
+const NEW_LEADER_LIFETIME: Micros = 4000;
 
 /** Injects the faults that have a start time and a duration. Each planned kind is scheduled at least once. */
 export class ScheduledFaults<G extends Guarantee> {
@@ -20,7 +20,7 @@ export class ScheduledFaults<G extends Guarantee> {
   readonly #returning = new Map<SimNode<G>, { readonly random: Prng; readonly length: Micros }>();
   #stopped = false;
   /** Set while new leaders are being targeted. See `#loseNewLeaders`. */
-  #curse: { readonly random: Prng; readonly spared: Set<string>; struck: boolean } | null = null;
+  #leaderLoss: { readonly random: Prng; readonly spared: Set<string>; injected: boolean } | null = null;
   /** The partition kinds that have cut each link. */
   readonly #owners = new Map<number, Set<ScheduledKind>>();
 
@@ -39,7 +39,7 @@ export class ScheduledFaults<G extends Guarantee> {
         const latest = kind === 'absence' ? duration / 5 : (duration * 17) / 20;
         const begin = random.between(Math.floor(duration / 20), Math.floor(latest));
         const length = random.between(Math.floor(duration / 50), Math.floor(duration / 5));
-        this.#world.at(begin, () => this.#strike(kind, random, length));
+        this.#world.at(begin, () => this.#inject(kind, random, length));
       }
     }
   }
@@ -53,13 +53,13 @@ export class ScheduledFaults<G extends Guarantee> {
       for (const [a, b] of pairs) network.cut(a!.index, b!.index);
     });
     this.#later(until, () => {
-      for (const [a, b] of pairs) network.mend(a!.index, b!.index);
+      for (const [a, b] of pairs) network.restore(a!.index, b!.index);
     });
   }
 
   stop(): void {
     this.#stopped = true;
-    this.#curse = null;
+    this.#leaderLoss = null;
     this.#slow.clear();
   }
 
@@ -72,7 +72,7 @@ export class ScheduledFaults<G extends Guarantee> {
     for (const owner of this.#owners.get(from * 256 + to) ?? []) this.#world.counts[owner]++;
   }
 
-  #strike(kind: ScheduledKind, random: Prng, length: Micros): void {
+  #inject(kind: ScheduledKind, random: Prng, length: Micros): void {
     if (this.#stopped) return;
     const { nodes } = this.#world;
     const node = this.#victim(random);
@@ -98,7 +98,7 @@ export class ScheduledFaults<G extends Guarantee> {
         return;
       case 'pause':
         this.#world.counts.pause++;
-        this.#world.tell(() => `node ${node.id} pauses for ${length} us`);
+        this.#world.log(() => `node ${node.id} pauses for ${length} us`);
         node.busyUntil = Math.max(node.busyUntil, this.#world.now + length);
         return;
       case 'clock-drift':
@@ -117,8 +117,8 @@ export class ScheduledFaults<G extends Guarantee> {
         this.#returning.set(node, { random, length });
         return;
       case 'bit-rot':
-        if (random.chance(1, 2)) this.#curseLeaders(node, random);
-        else this.#rot(node, random);
+        if (random.chance(1, 2)) this.#loseNewLeaders(node, random);
+        else this.#corruptDisk(node, random);
         return;
     }
   }
@@ -166,7 +166,7 @@ export class ScheduledFaults<G extends Guarantee> {
   syncFailed(node: SimNode<G>): void {
     const { random, length } = this.#returning.get(node)!;
     this.#world.counts['sync-error']++;
-    this.#world.tell(() => `fsync fails on node ${node.id}, so its driver stops it`);
+    this.#world.log(() => `fsync fails on node ${node.id}, so its driver stops it`);
     this.#world.crash(node, random);
     node.downReasons++;
     this.#later(length, () => {
@@ -179,11 +179,11 @@ export class ScheduledFaults<G extends Guarantee> {
    * Simulates a corrupt record. A driver detects it and never restarts the node, because a member that has lost state
    * must not vote. The fault is injected only if the mechanism's fault bound allows losing this node.
    */
-  #rot(node: SimNode<G>, random: Prng): void {
+  #corruptDisk(node: SimNode<G>, random: Prng): void {
     const world = this.#world;
     if (!node.honest || !this.#mayLose(node)) return;
     world.counts['bit-rot']++;
-    world.tell(() => `node ${node.id} has a corrupt record and is permanently lost`);
+    world.log(() => `node ${node.id} has a corrupt record and is permanently lost`);
     world.crash(node, random);
     world.lose(node);
   }
@@ -192,30 +192,32 @@ export class ScheduledFaults<G extends Guarantee> {
    * From now on, permanently loses each new leader just after it takes over, as far as the fault bound allows. Only
    * some peers receive its first messages. If no new leader appears before the faults end, `other` is lost instead.
    */
-  #curseLeaders(other: SimNode<G>, random: Prng): void {
+  #loseNewLeaders(other: SimNode<G>, random: Prng): void {
     const { honest, now, duration } = this.#world;
     const leaders = honest.filter((node) => node.mechanism?.status().leader === node.id);
-    const curse = { random, spared: new Set(leaders.map(({ id }) => id)), struck: false };
-    this.#curse = curse;
+    const leaderLoss = { random, spared: new Set(leaders.map(({ id }) => id)), injected: false };
+    this.#leaderLoss = leaderLoss;
     this.#later(Math.floor(duration * 0.95) - now, () => {
-      if (!curse.struck) this.#rot(other, random);
+      if (!leaderLoss.injected) this.#corruptDisk(other, random);
     });
   }
 
   /** Called after every step, before its messages are sent. */
   stepped(node: SimNode<G>): void {
-    if (this.#curse === null || !node.honest || node.mechanism?.status().leader !== node.id) return;
-    const { random, spared } = this.#curse;
+    if (this.#leaderLoss === null || !node.honest || node.mechanism?.status().leader !== node.id) return;
+    const { random, spared } = this.#leaderLoss;
     if (spared.has(node.id)) return;
     if (!this.#mayLose(node)) {
-      this.#curse = null;
+      this.#leaderLoss = null;
       return;
     }
-    this.#curse.struck = true;
+    this.#leaderLoss.injected = true;
     spared.add(node.id);
     const { network, nodes, now, duration } = this.#world;
     for (const peer of nodes) if (peer !== node && random.chance(1, 2)) network.cut(node.index, peer.index);
-    this.#later(Math.min(random.nextInt(MOMENT), duration - now - 1), () => this.#rot(node, random));
+    this.#later(Math.min(random.nextInt(NEW_LEADER_LIFETIME), duration - now - 1), () =>
+      this.#corruptDisk(node, random),
+    );
   }
 
   #mayLose(node: SimNode<G>): boolean {
@@ -226,7 +228,7 @@ export class ScheduledFaults<G extends Guarantee> {
   #drift(node: SimNode<G>, random: Prng, length: Micros): void {
     const ppm = random.between(-300_000, 300_000);
     this.#world.counts['clock-drift']++;
-    this.#world.tell(() => `the clock of node ${node.id} runs at rate ${(1 + ppm / 1_000_000).toFixed(3)}`);
+    this.#world.log(() => `the clock of node ${node.id} runs at rate ${(1 + ppm / 1_000_000).toFixed(3)}`);
     node.clock.setRate(this.#world.now, ppm);
     this.#later(length, () => node.clock.setRate(this.#world.now, 0));
   }
@@ -242,7 +244,7 @@ export class ScheduledFaults<G extends Guarantee> {
         .map((to) => [from, to] as const),
     );
     counts['slow-link']++;
-    this.#world.tell(
+    this.#world.log(
       () => `links slow down by ${extra} us: ${links.map(([from, to]) => `${from.id} -> ${to.id}`).join(', ')}`,
     );
     for (const [from, to] of links) network.slow(from.index, to.index, extra);
@@ -262,7 +264,7 @@ export class ScheduledFaults<G extends Guarantee> {
   #partition(kind: ScheduledKind, victim: SimNode<G>, random: Prng, length: Micros): void {
     const cuts = this.#drawCuts(kind, victim, random);
     const { network, nodes } = this.#world;
-    this.#world.tell(
+    this.#world.log(
       () => `${kind}: ${cuts.map(([a, b]) => `node ${nodes[a]!.id} cannot reach node ${nodes[b]!.id}`).join('; ')}`,
     );
     for (const [from, to] of cuts) {
@@ -271,8 +273,8 @@ export class ScheduledFaults<G extends Guarantee> {
       this.#owners.set(link, (this.#owners.get(link) ?? new Set()).add(kind));
     }
     this.#later(length, () => {
-      this.#world.tell(() => `${kind} heals`);
-      for (const [from, to] of cuts) network.mend(from, to);
+      this.#world.log(() => `${kind} heals`);
+      for (const [from, to] of cuts) network.restore(from, to);
     });
   }
 

@@ -5,7 +5,7 @@ import { effectivePlan, execute } from './simulate.ts';
 import type { Violation } from './violation.ts';
 
 /** The maximum number of runs spent on shrinking. A prompt report matters more than a minimal one. */
-const MOST_RUNS = 48;
+const MAX_RUNS = 48;
 
 /**
  * Searches for a smaller run in which the same check fails. It removes fault kinds first, then reduces attackers,
@@ -28,7 +28,7 @@ class Shrinking<G extends Guarantee> {
   run(): SimulationOptions<G> {
     for (const kind of FAULT_KINDS) this.#without(kind);
     this.#plainer();
-    this.#fewerStrikes();
+    this.#fewerInjections();
     this.#fewerNodes();
     this.#fewerClients();
     this.#fewerOperations();
@@ -41,7 +41,7 @@ class Shrinking<G extends Guarantee> {
   }
 
   #try(candidate: SimulationOptions<G>): boolean {
-    if (this.#runs >= MOST_RUNS) return false;
+    if (this.#runs >= MAX_RUNS) return false;
     this.#runs++;
     if (execute(candidate, false).report.violation?.check !== this.#check) return false;
     this.#smallest = candidate;
@@ -63,7 +63,7 @@ class Shrinking<G extends Guarantee> {
     }
   }
 
-  #fewerStrikes(): void {
+  #fewerInjections(): void {
     for (const kind of FAULT_KINDS) {
       if (isMessageKind(kind)) continue;
       while ((this.#plan[kind] ?? 0) > 1) {

@@ -7,7 +7,7 @@ import {
   type SimulationOptions,
   type SimulationReport,
 } from './options.ts';
-import { tellStory } from './failure-report.ts';
+import { failureReport } from './failure-report.ts';
 import { withTraps } from './traps.ts';
 import { ViolationError, withoutChecks, type Violation } from './violation.ts';
 import { World } from './world.ts';
@@ -21,7 +21,7 @@ import { World } from './world.ts';
 export function simulate<G extends Guarantee>(options: SimulationOptions<G>): SimulationReport {
   const report = runSimulation(options);
   if (report.violation !== null)
-    throw new HyperSyncError(codes.simulationViolation, tellStory(options, report.violation), {
+    throw new HyperSyncError(codes.simulationViolation, failureReport(options, report.violation), {
       details: { seed: options.seed, kind: report.violation.kind },
     });
   const idle = unusedFaults(options, report);
@@ -44,7 +44,7 @@ export function runSimulation<G extends Guarantee>(options: SimulationOptions<G>
 /** Runs a simulation. If `verbose` is true, the trace also records a readable line per event. */
 export function execute<G extends Guarantee>(
   options: SimulationOptions<G>,
-  telling: boolean,
+  verbose: boolean,
 ): { report: SimulationReport; world: World<G> } {
   const size = options.members?.length ?? options.nodes ?? 0;
   const problems = options.plugin.validateConfig(options.config ?? {}, size);
@@ -53,7 +53,7 @@ export function execute<G extends Guarantee>(
       codes.invalidSimulationOptions,
       `Mechanism "${options.plugin.descriptor.id}" rejects the configuration: ${JSON.stringify(problems)}`,
     );
-  const world = new World(options, telling);
+  const world = new World(options, verbose);
   return withoutChecks(options.ignore ?? [], (overlooked) => {
     const violation = withTraps((checkTraps) => firstViolation(world, checkTraps));
     return { world, report: { ...reportOf(world, violation), overlooked } };
@@ -85,7 +85,7 @@ function reportOf<G extends Guarantee>(
     messageBytes: world.driver.messageBytes,
     elapsed: world.now,
     recovery: world.healed ? world.now - world.duration : 0,
-    decisions: world.judge.decisions,
+    decisions: world.oracle.decisions,
     acknowledged: world.clients.acknowledged,
     faults: world.counts,
     evidence: world.driver.evidence,

@@ -3,7 +3,7 @@ import type { Micros } from '@hypersync/interface';
 
 const CHUNK = 1 << 16;
 
-export interface StoryLine {
+export interface TraceLine {
   readonly at: Micros;
   readonly text: string;
 }
@@ -17,15 +17,15 @@ export class Trace {
   readonly #chunk = new Uint8Array(CHUNK);
   readonly #view = new DataView(this.#chunk.buffer);
   #used = 0;
-  readonly #story: StoryLine[] | null;
+  readonly #lines: TraceLine[] | null;
 
-  constructor(telling: boolean) {
-    this.#story = telling ? [] : null;
+  constructor(verbose: boolean) {
+    this.#lines = verbose ? [] : null;
   }
 
   /** True if readable lines are recorded. Callers format a line only in that case. */
-  get telling(): boolean {
-    return this.#story !== null;
+  get verbose(): boolean {
+    return this.#lines !== null;
   }
 
   record(time: Micros, kind: number, node: number, extra: number, bytes: Uint8Array | null = null): void {
@@ -58,12 +58,12 @@ export class Trace {
     this.#used = 0;
   }
 
-  tell(at: Micros, text: string): void {
-    this.#story?.push({ at, text });
+  log(at: Micros, text: string): void {
+    this.#lines?.push({ at, text });
   }
 
-  get story(): readonly StoryLine[] {
-    return this.#story ?? [];
+  get lines(): readonly TraceLine[] {
+    return this.#lines ?? [];
   }
 
   digest(): string {

@@ -28,10 +28,10 @@ const NAMES: readonly Name[] = [
 export function withTraps<T>(body: (check: () => void) => T): T {
   const kept = new Map<string, PropertyDescriptor>();
   const random = Math.random;
-  let sprung: string | null = null;
+  let used: string | null = null;
   const trap = (name: string) =>
     function (): never {
-      sprung = name;
+      used = name;
       throw new ViolationError(
         'contract',
         `The mechanism used ${name}. It must get time and randomness from its driver.`,
@@ -39,14 +39,14 @@ export function withTraps<T>(body: (check: () => void) => T): T {
     };
   for (const name of NAMES) {
     kept.set(name, Object.getOwnPropertyDescriptor(globalThis, name)!);
-    const bait = trap(name);
-    const value = new Proxy(bait, { get: () => bait(), apply: () => bait(), construct: () => bait() });
+    const throwing = trap(name);
+    const value = new Proxy(throwing, { get: () => throwing(), apply: () => throwing(), construct: () => throwing() });
     Object.defineProperty(globalThis, name, { value, configurable: true, writable: true });
   }
   Math.random = trap('Math.random');
   const check = () => {
-    if (sprung !== null)
-      violated('contract', `The mechanism used ${sprung}. It must get time and randomness from its driver.`);
+    if (used !== null)
+      violated('contract', `The mechanism used ${used}. It must get time and randomness from its driver.`);
   };
   try {
     return body(check);

@@ -3,7 +3,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { FaultBounds, Guarantee, Input, Member, Micros, Op, Position } from '@hypersync/interface';
 import { Prng, WeightTable } from '@hypersync/consensus-kit';
 import type { ApproximateSpace } from '../oracles/approximate-space.ts';
-import { judgeFor, type Judge, type JudgedWorld } from '../oracles/index.ts';
+import { oracleFor, type Oracle, type ObservedWorld } from '../oracles/index.ts';
 import { Administration } from './administration.ts';
 import { Clients } from './clients.ts';
 import { LocalClock } from './clock.ts';
@@ -25,12 +25,12 @@ import { violated } from './violation.ts';
 const STREAM = { roles: 1, network: 2, node: 3, driver: 4, application: 5, clients: 6, crypto: 7 } as const;
 
 /** The default event limit. It exceeds any correct run, and stops a flooding mechanism from hanging the test. */
-const MOST_EVENTS = 20_000_000;
+const MAX_EVENTS = 20_000_000;
 
 /**
  * The complete state of one run. `now` is the true time in microseconds since the start, which mechanisms cannot read.
  */
-export class World<G extends Guarantee = Guarantee> implements JudgedWorld<G> {
+export class World<G extends Guarantee = Guarantee> implements ObservedWorld<G> {
   readonly options: SimulationOptions<G>;
   readonly duration: Micros;
   readonly plan: FaultPlan;
@@ -43,9 +43,9 @@ export class World<G extends Guarantee = Guarantee> implements JudgedWorld<G> {
   readonly network: Network;
   readonly messageFaults: MessageFaults;
   readonly counts: FaultCounts = noFaults();
-  readonly oracle: SignatureOracle;
+  readonly signatures: SignatureOracle;
   readonly operations: Operations<G>;
-  readonly judge: Judge<G>;
+  readonly oracle: Oracle<G>;
   readonly driver: Driver<G>;
   readonly clients: Clients<G>;
   readonly administration: Administration<G>;
@@ -64,11 +64,11 @@ export class World<G extends Guarantee = Guarantee> implements JudgedWorld<G> {
   readonly #byId = new Map<string, SimNode<G>>();
   readonly #restarts: Prng;
 
-  constructor(options: SimulationOptions<G>, telling: boolean) {
+  constructor(options: SimulationOptions<G>, verbose: boolean) {
     this.options = options;
     this.duration = options.duration ?? 5_000_000;
     this.plan = planOf(options);
-    this.trace = new Trace(telling);
+    this.trace = new Trace(verbose);
     this.members = membersOf(options);
     this.space = options.space?.(options.config ?? {}, this.members.length) ?? null;
     this.nodes = this.#makeNodes();
@@ -81,12 +81,12 @@ export class World<G extends Guarantee = Guarantee> implements JudgedWorld<G> {
     this.messageFaults = new MessageFaults(options.seed, this.plan, this.duration, this.counts);
     const links = new Prng(options.seed, STREAM.network);
     this.network = new Network(this.nodes.length, links, options, this.messageFaults);
-    this.oracle = new SignatureOracle(
+    this.signatures = new SignatureOracle(
       options.seed,
       this.members.map((member) => member.id),
     );
     this.operations = new Operations(options.workload?.valueBytes ?? 16);
-    this.judge = judgeFor<G>(options.plugin.descriptor, this);
+    this.oracle = oracleFor<G>(options.plugin.descriptor, this);
     this.driver = new Driver(this, new Prng(options.seed, STREAM.driver));
     this.clients = new Clients(this, new Prng(options.seed, STREAM.clients));
     this.administration = new Administration(this);
@@ -101,14 +101,14 @@ export class World<G extends Guarantee = Guarantee> implements JudgedWorld<G> {
     const taken = new Map(random.sample(this.members, attackers.length).map((member, i) => [member.id, attackers[i]!]));
     return this.members.map((member, index) => {
       const attacker = taken.get(member.id);
-      const plugin = attacker === undefined ? options.plugin : attacker.wrap(options.plugin, this.#wish);
+      const plugin = attacker === undefined ? options.plugin : attacker.wrap(options.plugin, this.#attackerOperation);
       const clock = new LocalClock(random.nextInt(1_000_000_000));
       return new SimNode(index, member, plugin, attacker?.name ?? null, new Disk(), clock);
     });
   }
 
   /** Generates an attacker's proposal for approximate agreement, where the default operation would be rejected. */
-  readonly #wish = (random: Prng): Op<G> | null => {
+  readonly #attackerOperation = (random: Prng): Op<G> | null => {
     if (this.space === null) return null;
     return { kind: 'input', value: this.space.hostile(random) } as Op as Op<G>;
   };
@@ -148,7 +148,7 @@ export class World<G extends Guarantee = Guarantee> implements JudgedWorld<G> {
     this.scheduled.plan();
     this.administration.plan();
     this.at(this.duration, () => this.#heal());
-    const most = this.options.maxEvents ?? MOST_EVENTS;
+    const most = this.options.maxEvents ?? MAX_EVENTS;
     while (!this.done) {
       const event = this.queue.pop();
       if (event === null) return;
@@ -161,7 +161,7 @@ export class World<G extends Guarantee = Guarantee> implements JudgedWorld<G> {
       this.#handle(event);
       checkTraps();
     }
-    this.judge.finish();
+    this.oracle.finish();
   }
 
   #handle(event: SimEvent): void {
@@ -209,23 +209,23 @@ export class World<G extends Guarantee = Guarantee> implements JudgedWorld<G> {
     const pending = node.disk.pending.length;
     const survivors = random.chance(1, 2) ? 0 : random.nextInt(pending + 1);
     if (survivors < pending) this.counts['lost-writes']++;
-    this.tell(() => `node ${node.id} crashes, losing ${pending - survivors} of ${pending} unflushed batches`);
+    this.log(() => `node ${node.id} crashes, losing ${pending - survivors} of ${pending} unflushed batches`);
     node.disk.crash(survivors);
     node.forget();
-    if (node.honest) this.judge.crashed(node);
+    if (node.honest) this.oracle.crashed(node);
     this.clients.crashed(node);
     this.administration.crashed(node);
   }
 
   #heal(): void {
     this.healed = true;
-    this.tell(() => 'all faults end');
+    this.log(() => 'all faults end');
     this.messageFaults.active = false;
     this.scheduled.stop();
     this.network.heal();
     const outside = this.options.core === true ? this.#drawOutside() : [];
     if (outside.length > 0)
-      this.tell(() => `nodes kept down until the core recovers: ${outside.map((node) => node.id).join(', ')}`);
+      this.log(() => `nodes kept down until the core recovers: ${outside.map((node) => node.id).join(', ')}`);
     this.#live = this.#live.filter((node) => !outside.includes(node));
     for (const node of this.nodes) {
       node.syncFails = false;
@@ -237,7 +237,7 @@ export class World<G extends Guarantee = Guarantee> implements JudgedWorld<G> {
   }
 
   /** Restarts the nodes that were kept down while the core recovered. */
-  reunite(outside: readonly SimNode<G>[]): void {
+  restartOutside(outside: readonly SimNode<G>[]): void {
     for (const node of outside) this.#comeBack(node);
     this.#live = this.honest.filter((node) => !this.lost.has(node));
   }
@@ -277,8 +277,8 @@ export class World<G extends Guarantee = Guarantee> implements JudgedWorld<G> {
     this.driver.later(node, { t: 'compact', index, state });
   }
 
-  tell(sentence: () => string): void {
-    if (this.trace.telling) this.trace.tell(this.now, sentence());
+  log(sentence: () => string): void {
+    if (this.trace.verbose) this.trace.log(this.now, sentence());
   }
 
   /** Returns a SHA-256 hash of all events and the nodes' final fingerprints. */

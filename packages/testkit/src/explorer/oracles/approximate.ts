@@ -4,7 +4,7 @@ import type { Decision, Effects, Input, NodeId, Ticket } from '@hypersync/interf
 import { vectorOf } from '../../oracles/approximate.ts';
 import type { ApproximateSpace } from '../../oracles/approximate-space.ts';
 import { violated } from '../../simulator/violation.ts';
-import { SIGN, sorted, type Promises } from './path-oracle.ts';
+import { SIGN, sorted, type PathOracle } from './path-oracle.ts';
 
 type G = 'approximate';
 type Vector = readonly number[];
@@ -23,7 +23,7 @@ const SLACK = 1 + 1e-9;
  * Checks approximate agreement. The outputs of one agreement are within epsilon of each other and valid for the inputs,
  * and a node never returns to an earlier agreement.
  */
-export class ApproximatePromises implements Promises<G> {
+export class ApproximatePathOracle implements PathOracle<G> {
   readonly #space: ApproximateSpace;
   readonly #nodes: number;
   #outputs: readonly Output[] = [];
@@ -62,7 +62,7 @@ export class ApproximatePromises implements Promises<G> {
     return { t: 'stop', ticket, sign: SIGN };
   }
 
-  judge(node: NodeId, applied: number, effects: Effects<G>): number {
+  check(node: NodeId, applied: number, effects: Effects<G>): number {
     for (const decision of effects.deliver) this.#delivered(node, decision);
     for (const { ticket, outcome } of effects.resolve)
       if (outcome.kind === 'committed' && !this.#stops.has(ticket))
@@ -107,8 +107,8 @@ export class ApproximatePromises implements Promises<G> {
       );
   }
 
-  clone(): ApproximatePromises {
-    const copy = new ApproximatePromises(this.#space, this.#nodes);
+  clone(): ApproximatePathOracle {
+    const copy = new ApproximatePathOracle(this.#space, this.#nodes);
     copy.#outputs = this.#outputs;
     copy.#readings = new Map(this.#readings);
     copy.#stops = new Set(this.#stops);

@@ -1,6 +1,6 @@
 import type { Decision, Effects, Input, NodeId, Outcome, Ticket, VersionVector } from '@hypersync/interface';
 import { violated } from '../../simulator/violation.ts';
-import { SIGN, sorted, type Promises } from './path-oracle.ts';
+import { SIGN, sorted, type PathOracle } from './path-oracle.ts';
 
 type G = 'causal';
 
@@ -21,7 +21,7 @@ interface Event {
  * once per incarnation. Each dot has one value. A read returns exactly the writes that no other write has replaced.
  * Clients write with the context of their last read.
  */
-export class CausalPromises implements Promises<G> {
+export class CausalPathOracle implements PathOracle<G> {
   #events = new Map<string, Event>();
   /** What each node has delivered in total (`#seen`) and since its last start (`#current`). */
   #seen = new Map<NodeId, VersionVector>();
@@ -51,7 +51,7 @@ export class CausalPromises implements Promises<G> {
     return { t: 'stop', ticket: ++this.#asked, sign: SIGN };
   }
 
-  judge(node: NodeId, applied: number, effects: Effects<G>): number {
+  check(node: NodeId, applied: number, effects: Effects<G>): number {
     for (const decision of effects.deliver) this.#delivered(node, decision);
     for (const { ticket, outcome } of effects.resolve) this.#resolved(node, ticket, outcome);
     return applied;
@@ -106,8 +106,8 @@ export class CausalPromises implements Promises<G> {
     this.#current.delete(node);
   }
 
-  clone(): CausalPromises {
-    const copy = new CausalPromises();
+  clone(): CausalPathOracle {
+    const copy = new CausalPathOracle();
     copy.#events = new Map(this.#events);
     copy.#seen = new Map(this.#seen);
     copy.#current = new Map(this.#current);

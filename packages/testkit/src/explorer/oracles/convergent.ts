@@ -2,7 +2,7 @@ import { toHex } from '@hypersync/base';
 import type { ConvergentOp, Effects, Input, NodeId, OpKind, Position, Ticket } from '@hypersync/interface';
 import { frontierText } from '../../oracles/convergent.ts';
 import { violated } from '../../simulator/violation.ts';
-import { SIGN, sorted, type Promises } from './path-oracle.ts';
+import { SIGN, sorted, type PathOracle } from './path-oracle.ts';
 
 type G = 'convergent';
 
@@ -10,7 +10,7 @@ type G = 'convergent';
  * Checks strong eventual consistency. Nodes with the same updates have the same state, and a published value is
  * delivered at most once per incarnation.
  */
-export class ConvergentPromises implements Promises<G> {
+export class ConvergentPathOracle implements PathOracle<G> {
   readonly #draw: (n: number) => ConvergentOp;
   /** The published values, in hex, and those that each node has delivered since its last start. */
   #published = new Set<string>();
@@ -43,7 +43,7 @@ export class ConvergentPromises implements Promises<G> {
     return { t: 'stop', ticket: ++this.#asked, sign: SIGN };
   }
 
-  judge(node: NodeId, applied: number, effects: Effects<G>): number {
+  check(node: NodeId, applied: number, effects: Effects<G>): number {
     for (const { value } of effects.deliver) {
       const name = toHex(value);
       if (!this.#published.has(name)) continue; // A key update, which may legitimately repeat.
@@ -85,8 +85,8 @@ export class ConvergentPromises implements Promises<G> {
     this.#delivered.delete(node);
   }
 
-  clone(): ConvergentPromises {
-    const copy = new ConvergentPromises(this.#draw);
+  clone(): ConvergentPathOracle {
+    const copy = new ConvergentPathOracle(this.#draw);
     copy.#published = new Set(this.#published);
     copy.#delivered = new Map(this.#delivered);
     copy.#answers = new Map(this.#answers);

@@ -1,27 +1,27 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { ConvergentOp } from '@hypersync/interface';
 import type { ExploreOptions } from '../explore.ts';
-import { ApproximatePromises } from './approximate.ts';
-import { CausalPromises } from './causal.ts';
-import { ConvergentPromises, convergentOp } from './convergent.ts';
-import { LogPromises } from './total-order.ts';
-import type { Promises } from './path-oracle.ts';
-import { RegisterPromises } from './register.ts';
+import { ApproximatePathOracle } from './approximate.ts';
+import { CausalPathOracle } from './causal.ts';
+import { ConvergentPathOracle, convergentOp } from './convergent.ts';
+import { TotalOrderPathOracle } from './total-order.ts';
+import type { PathOracle } from './path-oracle.ts';
+import { RegisterPathOracle } from './register.ts';
 
-export type { Promises } from './path-oracle.ts';
+export type { PathOracle } from './path-oracle.ts';
 
 /** Creates the oracle for the mechanism's guarantee, in its initial state. */
-export function promisesOf({ plugin, operations, space, config = {}, nodes }: ExploreOptions): Promises {
+export function pathOracleFor({ plugin, operations, space, config = {}, nodes }: ExploreOptions): PathOracle {
   const { guarantee, operations: offered } = plugin.descriptor;
   switch (guarantee) {
     case 'total-order':
-      return new LogPromises();
+      return new TotalOrderPathOracle();
     case 'register':
-      return new RegisterPromises();
+      return new RegisterPathOracle();
     case 'causal':
-      return new CausalPromises();
+      return new CausalPathOracle();
     case 'convergent':
-      return new ConvergentPromises((n) =>
+      return new ConvergentPathOracle((n) =>
         operations === undefined ? convergentOp(offered as readonly ConvergentOp['kind'][], n) : operations[n - 1]!,
       );
     case 'approximate':
@@ -30,6 +30,6 @@ export function promisesOf({ plugin, operations, space, config = {}, nodes }: Ex
           codes.invalidSimulationOptions,
           'Exploring approximate agreement requires the "space" option.',
         );
-      return new ApproximatePromises(space(config, nodes), nodes);
+      return new ApproximatePathOracle(space(config, nodes), nodes);
   }
 }

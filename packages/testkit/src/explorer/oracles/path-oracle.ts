@@ -4,7 +4,7 @@ import type { Effects, Guarantee, Input, NodeId, Position, StopSign } from '@hyp
  * Generates client requests and checks one guarantee along one path. It is part of the explored state and is cloned
  * with it.
  */
-export interface Promises<G extends Guarantee = Guarantee> {
+export interface PathOracle<G extends Guarantee = Guarantee> {
   /** Creates a new proposal from the client of the node at `index`. */
   propose(index: number): Input<G>;
   read(index: number): Input<G>;
@@ -14,12 +14,12 @@ export interface Promises<G extends Guarantee = Guarantee> {
    * @param applied The last index that the node's application had applied before the step.
    * @returns The last applied index after the step.
    */
-  judge(node: NodeId, applied: number, effects: Effects<G>): number;
+  check(node: NodeId, applied: number, effects: Effects<G>): number;
   /** Compares the positions of all nodes after each transition, for guarantees that are visible there. */
   compare?(positions: ReadonlyMap<NodeId, Position<G>>): void;
   /** Called when a node crashes, after which it may deliver earlier decisions again. */
   crashed?(node: NodeId): void;
-  clone(): Promises<G>;
+  clone(): PathOracle<G>;
   /** Returns serializable data that is equal for equal oracle states. */
   key(): unknown;
 }

@@ -1,6 +1,6 @@
 import type { Effects, Input, NodeId, Outcome, Position, Ticket } from '@hypersync/interface';
 import { violated } from '../../simulator/violation.ts';
-import { SIGN, sorted, type Promises } from './path-oracle.ts';
+import { SIGN, sorted, type PathOracle } from './path-oracle.ts';
 
 type G = 'register';
 
@@ -22,7 +22,7 @@ function isAbove(a: Tag, b: Tag): boolean {
  * has one value. Compared with every operation that completed before it began, a read has an equal or higher tag, and a
  * write has a higher tag.
  */
-export class RegisterPromises implements Promises<G> {
+export class RegisterPathOracle implements PathOracle<G> {
   /** Pending operations, each with the highest tag that had completed when it began. */
   #open = new Map<Ticket, { readonly value: number | null; readonly above: Tag }>();
   #complete: Tag = UNWRITTEN;
@@ -46,7 +46,7 @@ export class RegisterPromises implements Promises<G> {
     return { t: 'stop', ticket: ++this.#asked, sign: SIGN };
   }
 
-  judge(node: NodeId, applied: number, effects: Effects<G>): number {
+  check(node: NodeId, applied: number, effects: Effects<G>): number {
     for (const { ticket, outcome } of effects.resolve) this.#resolved(node, ticket, outcome);
     return applied;
   }
@@ -73,8 +73,8 @@ export class RegisterPromises implements Promises<G> {
     if (isAbove(position, this.#complete)) this.#complete = { ts: position.ts, writer: position.writer };
   }
 
-  clone(): RegisterPromises {
-    const copy = new RegisterPromises();
+  clone(): RegisterPathOracle {
+    const copy = new RegisterPathOracle();
     copy.#open = new Map(this.#open);
     copy.#complete = this.#complete;
     copy.#values = new Map(this.#values);

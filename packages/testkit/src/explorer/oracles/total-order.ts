@@ -1,6 +1,6 @@
 import type { Effects, Input, NodeId, Outcome, Ticket } from '@hypersync/interface';
 import { violated } from '../../simulator/violation.ts';
-import { SIGN, sorted, type Promises } from './path-oracle.ts';
+import { SIGN, sorted, type PathOracle } from './path-oracle.ts';
 
 type G = 'total-order';
 
@@ -8,10 +8,10 @@ type G = 'total-order';
  * Checks total order. All nodes deliver the same log, an acknowledged operation stays at its index, and nothing is
  * delivered after the end of the epoch.
  */
-export class LogPromises implements Promises<G> {
+export class TotalOrderPathOracle implements PathOracle<G> {
   /** The ticket that was delivered at each index, and the ticket that was acknowledged at each index. */
   #log: Ticket[] = [];
-  #promised = new Map<number, Ticket>();
+  #acknowledged = new Map<number, Ticket>();
   /** The minimum index that each read must return. */
   #reads = new Map<Ticket, number>();
   #stops = new Set<Ticket>();
@@ -27,7 +27,7 @@ export class LogPromises implements Promises<G> {
 
   read(): Input<G> {
     const ticket = ++this.#asked;
-    this.#reads.set(ticket, Math.max(0, ...this.#promised.keys()));
+    this.#reads.set(ticket, Math.max(0, ...this.#acknowledged.keys()));
     return { t: 'read', ticket, level: 'linearizable', key: '' };
   }
 
@@ -37,7 +37,7 @@ export class LogPromises implements Promises<G> {
     return { t: 'stop', ticket, sign: SIGN };
   }
 
-  judge(node: NodeId, applied: number, effects: Effects<G>): number {
+  check(node: NodeId, applied: number, effects: Effects<G>): number {
     let last = applied;
     for (const { position, sequence } of effects.deliver) {
       if (position.index !== last + 1)
@@ -57,11 +57,11 @@ export class LogPromises implements Promises<G> {
         'agreement',
         `Node "${node}" delivered proposal ${ticket} at index ${index}, where proposal ${known} was delivered before.`,
       );
-    const promised = this.#promised.get(index);
-    if (promised !== undefined && promised !== ticket)
+    const acknowledged = this.#acknowledged.get(index);
+    if (acknowledged !== undefined && acknowledged !== ticket)
       violated(
         'durability',
-        `Index ${index} was acknowledged for proposal ${promised}, but node "${node}" delivered proposal ${ticket}.`,
+        `Index ${index} was acknowledged for proposal ${acknowledged}, but node "${node}" delivered proposal ${ticket}.`,
       );
     if (this.#end !== null && index > this.#end)
       violated('order', `Node "${node}" delivered index ${index} in an epoch that ended at index ${this.#end}.`);
@@ -83,7 +83,7 @@ export class LogPromises implements Promises<G> {
         'durability',
         `Node "${node}" acknowledged proposal ${ticket} at index ${index}, where proposal ${known} was delivered.`,
       );
-    this.#promised.set(index, ticket);
+    this.#acknowledged.set(index, ticket);
   }
 
   #sealed(node: NodeId, index: number): void {
@@ -95,10 +95,10 @@ export class LogPromises implements Promises<G> {
     this.#end = index;
   }
 
-  clone(): LogPromises {
-    const copy = new LogPromises();
+  clone(): TotalOrderPathOracle {
+    const copy = new TotalOrderPathOracle();
     copy.#log = [...this.#log];
-    copy.#promised = new Map(this.#promised);
+    copy.#acknowledged = new Map(this.#acknowledged);
     copy.#reads = new Map(this.#reads);
     copy.#stops = new Set(this.#stops);
     copy.#end = this.#end;
@@ -107,6 +107,6 @@ export class LogPromises implements Promises<G> {
   }
 
   key(): unknown {
-    return [this.#log, sorted(this.#promised), [...this.#reads], [...this.#stops], this.#end];
+    return [this.#log, sorted(this.#acknowledged), [...this.#reads], [...this.#stops], this.#end];
   }
 }
