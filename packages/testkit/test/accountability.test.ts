@@ -57,7 +57,7 @@ describe('accountability beyond the fault bound', () => {
     const one = accusing(attacked.guilty.slice(0, 1));
     expect(accountsOf({ plugin: one }, [1]).problem).toMatch(/of the 4 nodes were proven faulty: n\d\./);
     expect(accountsOf({ plugin: one, namesAfterFork: 'some' }, [1]).problem).toBeNull();
-    expect(accountsOf({ plugin: accusing([]), namesAfterFork: 'some' }, [1]).problem).toMatch(/nobody/);
+    expect(accountsOf({ plugin: accusing([]), namesAfterFork: 'some' }, [1]).problem).toMatch(/proven faulty: none/);
     expect(accountsOf({ plugin: accusing([]), namesAfterFork: 'none' }, [1]).problem).toBeNull();
     const framed = accusing([...attacked.guilty, attacked.honest[0]!]);
     expect(accountsOf({ plugin: framed, namesAfterFork: 'none' }, [1]).problem).toMatch(/against the honest/);
