@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ip } from './ip.ts';
 
-/** Milliseconds in each direction, and percent of the packets. */
+/** wirefilter options: delay in ms in each direction, and packet loss in percent. */
 const LINE = ['-d', '40+20', '-l', '2'];
 
 /**
- * A line that delays and loses between a host and its bridge: a detour over two virtual cards and the Debian packages vde-switch
- * and vde-wirefilter, for kernels without netem.
+ * Adds delay and packet loss between a host and its bridge, for kernels without netem. Routes traffic through two
+ * virtual interfaces, using the Debian packages vde-switch and vde-wirefilter.
  */
 export class BadLine {
   readonly #bridge: string;
@@ -63,7 +63,7 @@ export class BadLine {
     ip('link', 'set', this.#link, 'master', this.#detour);
   }
 
-  /** Both end when their standard input does. */
+  /** Starts a helper program, which exits when its standard input closes. */
   #start(command: string, ...args: string[]): void {
     this.#programs.push(spawn(command, args, { stdio: ['pipe', 'ignore', 'ignore'] }));
   }

@@ -9,29 +9,29 @@ import { copyInstallation } from '../e2e/installation.ts';
 import { run, type Run, type Vendor } from '../e2e/vendor.ts';
 import type { Lan } from './lan.ts';
 
-/** Of the host with the smallest disk, MiB: several times what its log takes. */
+/** Size of the disk that the disk-full fault fills, in MiB. Several times the size of the log. */
 const SMALL_DISK = 192;
 const OWN_CLOCK = fileURLToPath(new URL('own-clock.mjs', import.meta.url));
 
 export const hasSmallDisk = (_: string, i: number, all: readonly string[]): boolean => i === all.length - 1;
 
-/** What a node says of itself and its cluster, as far as it is used here. */
+/** The fields of a node's status that these tests use. */
 interface Report {
   readonly epoch: number;
   readonly leader: string | null;
   readonly mechanism: { readonly id: string; readonly version: string };
-  /** Why it takes part no more; null while it does. */
+  /** The error that stopped the node from participating, or null. */
   readonly fault: { readonly code: string } | null;
   readonly members: readonly { readonly id: string; readonly peer: { readonly problem: string | null } | null }[];
 }
 
-/** Hosts with a network and an installation each, on which `hypersync serve` runs. */
+/** Simulated hosts, each with its own network and installation, that run `hypersync serve`. */
 export class HostCluster {
   readonly lan: Lan;
   readonly #vendor: Vendor;
   readonly #hosts: string[] = [];
   readonly #processes = new Map<string, ChildProcess>();
-  /** Flags of the installer. */
+  /** Installer flags that select the registry. */
   #registry: Promise<readonly string[]> | null = null;
   #mounted: string | null = null;
 
@@ -44,7 +44,7 @@ export class HostCluster {
     return this.#hosts;
   }
 
-  /** Hosts with nothing on them. */
+  /** Adds hosts without an installation. */
   async add(...hosts: readonly string[]): Promise<void> {
     for (const host of hosts) {
       await this.lan.add(host);
@@ -52,18 +52,18 @@ export class HostCluster {
     }
   }
 
-  /** `hyper-install` on that host, which has the registry on its network, with TLS. Throws what it said where it fails. */
+  /** Runs `hyper-install` on a host, against a TLS registry on its network. Throws with the output on failure. */
   async install(host: string, command: string, ...args: string[]): Promise<Run> {
     const registry = command === 'rollback' ? [] : await (this.#registry ??= this.#vendor.serveAt(this.lan.gateway));
     return this.#runOn(host, [...this.#vendor.installer, command, ...args, ...registry, '--root', this.#rootOf(host)]);
   }
 
-  /** In place of `install`, where that is not the point. */
+  /** Copies a prepared installation. Faster than `install` for tests that are not about installing. */
   async installImage(host: string): Promise<void> {
     await copyInstallation(this.#rootOf(host));
   }
 
-  /** Certificates, keys and configurations, as an operator makes them; for hosts that have them, new certificates. */
+  /** Runs `hypersync certs` to create keys and configurations. Hosts that already have them get new certificates. */
   async configure(mechanism: string, hosts = this.hosts): Promise<void> {
     const nodes = hosts.map((host) => `${host}=${this.peerAddressOf(host)}`).join();
     const args = ['certs', '--nodes', nodes, '--mechanism', mechanism, '--out', this.#vendor.path('cluster')];
@@ -76,7 +76,7 @@ export class HostCluster {
     }
   }
 
-  /** Gives the last host a disk that can be filled; before it serves. */
+  /** Mounts a small tmpfs as the last host's data directory. Call it before the node starts. */
   mountSmallDisk(): void {
     const folder = this.dataOf(this.hosts.find(hasSmallDisk)!);
     mkdirSync(folder);
@@ -88,7 +88,7 @@ export class HostCluster {
     return this.lan.addressOf(host, 'peers');
   }
 
-  /** What the node of that host was given, and what it keeps. */
+  /** The path of a file in the node's configuration directory. */
   fileOf(host: string, name: string): string {
     return this.#vendor.path('cluster', host, name);
   }
@@ -97,19 +97,22 @@ export class HostCluster {
     return this.#vendor.path(`data-${host}`);
   }
 
-  /** `hypersync` there, for the node of that host. Throws what it said where it fails. */
+  /** Runs a `hypersync` command on a host, with its node's settings. Throws with the output on failure. */
   command(host: string, ...args: string[]): Promise<Run> {
     return this.#runOn(host, [process.execPath, this.#programOf(host), ...args]);
   }
 
-  /** The node of `member` takes in that of `host`, which runs. */
+  /** Adds the running node of `host` to the cluster, through the node of `member`. */
   async letIn(host: string, member: string): Promise<void> {
     const peers = readFileSync(this.fileOf(host, 'node.yaml'), 'utf8');
     const key = new RegExp(`id: ${host}, .*public_key: (\\w+)`).exec(peers)![1]!;
     await this.command(member, 'members', 'add', `${host}=${this.peerAddressOf(host)}`, '--public-key', key);
   }
 
-  /** Until the node says that it runs. `within`: what starts it, instead of the host itself. Throws what it said when it ends. */
+  /**
+   * Starts a node and waits until it is serving. Throws with its output if it exits first.
+   * @param within A command prefix to start the node with.
+   */
   async serve(host: string, flags: readonly string[] = [], within: readonly string[] = []): Promise<void> {
     const [command, ...space] = [...this.lan.on(host), ...within, process.execPath, '--import', OWN_CLOCK];
     const child = spawn(command, [...space, this.#programOf(host), 'serve', '--output', 'json', ...flags], {
@@ -139,7 +142,7 @@ export class HostCluster {
     await ended;
   }
 
-  /** In order, and with what is installed now. */
+  /** Stops a node gracefully and starts it from the current installation. */
   async restart(host: string): Promise<void> {
     await this.end(host, 'SIGTERM');
     await this.serve(host);
@@ -149,17 +152,17 @@ export class HostCluster {
     this.#processes.get(host)?.kill(signal);
   }
 
-  /** As that host itself sees it. */
+  /** Returns the status that this host's node reports. */
   report(host: string): Promise<Report> {
     return this.#ask(host, async (client) => (await client.status()) as unknown as Report);
   }
 
-  /** Asks that host itself: a client that may go on to another node can end at one that was asked already. */
+  /** Sends a migration request to this host only. With failover, it could reach a node that already has the request. */
   async migrate(host: string, target: JsonValue): Promise<void> {
     await this.#ask(host, (client) => client.admin('migrate', target));
   }
 
-  /** Whom that host follows; an election may be under way. */
+  /** Polls a host until it reports a leader, since an election may be in progress. */
   async leading(host: string): Promise<string> {
     for (;;) {
       const { leader } = await this.report(host);
@@ -167,25 +170,25 @@ export class HostCluster {
     }
   }
 
-  /** What the node has in memory, MiB; throws when it has ended. */
+  /** The node's resident memory in MiB. Throws if it has exited. */
   memoryOf(host: string): number {
     const status = readFileSync(`/proc/${this.#processes.get(host)?.pid}/status`, 'latin1');
     return Math.round(Number(/^VmRSS:\s+(\d+) kB$/m.exec(status)?.[1]) / 1024);
   }
 
-  /** A client that prefers that host; every second one leaves it for the leader. */
+  /** A client that prefers this host. Every second client switches to the leader. */
   client(host: string): Client {
     return this.#connect(host, [host, ...this.hosts.filter((other) => other !== host)]);
   }
 
-  /** Until that host itself answers a read for which it needs the others. Returns milliseconds. */
+  /** Waits until this host answers a read that needs a quorum. Returns the elapsed milliseconds. */
   async back(host: string): Promise<number> {
     const start = performance.now();
     await this.#ask(host, (client) => client.read('back', { timeoutMs: 60_000 }));
     return performance.now() - start;
   }
 
-  /** A write that goes to that host and to no other; until it is acknowledged. */
+  /** Writes through this host only and waits for the acknowledgment. */
   async writeAt(host: string): Promise<void> {
     await this.#ask(host, (client) => client.propose('asked', host, { timeoutMs: 60_000 }));
   }
@@ -205,7 +208,10 @@ export class HostCluster {
     return `${this.#rootOf(host)}/current/runtime/runtime.mjs`;
   }
 
-  /** Where it listens is not where it is reached, behind a proxy; and it changes when the host moves. */
+  /**
+   * The node's environment. Its listen address differs from its advertised one behind a proxy, and changes when the
+   * host moves.
+   */
   #settingsOf(host: string): Record<string, string> {
     const { lan } = this;
     return {

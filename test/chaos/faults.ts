@@ -12,7 +12,7 @@ import { missingPrograms } from './programs.ts';
 import { versionsOf } from '../e2e/versions.ts';
 
 const RAFT = versionsOf('raft');
-/** One host, and what may happen to it. */
+/** The target of a fault. */
 export interface Blow {
   readonly cluster: HostCluster;
   readonly host: string;
@@ -20,15 +20,15 @@ export interface Blow {
 }
 
 export interface Fault {
-  /** As people call it: in the ledger, and for `--only`. */
+  /** The name shown in ledger.md and accepted by `--only`. */
   readonly name: string;
-  /** Why it cannot happen here; null, and by default: it can. */
+  /** Returns why this network cannot inject the fault, or null if it can. */
   readonly lacks?: (lan: Lan) => string | null;
-  /** Once, before any node runs. */
+  /** Runs once, before any node starts. */
   readonly prepare?: (cluster: HostCluster, vendor: Vendor) => Promise<void>;
-  /** Whom it can hit; default: anybody. */
+  /** Selects the hosts that the fault can target. Defaults to all. */
   readonly hosts?: (all: readonly string[]) => readonly string[];
-  /** Strikes. What it returns heals, and throws where the host did not take it as it should. */
+  /** Injects the fault. Returns a function that ends it and throws if the host did not behave as expected. */
   readonly strike: (blow: Blow) => Promise<() => Promise<unknown>>;
 }
 
@@ -43,7 +43,7 @@ const killed: Fault = {
 };
 
 const moved: Fault = {
-  name: 'killed, and back at another address',
+  name: 'killed, restarted at a new address',
   lacks: (lan) => lan.lacks('move'),
   async strike({ cluster, host }) {
     await cluster.end(host, 'SIGKILL');
@@ -53,7 +53,7 @@ const moved: Fault = {
 };
 
 const rebooted: Fault = {
-  name: 'killed, and back with another monotonic clock',
+  name: 'killed, restarted with a different monotonic clock',
   lacks: (lan) => lan.lacks('privileges') ?? missingPrograms('unshare'),
   async strike({ cluster, host, random }) {
     await cluster.end(host, 'SIGKILL');
@@ -72,7 +72,7 @@ const frozen: Fault = {
 };
 
 const unplugged: Fault = {
-  name: 'without a network',
+  name: 'network link down',
   async strike({ cluster, host }) {
     cluster.lan.plug(host, 'down');
     return async () => cluster.lan.plug(host, 'up');
@@ -80,7 +80,7 @@ const unplugged: Fault = {
 };
 
 const mute: Fault = {
-  name: 'hears, and is not heard',
+  name: 'outbound traffic blocked',
   async strike(blow) {
     const { cluster, host } = blow;
     for (const other of others(blow)) cluster.lan.silence(host, other);
@@ -89,7 +89,7 @@ const mute: Fault = {
 };
 
 const apart: Fault = {
-  name: 'apart from one other member only',
+  name: 'partitioned from one member',
   async strike(blow) {
     const { lan } = blow.cluster;
     const other = blow.random.pick(others(blow));
@@ -103,7 +103,7 @@ const apart: Fault = {
 };
 
 const badLine: Fault = {
-  name: 'a line with 20 to 60 ms and 2 % loss each way',
+  name: '20 to 60 ms delay and 2 % packet loss each way',
   lacks: (lan) => lan.lacks('disturb'),
   async strike({ cluster, host }) {
     const line = await cluster.lan.disturb(host);
@@ -119,7 +119,7 @@ const clock: Fault = {
   },
 };
 
-/** Ten times so many bytes at once, until the log needs another file; it has two of at most 16 MiB. */
+/** The value written, ten at a time, until the log needs a new file. The log has two files of at most 16 MiB. */
 const BULK = new Uint8Array(64 * 1024);
 const MOST_BULK = 60;
 
@@ -135,7 +135,7 @@ const full: Fault = {
     const client = cluster.client(others(blow)[0]!);
     const write = (): Promise<unknown> => client.propose('bulk', BULK, { timeoutMs: 60_000 });
     const seen = { full: false, over: false };
-    // It tries again by itself, so the fault comes and goes.
+    // The node retries automatically, so the error is visible only intermittently.
     const watch = async (): Promise<void> => {
       while (!seen.full && !seen.over) {
         seen.full = (await cluster.report(host)).fault?.code === 'HS-2027';
@@ -165,7 +165,7 @@ function fill(path: string): void {
 }
 
 const torn: Fault = {
-  name: 'killed, and the end of its log torn',
+  name: 'killed, torn write at the end of the log',
   async strike({ cluster, host }) {
     await cluster.end(host, 'SIGKILL');
     tearLog(cluster.dataOf(host));
@@ -174,7 +174,7 @@ const torn: Fault = {
 };
 
 const damaged: Fault = {
-  name: 'killed, its log damaged, and replaced',
+  name: 'killed, log corrupted, member replaced',
   async strike(blow) {
     const { cluster, host } = blow;
     const [first = ''] = others(blow);
@@ -198,7 +198,7 @@ const damaged: Fault = {
 const LIVES_MS = 3000;
 const NOTICE_MS = 60_000;
 
-/** Why each of the others is not connected to the host; null for who is. */
+/** Each other node's connection error for the host, or null if it is connected. */
 function problemsWith(blow: Blow): Promise<readonly (string | null)[]> {
   const problemAt = async (other: string): Promise<string | null> => {
     const { members } = await blow.cluster.report(other);
@@ -215,7 +215,7 @@ const expired: Fault = {
     const read = (path: string): string => readFileSync(cluster.fileOf(host, path), 'utf8');
     const authority = { certificate: read('ca.crt'), key: read('../ca.key') };
     const [address = ''] = cluster.peerAddressOf(host).split(':');
-    // An hour of its life is over when it is issued.
+    // Certificates are backdated by one hour.
     const days = (3_600_000 + LIVES_MS) / 86_400_000;
     const issued = issueCertificates({ nodes: [{ id: host, hosts: [address] }], authority, days }).nodes.get(host)!;
     writeFileSync(cluster.fileOf(host, 'node.crt'), issued.certificate);
@@ -235,10 +235,13 @@ const expired: Fault = {
   },
 };
 
-/** What an attack may cost the node in memory, MiB. */
+/** The most that a node's memory may grow during a flood, in MiB. */
 const MOST_GROWTH = 150;
 
-/** The first member is the attacker: between two, the one with the smaller id dials. `code`: what it is refused with. */
+/**
+ * Creates a flood fault. The first member is the attacker, because the member with the smaller ID dials.
+ * @param code The error code that the target must reject the attacker with.
+ */
 function attacked(name: string, code: string, attack: (blow: Blow, target: Target) => Attacker): Fault {
   return {
     name,
@@ -252,7 +255,7 @@ function attacked(name: string, code: string, attack: (blow: Blow, target: Targe
         const growth = cluster.memoryOf(host) - before;
         await attacker.stop();
         if (growth > MOST_GROWTH) throw new Error(`${host} took ${growth} MiB under attack`);
-        // Told once a minute at most, and at the end.
+        // Rejections are logged at most once a minute, and at shutdown.
         await cluster.restart(host);
         if (refusals(cluster, host, code) <= written)
           throw new Error(`${host} did not write down that it was attacked`);
@@ -261,21 +264,21 @@ function attacked(name: string, code: string, attack: (blow: Blow, target: Targe
   };
 }
 
-const hostileMember = attacked('flooded by a member that turned hostile', 'HS-2207', ({ cluster, random }, target) => {
+const hostileMember = attacked('flooded by a malicious member', 'HS-2207', ({ cluster, random }, target) => {
   const [as = ''] = cluster.hosts;
   const read = (name: string): string => readFileSync(cluster.fileOf(as, name), 'utf8');
   const credentials = { ca: read('ca.crt'), certificate: read('node.crt'), key: read('node.key') };
   return Attacker.member(as, credentials, target, random);
 });
 
-const stranger = attacked('flooded by somebody without a certificate', 'HS-2208', ({ random }, target) =>
+const stranger = attacked('flooded by an unauthenticated peer', 'HS-2208', ({ random }, target) =>
   Attacker.stranger(target, random),
 );
 
 const migrated: Fault = {
-  name: 'all to pbft, and back to raft',
+  name: 'migration to pbft and back to raft',
   async strike({ cluster, host }) {
-    // Members of pbft may lie, so the word of one is not enough.
+    // Leaving pbft needs the request at two members, because one may be Byzantine.
     const asked = [host, cluster.hosts.find((other) => other !== host)!];
     const go = async (target: { readonly mechanism: string; readonly allowWeaker?: true }): Promise<void> => {
       await Promise.all(asked.map((one) => cluster.migrate(one, target)));
@@ -301,7 +304,7 @@ const upgraded: Fault = {
   },
 };
 
-/** How many entries of its audit log tell of peers that were refused so. */
+/** Counts the host's audit log entries for peers rejected with this code. */
 function refusals(cluster: HostCluster, host: string, code: string): number {
   const folder = join(cluster.dataOf(host), 'audit');
   const texts = readdirSync(folder).map((name) => readFileSync(join(folder, name), 'latin1'));
@@ -329,10 +332,10 @@ export const FAULTS: readonly Fault[] = [
   upgraded,
 ];
 
-/** For the one minute: what happens to a process and its network, and is over in a few seconds. */
+/** Process and network faults that take only seconds, for the one-minute test. */
 export const QUICK_FAULTS: readonly Fault[] = [moved, torn, frozen, unplugged, mute, apart, badLine, clock];
 
-/** Those that can happen on this network and machine, and a line for each of the others. */
+/** Splits faults into those that this network and machine support, and a reason for each of the others. */
 export function sortOut(
   faults: readonly Fault[],
   lan: Lan,

@@ -19,7 +19,7 @@ export interface Target {
   readonly address: string;
 }
 
-/** Somebody who means harm; at it until told to stop, or until it has done everything often enough. */
+/** Floods a node in waves, until stopped or until all waves are sent. */
 export class Attacker {
   readonly #sockets = new Set<Socket>();
   readonly #streams = new Set<Dialled>();
@@ -30,7 +30,7 @@ export class Attacker {
     this.#running = this.#run(wave);
   }
 
-  /** Has the certificate of a member: connects as that one, sends what is no frame, frames full of noise, and reads nothing. */
+  /** An attacker with a member's certificate. It sends malformed frames and random payloads, and never reads. */
   static member(as: string, credentials: Credentials, target: Target, random: Prng): Attacker {
     const said = {
       'hypersync-from': as,
@@ -66,7 +66,7 @@ export class Attacker {
     });
   }
 
-  /** Has none: opens connections and says nothing, or noise, or begins a handshake without a certificate. */
+  /** An attacker without a certificate. Its connections stay idle, send random bytes, or start a TLS handshake. */
   static stranger({ address }: Target, random: Prng): Attacker {
     const [host = '', port = ''] = address.split(':');
     const options = { host, port: Number(port), rejectUnauthorized: false, ALPNProtocols: ['h2'] };

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 
-/** Of the Debian package iproute2. */
+/** Runs `ip`, from the Debian package iproute2. */
 export function ip(...args: string[]): void {
   execFileSync('ip', args, { stdio: ['ignore', 'ignore', 'pipe'] });
 }

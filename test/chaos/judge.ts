@@ -5,10 +5,10 @@ import { systemClock, toUtf8 } from '@hypersync/base';
 import { runLincheck } from '../../packages/testkit/src/lincheck/program.ts';
 import type { Load } from './load.ts';
 
-/** Where a history stays that was refused. */
+/** Where a history that fails the check is saved. */
 export const HISTORY = join(tmpdir(), `hypersync-history-${process.pid}.jsonl`);
 
-/** Is there one order of all operations that explains what every client was told? Returns the verdict; throws unless it is yes. */
+/** Checks that the history is linearizable. Returns the checker's output, or throws if it is not. */
 export function judge({ lines }: Pick<Load, 'lines'>): string {
   const history = lines.map((line) => JSON.stringify(line)).join('\n');
   let said = '';

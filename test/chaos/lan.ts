@@ -1,40 +1,40 @@
-/** What a node listens for. Its API is for its own host only. */
+/** A node's listeners. The API is reachable only from its own host. */
 export type Service = 'peers' | 'clients' | 'api';
 
-/** What not every network, or not every machine, can do to a host. */
+/** Capabilities that only some networks or machines have. */
 export type Ability = 'move' | 'disturb' | 'hangUp' | 'privileges';
 
-/** The network between hosts on this machine, and what can go wrong with it. */
+/** A simulated network between hosts on this machine, with fault injection. */
 export interface Lan {
-  /** For people: "three hosts ...". */
+  /** A description for reports that completes "three hosts ...". */
   readonly kind: string;
   /** The address, without a port, at which hosts reach this process. */
   readonly gateway: string;
-  /** Where nodes look each other up, as `hypersync serve --discovery` takes it; null where they cannot. */
+  /** The value for `hypersync serve --discovery`, or null if the network has no discovery. */
   readonly discovery: string | null;
 
   add(host: string): Promise<void>;
-  /** What starts a command on that host. */
+  /** The command prefix that runs a program on this host. */
   on(host: string): readonly string[];
   /** `host:port` that its node binds. */
   listenAddressOf(host: string, service: Service): string;
-  /** `host:port` at which anybody reaches it. */
+  /** The `host:port` at which others reach the service. */
   addressOf(host: string, service: Exclude<Service, 'api'>): string;
-  /** `host:port` that `from` must be told for the member `to`. */
+  /** The `host:port` at which `from` reaches the member `to`. */
   addressBetween(from: string, to: string): string;
 
-  /** Why it cannot; null when it can. */
+  /** Returns why the capability is missing, or null if it is available. */
   lacks(ability: Ability): string | null;
-  /** Gives it another address, as a container gets one that is started anew. */
+  /** Gives a host a new address, as happens to a recreated container. */
   move(host: string): void;
-  /** Pulls its cable, or plugs it in again. */
+  /** Takes a host's link down or up. */
   plug(host: string, state: 'up' | 'down'): void;
-  /** Nothing from `from` reaches `to` any more; the other way it does. */
+  /** Blocks traffic from `from` to `to`, in that direction only. */
   silence(from: string, to: string): void;
   unsilence(from: string, to: string): void;
-  /** Ends all its connections, as a firewall does that forgets them. */
+  /** Resets all of a host's connections, like a firewall that loses its state. */
   hangUp(host: string): void;
-  /** Everything to and from the host goes over a line that delays by 20 to 60 ms and loses 2 %, until that is closed. */
+  /** Adds 20 to 60 ms of delay and 2 % loss to a host's traffic, until the result is closed. */
   disturb(host: string): Promise<{ close(): Promise<void> }>;
 
   remove(): Promise<void>;

@@ -14,25 +14,27 @@ interface Line {
 }
 
 const KEYS = ['x', 'y', 'z'];
-/** For each operation, its repetitions included. */
+/** Timeout per operation, including retries. */
 const TIMEOUT_MS = 20_000;
-/** Reads at once, in the end. */
+/** Number of concurrent reads in the final check. */
 const READERS = 16;
 
-/** All callers begin their operations on the same beat, so that they meet however few they are. */
+/** All callers start their operations on the same tick, so that operations overlap even with few callers. */
 export interface Pace {
   readonly beatMs: number;
-  /** Of each client. */
+  /** Concurrent callers per client. */
   readonly callers: number;
 }
 
 export const BUSY: Pace = { beatMs: 20, callers: 1 };
-/** For `npm test`: what costs a cluster is each time that it wakes up, syncs and signs, much less how many operations come then. */
+/**
+ * A lighter load for `npm test`. A cluster's cost depends more on the number of ticks than on the operations per tick.
+ */
 export const SPARING: Pace = { beatMs: 100, callers: 2 };
 
 /**
- * Clients that write and read the same keys at once, and note what they were told and when: a history to be judged. A lost write to such a key is
- * soon covered by the next, so they also write keys that nobody writes again.
+ * Clients that concurrently write and read shared keys and record the history for the linearizability check. A later
+ * write can hide a lost write to a shared key, so they also write keys that are never overwritten.
  */
 export class Load {
   readonly lines: Line[] = [];
@@ -45,7 +47,7 @@ export class Load {
   #over = false;
   #next = 0;
 
-  /** `name`: begins its keys, which are nobody else's. */
+  /** @param name A prefix that keeps this load's keys separate from those of other loads. */
   constructor(clients: readonly Client[], { beatMs, callers }: Pace, name = '') {
     this.#beatMs = beatMs;
     this.#name = name;
@@ -54,13 +56,13 @@ export class Load {
     this.#running = Promise.all(all.map((client, i) => this.#run(client, i))).then(() => {});
   }
 
-  /** The longest time without an acknowledged write since then, milliseconds. */
+  /** The longest time without an acknowledged write since `start`, in ms. */
   gapSince(start: number): number {
     const times = [start, ...this.acknowledged.filter((time) => time > start), performance.now()];
     return Math.max(...times.slice(1).map((time, i) => time - times[i]!));
   }
 
-  /** Until so many more writes were acknowledged. */
+  /** Waits until `writes` more writes are acknowledged. */
   async progress(writes: number, withinMs: number): Promise<void> {
     const [wanted, deadline] = [this.acknowledged.length + writes, performance.now() + withinMs];
     while (this.acknowledged.length < wanted) {
@@ -75,7 +77,7 @@ export class Load {
     await this.#running;
   }
 
-  /** Once stopped: reads everything that was written. Throws where there is no answer, or a key that was written once lacks its value. */
+  /** Reads every written key after the load has stopped. Throws if a read fails or a write-once key lost its value. */
   async readAll(client: Client): Promise<void> {
     for (const key of this.#keys) await this.#read(client, -1, key);
     const once = this.lines.filter(({ key, info }) => !this.#keys.includes(key) && info !== true);
@@ -99,7 +101,7 @@ export class Load {
   }
 
   #beat(): Promise<void> {
-    // Not the one that is just due: a timer may be a millisecond early.
+    // Skip a tick that is about to occur, because a timer may fire a millisecond early.
     return pause(this.#beatMs + 1 - ((performance.now() + 1) % this.#beatMs));
   }
 
@@ -128,7 +130,7 @@ async function valueOf(client: Client, key: string): Promise<number | null> {
   return value === undefined ? null : (value.json() as number);
 }
 
-/** Whoever has no answer is told so in our words; anything else is a fault of the program. */
+/** Rethrows anything but a HyperSyncError, since any other error indicates a bug. */
 function demandOurs(thrown: unknown): asserts thrown is HyperSyncError {
   if (!isHyperSyncError(thrown)) throw thrown;
 }

@@ -11,7 +11,7 @@ function lastRecord(data: string): { readonly file: string; readonly end: number
     const bytes = readFileSync(join(folder, name));
     let end = bytes.length;
     while (end > 0 && bytes[end - 1] === 0) end--;
-    // Its first sector only says what the file is.
+    // The first sector is the file header.
     if (end > 512) return { file: join(folder, name), end };
   }
   throw new Error(`${folder} has no record`);
@@ -23,13 +23,13 @@ function overwrite(file: string, at: number, bytes: Uint8Array): void {
   closeSync(handle);
 }
 
-/** As if the power had gone while one more record was written, which was promised to nobody. */
+/** Simulates a power loss while an unacknowledged record is being appended. */
 export function tearLog(data: string): void {
   const { file, end } = lastRecord(data);
   overwrite(file, end, new Uint8Array(300).fill(7));
 }
 
-/** As a disk does that forgets. */
+/** Simulates disk corruption by flipping one bit near the end of the log. */
 export function damageLog(data: string): void {
   const { file, end } = lastRecord(data);
   const [byte = 0] = readFileSync(file).subarray(end - 100);

@@ -3,9 +3,9 @@ import { freePort } from '../../packages/network/src/primitives/free-port.ts';
 import type { Ability, Lan, Service } from './lan.ts';
 import { LOOPBACK, Proxy, type Way } from './proxy.ts';
 
-/** Whoever is no host: clients, attackers, this process. */
+/** Stands for any caller that is not a host: clients, attackers and this process. */
 const OUTSIDE = '*';
-/** What a lost packet costs: the least time after which Linux sends it again. */
+/** The delay that simulates a lost packet: Linux's minimum retransmission timeout. */
 const RESENT_MS = 200;
 
 const LACKS = {
@@ -23,8 +23,9 @@ interface Door {
 }
 
 /**
- * Hosts that share loopback, and reach each other only through proxies in this process. All connections come from one address there,
- * so each host has a door of its own to each other one: by the door a proxy knows who calls. README.md says what this cannot imitate.
+ * Hosts that share loopback and reach each other only through proxies in this process. All connections have the same
+ * source address, so each ordered pair of hosts has its own proxy to identify the caller. README.md lists the
+ * limitations.
  */
 export class LoopbackLan implements Lan {
   readonly kind = 'behind proxies on loopback';

@@ -1,5 +1,5 @@
-// `npm run chaos -- --minutes 30 --ledger`: hosts with networks of their own, whom one thing after the other happens while clients write
-// and read. Each round has keys of its own, and its history is judged; in the end everything is read once more.
+// `npm run chaos` injects one fault after another into a cluster under load. Each round uses its own keys and is
+// checked for linearizability. At the end, all keys are read again.
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { setup } from '../e2e/shared.ts';
@@ -12,13 +12,13 @@ import { Trial } from './trial.ts';
 
 const USAGE = `usage: npm run chaos -- [options]
 
-  --minutes N  how long; every kind of fault happens at least once, if it takes longer (3)
-  --seed N     of the order, the hosts and all that is drawn (1)
-  --only NAME  a kind of fault (repeatable); default: all
-  --ledger     write what was seen to test/chaos/ledger.md
+  --minutes N  duration; the run continues until every kind of fault has occurred once (default: 3)
+  --seed N     seed for the fault order, target hosts and other random choices (default: 1)
+  --only NAME  inject only this kind of fault; repeatable (default: all)
+  --ledger     write the results to test/chaos/ledger.md
 
-All kinds need root, and the Debian packages iproute2, vde-switch and vde-wirefilter. Without network namespaces, or with
-HYPERSYNC_LAN=loopback, proxies on loopback stand in. What cannot happen here is left out, and told.
+Running every kind needs root and the Debian packages iproute2, vde-switch and vde-wirefilter. Without network namespaces, or with
+HYPERSYNC_LAN=loopback, proxies on loopback are used instead. Unsupported faults are skipped and reported.
 Kinds: ${FAULTS.map(({ name }) => name).join('; ')}.
 `;
 

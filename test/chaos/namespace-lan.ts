@@ -4,7 +4,7 @@ import { ip } from './ip.ts';
 import type { Ability, Lan, Service } from './lan.ts';
 import { missingPrograms } from './programs.ts';
 
-/** Why this machine cannot have hosts of its own; null when it can. */
+/** Returns why this machine cannot create network namespaces, or null if it can. */
 export function withoutNamespaces(): string | null {
   if (process.getuid?.() !== 0) return 'network namespaces need root';
   try {
@@ -15,16 +15,16 @@ export function withoutNamespaces(): string | null {
   }
 }
 
-/** What all hosts together are called, by the hosts file of each. */
+/** A name that resolves to all hosts, through each host's /etc/hosts. */
 const EVERYBODY = 'members.lan';
 const PORTS = { peers: 7000, clients: 7100, api: 8000 } as const;
 const PROGRAMS = { move: [], disturb: ['vde_switch', 'wirefilter'], hangUp: ['ss'], privileges: [] } as const;
 
-/** Hosts on this machine, each with a network of its own, joined by a bridge that this process is on, too. */
+/** Hosts in separate network namespaces, connected to each other and to this process by a bridge. */
 export class NamespaceLan implements Lan {
   readonly kind = 'in network namespaces';
   readonly discovery = `dns:${EVERYBODY}:${PORTS.peers}`;
-  // 15 characters are all that an interface may have; two runs at once must not meet.
+  // Interface names are limited to 15 characters, and concurrent runs must not collide.
   readonly #name = `hs${process.pid % 100_000}`;
   readonly #prefix = `10.${100 + ((process.pid >> 8) % 100)}.${process.pid % 256}`;
   readonly gateway = `${this.#prefix}.254`;
@@ -32,7 +32,8 @@ export class NamespaceLan implements Lan {
   #lastNumber = 0;
 
   constructor() {
-    // Left to itself a bridge takes the lowest address of its ports: another one when a host is added, and none of the others knows.
+    // Fix the MAC address. By default a bridge takes the lowest address of its ports, so adding a host could leave
+    // stale ARP entries.
     ip('link', 'add', this.#bridge, 'address', '02:00:00:00:00:01', 'type', 'bridge');
     ip('addr', 'add', `${this.gateway}/24`, 'dev', this.#bridge);
     ip('link', 'set', this.#bridge, 'up');
@@ -108,7 +109,10 @@ export class NamespaceLan implements Lan {
     this.#publish();
   }
 
-  /** `ip netns exec` puts these files in place of /etc/hosts; written in place, so that who runs already sees it. */
+  /**
+   * Updates the files that `ip netns exec` mounts as /etc/hosts. Writes in place, so that running processes see the
+   * change.
+   */
   #publish(): void {
     const lines = [...this.#addresses.values()].map((address) => `${address} ${EVERYBODY}\n`);
     for (const host of this.#addresses.keys()) {

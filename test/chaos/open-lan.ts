@@ -3,12 +3,12 @@ import type { Lan } from './lan.ts';
 import { LoopbackLan } from './loopback-lan.ts';
 import { NamespaceLan, withoutNamespaces } from './namespace-lan.ts';
 
-/** Namespaces where the machine allows them; else, or with HYPERSYNC_LAN=loopback, proxies. */
+/** Uses network namespaces if available. Otherwise, or with HYPERSYNC_LAN=loopback, uses proxies. */
 export function openLan(): Lan {
   if (process.env['HYPERSYNC_LAN'] === 'loopback') return new LoopbackLan();
   const reason = withoutNamespaces();
   if (reason === null) return new NamespaceLan();
-  // What judges a change must not get weaker unnoticed.
+  // CI must not silently fall back to a weaker test.
   if (IS_STRICT) throw new Error(`HYPERSYNC_STRICT=1 takes no proxies, and ${reason}.`);
   return new LoopbackLan();
 }

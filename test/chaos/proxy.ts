@@ -4,20 +4,20 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { freePort } from '../../packages/network/src/primitives/free-port.ts';
 
 export const LOOPBACK = '127.0.0.1';
-/** Under way in one direction; with more the sender has to wait, as for a window of TCP. */
+/** Maximum bytes in flight per direction before backpressure, like a TCP window. */
 const WINDOW_BYTES = 1024 * 1024;
 
 /** One direction between two ends. */
 export interface Way {
-  /** Resolves once it is not cut. */
+  /** Resolves when this direction is not partitioned. */
   passable(): Promise<void>;
-  /** For what sets out now. */
+  /** The delay for data sent now. */
   delayMs(): number;
 }
 
 /**
- * Passes connections on to a port of loopback. A cut holds bytes back and drops none, nor does it end a connection: TCP would send
- * them again until they get through, and neither end is told of a cut.
+ * Forwards connections to a loopback port. A partition delays bytes without dropping them or closing the connection,
+ * because TCP would retransmit them and neither end would be notified.
  */
 export class Proxy {
   readonly address: string;
@@ -52,7 +52,7 @@ export class Proxy {
       // The other end learns of an error by the close that follows it.
       socket.on('error', () => {}).once('close', () => this.#sockets.delete(socket));
     }
-    // A handshake needs both directions; of who gave up meanwhile the target never hears.
+    // A handshake needs both directions. If the caller gives up first, the target never sees the connection.
     const dialled = Promise.all([forth.passable(), back.passable()]).then(() => {
       if (near.readable) far.connect(target, LOOPBACK);
       else far.destroy();
@@ -62,7 +62,7 @@ export class Proxy {
   }
 }
 
-/** Bytes, and in the end the end, in their order. Each is late by its own delay, not by the sum of those before it. */
+/** Forwards data and the final close in order. Delays apply per chunk and do not accumulate. */
 function carry(from: Socket, to: Socket, way: Way, dialled: Promise<void>): void {
   let last = dialled;
   let underWay = 0;

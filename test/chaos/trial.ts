@@ -8,12 +8,12 @@ import type { Lan } from './lan.ts';
 import { Load, type Pace } from './load.ts';
 
 const HOSTS = ['a', 'b', 'c', 'd'];
-/** Writes before a fault, and at least so many while it lasts. */
+/** Number of writes before a fault, and the minimum number during it. */
 const FEW = 20;
-/** For these; long enough for every client to find another node. */
+/** Timeout for those writes, long enough for every client to fail over. */
 const PATIENCE_MS = 60_000;
 
-/** What a fault did to cluster and host. */
+/** The measured effect of one fault. */
 export interface Round {
   readonly fault: string;
   readonly host: string;
@@ -29,11 +29,11 @@ interface Plan {
   readonly faults: readonly Fault[];
   readonly seed: number;
   readonly pace: Pace;
-  /** A fault lasts for at most so many writes. */
+  /** The maximum duration of a fault, in writes. */
   readonly mostWrites: number;
 }
 
-/** A cluster to which one fault after the other happens, under load. */
+/** A cluster under load that is subjected to one fault after another. */
 export class Trial {
   readonly #vendor: Vendor;
   readonly #plan: Plan;
@@ -49,7 +49,7 @@ export class Trial {
     this.#cluster = new HostCluster(vendor, lan);
   }
 
-  /** Everything installed, and raft running everywhere. */
+  /** Installs all hosts and starts raft on them. */
   async begin(): Promise<void> {
     const cluster = this.#cluster;
     await cluster.add(...HOSTS);
@@ -59,7 +59,9 @@ export class Trial {
     await Promise.all(HOSTS.map((host) => cluster.serve(host)));
   }
 
-  /** All kinds in another order each time, until the time is over and each had its turn. Throws where a promise was broken. */
+  /**
+   * Injects the faults in shuffled order until the time is up and each has run once. Throws if a guarantee is violated.
+   */
   async run(ms: number, tell: (line: string) => void): Promise<readonly Round[]> {
     const { faults } = this.#plan;
     const rounds: Round[] = [];
@@ -111,7 +113,10 @@ export class Trial {
     }
   }
 
-  /** The one that leads: always the first time, so that a short trial has the hard case of each fault, and then half of the time. */
+  /**
+   * Picks the target host. Targets the leader the first time, so that a short run covers the hard case, and half of the
+   * time after that.
+   */
   async #victim({ hosts = (all) => all }: Fault, isFirstTime: boolean): Promise<string> {
     const possible = hosts(HOSTS);
     const leader = await this.#cluster.leading(HOSTS[0]!);
@@ -119,7 +124,7 @@ export class Trial {
     return hitsLeader ? leader : this.#random.pick(possible);
   }
 
-  /** Whatever happened since: what was acknowledged once is there. */
+  /** Checks that the acknowledged writes of all earlier rounds are still present. */
   async #judgeAgain(): Promise<void> {
     for (const load of this.#loads) await this.#judge(load);
   }

@@ -4,8 +4,8 @@ import { madeOnce } from './shared.ts';
 import { copyTree, Vendor, type Run } from './vendor.ts';
 
 /**
- * Gives `root` what `hyper-install --tier "QM Imperium"` left on a host: all fourteen mechanisms, self-tested. That is done once for a
- * run, and copied like the image of a disk. Returns what the installer said.
+ * Copies an installation of all fourteen mechanisms (QM Imperium) to `root`, and returns the installer's output. The
+ * installation is made once per run.
  */
 export async function copyInstallation(root: string): Promise<Run> {
   const folder = await madeOnce('installation', install);

@@ -16,19 +16,19 @@ interface LogLine {
 
 export interface Served {
   readonly process: ChildProcess;
-  /** What it printed once it ran. */
+  /** The JSON that the node printed at startup. */
   readonly first: { readonly api: string; readonly members: readonly string[] };
   /** Its log so far, line by line. */
   readonly log: readonly LogLine[];
-  /** Resolves with the first line that holds such an event. */
+  /** Resolves when the log contains this event. */
   until(event: string): Promise<void>;
   end(signal: NodeJS.Signals): Promise<number | null>;
 }
 
-/** Clients are where the configuration says; the API goes where there is room. */
+/** Flags that put the REST API on any free port. */
 export const ANY_PORT = ['--api-address', '127.0.0.1:0'];
 
-/** So many clusters at once: each mostly waits, but all must elect in time on two cores. */
+/** Limits concurrent clusters, so that all can elect a leader in time on two cores. */
 export const AT_ONCE = { maxConcurrency: 3 };
 
 /** A host with an installation of this checkout, on which nodes are started as processes. */
@@ -47,12 +47,12 @@ export class NodeHost {
     return run(process.execPath, [this.#program, ...args, '--output', 'json']);
   }
 
-  /** The same as a person runs it, with these variables. */
+  /** Runs a command with text output and the given environment variables. */
   typed(args: readonly string[], env: Record<string, string>): Promise<Run> {
     return run(process.execPath, [this.#program, ...args], env);
   }
 
-  /** A running process of the program, and what it writes. */
+  /** Starts a command without waiting for it to exit. */
   start(args: readonly string[], env: Readonly<Record<string, string>> = {}): ChildProcess {
     return spawn(process.execPath, [this.#program, ...args, '--output', 'json'], {
       env: { ...process.env, ...env },
@@ -74,7 +74,7 @@ export class NodeHost {
     const clients = ['--clients', `app=${role}`];
     const made = await this.hypersync('certs', '--nodes', nodes, ...clients, '--mechanism', mechanism, '--out', out);
     const { configurations } = made.json as { readonly configurations: readonly string[] };
-    // It puts clients a hundred ports above peers, where another cluster of this machine may be.
+    // By default the client port is the peer port plus 100, which another test's cluster may be using.
     for (const path of configurations) {
       const port = await freePort();
       writeFileSync(path, readFileSync(path, 'utf8').replace(/(?<=client_address: "127\.0\.0\.1:)\d+/, `${port}`));
@@ -86,7 +86,7 @@ export class NodeHost {
     const child = this.start(['serve', '--config', configuration, ...ANY_PORT], env);
     const log: LogLine[] = [];
     const lines = createInterface({ input: child.stderr! });
-    // Errors are for people, also here.
+    // Errors are printed as plain text even with JSON output.
     lines.on('line', (line) => log.push(line.startsWith('{') ? (JSON.parse(line) as LogLine) : { event: line }));
     const ended = once(child, 'exit') as Promise<[number | null]>;
     const [first] = await Promise.race([

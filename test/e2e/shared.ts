@@ -1,6 +1,6 @@
 /**
- * @file What takes long to make is made once for all files of a run, in whichever process needs it first. Vitest calls `setup`
- * before it starts its workers; they find the folder by the environment.
+ * @file Expensive fixtures, built once per run by the first process that needs them. Vitest calls `setup` before
+ * starting its workers, which find the directory through an environment variable.
  */
 import {
   chmodSync,
@@ -20,14 +20,20 @@ import { setTimeout as pause } from 'node:timers/promises';
 
 const VARIABLE = 'HYPERSYNC_SHARED';
 
-/** Returns what removes it all. A folder that somebody named is theirs, and stays: for the next run of the same sources. */
+/**
+ * Creates the shared directory and returns a function that removes it. A directory set by the user is kept for later
+ * runs.
+ */
 export function setup(): () => void {
   if (process.env[VARIABLE] !== undefined) return () => {};
   const folder = (process.env[VARIABLE] = mkdtempSync(join(tmpdir(), 'hypersync shared ')));
   return () => removeTree(folder);
 }
 
-/** The folder that `make` has filled, here or in another process. Nobody changes it afterwards. Throws to all what `make` threw. */
+/**
+ * Returns the directory that `make` filled, in this or another process. Callers must not modify it. If `make` fails,
+ * every caller throws.
+ */
 export async function madeOnce(name: string, make: (folder: string) => Promise<void>): Promise<string> {
   const shared = process.env[VARIABLE];
   if (shared === undefined) throw new Error(`${VARIABLE} is not set: setup() of shared.ts comes first.`);
@@ -57,7 +63,7 @@ function isFirstToMake(folder: string): boolean {
   }
 }
 
-/** Installed trees are read-only folders, which only root may delete as they are. */
+/** Removes a tree, first making its directories writable, because installed trees are read-only. */
 export function removeTree(folder: string): void {
   const open = (path: string): void => {
     if (!lstatSync(path).isDirectory()) return;

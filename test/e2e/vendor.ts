@@ -25,13 +25,13 @@ export interface Run {
   readonly json: any;
 }
 
-/** Nothing of the tester's surroundings; what was compiled once need not be compiled by each process again. */
+/** A minimal environment that excludes the user's settings but keeps Node's compile cache. */
 function bareEnvironment(): Record<string, string> {
   const { PATH = '', NODE_COMPILE_CACHE: compiled } = process.env;
   return { PATH, HOME: tmpdir(), ...(compiled === undefined ? {} : { NODE_COMPILE_CACHE: compiled }) };
 }
 
-/** A real process, to its end. */
+/** Runs a process and waits for it to exit. */
 export async function run(command: string, args: readonly string[], env: Record<string, string> = {}): Promise<Run> {
   const child = spawn(command, args, {
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -45,12 +45,12 @@ export async function run(command: string, args: readonly string[], env: Record<
   try {
     json = JSON.parse(stdout);
   } catch {
-    // Text.
+    // The output is not JSON.
   }
   return { code, stdout, stderr, json };
 }
 
-/** With its links and modes as they are. */
+/** Copies a tree, preserving links and modes. */
 export function copyTree(from: string, to: string): void {
   execFileSync('cp', ['-a', `${from}/.`, to]);
 }
@@ -64,7 +64,7 @@ export class Vendor {
     this.folder = folder;
   }
 
-  /** To do with it what one likes: a copy of the one that is built once for a run. Its registry does not run yet. */
+  /** Creates a private copy of the vendor that is built once per run. Its registry is not started. */
   static async create(): Promise<Vendor> {
     const built = await madeOnce('vendor', (folder) => new Vendor(folder).#build());
     const vendor = new Vendor(mkdtempSync(join(tmpdir(), 'hypersync e2e ')));
@@ -72,12 +72,12 @@ export class Vendor {
     return vendor;
   }
 
-  /** Of its registry, as it is compiled into its installer. */
+  /** The registry address that is built into the installer. */
   get address(): string {
     return (JSON.parse(readFileSync(this.path('vendor/vendor.json'), 'utf8')) as { registry: string }).registry;
   }
 
-  /** What starts its installer. */
+  /** The command that runs the installer. */
   get installer(): readonly [string, string] {
     return [process.execPath, this.path('hyper-install', 'hyper-install.mjs')];
   }
@@ -101,8 +101,8 @@ export class Vendor {
   }
 
   /**
-   * Publishes what is built, as a vendor whose tier Advanced has only these mechanisms. Each change of an installation ends with a
-   * self-test of all its plugins, and that of twelve takes seconds.
+   * Publishes with only these mechanisms in the Advanced tier. Every installation change self-tests all plugins, so a
+   * smaller tier saves time.
    */
   async publishAdvancedWith(mechanisms: readonly string[]): Promise<void> {
     const all = loadCatalog();
@@ -117,7 +117,7 @@ export class Vendor {
     return file;
   }
 
-  /** The vendor's bundle, with JSON output, on one host. */
+  /** Runs the installer on `root` with JSON output. */
   install(root: string, ...args: string[]): Promise<Run> {
     const [node, bundle] = this.installer;
     return run(node, [bundle, ...args, '--root', this.path(root), '--output', 'json']);
@@ -127,12 +127,15 @@ export class Vendor {
     return run(process.execPath, [this.path(root, 'current/runtime/runtime.mjs'), ...args, '--output', 'json']);
   }
 
-  /** Its registry at its own address. All copies have the same, so this is for one file of a run; others use `serveAt`. */
+  /**
+   * Starts the registry at the built-in address. All copies share that address, so only one test file may call this.
+   * Others use `serveAt`.
+   */
   serve(): Promise<void> {
     return this.#serve('--port', new URL(this.address).port);
   }
 
-  /** Its registry at another address of this machine, with TLS. Returns the flags that send an installer there. */
+  /** Starts the registry with TLS at another local address. Returns the installer flags that select it. */
   async serveAt(host: string): Promise<readonly string[]> {
     const { authority, nodes } = issueCertificates({ nodes: [{ id: 'registry', hosts: [host] }] });
     const { certificate, key } = nodes.get('registry')!;
@@ -147,7 +150,7 @@ export class Vendor {
     return ['--registry', origin, '--ca', file('registry-ca.crt', authority.certificate)];
   }
 
-  /** No registry any more; who still knocks at its door is counted. */
+  /** Runs `body` with the registry stopped, and counts connection attempts to its port. */
   async withoutNetwork<T>(body: () => Promise<T>): Promise<{ readonly result: T; readonly knocks: number }> {
     await this.#stop();
     let knocks = 0;
