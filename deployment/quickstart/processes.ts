@@ -45,7 +45,7 @@ export async function realCluster(progress: Progress, chain: Chain, root: string
         '--api-address',
         apis.get(node)!,
       ];
-      processes.set(node, await startServer(join(root, 'current/runtime/runtime.mjs'), args, /serves raft/));
+      processes.set(node, await startServer(join(root, 'current/runtime/runtime.mjs'), args, /is running raft/));
     });
     await Promise.all(started);
     await ask('a', '/v1/proposals', { key: 'color', value: 'blue', timeoutMs: 30_000 });

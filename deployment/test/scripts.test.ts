@@ -171,9 +171,9 @@ describe('where systemd runs nodes', () => {
         list-units*) printf 'hypersync@%s.service loaded active running x\\n' a b ;;
         *--timestamp=*) exit 1 ;; # only from systemd 251 on
         *ExecMainStartTimestamp*) LC_ALL=C date -d @${started} '+%a %Y-%m-%d %H:%M:%S %Z' ;;
-        *StatusText*@a.service) echo 'a serves raft; peers at 0.0.0.0:7000; API at https://0.0.0.0:8443' ;;
+        *StatusText*@a.service) echo 'Node "a" is running raft; peers at 0.0.0.0:7000; API at https://0.0.0.0:8443' ;;
         is-active*) exit "\${FAKE_DEAD:-0}" ;;
-        *StatusText*) echo 'b serves raft; API at http://127.0.0.1:8080' ;;
+        *StatusText*) echo 'Node "b" is running raft; API at http://127.0.0.1:8080' ;;
         *) echo "$*" >> '${box}/calls'; exit "\${FAKE_RESTART:-0}" ;;
       esac`,
     );

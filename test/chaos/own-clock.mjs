@@ -1,4 +1,4 @@
-// Loaded before a node: its wall clock is an hour ahead from one SIGUSR2 to the next. Linux has no wall clock per process.
+// Preloaded into a node, because Linux has no per-process wall clock. SIGUSR2 toggles a one-hour forward offset.
 const now = Date.now;
 let ahead = 0;
 Date.now = () => now() + ahead;
