@@ -50,10 +50,6 @@ export class EventQueue {
     heap[at] = event;
   }
 
-  peekTime(): Micros {
-    return this.#heap.length === 0 ? Number.POSITIVE_INFINITY : this.#heap[0]!.time;
-  }
-
   pop(): SimEvent | null {
     const heap = this.#heap;
     const top = heap[0];

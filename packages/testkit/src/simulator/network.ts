@@ -49,10 +49,6 @@ export class Network {
     this.#slowness[from * this.#size + to] = extra;
   }
 
-  isCut(from: number, to: number): boolean {
-    return this.#cuts[from * this.#size + to]! > 0;
-  }
-
   /**
    * Sends a message, and calls `arrive` with the arrival time of each copy. Returns whether it was sent or why it was
    * dropped.
