@@ -36,6 +36,11 @@ type G = 'approximate';
 const SERVED_BYTES = 1 << 20;
 
 /**
+ * Part of the stored identity. It must not follow the plugin's version, or an upgrade would reject the node's own data.
+ */
+const STORAGE_FORMAT = '1.0.0';
+
+/**
  * Runs agreements one after another. This is a complete approximate agreement mechanism, except for the protocol of a
  * single agreement.
  *
@@ -100,7 +105,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
   /** Stored in the durable image and compared at every restart, so the text must not change. */
   get #identity(): string {
     const { descriptor, epoch, ids, committee, agreeOn } = this.#options;
-    return `${descriptor.id} ${descriptor.version}, epoch ${epoch}, ${ids[committee.self]} of ${ids.join()}, ${agreeOn}`;
+    return `${descriptor.id} ${STORAGE_FORMAT}, epoch ${epoch}, ${ids[committee.self]} of ${ids.join()}, ${agreeOn}`;
   }
 
   /** Returns the protocol instance of a round, or null if it is not retained. For invariant checks and benchmarks. */
