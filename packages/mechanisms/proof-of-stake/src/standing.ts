@@ -72,12 +72,7 @@ export function cappedWeights(standing: Standing, members: readonly Member[]): R
   return new Map(weights.map(({ nodeId }, i) => [nodeId, least.get(facts[i]!)!]));
 }
 
-/** Returns a member's reputation in parts per million, or 0 for a non-member. */
-export function reputationOf(standing: Standing, id: NodeId): number {
-  return trackerOf(standing).scoreOf(id) ?? 0;
-}
-
-function trackerOf({ scored, records }: Standing): ReputationTracker {
+export function trackerOf({ scored, records }: Standing): ReputationTracker {
   const tracker = new ReputationTracker();
   tracker.restore(new Map([...records].map(([id, { reputation }]) => [`${PREFIX}${id}`, reputation])));
   tracker.beginEpoch(scored);

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { ByteReader } from '@hypersync/consensus-kit';
 import { totalStake, type ChainState } from '../src/chain-state.ts';
 import { isValidating, readRequest, type Request } from '../src/registry.ts';
-import { reputationOf } from '../src/standing.ts';
+import { trackerOf } from '../src/standing.ts';
 import { applyBlock } from '../src/transition.ts';
 import { at, blockOn, epochWith, extend, SLOTS, signature, vote, world, type World } from './chain.ts';
 import { Cluster, EPOCH } from './cluster.ts';
@@ -47,7 +47,8 @@ describe('weights of stake, reputation and uptime', () => {
     }
     expect(weightOf('n10')).toBeLessThan(0.098);
     expect(weightOf('n1')).toBeGreaterThan(0.1);
-    expect(reputationOf(state.standing, 'n10')).toBeLessThan(reputationOf(state.standing, 'n1'));
+    const reputation = trackerOf(state.standing);
+    expect(reputation.scoreOf('n10')).toBeLessThan(reputation.scoreOf('n1')!);
   });
 
   it('nothing that is not final weighs, however long it lasts', () => {
