@@ -1,6 +1,6 @@
 import type { Selection } from '@hypersync/api';
 import { codes, HyperSyncError } from '@hypersync/base';
-import { checkNodes, demandKeys, judgeConfig, type Host } from '@hypersync/host';
+import { checkNodes, requirePublicKeys, validateMechanismConfig, type Host } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/manifest';
 import { hasEpochs } from './data-directory.ts';
 
@@ -19,9 +19,9 @@ export async function checkMechanism(
   // Once the cluster is bootstrapped, its stored membership overrides the configuration file.
   if (!hasEpochs(dataDir)) {
     checkNodes(members, entry, host.limits);
-    demandKeys(descriptor, keylessIn(configuration));
+    requirePublicKeys(descriptor, keylessIn(configuration));
   }
-  const [problem] = await judgeConfig(host, mechanism, config, members);
+  const [problem] = await validateMechanismConfig(host, mechanism, config, members);
   if (problem === undefined) return;
   const { key, allowed, reason } = problem;
   throw new HyperSyncError(

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { LIMITS } from '@hypersync/base';
 import type { Credentials } from '@hypersync/network';
-import type { Founders, Host } from '@hypersync/host';
+import type { BootstrapOptions, Host } from '@hypersync/host';
 import { readNodeConfiguration, type MechanismOffer, type NodeConfiguration } from '@hypersync/manifest';
 import { absolute, type Context } from './context.ts';
 import { readBytes } from './files.ts';
@@ -73,7 +73,7 @@ export function readSigningKey({ signingKey }: NodeConfiguration): string | null
  * Returns this node and its peers as bootstrap members for the host.
  * @throws HS-1004 if the signing key is unreadable.
  */
-export function bootstrapMembersOf(configuration: NodeConfiguration): Founders {
+export function bootstrapMembersOf(configuration: NodeConfiguration): BootstrapOptions {
   const signingKey = readSigningKey(configuration);
   const peers = configuration.peers.map(({ id, weight, address, publicKey }) => ({
     id,

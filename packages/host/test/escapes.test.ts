@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import { BorderReader, BorderWriter, decodeValue, encodeConfig, encodeInit, encodeInputs } from '@hypersync/interface';
+import { AbiReader, AbiWriter, decodeValue, encodeConfig, encodeInit, encodeInputs } from '@hypersync/interface';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
   DEFAULT_LIMITS,
@@ -50,14 +50,14 @@ afterAll(async () => {
   await Promise.all(started.map((worker) => worker.terminate(new Error('test is over') as never)));
 });
 
-function request(write: (writer: BorderWriter) => void): Uint8Array {
-  const writer = new BorderWriter(1 << 20);
+function request(write: (writer: AbiWriter) => void): Uint8Array {
+  const writer = new AbiWriter(1 << 20);
   write(writer);
   return writer.written();
 }
 
 async function describeMessage(realm: Realm, bytes: Uint8Array = Uint8Array.of(1, 2, 3)): Promise<string> {
-  return new BorderReader(await realm.call('describeMessage', bytes), false).text();
+  return new AbiReader(await realm.call('describeMessage', bytes), false).text();
 }
 
 describe.each(ESCAPES)('$name', ({ body, naive }) => {

@@ -1,14 +1,14 @@
 /** @file A plugin worker without a sandbox, as the baseline for measuring the sandbox's cost. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { SourceTextModule } from 'node:vm';
-import { BorderWriter, type MechanismPlugin } from '@hypersync/interface';
+import { AbiWriter, type MechanismPlugin } from '@hypersync/interface';
 import { MAX_REPLY_BYTES, REPLY } from '../src/sandbox/abi.ts';
 import { Dispatcher } from '../src/sandbox/prelude/dispatcher.ts';
 import { serveCalls } from '../src/sandbox/serve-calls.ts';
 import type { WorkerSetup } from '../src/sandbox/worker-protocol.ts';
 
 const dispatchers = new Map<number, Dispatcher>();
-const writer = new BorderWriter(MAX_REPLY_BYTES, 64 * 1024);
+const writer = new AbiWriter(MAX_REPLY_BYTES, 64 * 1024);
 
 serveCalls(parentPort!, (workerData as WorkerSetup).hatch, {
   call({ slot, operation, bytes }) {

@@ -1,5 +1,5 @@
 import {
-  BorderWriter,
+  AbiWriter,
   decodeInputs,
   encodeEffects,
   noEffects,
@@ -82,7 +82,7 @@ function stage(
 }
 
 function reply({ deadline = null, ...effects }: Answer): Uint8Array {
-  const writer = new BorderWriter(1 << 20);
+  const writer = new AbiWriter(1 << 20);
   const whole: StepReply = { deadline, status: null, effects: { ...noEffects(), ...effects } };
   encodeEffects(writer, whole);
   return writer.written().slice();

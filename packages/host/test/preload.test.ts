@@ -1,5 +1,5 @@
 import { beforeEach, expect, it } from 'vitest';
-import { BorderWriter, encodeProblems } from '@hypersync/interface';
+import { AbiWriter, encodeProblems } from '@hypersync/interface';
 import type { AdmittedPlugin } from '../src/plugins/admission.ts';
 import { MemoryDisk } from '../src/storage/memory-disk.ts';
 import type { Epoch } from '../src/epoch/epoch.ts';
@@ -24,7 +24,7 @@ class World {
       const call = async (operation: string): Promise<Uint8Array> => {
         this.calls.push(operation);
         if (operation === this.fails) throw new Error(`no ${operation}`);
-        const writer = new BorderWriter(1024);
+        const writer = new AbiWriter(1024);
         encodeProblems(writer, []);
         return writer.written();
       };

@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, rmSync, statSync, truncateSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { HyperSyncError, toUtf8 } from '@hypersync/base';
-import { BorderWriter, encodeInit, encodeInputs, type Input, type MechanismInit } from '@hypersync/interface';
+import { AbiWriter, encodeInit, encodeInputs, type Input, type MechanismInit } from '@hypersync/interface';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { AdmittedPlugin } from '../src/plugins/admission.ts';
 import { DEFAULT_LIMITS, type Realm, type SandboxCode } from '../src/sandbox/plugin-worker.ts';
@@ -27,8 +27,8 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-function bytes(write: (writer: BorderWriter) => void): Uint8Array {
-  const writer = new BorderWriter(2 ** 24);
+function bytes(write: (writer: AbiWriter) => void): Uint8Array {
+  const writer = new AbiWriter(2 ** 24);
   write(writer);
   return writer.written();
 }

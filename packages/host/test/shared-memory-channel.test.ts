@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import { BorderWriter, decodeEffects, encodeInit, encodeInputs, noEffects, type Input } from '@hypersync/interface';
+import { AbiWriter, decodeEffects, encodeInit, encodeInputs, noEffects, type Input } from '@hypersync/interface';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { SharedMemoryChannel } from '../src/sandbox/shared-memory-channel.ts';
 import { DEFAULT_LIMITS, PluginWorker, type PluginLimits } from '../src/sandbox/plugin-worker.ts';
@@ -63,7 +63,7 @@ describe('steps in quick succession', () => {
       nextDeadline: () => last,
       status: () => ({ role: 'follower', leader: null, term: 0, position: null, ready: true, detail: {} }) }) };`;
     const realm = await worker.open('steps', Buffer.from(source));
-    const writer = new BorderWriter(1 << 20);
+    const writer = new AbiWriter(1 << 20);
     encodeInit(writer, { self: 'a', members: [], epoch: 1, seed: 1, now: 0, config: {}, applied: 0 }, new Map());
     await realm.call('create', writer.take());
     return async (now: number, inputs: readonly Input[] = []): Promise<number | null> => {

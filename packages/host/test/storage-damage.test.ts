@@ -1,5 +1,5 @@
 import type { HyperSyncError } from '@hypersync/base';
-import { BorderWriter } from '@hypersync/interface';
+import { AbiWriter } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
 import { frame } from '../src/storage/record.ts';
 import { FakeFiles } from './storage-fake.ts';
@@ -105,7 +105,7 @@ describe('a corrupted disk', () => {
   it('refuses a newer format without reporting corruption', async () => {
     const files = await afterWorkload(1);
     const [path] = (await pathsOf(files)) as [string];
-    const writer = new BorderWriter(100);
+    const writer = new AbiWriter(100);
     writer.text('hypersync log');
     for (const value of [2, 1, 0]) writer.uint(value);
     const head = frame(writer.written(), { sequence: 0, salt: 0 }, Buffer.alloc(0));

@@ -129,7 +129,7 @@ export interface Install {
  *
  * For register, causal and convergent mechanisms, `state` is the mechanism's final state. For a total-order mechanism,
  * the application holds the state. `state` is then empty, or lists the members that committed evidence proved faulty
- * (see `decodeConvictions` in the governance package). Those members have no vote in the next epoch.
+ * (see `decodeProvenFaults` in the governance package). Those members have no vote in the next epoch.
  */
 export interface Sealed<G extends Guarantee = Guarantee> {
   readonly sign: StopSign;

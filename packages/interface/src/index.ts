@@ -49,7 +49,7 @@ export type {
   Membership,
   Status,
 } from './mechanism.ts';
-export { BorderReader, BorderWriter, decodeUtf8, encodeUtf8 } from './border-bytes.ts';
+export { AbiReader, AbiWriter, decodeUtf8, encodeUtf8 } from './abi/bytes.ts';
 export {
   decodeConfig,
   decodeInit,
@@ -66,8 +66,8 @@ export {
   encodeStatus,
   encodeValue,
   type StepRequest,
-} from './border-codec.ts';
-export { decodeEffects, encodeEffects, readDecision, writeDecision, type StepReply } from './border-effects.ts';
+} from './abi/calls.ts';
+export { decodeEffects, encodeEffects, readDecision, writeDecision, type StepReply } from './abi/effects.ts';
 export {
   decodeEntriesReply,
   decodeImageReply,
@@ -78,5 +78,6 @@ export {
   encodeInherit,
   readEntries,
   type InheritRequest,
-} from './border-heritage.ts';
-export type { BorderValue } from './border-values.ts';
+} from './abi/state-transfer.ts';
+export type { AbiValue } from './abi/values.ts';
+export { BorderReader, BorderWriter, type BorderValue } from './deprecated.ts';

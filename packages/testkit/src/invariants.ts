@@ -1,4 +1,4 @@
-import { decodeConvictions } from '@hypersync/governance';
+import { decodeProvenFaults } from '@hypersync/governance';
 import type { Invariant, NodeView } from './simulator/options.ts';
 
 /** Returns an invariant that at most one node has `role` in any term, like Raft's election safety. */
@@ -71,7 +71,7 @@ export function convictionsAgree(): Invariant {
       let first: { readonly id: string; readonly names: string } | null = null;
       return (nodes, { id, sealed }) => {
         if (sealed === null) return null;
-        const convicted = decodeConvictions(sealed.state)?.map(({ member }) => member);
+        const convicted = decodeProvenFaults(sealed.state)?.map(({ member }) => member);
         if (convicted === undefined)
           return `Node "${id}" sealed the epoch with a list of faulty members that cannot be decoded.`;
         const victim = nodes.find((node) => convicted.includes(node.id));

@@ -1,6 +1,6 @@
 import { availableParallelism, totalmem } from 'node:os';
 import { codes, HyperSyncError } from '@hypersync/base';
-import { judgeConfig, type Host } from '@hypersync/host';
+import { validateMechanismConfig, type Host } from '@hypersync/host';
 import {
   compareMechanisms as compare,
   configurationProblems,
@@ -48,7 +48,7 @@ export const validateConfiguration: Handler = async ({ parameters, body }, { cat
   if (nodes < profile.minNodes || (profile.maxNodes > 0 && nodes > profile.maxNodes))
     problems.push({ key: 'nodes', message: `is ${nodes}; it must be ${rangeOf(profile)}` });
   if (installed) {
-    for (const { key, allowed, reason } of await judgeConfig(host, id, wanted, nodes))
+    for (const { key, allowed, reason } of await validateMechanismConfig(host, id, wanted, nodes))
       if (!problems.some((known) => known.key === key))
         problems.push({ key, message: `must be ${allowed} (${reason})` });
   }

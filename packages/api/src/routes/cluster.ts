@@ -1,5 +1,5 @@
 import type { Clock } from '@hypersync/base';
-import { reportOf, tellEvent, type MemberReport, type Node, type Noted } from '@hypersync/host';
+import { reportOf, describeEvent, type MemberReport, type Node, type NumberedEvent } from '@hypersync/host';
 import type { Handler } from '../call.ts';
 import type { StreamedEvent } from '../streams.ts';
 
@@ -40,16 +40,16 @@ export const listEvents: Handler = async ({ parameters, lastEventId, wantsStream
   // Event numbers restart with the process, so a number above the newest one is from before a restart.
   const after = seen > (record.noted.at(-1)?.number ?? 0) ? 0 : seen;
   const past = record.noted.filter(({ number }) => number > after);
-  if (wantsStream) return streams.answer<Noted>(() => record.follow(), streamed, past);
+  if (wantsStream) return streams.answer<NumberedEvent>(() => record.follow(), streamed, past);
   return { events: past.map(eventAsJson) };
 };
 
-function streamed(noted: Noted): StreamedEvent {
-  return { id: noted.number, event: tellEvent(noted.event).id, data: eventAsJson(noted) };
+function streamed(noted: NumberedEvent): StreamedEvent {
+  return { id: noted.number, event: describeEvent(noted.event).id, data: eventAsJson(noted) };
 }
 
-function eventAsJson({ number, at, event }: Noted): object {
-  return { number, at: timeOf(at), ...tellEvent(event) };
+function eventAsJson({ number, at, event }: NumberedEvent): object {
+  return { number, at: timeOf(at), ...describeEvent(event) };
 }
 
 function memberAsJson({ id, weight, peer }: MemberReport): object {

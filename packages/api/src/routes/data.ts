@@ -7,7 +7,7 @@ import {
   watchNode,
   type Proposal,
   type ProposeOptions,
-  type Watched,
+  type WatchItem,
 } from '@hypersync/host';
 import type { ReadLevel } from '@hypersync/interface';
 import type { LogPosition } from '@hypersync/network';
@@ -84,7 +84,7 @@ export const getSnapshot: Handler = async ({ caller }, { node, clock, audit }) =
 export const watchDecisions: Handler = async ({ parameters, lastEventId }, { node, streams }) => {
   const asked = node();
   const from = positionAfter(lastEventId ?? String(parameters['after'] ?? ''));
-  return streams.answer<Watched>(
+  return streams.answer<WatchItem>(
     () => watchNode(asked, from),
     (event) => {
       if (event.type === 'bearing') {

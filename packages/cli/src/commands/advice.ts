@@ -6,7 +6,7 @@ import {
   tierName,
   type Aspect,
   type Consistency,
-  type Judgement,
+  type Recommendation,
 } from '@hypersync/manifest';
 import { integerFlag, usageError, type Context } from '../context.ts';
 import { table, type Style } from '../report.ts';
@@ -74,7 +74,7 @@ export async function recommendation({ environment, report }: Context, flags: Ne
   return 0;
 }
 
-function recommendationText(mechanisms: readonly Judgement[], style: Style): string {
+function recommendationText(mechanisms: readonly Recommendation[], style: Style): string {
   const fit = mechanisms.filter(({ fits }) => fits);
   const others = mechanisms.filter(({ fits }) => !fits);
   const [best, ...alternatives] = fit;
@@ -92,9 +92,9 @@ function recommendationText(mechanisms: readonly Judgement[], style: Style): str
   return [...lines, ...rowsOf(others), ...next].join('\n');
 }
 
-function rowsOf(mechanisms: readonly Judgement[]): readonly string[] {
+function rowsOf(mechanisms: readonly Recommendation[]): readonly string[] {
   const rows = mechanisms.map(({ mechanism, reasons }) => [`  ${mechanism}`, reasons.join('; ')]);
   return rows.length === 0 ? [] : [table(rows)];
 }
 
-const tierWords = ({ tier }: Judgement): string => (tier === null ? '' : ` (tier ${tierName(tier)} and above)`);
+const tierWords = ({ tier }: Recommendation): string => (tier === null ? '' : ` (tier ${tierName(tier)} and above)`);

@@ -2,7 +2,7 @@ import {
   effectiveConfig,
   mechanismOf,
   parseTier,
-  PROMISES,
+  GUARANTEE_NAMES,
   tierCovers,
   tierName,
   type MechanismSource,
@@ -19,7 +19,7 @@ export async function listOfTier({ environment, report }: Context, name: string)
     const { minNodes, maxNodes } = profile;
     return { id, title, guarantee, weight, version: null, interfaceVersion: null, minNodes, maxNodes };
   });
-  const rows = offered.map((one) => [one.id, PROMISES[one.guarantee], one.weight, nodeRange(one.profile)]);
+  const rows = offered.map((one) => [one.id, GUARANTEE_NAMES[one.guarantee], one.weight, nodeRange(one.profile)]);
   const body = { schemaVersion: 1, kind: 'mechanism-list', generation: null, tier, runtime: null, mechanisms } as const;
   report.result(body, `${tierName(tier)} has ${offered.length} mechanisms\n${table(rows)}`);
   return 0;
@@ -52,7 +52,7 @@ function factsText({ id, title, guarantee, weight, firstTier, capabilities, prof
   };
   return table([
     [title, `(${id}, ${weight})`],
-    ['guarantee', PROMISES[guarantee]],
+    ['guarantee', GUARANTEE_NAMES[guarantee]],
     ['tolerates', `${faults === 'byzantine' ? 'Byzantine' : 'crash'} faults in ${share[tolerates]} the members`],
     ['timing', timing],
     ['finality', finality],

@@ -1,5 +1,5 @@
 import { createHash, type Hash } from 'node:crypto';
-import { BorderWriter, type Decision } from '@hypersync/interface';
+import { AbiWriter, type Decision } from '@hypersync/interface';
 
 /** A range of decisions and their digest. */
 export interface DecisionBatch {
@@ -23,7 +23,7 @@ const BUFFER_BYTES = 64 * 1024;
  * decision low.
  */
 export class DecisionDigest {
-  readonly #writer = new BorderWriter(Number.MAX_SAFE_INTEGER, 2 * BUFFER_BYTES);
+  readonly #writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 2 * BUFFER_BYTES);
   readonly #done: (batch: DecisionBatch) => void;
   #hash: Hash = createHash('sha256');
   #epoch = 0;

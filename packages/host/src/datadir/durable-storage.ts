@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { codes, HyperSyncError, LIMITS, systemRandom, type Random } from '@hypersync/base';
-import { BorderReader, BorderWriter, encodeEntries, readEntries, type NodeId } from '@hypersync/interface';
+import { AbiReader, AbiWriter, encodeEntries, readEntries, type NodeId } from '@hypersync/interface';
 import { nodeLockFiles } from '@hypersync/store';
 import { decodeGenesis, encodeGenesis, type EpochEntry } from '../epoch/epoch.ts';
 import { KeyValue } from '../state/key-value.ts';
@@ -207,7 +207,7 @@ async function numbersIn(folder: string): Promise<number[]> {
 
 /** Encodes the `begin` file: the length-prefixed genesis, a flag, and the offered entries if the flag is set. */
 function encodeEntry({ genesis, offer }: EpochEntry): Uint8Array {
-  const writer = new BorderWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
+  const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
   writer.bytes(encodeGenesis(genesis));
   writer.flag(offer !== null);
   if (offer !== null) encodeEntries(writer, offer);
@@ -215,7 +215,7 @@ function encodeEntry({ genesis, offer }: EpochEntry): Uint8Array {
 }
 
 function decodeEntry(bytes: Uint8Array, source: string): EpochEntry {
-  const reader = new BorderReader(bytes, true);
+  const reader = new AbiReader(bytes, true);
   const genesis = decodeGenesis(reader.bytes(), source);
   const offer = reader.flag() ? readEntries(reader) : null;
   reader.end();

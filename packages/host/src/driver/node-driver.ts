@@ -1,6 +1,6 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import {
-  BorderWriter,
+  AbiWriter,
   decodeEffects,
   decodeStatus,
   encodeInit,
@@ -116,7 +116,7 @@ const MAX_OVERDUE_STEPS = 1000;
  */
 export class NodeDriver {
   readonly #options: NodeOptions;
-  readonly #writer = new BorderWriter(REQUEST_BYTES, 64 * 1024);
+  readonly #writer = new AbiWriter(REQUEST_BYTES, 64 * 1024);
   /** Timers, completed writes and crypto operations, and control messages. They go before all other inputs. */
   readonly #urgent: Input[] = [];
   readonly #normal: Input[] = [];

@@ -1,11 +1,11 @@
-import { decodeConvictions, type Conviction } from '@hypersync/governance';
-import type { BorderReader, BorderWriter } from '@hypersync/interface';
+import { decodeProvenFaults, type ProvenFault } from '@hypersync/governance';
+import type { AbiReader, AbiWriter } from '@hypersync/interface';
 
 /**
  * A member whose misbehavior was proved by evidence committed in an epoch's log. `publicKey` is its key at that time,
  * or empty.
  */
-export interface Convicted extends Conviction {
+export interface Convicted extends ProvenFault {
   readonly publicKey: string;
 }
 
@@ -19,7 +19,7 @@ interface Named {
  * every honest member.
  */
 export function convictedIn(sealed: Uint8Array, members: readonly Named[]): readonly Convicted[] {
-  return (decodeConvictions(sealed) ?? []).map((conviction) => ({
+  return (decodeProvenFaults(sealed) ?? []).map((conviction) => ({
     ...conviction,
     publicKey: members.find(({ id }) => id === conviction.member)?.publicKey ?? '',
   }));
@@ -39,11 +39,11 @@ export function readmitted(
   return convictions.filter((convicted) => isAmong(next, convicted) && !isAmong(current, convicted));
 }
 
-export function describeConviction({ member, offence, epoch }: Conviction): string {
+export function describeConviction({ member, offence, epoch }: ProvenFault): string {
   return `node "${member}", convicted of ${offence} in epoch ${epoch}`;
 }
 
-export function writeConvictions(writer: BorderWriter, convictions: readonly Convicted[]): void {
+export function writeConvictions(writer: AbiWriter, convictions: readonly Convicted[]): void {
   writer.uint(convictions.length);
   for (const { member, offence, publicKey, epoch, index } of convictions) {
     for (const text of [member, offence, publicKey]) writer.text(text);
@@ -56,7 +56,7 @@ export function writeConvictions(writer: BorderWriter, convictions: readonly Con
  *
  * @throws RangeError on malformed input.
  */
-export function readConvictions(reader: BorderReader): readonly Convicted[] {
+export function readConvictions(reader: AbiReader): readonly Convicted[] {
   return reader.list(() => ({
     member: reader.text(),
     offence: reader.text(),

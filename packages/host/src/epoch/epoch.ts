@@ -1,12 +1,5 @@
 import { canonicalJsonBytes, codes, HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
-import {
-  BorderReader,
-  BorderWriter,
-  encodeEntries,
-  readEntries,
-  type KeyedValues,
-  type NodeId,
-} from '@hypersync/interface';
+import { AbiReader, AbiWriter, encodeEntries, readEntries, type KeyedValues, type NodeId } from '@hypersync/interface';
 import type { PlainConfig } from '../plugins/config.ts';
 import { readConvictions, writeConvictions, type Convicted } from './convictions.ts';
 
@@ -122,7 +115,7 @@ const isPlain = (value: unknown): boolean => ['string', 'number', 'boolean'].inc
  * kind in `KINDS`, the state if that kind has one, and the convictions if there are any.
  */
 export function encodeGenesis({ epoch, transferred, convictions = [] }: Genesis): Uint8Array {
-  const writer = new BorderWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
+  const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
   writer.bytes(encodeEpoch(epoch));
   writer.byte(KINDS.indexOf(transferred.kind));
   if (transferred.kind === 'application') writer.bytes(transferred.snapshot);
@@ -134,7 +127,7 @@ export function encodeGenesis({ epoch, transferred, convictions = [] }: Genesis)
 
 export function decodeGenesis(bytes: Uint8Array, source: string): Genesis {
   try {
-    const reader = new BorderReader(bytes, true);
+    const reader = new AbiReader(bytes, true);
     const epoch = decodeEpoch(reader.bytes(), source);
     const transferred = readTransferredState(reader, KINDS[reader.byte()]);
     const convictions = reader.atEnd ? undefined : readConvictions(reader);
@@ -147,7 +140,7 @@ export function decodeGenesis(bytes: Uint8Array, source: string): Genesis {
   }
 }
 
-function readTransferredState(reader: BorderReader, kind: TransferredState['kind'] | undefined): TransferredState {
+function readTransferredState(reader: AbiReader, kind: TransferredState['kind'] | undefined): TransferredState {
   switch (kind) {
     case 'nothing':
     case 'awaited':

@@ -1,4 +1,4 @@
-import { BorderReader, BorderWriter } from '@hypersync/interface';
+import { AbiReader, AbiWriter } from '@hypersync/interface';
 
 /** The transport channel for control messages between hosts. Epochs use their own numbers, which start at 1. */
 export const PEER_CHANNEL = 0;
@@ -58,7 +58,7 @@ const TAGS = [
 ] as const satisfies readonly PeerMessage['t'][];
 
 export function encodePeerMessage(message: PeerMessage): Uint8Array {
-  const writer = new BorderWriter(Number.MAX_SAFE_INTEGER, 256);
+  const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 256);
   writer.byte(TAGS.indexOf(message.t));
   switch (message.t) {
     case 'at':
@@ -107,7 +107,7 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
 /** Decodes a control message. Returns null if it is malformed. */
 export function decodePeerMessage(bytes: Uint8Array): PeerMessage | null {
   try {
-    const reader = new BorderReader(bytes, true);
+    const reader = new AbiReader(bytes, true);
     const message = read(reader, TAGS[reader.byte()]);
     reader.end();
     return message;
@@ -122,13 +122,13 @@ const MAX_DIGEST_LENGTH = 128;
 /**
  * Reads a digest or storage ID. The length is bounded because the receiver keeps these values, some of them on disk.
  */
-function readBoundedText(reader: BorderReader): string {
+function readBoundedText(reader: AbiReader): string {
   const text = reader.text();
   if (text.length > MAX_DIGEST_LENGTH) throw new RangeError('digest or storage ID is too long');
   return text;
 }
 
-function read(reader: BorderReader, t: PeerMessage['t'] | undefined): PeerMessage {
+function read(reader: AbiReader, t: PeerMessage['t'] | undefined): PeerMessage {
   switch (t) {
     case 'at':
       return { t, epoch: reader.uint(), digest: readBoundedText(reader), runs: reader.byte() === 1 };

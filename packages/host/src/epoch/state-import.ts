@@ -1,6 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import {
-  BorderWriter,
+  AbiWriter,
   decodeImageReply,
   encodeInherit,
   type Descriptor,
@@ -27,7 +27,7 @@ export async function importState(
   inheritance: Inheritance,
   init: MechanismInit,
 ): Promise<DurableImage | null> {
-  const writer = new BorderWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
+  const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
   encodeInherit(writer, { inheritance, init });
   return decodeImageReply(await realm.call('inherit', writer.written()));
 }

@@ -1,5 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import { BorderWriter, encodeInit, type Inheritance, type KeyedValues, type MechanismInit } from '@hypersync/interface';
+import { AbiWriter, encodeInit, type Inheritance, type KeyedValues, type MechanismInit } from '@hypersync/interface';
 import type { Epoch } from '../epoch/epoch.ts';
 import { importError, importState } from '../epoch/state-import.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
@@ -162,7 +162,7 @@ export class Preloader {
 }
 
 function warmUpRequest(epoch: Epoch): Uint8Array {
-  const writer = new BorderWriter(Number.MAX_SAFE_INTEGER, 4096);
+  const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 4096);
   encodeInit(writer, initOf(epoch), new Map());
   return writer.written();
 }

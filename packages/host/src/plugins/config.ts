@@ -1,5 +1,5 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import { BorderWriter, decodeProblems, encodeConfig, type ConfigProblem } from '@hypersync/interface';
+import { AbiWriter, decodeProblems, encodeConfig, type ConfigProblem } from '@hypersync/interface';
 import { DEFAULT_LIMITS, type Realm } from '../sandbox/plugin-worker.ts';
 import type { AdmittedPlugin } from './admission.ts';
 import type { Host } from './host.ts';
@@ -35,7 +35,7 @@ export async function checkConfig(
   config: PlainConfig,
   nodes: number,
 ): Promise<void> {
-  const writer = new BorderWriter(1024 * 1024);
+  const writer = new AbiWriter(1024 * 1024);
   encodeConfig(writer, config, nodes);
   const problems = decodeProblems(await realm.call('validateConfig', writer.written()));
   if (problems.length === 0) return;

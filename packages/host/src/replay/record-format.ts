@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { BorderReader, BorderWriter } from '@hypersync/interface';
+import { AbiReader, AbiWriter } from '@hypersync/interface';
 
 /**
  * The header of a recording file, which identifies the plugin.
@@ -35,7 +35,7 @@ const FORMAT = 1;
 const CHUNK_HEADER = 8;
 
 export function encodeRecordHead(head: RecordHead): Buffer {
-  const writer = new BorderWriter(4096, 256);
+  const writer = new AbiWriter(4096, 256);
   writer.text('hypersync record');
   writer.uint(FORMAT);
   for (const text of [head.plugin, head.version, head.module]) writer.text(text);
@@ -45,7 +45,7 @@ export function encodeRecordHead(head: RecordHead): Buffer {
 /** Decodes the header. Returns null if it is missing or has another format. */
 export function decodeRecordHead(content: Uint8Array | undefined): RecordHead | null {
   if (content === undefined) return null;
-  const reader = new BorderReader(content, false);
+  const reader = new AbiReader(content, false);
   if (reader.text() !== 'hypersync record' || reader.uint() !== FORMAT) return null;
   return { plugin: reader.text(), version: reader.text(), module: reader.text() };
 }
@@ -68,7 +68,7 @@ export function* decodeChunks(file: Buffer): Generator<Uint8Array, undefined> {
   }
 }
 
-export function writeEntry(writer: BorderWriter, entry: RecordEntry): void {
+export function writeEntry(writer: AbiWriter, entry: RecordEntry): void {
   writer.byte(entry.t === 'asked' ? 0 : entry.t === 'answered' ? 1 : 2);
   writer.uint(entry.call);
   if (entry.t === 'asked') writer.bytes(entry.request);
@@ -80,7 +80,7 @@ export function writeEntry(writer: BorderWriter, entry: RecordEntry): void {
 }
 
 export function* readEntries(content: Uint8Array): Generator<RecordEntry> {
-  const reader = new BorderReader(content, false);
+  const reader = new AbiReader(content, false);
   while (!reader.atEnd) {
     const [kind, call] = [reader.byte(), reader.uint()];
     if (kind === 0) yield { t: 'asked', call, request: reader.bytes() };

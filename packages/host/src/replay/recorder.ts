@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { errorFrom, sha512Hex, type HyperSyncError } from '@hypersync/base';
-import { BorderWriter } from '@hypersync/interface';
+import { AbiWriter } from '@hypersync/interface';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import type { Realm } from '../sandbox/plugin-worker.ts';
 import { nodeRecordFiles, type RecordFiles } from './record-files.ts';
@@ -70,7 +70,7 @@ class Recorder {
   readonly #ring: RecordRing;
   readonly #onFailure: (error: HyperSyncError) => void;
   readonly #batchBytes: number;
-  readonly #batch = new BorderWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
+  readonly #batch = new AbiWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
   #waiting: Buffer[] = [];
   #waitingBytes = 0;
   #timer: NodeJS.Timeout | null = null;

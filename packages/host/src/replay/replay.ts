@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib';
 import { codes, errorFrom, HyperSyncError, sha512Hex } from '@hypersync/base';
 import {
-  BorderReader,
+  AbiReader,
   decodeEffects,
   decodeInit,
   decodeInputs,
@@ -145,7 +145,7 @@ async function replayCall(realm: Realm, { call, request, end }: RecordedCall): P
 function describer(realm: Realm): DescribeMessage {
   return async (bytes) => {
     try {
-      return new BorderReader(await realm.call('describeMessage', bytes), false).text();
+      return new AbiReader(await realm.call('describeMessage', bytes), false).text();
     } catch {
       return `${bytes.length} bytes`;
     }

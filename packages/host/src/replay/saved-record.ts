@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
-import { BorderReader, BorderWriter } from '@hypersync/interface';
+import { AbiReader, AbiWriter } from '@hypersync/interface';
 import { partOf, partsIn, type EpochRecord } from './record-files.ts';
 import { decodeChunks, encodeChunk } from './record-format.ts';
 
@@ -21,7 +21,7 @@ export async function packRecord({ files, directory }: EpochRecord): Promise<Uin
     const bytes = await files.read(part.path).catch(unlessGone);
     if (bytes !== null && bytes.length > 0) taken.push({ ...part, chunk: encodeChunk(bytes) });
   }
-  const head = new BorderWriter(Number.MAX_SAFE_INTEGER, 256);
+  const head = new AbiWriter(Number.MAX_SAFE_INTEGER, 256);
   head.text(TITLE);
   head.uint(FORMAT);
   for (const { incarnation, part } of taken) {
@@ -65,7 +65,7 @@ export function unpackRecord(file: string, bytes: Uint8Array): EpochRecord {
 }
 
 function listedIn(head: Uint8Array, file: string): readonly string[] | null {
-  const reader = new BorderReader(head, false);
+  const reader = new AbiReader(head, false);
   const paths: string[] = [];
   try {
     if (reader.text() !== TITLE || reader.uint() !== FORMAT) return null;

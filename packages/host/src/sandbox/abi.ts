@@ -1,7 +1,7 @@
 /**
  * @file The ABI between the worker and the prelude at the sandbox boundary. The two are bundled separately but ship in
  * the same runtime, so the ABI has no version. Requests and replies use the binary codec of `@hypersync/interface`
- * (`BorderWriter` and `BorderReader`).
+ * (`AbiWriter` and `AbiReader`).
  */
 
 /**

@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import { codes, HyperSyncError } from '@hypersync/base';
-import { BorderReader } from '@hypersync/interface';
+import { AbiReader } from '@hypersync/interface';
 import { OPERATIONS, REPLY, type Operation } from './abi.ts';
 import { SharedMemoryChannel } from './shared-memory-channel.ts';
 import type { LoadProblem } from './vm-context.ts';
@@ -239,7 +239,7 @@ export interface Realm {
 function contentOf(reply: Uint8Array, name: string, operation: Operation): Uint8Array {
   const kind = reply[0];
   if (kind === REPLY.ok) return reply.subarray(1);
-  const said = new BorderReader(reply.subarray(1), false).text();
+  const said = new AbiReader(reply.subarray(1), false).text();
   const how = kind === REPLY.threw ? 'it threw an exception' : 'its reply violates the interface';
   throw callFailed(name, operation, `${how}: ${JSON.stringify(said)}`);
 }

@@ -1,4 +1,4 @@
-import type { BorderReader, BorderWriter } from '@hypersync/interface';
+import type { AbiReader, AbiWriter } from '@hypersync/interface';
 
 /** Limit on the operations remembered for all sessions together. */
 const MAX_OPERATIONS = 65_536;
@@ -89,7 +89,7 @@ export class DedupTable {
   }
 
   /** Encodes the table for a snapshot, least recently used session first. */
-  write(writer: BorderWriter): void {
+  write(writer: AbiWriter): void {
     writer.uint(this.#sessions.size);
     for (let known = this.#sentinel.newer; known !== this.#sentinel; known = known.newer) {
       writer.uint(known.id);
@@ -102,7 +102,7 @@ export class DedupTable {
     }
   }
 
-  static read(reader: BorderReader): DedupTable {
+  static read(reader: AbiReader): DedupTable {
     const answers = new DedupTable();
     reader.list(() => {
       const session = reader.uint();

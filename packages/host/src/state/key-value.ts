@@ -1,4 +1,4 @@
-import { BorderReader, BorderWriter, type KeyedValues } from '@hypersync/interface';
+import { AbiReader, AbiWriter, type KeyedValues } from '@hypersync/interface';
 import { decodeWrite, type KeyWrite } from '@hypersync/network';
 import type { StateMachine } from './state-machine.ts';
 
@@ -64,7 +64,7 @@ export class KeyValue implements StateMachine {
 
   snapshot(): Uint8Array {
     const [recent, entries] = [latest(this.#recent), this.#sorted()];
-    const writer = new BorderWriter(Number.MAX_SAFE_INTEGER, this.#mapBytes + 2 * RECENT_BYTES);
+    const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, this.#mapBytes + 2 * RECENT_BYTES);
     writer.list(recent, (value) => writer.bytes(unpack(value)));
     writer.list(entries, ([key, value]) => {
       writer.text(key);
@@ -74,7 +74,7 @@ export class KeyValue implements StateMachine {
   }
 
   restore(snapshot: Uint8Array): void {
-    const reader = new BorderReader(snapshot, false);
+    const reader = new AbiReader(snapshot, false);
     const recent = reader.list(() => pack(reader.bytes()));
     const map = new Map(reader.list(() => [reader.text(), pack(reader.bytes())] as const));
     reader.end();

@@ -1,7 +1,7 @@
 import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
 import {
-  BorderReader,
-  BorderWriter,
+  AbiReader,
+  AbiWriter,
   type Decision,
   type Descriptor,
   type Op,
@@ -178,7 +178,7 @@ export function readCoordinates(value: Uint8Array): readonly number[] | null {
 
 /** Encodes the "set register" mutation (`ConvergentOp`), which every mechanism with replicated data types supports. */
 function registerSet(value: Uint8Array): Uint8Array {
-  const writer = new BorderWriter(value.length + 16);
+  const writer = new AbiWriter(value.length + 16);
   writer.byte(2);
   writer.byte(1);
   writer.bytes(value);
@@ -188,7 +188,7 @@ function registerSet(value: Uint8Array): Uint8Array {
 function readRegisterSet(mutation: Uint8Array): Uint8Array | null {
   if (mutation[0] !== 2 || mutation[1] !== 1) return null;
   try {
-    const reader = new BorderReader(mutation.subarray(2), false);
+    const reader = new AbiReader(mutation.subarray(2), false);
     const value = reader.bytes();
     reader.end();
     return value;

@@ -1,4 +1,4 @@
-import { BorderReader, BorderWriter, type Decision } from '@hypersync/interface';
+import { AbiReader, AbiWriter, type Decision } from '@hypersync/interface';
 import { isOffer, OfferCollector } from './state-offers.ts';
 import { DedupTable, type OperationResult } from './dedup-table.ts';
 import { UNCHANGED } from './key-value.ts';
@@ -93,7 +93,7 @@ export class ReplicatedState {
     const state = this.machine.snapshot();
     if (!(state instanceof Uint8Array))
       throw new TypeError("the state machine's snapshot() did not return a Uint8Array");
-    const head = new BorderWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
+    const head = new AbiWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
     this.#dedup.write(head);
     head.uint(state.length);
     // The format is the deduplication table, the state's length and the state. Copy the state once, into a dedicated
@@ -111,7 +111,7 @@ export class ReplicatedState {
    * @throws RangeError if the snapshot is malformed.
    */
   restore(index: number, snapshot: Uint8Array): void {
-    const reader = new BorderReader(snapshot, true);
+    const reader = new AbiReader(snapshot, true);
     const dedup = DedupTable.read(reader);
     const state = reader.bytes();
     reader.end();

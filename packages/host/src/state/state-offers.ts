@@ -1,5 +1,5 @@
 import { concatBytes, toUtf8 } from '@hypersync/base';
-import { BorderReader, BorderWriter, encodeEntries, readEntries, type KeyedValues } from '@hypersync/interface';
+import { AbiReader, AbiWriter, encodeEntries, readEntries, type KeyedValues } from '@hypersync/interface';
 
 /** The prefix of each chunk of a state offer. It is invalid UTF-8 and unlikely to be proposed by accident. */
 const OFFER = Uint8Array.of(0xfc, ...toUtf8('hypersync offer'), 0);
@@ -11,12 +11,12 @@ const MAX_OFFERS = 256;
  * of chunks, the chunk's index, and a slice of the encoded entries.
  */
 export function encodeOffer(entries: readonly KeyedValues[], partBytes: number): readonly Uint8Array[] {
-  const writer = new BorderWriter(Number.MAX_SAFE_INTEGER, partBytes);
+  const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, partBytes);
   encodeEntries(writer, entries);
   const bytes = writer.written();
   const parts = Math.ceil(bytes.length / partBytes);
   return Array.from({ length: parts }, (_, index) => {
-    const head = new BorderWriter(32);
+    const head = new AbiWriter(32);
     head.uint(parts);
     head.uint(index);
     return concatBytes([OFFER, head.written(), bytes.subarray(index * partBytes, (index + 1) * partBytes)]);
@@ -39,14 +39,14 @@ export class OfferCollector {
   take(session: number, value: Uint8Array): readonly KeyedValues[] | null {
     if (!isOffer(value)) return null;
     try {
-      const reader = new BorderReader(value.subarray(OFFER.length), true);
+      const reader = new AbiReader(value.subarray(OFFER.length), true);
       const [parts, index] = [reader.uint(), reader.uint()];
       const known = this.#offers.get(session) ?? [];
       if (index !== known.length || (index === 0 && this.#offers.size >= MAX_OFFERS)) return null;
       known.push(reader.rest());
       this.#offers.set(session, known);
       if (known.length < parts) return null;
-      const whole = new BorderReader(concatBytes(known), true);
+      const whole = new AbiReader(concatBytes(known), true);
       const entries = readEntries(whole);
       whole.end();
       return entries;

@@ -1,12 +1,5 @@
 import { LIMITS } from '@hypersync/base';
-import {
-  BorderReader,
-  BorderWriter,
-  readDecision,
-  writeDecision,
-  type Decision,
-  type Sealed,
-} from '@hypersync/interface';
+import { AbiReader, AbiWriter, readDecision, writeDecision, type Decision, type Sealed } from '@hypersync/interface';
 import type { LogPosition } from '@hypersync/network';
 import type { NodeEvent } from '../epoch/node-event.ts';
 
@@ -42,14 +35,14 @@ interface Segment {
    * that each live for seconds would be the garbage collector's worst case.
    */
   readonly entries: (number | NonDecision)[];
-  readonly decisions: BorderWriter;
+  readonly decisions: AbiWriter;
   bytes: number;
 }
 
 /** Bytes charged per entry in addition to a decision's value and certificate. */
 const ENTRY_BYTES = 64;
 
-const newWriter = (): BorderWriter => new BorderWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
+const newWriter = (): AbiWriter => new AbiWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
 
 /**
  * A bounded history of a node's decisions and events, for watches. Each reader has its own position, and a client that
@@ -111,7 +104,7 @@ export class WatchBuffer {
     const entry = segment?.entries[number - segment.first];
     if (segment === null || typeof entry !== 'number') return entry as NonDecision | undefined;
     const applied = entry >= 0;
-    const reader = new BorderReader(segment.decisions.written().subarray(applied ? entry : -1 - entry), true);
+    const reader = new AbiReader(segment.decisions.written().subarray(applied ? entry : -1 - entry), true);
     return { type: 'decision', decision: readDecision(reader), applied };
   }
 

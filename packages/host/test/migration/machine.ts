@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { concatBytes, HyperSyncError, toUtf8 } from '@hypersync/base';
-import { BorderWriter, type MechanismPlugin, type NodeId } from '@hypersync/interface';
+import { AbiWriter, type MechanismPlugin, type NodeId } from '@hypersync/interface';
 import { OPERATIONS } from '../../src/sandbox/abi.ts';
 import type { KeyRing } from '../../src/driver/key-ring.ts';
 import { memoryStorage, type NodeStorage } from '../../src/datadir/node-storage.ts';
@@ -106,7 +106,7 @@ export class SimulatedDataDirectory {
 export async function openRealm(simulation: Simulation, plugin: MechanismPlugin): Promise<Realm> {
   await simulation.take('start');
   const dispatcher = new Dispatcher(plugin);
-  const writer = new BorderWriter(64 * 1024 * 1024);
+  const writer = new AbiWriter(64 * 1024 * 1024);
   let ended: HyperSyncError | null = null;
   let busyUntil = 0;
   return {

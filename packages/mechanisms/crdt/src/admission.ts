@@ -1,4 +1,4 @@
-import { keyRefusal } from '@hypersync/consensus-kit';
+import { validateKey } from '@hypersync/consensus-kit';
 import type { ConvergentOp, RejectReason } from '@hypersync/interface';
 import type { Delta } from './delta.ts';
 import { decodeMutation } from './mutation.ts';
@@ -19,7 +19,7 @@ export function admit(
   op: Extract<ConvergentOp, { kind: 'mutate' }>,
   { self, wall, maxBytes }: AdmissionContext,
 ): Delta | RejectReason {
-  const badKey = keyRefusal(op.key);
+  const badKey = validateKey(op.key);
   if (badKey !== null) return badKey;
   const mutation = decodeMutation(op.value);
   if (mutation === null || hasTypeConflict(state, op.key, mutation)) return 'invalid';

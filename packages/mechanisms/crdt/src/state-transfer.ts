@@ -1,4 +1,4 @@
-import { type Estate, heritageOf, stateOf } from '@hypersync/consensus-kit';
+import { type StateFormat, stateTransferHooks, encodeFinalState } from '@hypersync/consensus-kit';
 import { readConfig } from './config.ts';
 import { decodeDelta, encodeDelta, type Delta } from './delta.ts';
 import { entryBytes, type Entry } from './entry.ts';
@@ -19,7 +19,7 @@ const NOTHING: Delta = deltaOf([], []);
  * The state transferred between epochs: the visible state, renumbered as if the first member of the next epoch had
  * written it all. Every vector covers it from the start, and that member's dots continue after it.
  */
-const stateFormat: Estate<Delta> = {
+const stateFormat: StateFormat<Delta> = {
   label: 'crdt 1',
   write: (writer, held) => writer.raw(encodeDelta(held)),
   read(reader) {
@@ -53,12 +53,12 @@ const stateFormat: Estate<Delta> = {
   },
 };
 
-export const heritage = heritageOf(stateFormat);
+export const heritage = stateTransferHooks(stateFormat);
 
 /** Encodes the final state of the epoch. All members produce the same bytes. */
 export function encodeSealedState(state: ReplicaState): Uint8Array {
   const { entries, parts } = state.canonical();
-  return stateOf(stateFormat, deltaOf(entries, parts));
+  return encodeFinalState(stateFormat, deltaOf(entries, parts));
 }
 
 /** Renumbers the dots, keeping their order because it breaks ties in registers. Merges each counter's shares. */

@@ -1,4 +1,4 @@
-import { Authorship, EpochEnd, FrontierCut, type Made, Prng, SessionTable } from '@hypersync/consensus-kit';
+import { Authorship, EpochEnd, FrontierCut, type Authored, Prng, SessionTable } from '@hypersync/consensus-kit';
 import { encodeReceipt, StableOutput, StateWriter } from '@hypersync/consensus-kit';
 import type {
   ConsensusMechanism,
@@ -181,7 +181,7 @@ export class Gossip implements ConsensusMechanism<G> {
   }
 
   /** Pushes local rumours that are ready to send. Stores each signature, so that the rumour can be resent later. */
-  #spread(now: Micros, made: readonly Made<Rumour>[]): void {
+  #spread(now: Micros, made: readonly Authored<Rumour>[]): void {
     for (const { item, signature } of made) {
       const rumour = signature.length === 0 ? item : { ...item, signature };
       if (rumour !== item && this.#store.sign(rumour)) this.#disk.rumour(rumour);

@@ -1,4 +1,11 @@
-import { type ByteWriter, type Estate, heritageOf, readEntries, stateOf, writeEntries } from '@hypersync/consensus-kit';
+import {
+  type ByteWriter,
+  type StateFormat,
+  stateTransferHooks,
+  readEntries,
+  encodeFinalState,
+  writeEntries,
+} from '@hypersync/consensus-kit';
 import type { KeyedValues, NodeId } from '@hypersync/interface';
 import { initialImage, readPastRumour } from './image.ts';
 import type { RumourStore } from './rumour-store.ts';
@@ -54,7 +61,7 @@ export function writeTransferredState(writer: ByteWriter, { rumours, entries }: 
   writeEntries(writer, entries);
 }
 
-const stateFormat: Estate<TransferredState> = {
+const stateFormat: StateFormat<TransferredState> = {
   label: 'gossip 1',
   write: writeTransferredState,
   read(reader) {
@@ -82,9 +89,9 @@ const stateFormat: Estate<TransferredState> = {
     ),
 };
 
-export const heritage = heritageOf(stateFormat);
+export const heritage = stateTransferHooks(stateFormat);
 
 /** Encodes the final state of the epoch. All members produce the same bytes. */
 export function encodeSealedState(members: readonly NodeId[], store: RumourStore): Uint8Array {
-  return stateOf(stateFormat, { rumours: latest(members, store), entries: store.past.entries });
+  return encodeFinalState(stateFormat, { rumours: latest(members, store), entries: store.past.entries });
 }

@@ -3,11 +3,11 @@ import {
   ByteWriter,
   hashKey,
   hashList,
-  readBundle,
+  readSignedBatch,
   sha256,
-  writeBundle,
-  type Bundle,
-  type BundleLimits,
+  writeSignedBatch,
+  type SignedBatch,
+  type SignedBatchLimits,
   type ByteReader,
   type WeightTable,
 } from '@hypersync/consensus-kit';
@@ -38,7 +38,7 @@ export interface Block {
 /** A block with its bundles, in the order of `bundleIds`. */
 export interface FullBlock {
   readonly block: Block;
-  readonly bundles: readonly Bundle[];
+  readonly bundles: readonly SignedBatch[];
 }
 
 /** Identifies the last block of a chain. */
@@ -53,7 +53,7 @@ export interface Tip {
 export interface Shape {
   readonly table: WeightTable;
   readonly genesis: Tip;
-  readonly limits: BundleLimits;
+  readonly limits: SignedBatchLimits;
 }
 
 const PAYLOAD_TAG = 0x50;
@@ -119,7 +119,7 @@ export function tipOf({ round, height, id, key }: Block): Tip {
   return { round, height, id, key };
 }
 
-export function payloadBytes(bundles: readonly Bundle[]): number {
+export function payloadBytes(bundles: readonly SignedBatch[]): number {
   return bundles.reduce((sum, bundle) => sum + bundle.size, 0);
 }
 
@@ -145,13 +145,13 @@ export function readBlock(reader: ByteReader, { table, genesis }: Shape): Block 
 
 export function writeFullBlock(writer: ByteWriter, { block, bundles }: FullBlock, table: WeightTable): void {
   writeBlock(writer, block, table);
-  writer.list(bundles, writeBundle);
+  writer.list(bundles, writeSignedBatch);
 }
 
 /** Reads a block and its bundles. Fails unless the bundles are those that the block lists. */
 export function readFullBlock(reader: ByteReader, shape: Shape): FullBlock {
   const block = readBlock(reader, shape);
-  const bundles = reader.list(MAX_BUNDLES, (r) => readBundle(r, shape.limits));
+  const bundles = reader.list(MAX_BUNDLES, (r) => readSignedBatch(r, shape.limits));
   const named = block.bundleKeys;
   if (bundles.length !== named.length || bundles.some(({ key }, i) => key !== named[i])) reader.fail();
   return { block, bundles };

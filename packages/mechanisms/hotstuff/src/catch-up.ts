@@ -1,5 +1,5 @@
 import type { NodeId } from '@hypersync/interface';
-import { hashKey, type Bundle } from '@hypersync/consensus-kit';
+import { hashKey, type SignedBatch } from '@hypersync/consensus-kit';
 import { payloadBytes, type FullBlock } from './block.ts';
 import type { QuorumCertificate } from './certificate.ts';
 import { serveSnapshot } from './checkpointing.ts';
@@ -148,6 +148,6 @@ export function onBlocks(s: State, { blocks, qc }: Of<'blocks'>): void {
 }
 
 export function onWant(s: State, from: NodeId, { ids }: Of<'want'>): void {
-  const bundles: Bundle[] = heldBundles(s, ids);
+  const bundles: SignedBatch[] = heldBundles(s, ids);
   if (bundles.length > 0) reply(s, from, { t: 'batch', bundles });
 }

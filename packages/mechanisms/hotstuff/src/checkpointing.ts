@@ -10,7 +10,7 @@ import {
   type Signed,
   type Snapshot,
 } from '@hypersync/consensus-kit';
-import { askOpen } from '@hypersync/governance';
+import { verifyPendingEvidence } from '@hypersync/governance';
 import { makeGuard } from './accountability.ts';
 import { tipOf, type FullBlock, type Tip } from './block.ts';
 import { advance, commitBy } from './committing.ts';
@@ -163,7 +163,7 @@ export function installDownload(s: State): void {
   rebase(s, snapshot);
   s.pool.prune(s.ledger);
   s.desk.installed(s.fx, s.ledger);
-  askOpen(s);
+  verifyPendingEvidence(s);
   commitBy(s, s.highQc);
 }
 
@@ -201,5 +201,5 @@ export function restoreStable(s: State, encoded: Uint8Array): void {
   s.compaction.settle(restored.stable);
   s.savepoints.rebase({ ledger: restored.snapshot.ledger.clone(), ...chain });
   adopt(s, restored.snapshot, chain);
-  askOpen(s);
+  verifyPendingEvidence(s);
 }

@@ -1,11 +1,11 @@
 import {
   ByteReader,
   ByteWriter,
-  readBundle,
+  readSignedBatch,
   readCompaction,
-  writeBundle,
+  writeSignedBatch,
   writeCompaction,
-  type Bundle,
+  type SignedBatch,
   type CompactionMessage,
   type WeightTable,
 } from '@hypersync/consensus-kit';
@@ -40,7 +40,7 @@ export interface SignedVote {
 /** A HotStuff message. All but status messages and fetch requests carry their own signatures. */
 export type Message =
   /** Payload, sent separately from the blocks that refer to it. */
-  | { readonly t: 'batch'; readonly bundles: readonly Bundle[] }
+  | { readonly t: 'batch'; readonly bundles: readonly SignedBatch[] }
   | {
       readonly t: 'proposal';
       readonly block: Block;
@@ -99,7 +99,7 @@ export function encodeMessage(message: Message, table: WeightTable): Uint8Array 
   const writer = new ByteWriter(256).u8(MESSAGE_NAMES.indexOf(message.t));
   switch (message.t) {
     case 'batch':
-      return writer.list(message.bundles, writeBundle).finish();
+      return writer.list(message.bundles, writeSignedBatch).finish();
     case 'proposal':
       writeBlock(writer, message.block, table);
       writeOptional(writer.bytes(message.signature), message.tc, (tc) => writeTc(writer, tc, table));
@@ -157,7 +157,7 @@ function readBody(reader: ByteReader, t: Message['t'], shape: Shape): Message {
   const optional = <T>(read: () => T): T | null => (reader.bool() ? read() : null);
   switch (t) {
     case 'batch':
-      return { t, bundles: reader.list(MAX_BUNDLES, (r) => readBundle(r, limits)) };
+      return { t, bundles: reader.list(MAX_BUNDLES, (r) => readSignedBatch(r, limits)) };
     case 'proposal': {
       const block = readBlock(reader, shape);
       const signature = reader.bytes(MAX_SIGNATURE);

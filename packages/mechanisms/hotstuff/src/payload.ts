@@ -1,4 +1,4 @@
-import { hashKey, type Bundle } from '@hypersync/consensus-kit';
+import { hashKey, type SignedBatch } from '@hypersync/consensus-kit';
 import { MAX_BUNDLES, payloadBytes, type Block, type FullBlock } from './block.ts';
 import { encodeMessage } from './messages.ts';
 import type { State } from './state.ts';
@@ -9,7 +9,7 @@ import type { State } from './state.ts';
  * it has all of them on disk, so a QC also proves that an honest member can serve the payload.
  */
 export function fill(s: State, block: Block): FullBlock | null {
-  const bundles: Bundle[] = [];
+  const bundles: SignedBatch[] = [];
   for (const key of block.bundleKeys) {
     const bundle = s.pool.get(key) ?? s.fetched.get(key);
     if (bundle === undefined) return null;
@@ -24,23 +24,23 @@ export function hasWork(s: State): boolean {
 }
 
 /** Selects a block's payload from the pending bundles that are not in its ancestors. */
-export function selectPayload(s: State, parentKey: string): Bundle[] {
+export function selectPayload(s: State, parentKey: string): SignedBatch[] {
   const most = { bytes: s.setup.config.maxBlockBytes, count: MAX_BUNDLES };
   return s.pool.select(most, s.tree.bundlesBelow(parentKey), s.round);
 }
 
-export function isWithinSize(s: State, bundles: readonly Bundle[]): boolean {
+export function isWithinSize(s: State, bundles: readonly SignedBatch[]): boolean {
   return payloadBytes(bundles) <= s.setup.config.maxBlockBytes;
 }
 
 /**
  * Stores a bundle with a verified signature. One that a proposal lists is kept even if its origin's pool quota is full.
  */
-export function takeBundle(s: State, bundle: Bundle): void {
+export function takeBundle(s: State, bundle: SignedBatch): void {
   if (!s.pool.add(bundle, s.ledger) && isReferenced(s, bundle.key)) s.fetched.set(bundle.key, bundle);
 }
 
-export function isBundleWanted(s: State, bundle: Bundle): boolean {
+export function isBundleWanted(s: State, bundle: SignedBatch): boolean {
   if (s.pool.has(bundle.key) || s.fetched.has(bundle.key)) return false;
   return !s.ledger.isDecided(bundle) || isReferenced(s, bundle.key);
 }
@@ -80,7 +80,7 @@ function fetchDelay(s: State): number {
  * Returns the requested bundles whose signatures we verified. Bundles in certified blocks are excluded, because IDs do
  * not cover signatures.
  */
-export function heldBundles(s: State, ids: readonly Uint8Array[]): Bundle[] {
+export function heldBundles(s: State, ids: readonly Uint8Array[]): SignedBatch[] {
   return ids.flatMap((id) => s.pool.get(hashKey(id)) ?? s.fetched.get(hashKey(id)) ?? []);
 }
 

@@ -1,5 +1,5 @@
 import type { NodeId } from '@hypersync/interface';
-import { bundleSigned, type Signed, type Verdict } from '@hypersync/consensus-kit';
+import { batchSignature, type Signed, type Verdict } from '@hypersync/consensus-kit';
 import { evidenceStatements } from './accountability.ts';
 import { encodeStatement, isSameId, qcStatements, tcStatements, type QuorumCertificate } from './certificate.ts';
 import { onBlocks, onFetch, onWant } from './catch-up.ts';
@@ -73,7 +73,7 @@ function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
   const newQc = (qc: QuorumCertificate | null): Signed[] => (qc !== null && isNewQc(s, qc) ? qcStatements(qc) : []);
   switch (message.t) {
     case 'batch':
-      return message.bundles.map(bundleSigned);
+      return message.bundles.map(batchSignature);
     case 'proposal': {
       const { block, signature, tc } = message;
       const payload = encodeStatement({ kind: 'proposal', round: block.round, id: block.id });

@@ -9,7 +9,7 @@ import type {
   Status,
   Token,
 } from '@hypersync/interface';
-import { tellSealed } from '@hypersync/governance';
+import { emitSealed } from '@hypersync/governance';
 import type { FullBlock } from './block.ts';
 import type { QuorumCertificate } from './certificate.ts';
 import { fetchMissing } from './catch-up.ts';
@@ -64,7 +64,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     wantMissing(s);
     fetchMissing(s);
     heartbeat(s);
-    tellSealed(s);
+    emitSealed(s);
     for (const report of s.guard.takeReports()) s.fx.evidence(report);
     s.desk.flush(s.fx, s.authenticator);
     return s.fx.take();

@@ -1,9 +1,9 @@
 import type { DurableImage, Epoch, MechanismInit, Micros, NodeId, StoreOp, Token } from '@hypersync/interface';
 import {
   Authenticator,
-  BUNDLE_OVERHEAD,
-  BundlePool,
-  ClientDesk,
+  BATCH_OVERHEAD,
+  SignedBatchPool,
+  RequestTracker,
   Compaction,
   EffectsBuilder,
   Inbox,
@@ -13,10 +13,10 @@ import {
   ServingBudget,
   StateWriter,
   WeightTable,
-  type Bundle,
+  type SignedBatch,
   type LedgerOptions,
 } from '@hypersync/consensus-kit';
-import type { ByzantineGuard, OpenInquiry } from '@hypersync/governance';
+import type { ByzantineGuard, PendingEvidenceCheck } from '@hypersync/governance';
 import { makeGuard, MAX_PAYLOAD } from './accountability.ts';
 import { VoteSet } from './vote-set.ts';
 import { domainOf, genesisQc, genesisTip, type Block, type Shape, type Tip } from './block.ts';
@@ -91,10 +91,10 @@ export class State {
   fx = new EffectsBuilder<'total-order'>();
   authenticator: Authenticator<'total-order'>;
   /** Messages and committed evidence whose signatures are being verified. */
-  inbox = new Inbox<Message | OpenInquiry>(MAX_PEER_BYTES);
+  inbox = new Inbox<Message | PendingEvidenceCheck>(MAX_PEER_BYTES);
   guard: ByzantineGuard;
-  desk: ClientDesk;
-  pool = new BundlePool();
+  desk: RequestTracker;
+  pool = new SignedBatchPool();
   ledger: Ledger;
   tree: BlockTree;
   safety: SafetyRules;
@@ -125,7 +125,7 @@ export class State {
   /** The leader's first proposal in each recent round. */
   proposals = new Map<number, Proposal>();
   /** Bundles that a proposal lists but that the pool did not accept. */
-  fetched = new Map<string, Bundle>();
+  fetched = new Map<string, SignedBatch>();
   pendingStatements = new Map<string, PendingStatement>();
   heartbeatAt: Micros;
   heartbeats = 0;
@@ -146,7 +146,7 @@ export class State {
   savepoints: Savepoints<Savepoint>;
   /** Identifies the write of this incarnation's number. Our bundles wait in `early` until it is durable. */
   bootToken: Token = 0;
-  early: readonly Bundle[] = [];
+  early: readonly SignedBatch[] = [];
   sealedTold = false;
   /** TCs that justified our votes, by round, kept as evidence in case of a fork. */
   justifications = new Map<number, TimeoutCertificate>();
@@ -187,7 +187,7 @@ export class State {
       queuePerPeer: 4096,
       cache: 4096,
     });
-    this.desk = new ClientDesk({
+    this.desk = new RequestTracker({
       self,
       epoch,
       incarnation: setup.incarnation,
@@ -348,7 +348,7 @@ export function makeState(init: MechanismInit, image: DurableImage, leaders: Set
 export function makeShape(init: MechanismInit): Shape {
   const { maxValueBytes, chainLength } = mergeConfig(init.config);
   const table = new WeightTable(init.members);
-  const maxBundleBytes = maxValueBytes + BUNDLE_OVERHEAD + OPERATION_OVERHEAD;
+  const maxBundleBytes = maxValueBytes + BATCH_OVERHEAD + OPERATION_OVERHEAD;
   const genesis = genesisTip(init.epoch, table.members, chainLength);
   return { table, genesis, limits: { maxValueBytes, maxBundleBytes } };
 }

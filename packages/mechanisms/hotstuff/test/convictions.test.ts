@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { NodeId } from '@hypersync/interface';
-import { decodeConvictions, decodeEvidence, encodeEvidence, makeEvidence } from '@hypersync/governance';
+import { decodeProvenFaults, decodeEvidence, encodeEvidence, makeEvidence } from '@hypersync/governance';
 import { convictedBy, endEpoch } from '@hypersync/testkit/consensus';
 import { makeBlock } from '../src/block.ts';
 import { encodeStatement } from '../src/certificate.ts';
@@ -61,7 +61,7 @@ describe('convictions', () => {
     cluster.advance(LONG);
     expect(cluster.host('n1').outcomes.get(ticket)?.kind).toBe('committed');
     endEpoch(cluster, 2 * LONG);
-    const out = new Set(decodeConvictions(cluster.host('n1').sealed!.state)!.map(({ member }) => member));
+    const out = new Set(decodeProvenFaults(cluster.host('n1').sealed!.state)!.map(({ member }) => member));
     const next = new Cluster(Object.fromEntries(cluster.ids.filter((id) => !out.has(id)).map((id) => [id, 1])));
     next.crash('n4');
     decideSome(next, 'n1', 1);

@@ -1,5 +1,5 @@
 import type { NodeId } from '@hypersync/interface';
-import { bundleStatement, hashKey, makeBundle, type Bundle } from '@hypersync/consensus-kit';
+import { batchStatement, hashKey, makeSignedBatch, type SignedBatch } from '@hypersync/consensus-kit';
 import { genesisQc, makeBlock, type Block } from '../src/block.ts';
 import {
   encodeStatement,
@@ -61,7 +61,7 @@ export function blockOn(
   cluster: Cluster,
   round: number,
   qc: QuorumCertificate | null,
-  parts: Partial<Pick<Block, 'author' | 'height'>> & { readonly bundles?: readonly Bundle[] } = {},
+  parts: Partial<Pick<Block, 'author' | 'height'>> & { readonly bundles?: readonly SignedBatch[] } = {},
 ): Block {
   return makeBlock({
     round,
@@ -78,11 +78,17 @@ export function proposalOf(cluster: Cluster, block: Block, tc: TimeoutCertificat
   return { t: 'proposal', block, signature: cluster.sign(block.author, payload), tc };
 }
 
-export function foreignBundle(cluster: Cluster, origin: NodeId, number: number, text: string, forged = false): Bundle {
+export function foreignBundle(
+  cluster: Cluster,
+  origin: NodeId,
+  number: number,
+  text: string,
+  forged = false,
+): SignedBatch {
   const operations = [{ kind: 'append' as const, session: 0, sequence: 0, value: new Uint8Array(Buffer.from(text)) }];
-  const { id } = makeBundle(origin, 9, number, operations);
+  const { id } = makeSignedBatch(origin, 9, number, operations);
   const signer = forged ? 'somebody else' : origin;
-  return makeBundle(origin, 9, number, operations, cluster.sign(signer, bundleStatement(id)));
+  return makeSignedBatch(origin, 9, number, operations, cluster.sign(signer, batchStatement(id)));
 }
 
 export function votesOf(sent: readonly Flight[], from: NodeId): { round: number; key: string }[] {

@@ -103,7 +103,7 @@
   run: { attackers: [mutating] }
 - id: batches-not-checked
   file: src/receiving.ts
-  anchor: "    case 'batch':\n      return message.bundles.map(bundleSigned);"
+  anchor: "    case 'batch':\n      return message.bundles.map(batchSignature);"
   replacement: "    case 'batch':\n      return [];"
   story: >-
     A bundle's signature is not verified, so a member can forge another member's operations.

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { ByteReader, ByteWriter, makeBundle, WeightTable } from '@hypersync/consensus-kit';
+import { ByteReader, ByteWriter, makeSignedBatch, WeightTable } from '@hypersync/consensus-kit';
 import { genesisQc, genesisTip, makeBlock, MAX_EVIDENCE, type Shape } from '../src/block.ts';
 import { decodeStatement, encodeStatement, makeQc, makeTc, type Statement } from '../src/certificate.ts';
 import { readCommitProof } from '../src/commit-proof.ts';
@@ -42,7 +42,7 @@ const tc = fc.tuple(round, signers, signature, fc.nat(1)).map(([r, who, s, low])
 const bundle = fc
   .tuple(fc.constantFrom(...ids), fc.integer({ min: 1, max: 99 }), fc.uint8Array({ maxLength: 50 }), signature)
   .map(([origin, number, value, s]) =>
-    makeBundle(origin, 1, number, [{ kind: 'append', session: 1, sequence: number, value }], s),
+    makeSignedBatch(origin, 1, number, [{ kind: 'append', session: 1, sequence: number, value }], s),
   );
 const bundles = fc.uniqueArray(bundle, { selector: ({ key }) => key, maxLength: 4 });
 const block = fc

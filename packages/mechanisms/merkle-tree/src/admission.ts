@@ -1,4 +1,4 @@
-import { keyRefusal } from '@hypersync/consensus-kit';
+import { validateKey } from '@hypersync/consensus-kit';
 import type { ConvergentOp, RejectReason } from '@hypersync/interface';
 import type { KeyedSet } from './keyed-set.ts';
 import { MAX_COUNTER, RESERVED, VALUE_BYTES } from './row.ts';
@@ -11,7 +11,7 @@ import { MAX_COUNTER, RESERVED, VALUE_BYTES } from './row.ts';
 export function rejectionOf(op: ConvergentOp, closed: boolean, set: KeyedSet, maxBytes: number): RejectReason | null {
   if (op.kind !== 'put' && op.kind !== 'delete') return 'unsupported';
   if (closed) return 'sealed';
-  const badKey = op.key.startsWith(RESERVED) ? 'invalid' : keyRefusal(op.key);
+  const badKey = op.key.startsWith(RESERVED) ? 'invalid' : validateKey(op.key);
   if (badKey !== null) return badKey;
   const current = set.find(op.key);
   if (current?.counter === MAX_COUNTER) return 'superseded'; // the key's version counter is exhausted

@@ -1,4 +1,4 @@
-import { AntiEntropyTimer, Authorship, EpochEnd, FrontierCut, type Made } from '@hypersync/consensus-kit';
+import { AntiEntropyTimer, Authorship, EpochEnd, FrontierCut, type Authored } from '@hypersync/consensus-kit';
 import { Prng, sameBytes, SessionTable, StableOutput } from '@hypersync/consensus-kit';
 import { encodeReceipt, StateWriter, type Vector } from '@hypersync/consensus-kit';
 import { covers, equalVectors, joinVectors, raised, zeroVector } from '@hypersync/consensus-kit';
@@ -175,7 +175,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
   }
 
   /** Queues local rows that are ready to send. Stores each signature, so that the row can be served later. */
-  #spread(made: readonly Made<Row>[]): void {
+  #spread(made: readonly Authored<Row>[]): void {
     for (const { item, signature } of made) {
       const row = signature.length === 0 ? item : { ...item, signature };
       if (row !== item && this.#set.sign(row)) this.#disk.row(row);

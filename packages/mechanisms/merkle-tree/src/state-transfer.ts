@@ -1,4 +1,4 @@
-import { type Estate, heritageOf, stateOf, zeroVector } from '@hypersync/consensus-kit';
+import { type StateFormat, stateTransferHooks, encodeFinalState, zeroVector } from '@hypersync/consensus-kit';
 import { readConfig } from './config.ts';
 import { CLOCK, encodeClock, encodeMeta, encodeRow, META, rowKey } from './image.ts';
 import type { KeyedSet } from './keyed-set.ts';
@@ -8,7 +8,7 @@ import { readRow, RESERVED, rowBytes, writeRow, type Row } from './row.ts';
  * The state transferred between epochs: the values in key order. Tombstones are dropped, because no older write can
  * enter the next epoch. Versions restart there, and transferred rows have `sequence` 0 and are never sent.
  */
-const stateFormat: Estate<readonly Row[]> = {
+const stateFormat: StateFormat<readonly Row[]> = {
   label: 'merkle-tree 1',
   write: (writer, rows) => writer.list(rows, writeRow),
   read(reader) {
@@ -37,12 +37,12 @@ const stateFormat: Estate<readonly Row[]> = {
   },
 };
 
-export const heritage = heritageOf(stateFormat);
+export const heritage = stateTransferHooks(stateFormat);
 
 /** Encodes the final state of the epoch. All members produce the same bytes. */
 export function encodeSealedState(set: KeyedSet): Uint8Array {
   const values = [...set.rows()].filter(({ kind }) => kind === 'value');
-  return stateOf(
+  return encodeFinalState(
     stateFormat,
     values.map((row) => ({ ...row, counter: 1, sequence: 0 })),
   );

@@ -3,16 +3,16 @@ import {
   ByteWriter,
   hashKey,
   hashList,
-  readBundle,
+  readSignedBatch,
   sha256,
-  writeBundle,
-  type Bundle,
-  type BundleLimits,
+  writeSignedBatch,
+  type SignedBatch,
+  type SignedBatchLimits,
 } from '@hypersync/consensus-kit';
 
 /** The requests ordered at one sequence number. Each request is a signed bundle of client operations. May be empty. */
 export interface Batch {
-  readonly bundles: readonly Bundle[];
+  readonly bundles: readonly SignedBatch[];
   /** Hash of the request IDs, which are themselves content hashes. */
   readonly digest: Uint8Array;
   readonly key: string;
@@ -32,21 +32,21 @@ export function digestOfIds(ids: readonly Uint8Array[]): Uint8Array {
   return ids.length === 0 ? NULL_DIGEST : hashList(BATCH_TAG, ids);
 }
 
-export function makeBatch(bundles: readonly Bundle[]): Batch {
+export function makeBatch(bundles: readonly SignedBatch[]): Batch {
   if (bundles.length === 0) return NULL_BATCH;
   const digest = digestOfIds(bundles.map(({ id }) => id));
   return { bundles, digest, key: hashKey(digest), size: bundles.reduce((sum, { size }) => sum + size, 0) };
 }
 
 export function writeBatch(writer: ByteWriter, batch: Batch): void {
-  writer.list(batch.bundles, writeBundle);
+  writer.list(batch.bundles, writeSignedBatch);
 }
 
 /** Reads a batch of at most `maxBytes`. The digest is recomputed instead of being read from the wire. */
-export function readBatch(reader: ByteReader, limits: BundleLimits, maxBytes: number): Batch {
+export function readBatch(reader: ByteReader, limits: SignedBatchLimits, maxBytes: number): Batch {
   let remaining = maxBytes;
   const bundles = reader.list(MAX_REQUESTS, (r) => {
-    const bundle = readBundle(r, limits);
+    const bundle = readSignedBatch(r, limits);
     remaining -= bundle.size;
     if (remaining < 0) r.fail();
     return bundle;

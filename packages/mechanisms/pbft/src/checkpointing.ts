@@ -9,7 +9,7 @@ import {
   type Signed,
   type Snapshot,
 } from '@hypersync/consensus-kit';
-import { askOpen } from '@hypersync/governance';
+import { verifyPendingEvidence } from '@hypersync/governance';
 import { sendGated } from './outbox.ts';
 import { sendAccount } from './forensics.ts';
 import { makeGuard } from './evidence.ts';
@@ -230,7 +230,7 @@ export function installDownload(s: State): void {
   s.fetched.clear();
   s.pool.prune(s.ledger);
   s.desk.installed(s.fx, s.ledger);
-  askOpen(s);
+  verifyPendingEvidence(s);
   checkAgainstStable(s);
   executeReady(s);
 }
@@ -257,5 +257,5 @@ export function restoreSnapshot(s: State, encoded: Uint8Array): void {
   const { place: number, ledger } = restored.snapshot;
   s.savepoints.rebase({ number, ledger: ledger.clone(), ...meta });
   adopt(s, restored.snapshot);
-  askOpen(s);
+  verifyPendingEvidence(s);
 }

@@ -3,7 +3,7 @@ import {
   ByteReader,
   ByteWriter,
   hashKey,
-  type Bundle,
+  type SignedBatch,
   type Signed,
   type WeightTable,
 } from '@hypersync/consensus-kit';
@@ -77,7 +77,7 @@ function execute(s: State, number: number, batch: Batch, commit: Certificate<Com
 /**
  * Records progress. Only `fresh` (not previously decided) requests count, or a primary could repeat old ones forever.
  */
-function noteProgress(s: State, number: number, batch: Batch, fresh: readonly Bundle[]): void {
+function noteProgress(s: State, number: number, batch: Batch, fresh: readonly SignedBatch[]): void {
   for (const { key } of batch.bundles) s.inFlight.delete(key);
   restartTimers(s, fresh);
   if (fresh.length > 0) {

@@ -2,12 +2,12 @@ import type { Epoch } from '@hypersync/interface';
 import {
   ByteReader,
   ByteWriter,
-  readBundle,
+  readSignedBatch,
   readCompaction,
-  writeBundle,
+  writeSignedBatch,
   writeCompaction,
-  type Bundle,
-  type BundleLimits,
+  type SignedBatch,
+  type SignedBatchLimits,
   type CompactionMessage,
   type WeightTable,
 } from '@hypersync/consensus-kit';
@@ -50,7 +50,7 @@ export const SLOT = { prePrepared: 1, prepared: 2, committed: 4 } as const;
 /** A PBFT message. Names follow the papers where they define one. */
 export type Message =
   /** Operations that a replica accepted from its clients, in bundles signed by that replica. */
-  | { readonly t: 'REQUEST'; readonly bundles: readonly Bundle[] }
+  | { readonly t: 'REQUEST'; readonly bundles: readonly SignedBatch[] }
   /**
    * Lists requests by ID, so that each payload is sent only once, by its origin. `signature` is empty with channel
    * authentication.
@@ -106,7 +106,7 @@ export function isVote(message: { readonly t: string }): message is VoteMessage 
 export interface Shape {
   readonly epoch: Epoch;
   readonly table: WeightTable;
-  readonly limits: BundleLimits;
+  readonly limits: SignedBatchLimits;
   readonly maxBatchBytes: number;
   readonly window: number;
 }
@@ -140,7 +140,7 @@ export function encodeMessage(message: Message, { epoch, table }: Shape): Uint8A
   const writer = new ByteWriter(128).u8(MESSAGE_NAMES.indexOf(message.t)).varint(epoch);
   switch (message.t) {
     case 'REQUEST':
-      writer.list(message.bundles, writeBundle);
+      writer.list(message.bundles, writeSignedBatch);
       break;
     case 'PRE-PREPARE':
       writer
@@ -207,7 +207,7 @@ function readBody(reader: ByteReader, t: Message['t'], shape: Shape): Message {
   const { table, limits, window } = shape;
   switch (t) {
     case 'REQUEST':
-      return { t, bundles: reader.list(MAX_BUNDLES, (r) => readBundle(r, limits)) };
+      return { t, bundles: reader.list(MAX_BUNDLES, (r) => readSignedBatch(r, limits)) };
     case 'PRE-PREPARE': {
       const [view, number] = [reader.varint(), reader.varint()];
       const ids = reader.list(MAX_REQUESTS, (r) => r.raw(32));

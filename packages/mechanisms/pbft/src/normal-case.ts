@@ -1,5 +1,5 @@
 import type { NodeId } from '@hypersync/interface';
-import { hashKey, type Bundle } from '@hypersync/consensus-kit';
+import { hashKey, type SignedBatch } from '@hypersync/consensus-kit';
 import { makeBatch, type Batch } from './batch.ts';
 import { executeReady } from './executing.ts';
 import { encodeMessage, type Message, type VoteMessage } from './messages.ts';
@@ -32,7 +32,7 @@ export function propose(s: State): void {
   }
 }
 
-function assign(s: State, bundles: readonly Bundle[]): void {
+function assign(s: State, bundles: readonly SignedBatch[]): void {
   const number = ++s.assigned;
   const slot = s.slots.at(number)!;
   const wanted = makeBatch(bundles);
@@ -99,7 +99,7 @@ function bodyOf(s: State, { key, ids }: Accepted): Batch | null {
   const known = s.batches.get(key) ?? s.fetched.get(key);
   if (known !== undefined) return known;
   if (ids === null) return null;
-  const bundles: Bundle[] = [];
+  const bundles: SignedBatch[] = [];
   for (const id of ids) {
     const bundle = s.pool.get(hashKey(id));
     if (bundle === undefined) return null;
@@ -143,7 +143,7 @@ export function keepBody(s: State, slot: Slot, batch: Batch): void {
 }
 
 /** Adds a request with a verified signature to the pool. */
-export function admitRequest(s: State, bundle: Bundle): void {
+export function admitRequest(s: State, bundle: SignedBatch): void {
   if (s.pool.add(bundle, s.ledger)) s.primaryMonitor.arrived(s.now, bundle);
 }
 

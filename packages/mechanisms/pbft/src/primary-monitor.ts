@@ -1,5 +1,5 @@
 import type { Micros, NodeId } from '@hypersync/interface';
-import type { Bundle, StateWriter } from '@hypersync/consensus-kit';
+import type { SignedBatch, StateWriter } from '@hypersync/consensus-kit';
 import type { Config } from './config.ts';
 
 /** Minimum number of samples needed to assess a primary. */
@@ -52,13 +52,13 @@ export class PrimaryMonitor {
     this.#members = members;
   }
 
-  arrived(now: Micros, { key }: Bundle): void {
+  arrived(now: Micros, { key }: SignedBatch): void {
     this.#arrivals.set(key, now);
     if (this.#arrivals.size > MAX_ARRIVALS) this.#arrivals.delete(this.#arrivals.keys().next().value!);
   }
 
   /** Returns a request's arrival time, or 0 if it is not recorded. */
-  arrivalOf({ key }: Bundle): Micros {
+  arrivalOf({ key }: SignedBatch): Micros {
     return this.#arrivals.get(key) ?? 0;
   }
 
@@ -66,7 +66,7 @@ export class PrimaryMonitor {
    * Records the latency of executed requests.
    * @param counts False while this replica is catching up, in which case the samples are discarded.
    */
-  executed(now: Micros, bundles: readonly Bundle[], counts: boolean): void {
+  executed(now: Micros, bundles: readonly SignedBatch[], counts: boolean): void {
     for (const { key, origin } of bundles) {
       const arrived = this.#arrivals.get(key);
       this.#arrivals.delete(key);

@@ -1,5 +1,5 @@
 import type { NodeId } from '@hypersync/interface';
-import { bundleSigned, type Bundle, type Signed, type Verdict } from '@hypersync/consensus-kit';
+import { batchSignature, type SignedBatch, type Signed, type Verdict } from '@hypersync/consensus-kit';
 import { isCheckpointWanted, onCheckpoint, onSnapshot } from './checkpointing.ts';
 import { accountStatements, isAccountWanted, onAccount } from './forensics.ts';
 import { onConflict } from './evidence.ts';
@@ -64,14 +64,14 @@ function filterMessage(s: State, from: NodeId, message: Exclude<Message, VoteMes
   }
 }
 
-function isRequestWanted(s: State, bundle: Bundle): boolean {
+function isRequestWanted(s: State, bundle: SignedBatch): boolean {
   return !s.pool.has(bundle.key) && !s.ledger.isDecided(bundle);
 }
 
 function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
   switch (message.t) {
     case 'REQUEST':
-      return message.bundles.map(bundleSigned);
+      return message.bundles.map(batchSignature);
     case 'PRE-PREPARE': {
       if (!s.signs) return [];
       const { view, signature } = message;
@@ -88,7 +88,7 @@ function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
     case 'META-DATA':
       return certificateStatements(message.proof);
     case 'DATA':
-      return message.batches.flatMap(({ bundles }) => bundles.map(bundleSigned));
+      return message.batches.flatMap(({ bundles }) => bundles.map(batchSignature));
     case 'SNAPSHOT':
       return s.compaction.statements(from, message.message);
     case 'ACCOUNT':

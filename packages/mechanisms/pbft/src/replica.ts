@@ -8,8 +8,8 @@ import type {
   Status,
   Token,
 } from '@hypersync/interface';
-import { hashKey, type Bundle } from '@hypersync/consensus-kit';
-import { report, tellSealed } from '@hypersync/governance';
+import { hashKey, type SignedBatch } from '@hypersync/consensus-kit';
+import { reportMisbehaviour, emitSealed } from '@hypersync/governance';
 import { onStatementSigned, countDurable, flushStep } from './outbox.ts';
 import { compact, installDownload, snapshotSigned } from './checkpointing.ts';
 import { DESCRIPTOR } from './descriptor.ts';
@@ -50,14 +50,14 @@ export class Replica implements ConsensusMechanism<'total-order'> {
       else deferred.push(input);
     }
     for (const { from, bytes } of deferred) receive(s, from, bytes);
-    report(s, s.maySign);
+    reportMisbehaviour(s, s.maySign);
     s.desk.expire(s.fx, s.now);
     runTimers(s);
     propose(s);
     fetchMissing(s);
     flushStep(s);
-    report(s, s.maySign);
-    tellSealed(s);
+    reportMisbehaviour(s, s.maySign);
+    emitSealed(s);
     s.desk.flush(s.fx, s.authenticator);
     return s.fx.take();
   }
@@ -111,7 +111,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
   }
 
   /** Broadcasts a bundle of local clients' operations once. PRE-PREPAREs refer to it by ID. */
-  #broadcastRequest(bundle: Bundle): void {
+  #broadcastRequest(bundle: SignedBatch): void {
     const s = this.#s;
     admitRequest(s, bundle);
     s.fx.send('all', encodeMessage({ t: 'REQUEST', bundles: [bundle] }, s.setup.shape), {

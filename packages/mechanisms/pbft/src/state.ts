@@ -1,9 +1,9 @@
 import type { DurableImage, Epoch, MechanismInit, Micros, NodeId, StoreOp, Token } from '@hypersync/interface';
 import {
   Authenticator,
-  BUNDLE_OVERHEAD,
-  BundlePool,
-  ClientDesk,
+  BATCH_OVERHEAD,
+  SignedBatchPool,
+  RequestTracker,
   Compaction,
   EffectsBuilder,
   Inbox,
@@ -16,7 +16,7 @@ import {
   type LedgerOptions,
   type Signed,
 } from '@hypersync/consensus-kit';
-import type { ByzantineGuard, OpenInquiry, Suspicion } from '@hypersync/governance';
+import type { ByzantineGuard, PendingEvidenceCheck, Suspicion } from '@hypersync/governance';
 import type { Batch } from './batch.ts';
 import { mergeConfig, type Config } from './config.ts';
 import { makeGuard } from './evidence.ts';
@@ -92,9 +92,9 @@ export class State {
   now: Micros;
   fx = new EffectsBuilder<'total-order'>();
   authenticator: Authenticator<'total-order'>;
-  inbox = new Inbox<Message | Conflict | OpenInquiry>(MAX_PEER_BYTES);
-  desk: ClientDesk;
-  pool = new BundlePool();
+  inbox = new Inbox<Message | Conflict | PendingEvidenceCheck>(MAX_PEER_BYTES);
+  desk: RequestTracker;
+  pool = new SignedBatchPool();
   ledger: Ledger;
   slots: Slots;
   batches = new BatchStore();
@@ -207,7 +207,7 @@ export class State {
       queuePerPeer: 16_384,
       cache: 4096,
     });
-    this.desk = new ClientDesk({
+    this.desk = new RequestTracker({
       self,
       epoch,
       incarnation: setup.incarnation,
@@ -373,7 +373,7 @@ const FIELDS = [
 export function makeSetup(init: MechanismInit, image: DurableImage): Setup {
   const config = mergeConfig(init.config);
   const table = new WeightTable(init.members);
-  const maxBundleBytes = config.maxValueBytes + BUNDLE_OVERHEAD + OPERATION_OVERHEAD;
+  const maxBundleBytes = config.maxValueBytes + BATCH_OVERHEAD + OPERATION_OVERHEAD;
   const limits = { maxValueBytes: config.maxValueBytes, maxBundleBytes };
   const { maxBatchBytes, watermarkWindow: window } = config;
   const shape = { epoch: init.epoch, table, limits, maxBatchBytes, window };

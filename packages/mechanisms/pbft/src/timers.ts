@@ -1,5 +1,5 @@
 import type { Micros, NodeId } from '@hypersync/interface';
-import type { Bundle } from '@hypersync/consensus-kit';
+import type { SignedBatch } from '@hypersync/consensus-kit';
 import { encodeMessage } from './messages.ts';
 import { mayPropose } from './normal-case.ts';
 import type { State } from './state.ts';
@@ -50,7 +50,7 @@ function noteWaiting(s: State): void {
 }
 
 /** Resets the timers of the origins whose requests were just executed. They restart at the end of this step. */
-export function restartTimers(s: State, requests: readonly Bundle[]): void {
+export function restartTimers(s: State, requests: readonly SignedBatch[]): void {
   stopTimer(s, IN_FLIGHT);
   for (const { origin } of requests) {
     const since = s.forwardedAt.get(origin);
@@ -118,7 +118,7 @@ function forward(s: State, count: number): void {
  * Returns the earlier of a request's arrival and the start of its origin's timer. Otherwise an origin that keeps
  * sending new requests with lower numbers could prevent any of them from being forwarded.
  */
-function waitingSince(s: State, bundle: Bundle): Micros {
+function waitingSince(s: State, bundle: SignedBatch): Micros {
   return Math.min(s.primaryMonitor.arrivalOf(bundle), s.requestTimers.get(bundle.origin) ?? s.now);
 }
 

@@ -1,5 +1,11 @@
 import type { ConsensusMechanism, DurableImage, MechanismInit, NodeId } from '@hypersync/interface';
-import { bundleStatement, hashKey, makeBundle, type Bundle, type OperationKind } from '@hypersync/consensus-kit';
+import {
+  batchStatement,
+  hashKey,
+  makeSignedBatch,
+  type SignedBatch,
+  type OperationKind,
+} from '@hypersync/consensus-kit';
 import * as testkit from '@hypersync/testkit/signed-cluster';
 import { makeBatch } from '../src/batch.ts';
 import plugin from '../src/index.ts';
@@ -59,17 +65,17 @@ export class Cluster extends testkit.SignedCluster<Message> {
   }
 
   /** A request of a faulty origin. */
-  request(origin: NodeId, number: number, text: string): Bundle {
+  request(origin: NodeId, number: number, text: string): SignedBatch {
     return this.bundle(origin, number, 'append', new Uint8Array(Buffer.from(text)));
   }
 
-  bundle(origin: NodeId, number: number, kind: OperationKind, value: Uint8Array): Bundle {
+  bundle(origin: NodeId, number: number, kind: OperationKind, value: Uint8Array): SignedBatch {
     const operations = [{ kind, session: 0, sequence: 0, value }];
-    const { id } = makeBundle(origin, 9, number, operations);
-    return makeBundle(origin, 9, number, operations, this.sign(origin, bundleStatement(id)));
+    const { id } = makeSignedBatch(origin, 9, number, operations);
+    return makeSignedBatch(origin, 9, number, operations, this.sign(origin, batchStatement(id)));
   }
 
-  prePrepare(view: number, number: number, bundles: readonly Bundle[]): Message {
+  prePrepare(view: number, number: number, bundles: readonly SignedBatch[]): Message {
     const { digest } = makeBatch(bundles);
     const primary = this.ids[view % this.ids.length]!;
     const signature = this.signStatement(primary, { t: 'PRE-PREPARE', view, number, digest });

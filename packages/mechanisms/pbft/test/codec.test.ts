@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { hashKey, makeBundle, WeightTable } from '@hypersync/consensus-kit';
+import { hashKey, makeSignedBatch, WeightTable } from '@hypersync/consensus-kit';
 import { digestOfIds, makeBatch } from '../src/batch.ts';
 import { conflictRule } from '../src/evidence.ts';
 import { readCommitProof } from '../src/executing.ts';
@@ -31,7 +31,7 @@ const bundle = fc
     signature,
   })
   .map((r) =>
-    makeBundle(r.origin, 1, r.number, [{ kind: 'append', session: 1, sequence: 2, value: r.value }], r.signature),
+    makeSignedBatch(r.origin, 1, r.number, [{ kind: 'append', session: 1, sequence: 2, value: r.value }], r.signature),
   );
 const checkpoint = fc
   .record({ number: small, digest, signature })

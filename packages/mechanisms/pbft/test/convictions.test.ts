@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { decodeConvictions, encodeEvidence, makeEvidence } from '@hypersync/governance';
+import { decodeProvenFaults, encodeEvidence, makeEvidence } from '@hypersync/governance';
 import { convictedBy, endEpoch } from '@hypersync/testkit/consensus';
 import { digestOfIds } from '../src/batch.ts';
 import { conflictRule } from '../src/evidence.ts';
@@ -67,7 +67,7 @@ describe('convictions', () => {
     cluster.restart('n4');
     endEpoch(cluster, 50_000);
     cluster.until(() => cluster.host('n1').sealed !== null);
-    const out = new Set(decodeConvictions(cluster.host('n1').sealed!.state)!.map(({ member }) => member));
+    const out = new Set(decodeProvenFaults(cluster.host('n1').sealed!.state)!.map(({ member }) => member));
     const next = new Cluster(Object.fromEntries(cluster.ids.filter((id) => !out.has(id)).map((id) => [id, 1])));
     next.crash('n4');
     expect(next.decide('n1', 'y')?.kind).toBe('committed'); // three of four suffice without n5
@@ -126,7 +126,7 @@ describe('convictions', () => {
     accuse(cluster, 'n3', evidence(cluster, 'n5'));
     endEpoch(cluster, 50_000);
     const { state } = cluster.host('n1').sealed!;
-    expect(decodeConvictions(state)).toMatchObject([{ member: 'n5', offence: 'double-commit', epoch: 1 }]);
-    for (let i = 1; i < state.length; i++) expect(decodeConvictions(state.slice(0, i))).toBeNull();
+    expect(decodeProvenFaults(state)).toMatchObject([{ member: 'n5', offence: 'double-commit', epoch: 1 }]);
+    for (let i = 1; i < state.length; i++) expect(decodeProvenFaults(state.slice(0, i))).toBeNull();
   });
 });

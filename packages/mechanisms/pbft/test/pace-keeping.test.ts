@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { makeBundle } from '@hypersync/consensus-kit';
+import { makeSignedBatch } from '@hypersync/consensus-kit';
 import { mergeConfig } from '../src/config.ts';
 import { PrimaryMonitor } from '../src/primary-monitor.ts';
 import { FlowControl } from '../src/flow-control.ts';
@@ -63,7 +63,7 @@ describe('flow control', () => {
 describe('what is expected of a primary', () => {
   const config = mergeConfig({ viewChangeTimeoutMs: 1000, slowPrimaryFactor: 4 });
   const bundles = Array.from({ length: 400 }, (_, i) =>
-    makeBundle('a', 1, i + 1, [{ kind: 'read', session: 0, sequence: 0, value: new Uint8Array(0) }]),
+    makeSignedBatch('a', 1, i + 1, [{ kind: 'read', session: 0, sequence: 0, value: new Uint8Array(0) }]),
   );
 
   /** A view in which every request waits `wait`. */

@@ -4,11 +4,11 @@ import {
   ByteWriter,
   hashKey,
   hashList,
-  readBundle,
+  readSignedBatch,
   sha256,
-  writeBundle,
-  type Bundle,
-  type BundleLimits,
+  writeSignedBatch,
+  type SignedBatch,
+  type SignedBatchLimits,
   type WeightTable,
 } from '@hypersync/consensus-kit';
 import { readAttestation, writeAttestation, type Attestation } from './attestation.ts';
@@ -17,14 +17,14 @@ import { MAX_REQUESTS, readRequest, writeRequest, type Request } from './registr
 
 export interface Shape {
   readonly table: WeightTable;
-  readonly limits: BundleLimits;
+  readonly limits: SignedBatchLimits;
 }
 
 export interface Block {
   readonly slot: number;
   readonly proposer: NodeId;
   readonly parentRoot: Uint8Array;
-  readonly bundles: readonly Bundle[];
+  readonly bundles: readonly SignedBatch[];
   readonly attestations: readonly Attestation[];
   readonly evidence: readonly Evidence[];
   /** Exit and activation requests. */
@@ -109,7 +109,7 @@ export function genesisRoot(epoch: Epoch, members: readonly Member[]): Uint8Arra
 export const domainOf = (root: Uint8Array): string => `gasper/1/${hashKey(root).slice(0, 32)}`;
 
 export function writeSignedBlock(writer: ByteWriter, { block, signature }: SignedBlock, table: WeightTable): void {
-  writer.varint(block.slot).string(block.proposer).raw(block.parentRoot).list(block.bundles, writeBundle);
+  writer.varint(block.slot).string(block.proposer).raw(block.parentRoot).list(block.bundles, writeSignedBatch);
   writer.list(block.attestations, (w, attestation) => writeAttestation(w, attestation, table));
   writer.list(block.evidence, writeEvidence).list(block.requests, writeRequest).bytes(signature);
 }
@@ -122,7 +122,7 @@ export function readSignedBlock(reader: ByteReader, { table, limits }: Shape): S
   const slot = reader.varint();
   const proposer = reader.string(64);
   const parent = reader.raw(32);
-  const bundles = reader.list(MAX_BUNDLES, (r) => readBundle(r, limits));
+  const bundles = reader.list(MAX_BUNDLES, (r) => readSignedBatch(r, limits));
   const attestations = reader.list(maxAttestations(table), (r) => readAttestation(r, table));
   const evidence = reader.list(MAX_EVIDENCE, (r) => readEvidence(r)).filter((item) => item !== null);
   const requests = reader.list(MAX_REQUESTS, (r) => readRequest(r, table));

@@ -1,11 +1,11 @@
 import {
   ByteReader,
   ByteWriter,
-  readBundle,
+  readSignedBatch,
   readCompaction,
-  writeBundle,
+  writeSignedBatch,
   writeCompaction,
-  type Bundle,
+  type SignedBatch,
   type CompactionMessage,
 } from '@hypersync/consensus-kit';
 import { readAttestation, writeAttestation, type Attestation } from './attestation.ts';
@@ -14,7 +14,7 @@ import { readSignedBlock, writeSignedBlock, type Shape, type SignedBlock } from 
 
 /** A message between validators. */
 export type Message =
-  | { readonly t: 'bundles'; readonly bundles: readonly Bundle[] }
+  | { readonly t: 'bundles'; readonly bundles: readonly SignedBatch[] }
   | { readonly t: 'block'; readonly signed: SignedBlock }
   | { readonly t: 'attestations'; readonly attestations: readonly Attestation[] }
   | {
@@ -57,7 +57,7 @@ export function encodeMessage(message: Message, { table }: Pick<Shape, 'table'>)
   const writer = new ByteWriter(256).u8(MESSAGE_NAMES.indexOf(message.t));
   switch (message.t) {
     case 'bundles':
-      writer.list(message.bundles, writeBundle);
+      writer.list(message.bundles, writeSignedBatch);
       break;
     case 'block':
       writeSignedBlock(writer, message.signed, table);
@@ -104,7 +104,7 @@ export function decodeMessage(bytes: Uint8Array, shape: Shape): Message | null {
 function readBody(reader: ByteReader, t: (typeof MESSAGE_NAMES)[number], shape: Shape): Message {
   switch (t) {
     case 'bundles':
-      return { t, bundles: reader.list(MAX_BLOCKS, (r) => readBundle(r, shape.limits)) };
+      return { t, bundles: reader.list(MAX_BLOCKS, (r) => readSignedBatch(r, shape.limits)) };
     case 'block':
       return { t, signed: readSignedBlock(reader, shape) };
     case 'attestations':

@@ -1,5 +1,5 @@
 import type { NodeId } from '@hypersync/interface';
-import { bundleSigned, type Bundle, type Signed, type Verdict } from '@hypersync/consensus-kit';
+import { batchSignature, type SignedBatch, type Signed, type Verdict } from '@hypersync/consensus-kit';
 import type { Suspicion } from '@hypersync/governance';
 import { attestationSigned, proposalStatement, type Attestation } from './attestation.ts';
 import type { SignedBlock } from './block.ts';
@@ -63,7 +63,7 @@ function filterMessage(s: State, from: NodeId, message: Message): Message | null
   }
 }
 
-function isBundleWanted(s: State, bundle: Bundle): boolean {
+function isBundleWanted(s: State, bundle: SignedBatch): boolean {
   return !s.pool.has(bundle.key) && !s.ledger.isDecided(bundle);
 }
 
@@ -93,7 +93,7 @@ function isVoteTimely(s: State, { data }: Attestation): boolean {
 function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
   switch (message.t) {
     case 'bundles':
-      return message.bundles.map(bundleSigned);
+      return message.bundles.map(batchSignature);
     case 'block':
       return blockSigned(s, message.signed);
     case 'attestations':

@@ -8,8 +8,8 @@ import type {
   Status,
   Token,
 } from '@hypersync/interface';
-import type { Bundle } from '@hypersync/consensus-kit';
-import { tellSealed } from '@hypersync/governance';
+import type { SignedBatch } from '@hypersync/consensus-kit';
+import { emitSealed } from '@hypersync/governance';
 import { compact, installDownload, snapshotSigned } from './compacting.ts';
 import { DESCRIPTOR } from './descriptor.ts';
 import { countOwn, dutySigned, tick } from './duties.ts';
@@ -49,7 +49,7 @@ export class Validator implements ConsensusMechanism<'total-order'> {
     tick(s);
     fetchWanted(s);
     if (s.now >= s.heartbeatAt) sendStatus(s);
-    tellSealed(s);
+    emitSealed(s);
     for (const report of s.guard.takeReports()) s.fx.evidence(report);
     s.desk.flush(s.fx, s.authenticator);
     return s.fx.take();
@@ -94,7 +94,7 @@ export class Validator implements ConsensusMechanism<'total-order'> {
   }
 
   /** Broadcasts a bundle of local clients' operations, because any validator may be the next proposer. */
-  #broadcastBundle(bundle: Bundle): void {
+  #broadcastBundle(bundle: SignedBatch): void {
     const s = this.#s;
     if (!s.pool.add(bundle, s.ledger)) return;
     s.fx.send('all', encodeMessage({ t: 'bundles', bundles: [bundle] }, s.setup.shape), {

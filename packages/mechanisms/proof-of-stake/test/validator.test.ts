@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { flawsOf, proofIn } from '@hypersync/testkit/certificates';
 import { isDecided } from '../src/decision.ts';
-import { bundleStatement, hashKey, makeBundle } from '@hypersync/consensus-kit';
+import { batchStatement, hashKey, makeSignedBatch } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import {
   attestationStatement,
@@ -415,8 +415,8 @@ describe('Byzantine peers', () => {
     const tip = cluster.blocks('n1').at(-1)!;
     const head = { root: tip.root };
     const operations = [{ kind: 'append' as const, session: 0, sequence: 0, value: new Uint8Array([7]) }];
-    const bare = makeBundle('n2', 9, 1, operations);
-    const forgedBundle = makeBundle('n2', 9, 1, operations, cluster.sign(liar, bundleStatement(bare.id)));
+    const bare = makeSignedBatch('n2', 9, 1, operations);
+    const forgedBundle = makeSignedBatch('n2', 9, 1, operations, cluster.sign(liar, batchStatement(bare.id)));
     const offer = (slot: number, proposer: NodeId, bundles: (typeof bare)[], signer = proposer): void => {
       const block = makeBlock(
         { slot, proposer, parentRoot: head.root, bundles, attestations: [], evidence: [], requests: [] },
@@ -458,8 +458,8 @@ describe('Byzantine peers', () => {
     const parentRoot = new Uint8Array(Buffer.from(cluster.detail('n1', 'headRoot') as string, 'hex'));
     const offer = (n: number): SignedBlock => {
       const operations = [{ kind: 'append' as const, session: 0, sequence: 0, value: new Uint8Array([n]) }];
-      const bare = makeBundle(liar, 9, n, operations);
-      const bundle = makeBundle(liar, 9, n, operations, cluster.sign(liar, bundleStatement(bare.id)));
+      const bare = makeSignedBatch(liar, 9, n, operations);
+      const bundle = makeSignedBatch(liar, 9, n, operations, cluster.sign(liar, batchStatement(bare.id)));
       const body = {
         slot,
         proposer: liar,

@@ -1,5 +1,5 @@
 import type { Input, Micros, NodeId, Position, RejectReason, Ticket, Token } from '@hypersync/interface';
-import { keyRefusal, type Made } from '@hypersync/consensus-kit';
+import { validateKey, type Authored } from '@hypersync/consensus-kit';
 import type { Message } from './messages.ts';
 import {
   adopt,
@@ -89,7 +89,7 @@ function begin(node: QuorumNode, request: OperationRequest): void {
 
 function refusalOf(node: QuorumNode, { key }: OperationRequest): RejectReason | null {
   if (node.frozen !== null) return 'sealed';
-  return keyRefusal(key) ?? (node.operations.size >= node.settings.maxPending ? 'overloaded' : null);
+  return validateKey(key) ?? (node.operations.size >= node.settings.maxPending ? 'overloaded' : null);
 }
 
 /** Sends the request of the current phase to all members that have not answered it. */
@@ -164,7 +164,7 @@ function chooseWrite(node: QuorumNode, operation: Operation): void {
 }
 
 /** Starts the store phase of the signed writes that are still open. */
-function storeSigned(node: QuorumNode, made: readonly Made<OwnWrite>[]): readonly Operation[] {
+function storeSigned(node: QuorumNode, made: readonly Authored<OwnWrite>[]): readonly Operation[] {
   return made.flatMap(({ item, signature }) => {
     const operation = node.operations.get(item.id);
     if (operation === undefined) return [];

@@ -1,4 +1,10 @@
-import { type Estate, heritageOf, readEntries, stateOf, writeEntries } from '@hypersync/consensus-kit';
+import {
+  type StateFormat,
+  stateTransferHooks,
+  readEntries,
+  encodeFinalState,
+  writeEntries,
+} from '@hypersync/consensus-kit';
 import type { KeyedValues } from '@hypersync/interface';
 import { readSettings } from './config.ts';
 import { bytesOf } from './node.ts';
@@ -8,7 +14,7 @@ import { TRANSFERRED_PREFIX, type Register } from './register.ts';
  * The state transferred between epochs: the value of each register. Tags restart in the next epoch, so every write
  * supersedes a transferred value. All members have these values, so a Byzantine replica cannot misreport them.
  */
-const stateFormat: Estate<readonly KeyedValues[]> = {
+const stateFormat: StateFormat<readonly KeyedValues[]> = {
   label: 'quorum 1',
   write: writeEntries,
   read(reader) {
@@ -26,12 +32,12 @@ const stateFormat: Estate<readonly KeyedValues[]> = {
   image: (held) => new Map(held.map(({ key, values }) => [TRANSFERRED_PREFIX + key, values[0]!])),
 };
 
-export const heritage = heritageOf(stateFormat);
+export const heritage = stateTransferHooks(stateFormat);
 
 /** Encodes the final state of the epoch. */
 export function encodeSealedState(registers: ReadonlyMap<string, Register>): Uint8Array {
   const entries = [...registers].map(([key, { value }]) => ({ key, values: [value] }));
-  return stateOf(
+  return encodeFinalState(
     stateFormat,
     entries.sort((a, b) => (a.key < b.key ? -1 : 1)),
   );

@@ -4,11 +4,11 @@ import {
   ByteWriter,
   hashKey,
   hashList,
-  readBundle,
+  readSignedBatch,
   sha256,
-  writeBundle,
-  type Bundle,
-  type BundleLimits,
+  writeSignedBatch,
+  type SignedBatch,
+  type SignedBatchLimits,
 } from '@hypersync/consensus-kit';
 
 /**
@@ -19,7 +19,7 @@ export interface Block {
   readonly height: number;
   readonly parentHeight: number;
   readonly parentHash: Uint8Array;
-  readonly bundles: readonly Bundle[];
+  readonly bundles: readonly SignedBatch[];
   /** The bytes that `hash` covers. They commit to the bundles by ID. */
   readonly header: Uint8Array;
   readonly hash: Uint8Array;
@@ -38,7 +38,11 @@ const PAYLOAD_TAG = 0x50;
 /** Maximum number of bundles in a block. Each holds up to `MAX_OPERATIONS` operations. */
 export const MAX_BUNDLES = 1024;
 
-export function makeBlock(height: number, parent: Pick<Tip, 'height' | 'hash'>, bundles: readonly Bundle[]): Block {
+export function makeBlock(
+  height: number,
+  parent: Pick<Tip, 'height' | 'hash'>,
+  bundles: readonly SignedBatch[],
+): Block {
   const payload = hashList(
     PAYLOAD_TAG,
     bundles.map(({ id }) => id),
@@ -88,15 +92,15 @@ export function tipOf(block: Block): Tip {
 }
 
 export function writeBlock(writer: ByteWriter, block: Block): void {
-  writer.varint(block.height).varint(block.parentHeight).raw(block.parentHash).list(block.bundles, writeBundle);
+  writer.varint(block.height).varint(block.parentHeight).raw(block.parentHash).list(block.bundles, writeSignedBatch);
 }
 
 /** Reads a block within `limits`. Its hash is recomputed instead of being read from the wire. */
-export function readBlock(reader: ByteReader, limits: BundleLimits): Block {
+export function readBlock(reader: ByteReader, limits: SignedBatchLimits): Block {
   const height = reader.varint();
   const parentHeight = reader.varint();
   const hash = reader.raw(32);
-  const bundles = reader.list(MAX_BUNDLES, (r) => readBundle(r, limits));
+  const bundles = reader.list(MAX_BUNDLES, (r) => readSignedBatch(r, limits));
   if (parentHeight >= height) reader.fail();
   return makeBlock(height, { height: parentHeight, hash: reader.ok ? hash : new Uint8Array(32) }, bundles);
 }

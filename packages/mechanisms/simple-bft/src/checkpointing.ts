@@ -9,7 +9,7 @@ import {
   type Signed,
   type Snapshot,
 } from '@hypersync/consensus-kit';
-import { askOpen } from '@hypersync/governance';
+import { verifyPendingEvidence } from '@hypersync/governance';
 import { tipOf, type Tip } from './block.ts';
 import { makeGuard } from './evidence.ts';
 import { finalizeChain } from './finalizing.ts';
@@ -112,7 +112,7 @@ export function installDownload(s: State): void {
   s.votes.forgetUpTo(snapshot.place);
   s.pool.prune(s.ledger);
   s.desk.installed(s.fx, s.ledger);
-  askOpen(s);
+  verifyPendingEvidence(s);
   finalizeChain(s);
 }
 
@@ -137,5 +137,5 @@ export function restoreStable(s: State, encoded: Uint8Array): void {
   s.compaction.settle(restored.stable);
   s.savepoints.rebase({ ledger: restored.snapshot.ledger.clone(), ...meta });
   adopt(s, restored.snapshot);
-  askOpen(s);
+  verifyPendingEvidence(s);
 }

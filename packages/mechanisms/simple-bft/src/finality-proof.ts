@@ -3,7 +3,7 @@ import {
   ByteWriter,
   hashKey,
   sha256,
-  type Bundle,
+  type SignedBatch,
   type Signed,
   type WeightTable,
 } from '@hypersync/consensus-kit';
@@ -27,7 +27,7 @@ const MAX_HEADER = 128;
 /** Encodes the proof for the first block of `path`. `finalization` must certify the last block. */
 export function encodeFinalityProof(path: readonly Block[], finalization: Certificate, table: WeightTable): Uint8Array {
   const writer = new ByteWriter(512);
-  writer.list(path[0]?.bundles ?? [], (w, bundle: Bundle) => void w.raw(bundle.id));
+  writer.list(path[0]?.bundles ?? [], (w, bundle: SignedBatch) => void w.raw(bundle.id));
   writer.list(path, (w, block) => void w.bytes(block.header));
   writeCertificate(writer, finalization, table);
   return writer.finish();

@@ -1,12 +1,12 @@
 import {
   ByteReader,
   ByteWriter,
-  readBundle,
+  readSignedBatch,
   readCompaction,
-  writeBundle,
+  writeSignedBatch,
   writeCompaction,
-  type Bundle,
-  type BundleLimits,
+  type SignedBatch,
+  type SignedBatchLimits,
   type CompactionMessage,
   type WeightTable,
 } from '@hypersync/consensus-kit';
@@ -23,7 +23,7 @@ import {
 
 /** A Simplex message. All but status messages and fetch requests carry their own signatures. */
 export type Message =
-  | { readonly t: 'bundles'; readonly bundles: readonly Bundle[] }
+  | { readonly t: 'bundles'; readonly bundles: readonly SignedBatch[] }
   | {
       readonly t: 'proposal';
       readonly block: Block;
@@ -42,7 +42,7 @@ export type Message =
 
 export interface Shape {
   readonly table: WeightTable;
-  readonly limits: BundleLimits;
+  readonly limits: SignedBatchLimits;
 }
 
 /** Maximum number of certificates in a message. */
@@ -66,7 +66,7 @@ export function encodeMessage(message: Message, table: WeightTable): Uint8Array 
   const certificates = (list: readonly Certificate[]) => writer.list(list, (w, c) => writeCertificate(w, c, table));
   switch (message.t) {
     case 'bundles':
-      writer.list(message.bundles, writeBundle);
+      writer.list(message.bundles, writeSignedBatch);
       break;
     case 'proposal':
       writeBlock(writer, message.block);
@@ -110,7 +110,7 @@ function readBody(reader: ByteReader, t: (typeof MESSAGE_NAMES)[number], { table
   const certificates = (): Certificate[] => reader.list(MAX_CERTIFICATES, (r) => readCertificate(r, table));
   switch (t) {
     case 'bundles':
-      return { t, bundles: reader.list(MAX_BLOCKS, (r) => readBundle(r, limits)) };
+      return { t, bundles: reader.list(MAX_BLOCKS, (r) => readSignedBatch(r, limits)) };
     case 'proposal':
       return {
         t,

@@ -1,5 +1,5 @@
 import type { NodeId } from '@hypersync/interface';
-import { bundleSigned, type Bundle, type Signed, type Verdict } from '@hypersync/consensus-kit';
+import { batchSignature, type SignedBatch, type Signed, type Verdict } from '@hypersync/consensus-kit';
 import type { Suspicion } from '@hypersync/governance';
 import { onBlocks, onFetch, onStatus } from './catch-up.ts';
 import { onCompaction } from './checkpointing.ts';
@@ -57,7 +57,7 @@ function filterMessage(s: State, from: NodeId, message: Message): Message | null
   }
 }
 
-function isBundleWanted(s: State, bundle: Bundle): boolean {
+function isBundleWanted(s: State, bundle: SignedBatch): boolean {
   return !s.pool.has(bundle.key) && !s.ledger.isDecided(bundle);
 }
 
@@ -68,7 +68,7 @@ function unknown(s: State, certificates: readonly Certificate[]): Certificate[] 
 function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
   switch (message.t) {
     case 'bundles':
-      return message.bundles.map(bundleSigned);
+      return message.bundles.map(batchSignature);
     case 'proposal': {
       const { block, signature, certificates } = message;
       const leader = s.leaderOf(block.height);

@@ -8,8 +8,8 @@ import type {
   Status,
   Token,
 } from '@hypersync/interface';
-import type { Bundle } from '@hypersync/consensus-kit';
-import { report, tellSealed } from '@hypersync/governance';
+import type { SignedBatch } from '@hypersync/consensus-kit';
+import { reportMisbehaviour, emitSealed } from '@hypersync/governance';
 import { fetchMissing } from './catch-up.ts';
 import { compact, installDownload, snapshotSigned } from './checkpointing.ts';
 import { DESCRIPTOR } from './descriptor.ts';
@@ -42,12 +42,12 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     if (!s.started) restore(s);
     installDownload(s);
     for (const input of s.guard.inTurn(s.now, inputs, () => s.malformed++)) this.#take(input);
-    report(s, !s.broken);
+    reportMisbehaviour(s, !s.broken);
     s.desk.expire(s.fx, s.now);
     runTimers(s);
     fetchMissing(s);
     if (s.now >= s.heartbeatAt) sendStatus(s);
-    tellSealed(s);
+    emitSealed(s);
     s.desk.flush(s.fx, s.authenticator);
     return s.fx.take();
   }
@@ -91,7 +91,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
   }
 
   /** Broadcasts a bundle of local clients' operations, because any member may be the next leader. */
-  #broadcastBundle(bundle: Bundle): void {
+  #broadcastBundle(bundle: SignedBatch): void {
     const s = this.#s;
     if (!s.pool.add(bundle, s.ledger)) return;
     s.fx.send('all', encodeMessage({ t: 'bundles', bundles: [bundle] }, s.setup.table), {

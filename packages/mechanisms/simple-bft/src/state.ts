@@ -1,9 +1,9 @@
 import type { DurableImage, Epoch, MechanismInit, Micros, NodeId, Token } from '@hypersync/interface';
 import {
   Authenticator,
-  BUNDLE_OVERHEAD,
-  BundlePool,
-  ClientDesk,
+  BATCH_OVERHEAD,
+  SignedBatchPool,
+  RequestTracker,
   Compaction,
   EffectsBuilder,
   Inbox,
@@ -15,7 +15,7 @@ import {
   WeightTable,
   type LedgerOptions,
 } from '@hypersync/consensus-kit';
-import type { ByzantineGuard, OpenInquiry } from '@hypersync/governance';
+import type { ByzantineGuard, PendingEvidenceCheck } from '@hypersync/governance';
 import { Ballots } from './ballots.ts';
 import { domainOf, genesisTip, type Block, type Tip } from './block.ts';
 import { Chain } from './chain.ts';
@@ -71,9 +71,9 @@ export class State {
   now: Micros;
   fx = new EffectsBuilder<'total-order'>();
   authenticator: Authenticator<'total-order'>;
-  inbox = new Inbox<Message | OpenInquiry>(MAX_PEER_BYTES);
-  desk: ClientDesk;
-  pool = new BundlePool();
+  inbox = new Inbox<Message | PendingEvidenceCheck>(MAX_PEER_BYTES);
+  desk: RequestTracker;
+  pool = new SignedBatchPool();
   ledger: Ledger;
   chain: Chain;
   ballots = new Ballots();
@@ -133,7 +133,7 @@ export class State {
       queuePerPeer: 4096,
       cache: 4096,
     });
-    this.desk = new ClientDesk({
+    this.desk = new RequestTracker({
       self,
       epoch,
       incarnation: setup.incarnation,
@@ -227,7 +227,7 @@ export class State {
 export function makeSetup(init: MechanismInit, image: DurableImage): Setup {
   const config = mergeConfig(init.config);
   const table = new WeightTable(init.members);
-  const maxBundleBytes = config.maxValueBytes + BUNDLE_OVERHEAD + OPERATION_OVERHEAD;
+  const maxBundleBytes = config.maxValueBytes + BATCH_OVERHEAD + OPERATION_OVERHEAD;
   const shape = { table, limits: { maxValueBytes: config.maxValueBytes, maxBundleBytes } };
   const journal = new Journal(shape);
   return {

@@ -1,4 +1,4 @@
-import { bundleStatement, makeBundle, type Operation } from '@hypersync/consensus-kit';
+import { batchStatement, makeSignedBatch, type Operation } from '@hypersync/consensus-kit';
 import { encodeEvidence, makeEvidence } from '@hypersync/governance';
 import { convictedBy, endEpoch } from '@hypersync/testkit/consensus';
 import type { NodeId } from '@hypersync/interface';
@@ -29,8 +29,8 @@ function accusation(cluster: Cluster, culprit: NodeId, signer = culprit, fills =
 
 /** A faulty member has these operations decided. */
 function submit(cluster: Cluster, origin: NodeId, number: number, operations: readonly Operation[]): void {
-  const bundle = makeBundle(origin, 9, number, operations);
-  const signature = sign(cluster, origin, bundleStatement(bundle.id));
+  const bundle = makeSignedBatch(origin, 9, number, operations);
+  const signature = sign(cluster, origin, batchStatement(bundle.id));
   for (const id of cluster.ids)
     if (id !== origin) cluster.inject(origin, id, { t: 'bundles', bundles: [{ ...bundle, signature }] });
   cluster.settle();

@@ -1,4 +1,4 @@
-import { bundleStatement, ByteWriter, makeBundle } from '@hypersync/consensus-kit';
+import { batchStatement, ByteWriter, makeSignedBatch } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import type { Block } from '../src/block.ts';
 import type { Message } from '../src/messages.ts';
@@ -33,8 +33,8 @@ export function proposal(cluster: Cluster, block: Block, certificates: Certifica
 
 export function foreignBundle(cluster: Cluster, origin: NodeId, number: number, text: string, forged = false) {
   const operations = [{ kind: 'append' as const, session: 0, sequence: 0, value: new Uint8Array(Buffer.from(text)) }];
-  const bundle = makeBundle(origin, 9, number, operations);
-  const signature = sign(cluster, forged ? 'somebody else' : origin, bundleStatement(bundle.id));
+  const bundle = makeSignedBatch(origin, 9, number, operations);
+  const signature = sign(cluster, forged ? 'somebody else' : origin, batchStatement(bundle.id));
   return { ...bundle, signature, size: bundle.size + signature.length };
 }
 

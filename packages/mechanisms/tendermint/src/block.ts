@@ -4,11 +4,11 @@ import {
   ByteWriter,
   hashKey,
   hashList,
-  readBundle,
+  readSignedBatch,
   sha256,
-  writeBundle,
-  type Bundle,
-  type BundleLimits,
+  writeSignedBatch,
+  type SignedBatch,
+  type SignedBatchLimits,
 } from '@hypersync/consensus-kit';
 
 /** A block header. The block's ID is its hash. */
@@ -42,7 +42,7 @@ export interface Outline {
 
 /** The value decided at a height. */
 export interface Block extends Outline {
-  readonly bundles: readonly Bundle[];
+  readonly bundles: readonly SignedBatch[];
   /** Encoded size in bytes. */
   readonly size: number;
 }
@@ -71,12 +71,12 @@ export function makeOutline(
   return { header, id, key: hashKey(id), bundleIds, evidence };
 }
 
-export function makeBlock(base: HeaderBase, bundles: readonly Bundle[], evidence: readonly Uint8Array[]): Block {
+export function makeBlock(base: HeaderBase, bundles: readonly SignedBatch[], evidence: readonly Uint8Array[]): Block {
   const ids = bundles.map(({ id }) => id);
   return withBundles(makeOutline(base, ids, evidence), bundles);
 }
 
-function withBundles(outline: Outline, bundles: readonly Bundle[]): Block {
+function withBundles(outline: Outline, bundles: readonly SignedBatch[]): Block {
   const size =
     bundles.reduce((sum, bundle) => sum + bundle.size, MAX_HEADER) +
     outline.evidence.reduce((sum, proof) => sum + proof.length + 4, 8);
@@ -84,9 +84,9 @@ function withBundles(outline: Outline, bundles: readonly Bundle[]): Block {
 }
 
 /** Builds the full block from an outline, or returns null if a bundle is missing. */
-export function fillIn(outline: Outline, find: (key: string) => Bundle | undefined): Block | null {
+export function fillIn(outline: Outline, find: (key: string) => SignedBatch | undefined): Block | null {
   const bundles = outline.bundleIds.map((id) => find(hashKey(id)));
-  return bundles.includes(undefined) ? null : withBundles(outline, bundles as Bundle[]);
+  return bundles.includes(undefined) ? null : withBundles(outline, bundles as SignedBatch[]);
 }
 
 export function payloadHash(bundleIds: readonly Uint8Array[]): Uint8Array {
@@ -121,7 +121,7 @@ export function decodeHeader(bytes: Uint8Array): Header | null {
 
 export function writeBlock(writer: ByteWriter, block: Block): void {
   writeHeaderBase(writer, block.header);
-  writer.list(block.bundles, writeBundle).list(block.evidence, (w, proof) => void w.bytes(proof));
+  writer.list(block.bundles, writeSignedBatch).list(block.evidence, (w, proof) => void w.bytes(proof));
 }
 
 export function writeOutline(writer: ByteWriter, { header, bundleIds, evidence }: Outline): void {
@@ -138,9 +138,9 @@ export function readOutline(reader: ByteReader): Outline {
 }
 
 /** Reads a block within `limits`. Its hashes are recomputed instead of being read from the wire. */
-export function readBlock(reader: ByteReader, limits: BundleLimits): Block {
+export function readBlock(reader: ByteReader, limits: SignedBatchLimits): Block {
   const base = readHeaderBase(reader);
-  const bundles = reader.list(MAX_BUNDLES, (r) => readBundle(r, limits));
+  const bundles = reader.list(MAX_BUNDLES, (r) => readSignedBatch(r, limits));
   const evidence = reader.list(MAX_EVIDENCE, (r) => r.bytes(MAX_EVIDENCE_BYTES));
   return reader.ok ? makeBlock(base, bundles, evidence) : NOTHING;
 }

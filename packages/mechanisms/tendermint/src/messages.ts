@@ -2,12 +2,12 @@ import type { NodeId } from '@hypersync/interface';
 import {
   ByteReader,
   ByteWriter,
-  readBundle,
+  readSignedBatch,
   readCompaction,
-  writeBundle,
+  writeSignedBatch,
   writeCompaction,
-  type Bundle,
-  type BundleLimits,
+  type SignedBatch,
+  type SignedBatchLimits,
   type CompactionMessage,
   type WeightTable,
 } from '@hypersync/consensus-kit';
@@ -46,7 +46,7 @@ export interface Decided {
 
 /** A Tendermint message. All but `status` and `fetch` carry their own signatures. */
 export type Message =
-  | { readonly t: 'bundles'; readonly bundles: readonly Bundle[] }
+  | { readonly t: 'bundles'; readonly bundles: readonly SignedBatch[] }
   | {
       readonly t: 'proposal';
       readonly round: number;
@@ -80,7 +80,7 @@ export type Message =
 
 export interface Shape {
   readonly table: WeightTable;
-  readonly limits: BundleLimits;
+  readonly limits: SignedBatchLimits;
 }
 
 const MAX_BUNDLES = 1024;
@@ -106,7 +106,7 @@ export function encodeMessage(message: Message, table: WeightTable): Uint8Array 
   const writer = new ByteWriter(256).u8(MESSAGE_NAMES.indexOf(message.t));
   switch (message.t) {
     case 'bundles':
-      writer.list(message.bundles, writeBundle);
+      writer.list(message.bundles, writeSignedBatch);
       break;
     case 'proposal':
       writer.varint(message.round).varint(message.polRound + 1);
@@ -163,7 +163,7 @@ export function decodeMessage(bytes: Uint8Array, shape: Shape): Message | null {
 function readBody(reader: ByteReader, t: (typeof MESSAGE_NAMES)[number], { table, limits }: Shape): Message {
   switch (t) {
     case 'bundles':
-      return { t, bundles: reader.list(MAX_BUNDLES, (r) => readBundle(r, limits)) };
+      return { t, bundles: reader.list(MAX_BUNDLES, (r) => readSignedBatch(r, limits)) };
     case 'proposal':
       return readProposal(reader, table);
     case 'votes':

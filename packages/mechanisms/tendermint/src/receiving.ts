@@ -1,5 +1,5 @@
 import type { NodeId } from '@hypersync/interface';
-import { bundleSigned, type Signed, type Verdict } from '@hypersync/consensus-kit';
+import { batchSignature, type Signed, type Verdict } from '@hypersync/consensus-kit';
 import type { Suspicion } from '@hypersync/governance';
 import { isWanted, recordProof } from './evidence-pool.ts';
 import type { Block } from './block.ts';
@@ -127,7 +127,7 @@ function isReferenced(s: State, block: Block): boolean {
 function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
   switch (message.t) {
     case 'bundles':
-      return message.bundles.map(bundleSigned);
+      return message.bundles.map(batchSignature);
     case 'proposal': {
       const { outline, round, polRound, signature, pol } = message;
       const head = { height: outline.header.height, round, polRound, id: outline.id };

@@ -9,8 +9,8 @@ import type {
   Status,
   Token,
 } from '@hypersync/interface';
-import { hashKey, type Bundle } from '@hypersync/consensus-kit';
-import { tellSealed, type AuditEntry } from '@hypersync/governance';
+import { hashKey, type SignedBatch } from '@hypersync/consensus-kit';
+import { emitSealed, type AuditEntry } from '@hypersync/governance';
 import { countOwnVotes, voteSigned } from './voting.ts';
 import { fetchMissing } from './catch-up.ts';
 import { compact, installDownload, snapshotSigned } from './checkpointing.ts';
@@ -59,7 +59,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     this.#decideOn();
     fetchMissing(s);
     if (s.now >= s.heartbeatAt) sendStatus(s);
-    tellSealed(s);
+    emitSealed(s);
     s.guard.tick(s.now);
     for (const suspicion of s.guard.takeReports()) s.fx.evidence(suspicion);
     s.desk.flush(s.fx, s.authenticator);
@@ -119,7 +119,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
   }
 
   /** Broadcasts a bundle of local clients' operations, because any validator may be the next proposer. */
-  #broadcastBundle(bundle: Bundle): void {
+  #broadcastBundle(bundle: SignedBatch): void {
     const s = this.#s;
     if (!s.pool.add(bundle, s.ledger)) return;
     s.fx.send('all', encodeMessage({ t: 'bundles', bundles: [bundle] }, s.setup.table), {

@@ -1,9 +1,9 @@
 import type { DurableImage, Epoch, MechanismInit, Micros, NodeId, Token } from '@hypersync/interface';
 import {
   Authenticator,
-  BUNDLE_OVERHEAD,
-  BundlePool,
-  ClientDesk,
+  BATCH_OVERHEAD,
+  SignedBatchPool,
+  RequestTracker,
   Compaction,
   EffectsBuilder,
   Inbox,
@@ -73,8 +73,8 @@ export class State {
   authenticator: Authenticator<'total-order'>;
   inbox = new Inbox<Message>(MAX_PEER_BYTES);
   early: FutureMessages;
-  desk: ClientDesk;
-  pool = new BundlePool();
+  desk: RequestTracker;
+  pool = new SignedBatchPool();
   ledger: Ledger;
   chain: ChainState;
   log: DecidedLog;
@@ -162,7 +162,7 @@ export class State {
       queuePerPeer: 4096,
       cache: 4096,
     });
-    this.desk = new ClientDesk({
+    this.desk = new RequestTracker({
       self,
       epoch,
       incarnation: setup.incarnation,
@@ -263,7 +263,7 @@ export class State {
 export function makeSetup(init: MechanismInit, image: DurableImage): Setup {
   const config = mergeConfig(init.config);
   const table = new WeightTable(init.members);
-  const maxBundleBytes = config.maxValueBytes + BUNDLE_OVERHEAD + OPERATION_OVERHEAD;
+  const maxBundleBytes = config.maxValueBytes + BATCH_OVERHEAD + OPERATION_OVERHEAD;
   const shape = { table, limits: { maxValueBytes: config.maxValueBytes, maxBundleBytes } };
   const journal = new Journal(shape);
   return {

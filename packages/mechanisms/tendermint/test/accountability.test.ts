@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { decodeConvictions } from '@hypersync/governance';
+import { decodeProvenFaults } from '@hypersync/governance';
 import { encodeHeader, makeBlock, type Block } from '../src/block.ts';
 import { contradiction, lunatic, offenceOf, phantom, readEvidence } from '../src/evidence.ts';
 import { encodeMembers, ValidatorSet } from '../src/validators.ts';
@@ -172,7 +172,7 @@ describe('conviction', () => {
     cluster.pass(300);
     for (const node of survivors) {
       const { state } = cluster.host(node).sealed!;
-      expect(decodeConvictions(state)).toMatchObject([{ member: 'n5', offence: 'double-vote', epoch: EPOCH }]);
+      expect(decodeProvenFaults(state)).toMatchObject([{ member: 'n5', offence: 'double-vote', epoch: EPOCH }]);
       expect(state).toEqual(cluster.host('n1').sealed!.state);
     }
     const [line] = cluster

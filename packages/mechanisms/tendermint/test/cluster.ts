@@ -1,4 +1,4 @@
-import { bundleStatement, makeBundle, type Bundle } from '@hypersync/consensus-kit';
+import { batchStatement, makeSignedBatch, type SignedBatch } from '@hypersync/consensus-kit';
 import type { DurableImage, Input, MechanismInit, NodeId } from '@hypersync/interface';
 import * as testkit from '@hypersync/testkit/signed-cluster';
 import { domainOf, makeBlock, type Block, type Outline } from '../src/block.ts';
@@ -124,10 +124,10 @@ export class Cluster extends testkit.SignedCluster<Message, Replica> {
     return { t: 'proposal', round, polRound, outline, signature: this.sign(proposer, proposalStatement(head)), pol };
   }
 
-  bundle(origin: NodeId, text: string, number = 1): Bundle {
+  bundle(origin: NodeId, text: string, number = 1): SignedBatch {
     const operations = [{ kind: 'append' as const, session: 0, sequence: 0, value: new Uint8Array(Buffer.from(text)) }];
-    const { id } = makeBundle(origin, 9, number, operations);
-    return makeBundle(origin, 9, number, operations, this.sign(origin, bundleStatement(id)));
+    const { id } = makeSignedBatch(origin, 9, number, operations);
+    return makeSignedBatch(origin, 9, number, operations, this.sign(origin, batchStatement(id)));
   }
 
   /** A valid block on top of `chain`. */

@@ -1,4 +1,4 @@
-import { fromRecord, keyRefusal, type Vector } from '@hypersync/consensus-kit';
+import { fromRecord, validateKey, type Vector } from '@hypersync/consensus-kit';
 import type { CausalOp, NodeId, RejectReason, VersionVector } from '@hypersync/interface';
 import { VALUE_BYTES } from './event.ts';
 
@@ -11,7 +11,7 @@ export function rejectionOf(
 ): RejectReason | null {
   if (op.kind !== 'put') return 'unsupported';
   if (frozen) return 'sealed';
-  const badKey = keyRefusal(op.key);
+  const badKey = validateKey(op.key);
   if (badKey !== null) return badKey;
   if (op.value.length > VALUE_BYTES) return 'too-large';
   if (after !== undefined && fromRecord(members, after) === null) return 'invalid';

@@ -1,9 +1,9 @@
 import {
-  type Estate,
+  type StateFormat,
   type FinalState,
-  heritageOf,
+  stateTransferHooks,
   readEntries,
-  stateOf,
+  encodeFinalState,
   toRecord,
   type Vector,
   writeEntries,
@@ -17,7 +17,7 @@ import { CLOCK, encodeClock, encodeMeta, META, siblingsKey } from './image.ts';
  * The state transferred between epochs: the siblings of each key. Vectors restart from zero in the next epoch.
  * Transferred siblings get counter 0, so every new put replaces them.
  */
-const stateFormat: Estate<readonly KeyedValues[]> = {
+const stateFormat: StateFormat<readonly KeyedValues[]> = {
   label: 'vector-clock 1',
   write: writeEntries,
   read: readEntries,
@@ -43,7 +43,7 @@ const stateFormat: Estate<readonly KeyedValues[]> = {
   },
 };
 
-export const heritage = heritageOf(stateFormat);
+export const heritage = stateTransferHooks(stateFormat);
 
 /** Returns the final position and state of the epoch. All members produce the same bytes. */
 export function finalState(
@@ -55,5 +55,5 @@ export function finalState(
   const dot = { node: members[0]!, counter: cut[0]! };
   const position = { class: 'causal', epoch, dot, context: toRecord(members, cut) } as const;
   const held = store.entries().map(([key, siblings]) => ({ key, values: siblings.map(({ value }) => value) }));
-  return { position, state: stateOf(stateFormat, held) };
+  return { position, state: encodeFinalState(stateFormat, held) };
 }

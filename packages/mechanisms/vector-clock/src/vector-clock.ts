@@ -1,4 +1,4 @@
-import { AntiEntropyTimer, Authorship, EpochEnd, FrontierCut, type Made } from '@hypersync/consensus-kit';
+import { AntiEntropyTimer, Authorship, EpochEnd, FrontierCut, type Authored } from '@hypersync/consensus-kit';
 import { Prng, SessionTable, StableOutput, StateWriter } from '@hypersync/consensus-kit';
 import { covers, equalVectors, fromRecord, joinVectors, raised } from '@hypersync/consensus-kit';
 import { type Vector, zeroVector } from '@hypersync/consensus-kit';
@@ -201,7 +201,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
   }
 
   /** Queues local events that are ready to send. Stores each signature, so that the event can be resent later. */
-  #spread(made: readonly Made<CausalEvent>[]): void {
+  #spread(made: readonly Authored<CausalEvent>[]): void {
     for (const { item, signature } of made) {
       const event = { ...item, signature };
       if (signature.length > 0 && this.#broadcast.sign(event)) this.#disk.event(event);

@@ -1,4 +1,4 @@
-import { BorderWriter } from '@hypersync/interface';
+import { AbiWriter } from '@hypersync/interface';
 import { FrameWriter, FRAME_PAYLOAD, type FrameStream } from '../grpc/frame-writer.ts';
 
 /** Concatenates encoded messages into frames and writes them to a stream. */
@@ -6,7 +6,7 @@ export class BatchWriter {
   readonly #writer: FrameWriter;
   /** Completed frames. `#last` is the frame being filled. */
   #full: Buffer[] = [];
-  readonly #last = new BorderWriter(FRAME_PAYLOAD, 1024);
+  readonly #last = new AbiWriter(FRAME_PAYLOAD, 1024);
   #waiters: (() => void)[] = [];
   /** Queued bytes. */
   size = 0;

@@ -3,11 +3,11 @@
  * for each message, which costs more than deciding it. Decoding still uses the library. A test compares the output with
  * the generated code. Each result is a view that is valid only until the next call.
  */
-import { BorderWriter } from '@hypersync/interface';
+import { AbiWriter } from '@hypersync/interface';
 import type { CommittedAnswer, ProposeRequest, ReadRequest, ValuesAnswer } from './messages.ts';
 
 /** This writer's varints and length-prefixed bytes and strings match the protobuf wire format. */
-const newWriter = (): BorderWriter => new BorderWriter(Number.MAX_SAFE_INTEGER);
+const newWriter = (): AbiWriter => new AbiWriter(Number.MAX_SAFE_INTEGER);
 const [fields, item] = [newWriter(), newWriter()];
 
 const [VARINT, DELIMITED] = [0, 2];
@@ -70,18 +70,18 @@ function listOfOne(id: number, field: number): Uint8Array {
   return fields.written();
 }
 
-function count(writer: BorderWriter, field: number, value: number): void {
+function count(writer: AbiWriter, field: number, value: number): void {
   if (value === 0) return;
   writer.byte((field << 3) | VARINT);
   writer.uint(value);
 }
 
-function text(writer: BorderWriter, field: number, value: string): void {
+function text(writer: AbiWriter, field: number, value: string): void {
   writer.byte((field << 3) | DELIMITED);
   writer.text(value);
 }
 
-function bytes(writer: BorderWriter, field: number, value: Uint8Array): void {
+function bytes(writer: AbiWriter, field: number, value: Uint8Array): void {
   writer.byte((field << 3) | DELIMITED);
   writer.bytes(value);
 }

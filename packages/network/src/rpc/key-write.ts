@@ -1,5 +1,5 @@
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
-import { BorderReader, BorderWriter } from '@hypersync/interface';
+import { AbiReader, AbiWriter } from '@hypersync/interface';
 import { plainView } from '../grpc/frame-writer.ts';
 
 /**
@@ -24,7 +24,7 @@ export interface KeyWrite {
   readonly expected?: Uint8Array | null;
 }
 
-const writer = new BorderWriter(Number.MAX_SAFE_INTEGER);
+const writer = new AbiWriter(Number.MAX_SAFE_INTEGER);
 
 /**
  * Encodes a write as the value that a total-order cluster decides. The result is in the Node.js buffer pool, so copy it
@@ -51,7 +51,7 @@ export function decodeWrite(bytes: Uint8Array): KeyWrite | null {
   const mark = bytes[0];
   if (!MARKS.includes(mark)) return null;
   try {
-    const reader = new BorderReader(bytes, false);
+    const reader = new AbiReader(bytes, false);
     reader.byte();
     const key = reader.text();
     if (mark === PUT) return { key, value: reader.rest() };

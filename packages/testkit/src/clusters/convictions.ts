@@ -1,4 +1,4 @@
-import { decodeConvictions } from '@hypersync/governance';
+import { decodeProvenFaults } from '@hypersync/governance';
 import type { NodeId } from '@hypersync/interface';
 
 /** The part of a mechanism's test cluster that is needed to end an epoch. */
@@ -23,5 +23,7 @@ export function endEpoch(cluster: EndingCluster, time: number): void {
  */
 export function convictedBy(cluster: EndingCluster, id: NodeId): string[] | null {
   const { sealed } = cluster.host(id);
-  return sealed === null ? null : decodeConvictions(sealed.state)!.map(({ member, offence }) => `${member} ${offence}`);
+  return sealed === null
+    ? null
+    : decodeProvenFaults(sealed.state)!.map(({ member, offence }) => `${member} ${offence}`);
 }

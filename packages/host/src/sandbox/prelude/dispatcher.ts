@@ -10,7 +10,7 @@ import {
   encodeStatus,
   encodeValue,
   noEffects,
-  type BorderWriter,
+  type AbiWriter,
   type ConsensusMechanism,
   type Effects,
   type MechanismPlugin,
@@ -32,7 +32,7 @@ export class Dispatcher {
   /**
    * Calls the plugin and returns a function that encodes its result. An exception from either stage is a plugin fault.
    */
-  dispatch(operation: number, bytes: Uint8Array): (writer: BorderWriter) => void {
+  dispatch(operation: number, bytes: Uint8Array): (writer: AbiWriter) => void {
     const plugin = this.#plugin;
     switch (operation) {
       case OPERATIONS.descriptor: {
@@ -72,7 +72,7 @@ export class Dispatcher {
     }
   }
 
-  #callMechanism(operation: number, bytes: Uint8Array): (writer: BorderWriter) => void {
+  #callMechanism(operation: number, bytes: Uint8Array): (writer: AbiWriter) => void {
     const live = this.#mechanism;
     if (live === null) throw new TypeError('the mechanism has not been created');
     switch (operation) {
@@ -93,7 +93,7 @@ export class Dispatcher {
     }
   }
 
-  #reply(live: ConsensusMechanism, effects: Effects): (writer: BorderWriter) => void {
+  #reply(live: ConsensusMechanism, effects: Effects): (writer: AbiWriter) => void {
     const deadline = live.nextDeadline();
     const status = live.status();
     const { role, leader, term, ready } = status;

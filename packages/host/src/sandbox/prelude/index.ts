@@ -4,14 +4,14 @@
  * into `outbox`. The host exchanges only numbers and bytes with it, and never inspects an object that the plugin
  * created.
  */
-import { BorderWriter, type MechanismPlugin } from '@hypersync/interface';
+import { AbiWriter, type MechanismPlugin } from '@hypersync/interface';
 import { BUFFERS_PER_BYTE, MAX_BUFFERS_PER_CALL, MAX_REPLY_BYTES, MAX_SAVED_BUFFERS, REPLY } from '../abi.ts';
 import { Dispatcher } from './dispatcher.ts';
 import { harden } from './harden.ts';
 import { refill, unused } from './metered-memory.ts';
 
 const NativeBytes = Uint8Array;
-const writer = new BorderWriter(MAX_REPLY_BYTES, 64 * 1024);
+const writer = new AbiWriter(MAX_REPLY_BYTES, 64 * 1024);
 const DEFAULT_INBOX_BYTES = 64 * 1024;
 /** An inbox larger than this is released after one request. */
 const MAX_KEPT_INBOX_BYTES = 4 * 1024 * 1024;

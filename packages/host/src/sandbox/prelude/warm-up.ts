@@ -1,5 +1,5 @@
 import {
-  BorderWriter,
+  AbiWriter,
   decodeEffects,
   encodeInit,
   encodeInput,
@@ -15,7 +15,7 @@ import { OPERATIONS } from '../abi.ts';
 
 /** The part of the dispatcher that a warm-up calls. */
 interface CallTarget {
-  dispatch(operation: number, bytes: Uint8Array): (writer: BorderWriter) => void;
+  dispatch(operation: number, bytes: Uint8Array): (writer: AbiWriter) => void;
 }
 
 /** Enough members for the minimum cluster size of every mechanism. */
@@ -56,7 +56,7 @@ class WarmUpCluster {
   readonly #dispatchers = new Map<NodeId, CallTarget>();
   readonly #deadlines = new Map<NodeId, number | null>();
   #waiting: (readonly [NodeId, Input])[] = [];
-  readonly #writer = new BorderWriter(1024 * 1024, 64 * 1024);
+  readonly #writer = new AbiWriter(1024 * 1024, 64 * 1024);
   readonly #wantsWallTime: boolean;
   #now: number;
   #proposed = 0;

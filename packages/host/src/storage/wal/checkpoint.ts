@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
-import { BorderWriter } from '@hypersync/interface';
+import { AbiWriter } from '@hypersync/interface';
 import { frame, SECTOR } from '../record.ts';
 import { createFile, type LogOptions } from './log.ts';
 import { parseFileName } from './log-format.ts';
@@ -61,7 +61,7 @@ export async function writeCheckpoint(task: CheckpointTask): Promise<void> {
       if (builder.length >= PART_BYTES) await writeGathered();
     }
     if (builder.length > 0) await writeGathered();
-    const end = new BorderWriter(SECTOR);
+    const end = new AbiWriter(SECTOR);
     end.uint(task.after);
     end.uint(task.applied());
     await write(end.written());

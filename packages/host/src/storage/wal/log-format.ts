@@ -1,4 +1,4 @@
-import { BorderReader, BorderWriter } from '@hypersync/interface';
+import { AbiReader, AbiWriter } from '@hypersync/interface';
 import { frame, readRecord, SECTOR } from '../record.ts';
 
 /**
@@ -41,7 +41,7 @@ export function parseFileName(name: string): Pick<FileHead, 'kind' | 'number'> |
 
 /** Encodes a file's header sector. */
 export function encodeHead({ kind, number, salt, prepared }: FileHead): Buffer {
-  const writer = new BorderWriter(SECTOR);
+  const writer = new AbiWriter(SECTOR);
   writer.text(`hypersync ${kind}`);
   for (const value of [FORMAT, number, salt, prepared]) writer.uint(value);
   return frame(writer.written(), { sequence: 0, salt: 0 }, Buffer.alloc(0));
@@ -55,7 +55,7 @@ export function readHead(bytes: Buffer): { readonly format: number | null; reado
   const found = bytes.length < SECTOR ? null : readRecord(bytes, 0, 0);
   if (found?.what !== 'record') return { format: null, head: null };
   // The appended zero is read as `prepared` in headers that lack the field.
-  const reader = new BorderReader(Uint8Array.of(...found.content.subarray(0, SECTOR), 0), false);
+  const reader = new AbiReader(Uint8Array.of(...found.content.subarray(0, SECTOR), 0), false);
   const kind = /^hypersync (log|image)$/.exec(reader.text())?.[1] as FileKind | undefined;
   const format = reader.uint();
   if (kind === undefined || format !== FORMAT) return { format, head: null };

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
-import { BorderReader } from '@hypersync/interface';
+import { AbiReader } from '@hypersync/interface';
 import type { LogFiles } from '../log-files.ts';
 import { hasHeader, readRecord, SECTOR } from '../record.ts';
 import { corruptionError } from '../storage-error.ts';
@@ -186,7 +186,7 @@ function readCheckpoint({ path, bytes, salt }: OpenFile, memtable: Memtable): { 
       throw corruptionError(path, offset, `record ${sequence} of the checkpoint is missing or damaged`);
     offset = found.end;
     if (offset === bytes.length) {
-      const reader = new BorderReader(found.content, false);
+      const reader = new AbiReader(found.content, false);
       return { after: reader.uint(), covers: reader.uint() };
     }
     memtable.apply(readGroup(found.content));

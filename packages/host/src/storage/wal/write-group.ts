@@ -1,4 +1,4 @@
-import { BorderReader, BorderWriter, type StoreOp } from '@hypersync/interface';
+import { AbiReader, AbiWriter, type StoreOp } from '@hypersync/interface';
 import { MAX_REPLY_BYTES } from '../../sandbox/abi.ts';
 
 /** Limit on buffered writes. It equals the most that one step can produce; more means that the disk is far too slow. */
@@ -22,7 +22,7 @@ type GroupedWrite =
 
 /** Buffers and encodes writes until they are taken as a group. */
 export class WriteGroupBuilder {
-  readonly #writer = new BorderWriter(MAX_CONTENT, 64 * 1024);
+  readonly #writer = new AbiWriter(MAX_CONTENT, 64 * 1024);
   #writes: GroupedWrite[] = [];
 
   /** The encoded size so far, in bytes. */
@@ -69,13 +69,13 @@ export class WriteGroupBuilder {
  * @throws RangeError or TypeError if it is malformed.
  */
 export function readGroup(content: Uint8Array): WriteGroup {
-  const reader = new BorderReader(content, false);
+  const reader = new AbiReader(content, false);
   const writes: GroupedWrite[] = [];
   while (!reader.atEnd) writes.push(readWrite(reader, content.byteOffset));
   return { content, writes };
 }
 
-function readWrite(reader: BorderReader, start: number): GroupedWrite {
+function readWrite(reader: AbiReader, start: number): GroupedWrite {
   const op = reader.byte();
   if (op === 1) return { op: 'delete', key: reader.text() };
   if (op === 2) return { op: 'delete-range', from: reader.text(), to: reader.text() };

@@ -1,4 +1,4 @@
-import { BorderReader, type BorderWriter } from './border-bytes.ts';
+import { AbiReader, type AbiWriter } from './bytes.ts';
 import {
   oneOf,
   readMembership,
@@ -10,7 +10,7 @@ import {
   writePosition,
   writeStatus,
   writeStopSign,
-} from './border-values.ts';
+} from './values.ts';
 import type {
   CryptoRequest,
   Decision,
@@ -22,9 +22,9 @@ import type {
   RejectReason,
   Send,
   StoreOp,
-} from './effects.ts';
-import type { Micros } from './inputs.ts';
-import type { Status } from './mechanism.ts';
+} from '../effects.ts';
+import type { Micros } from '../inputs.ts';
+import type { Status } from '../mechanism.ts';
 
 /** The result of one `step` or `create` call. `status` is null if only its position and detail changed. */
 export interface StepReply {
@@ -51,7 +51,7 @@ const REASONS = [
 /** The maximum length of a storage key. The limit is 256 UTF-8 bytes, which implies at most 256 UTF-16 code units. */
 const MAX_KEY_UNITS = 256;
 
-export function encodeEffects(writer: BorderWriter, reply: StepReply): void {
+export function encodeEffects(writer: AbiWriter, reply: StepReply): void {
   writer.flag(reply.deadline !== null);
   if (reply.deadline !== null) writer.uint(reply.deadline);
   writer.flag(reply.status !== null);
@@ -85,7 +85,7 @@ export function encodeEffects(writer: BorderWriter, reply: StepReply): void {
 
 /** Decodes a step's result. Byte strings are views of `bytes`, because the driver owns the whole buffer. */
 export function decodeEffects(bytes: Uint8Array): StepReply {
-  const reader = new BorderReader(bytes, false);
+  const reader = new AbiReader(bytes, false);
   const deadline = reader.flag() ? reader.uint() : null;
   const status = reader.flag() ? readStatus(reader) : null;
   const effects: Effects = {
@@ -105,7 +105,7 @@ export function decodeEffects(bytes: Uint8Array): StepReply {
   return { deadline, status, effects };
 }
 
-function writePersist(writer: BorderWriter, persist: Persist): void {
+function writePersist(writer: AbiWriter, persist: Persist): void {
   writer.uint(persist.token);
   writer.flag(persist.sync);
   writer.list(persist.writes, (write) => {
@@ -120,18 +120,18 @@ function writePersist(writer: BorderWriter, persist: Persist): void {
   });
 }
 
-function writeKey(writer: BorderWriter, key: string): void {
+function writeKey(writer: AbiWriter, key: string): void {
   if (key.length > MAX_KEY_UNITS) throw new RangeError(`key is longer than ${MAX_KEY_UNITS} characters`);
   writer.text(key);
 }
 
-function readKey(reader: BorderReader): string {
+function readKey(reader: AbiReader): string {
   const key = reader.text();
   if (key.length > MAX_KEY_UNITS) throw new RangeError(`key is longer than ${MAX_KEY_UNITS} characters`);
   return key;
 }
 
-function readPersist(reader: BorderReader): Persist {
+function readPersist(reader: AbiReader): Persist {
   return {
     token: reader.uint(),
     sync: reader.flag(),
@@ -145,7 +145,7 @@ function readPersist(reader: BorderReader): Persist {
 }
 
 /** A broadcast is encoded as the empty name, which is not a valid node ID. */
-function writeSend(writer: BorderWriter, send: Send): void {
+function writeSend(writer: AbiWriter, send: Send): void {
   writer.text(send.to === 'all' ? '' : send.to);
   writer.byte(tagOf(LANES, send.lane));
   writer.flag(send.after !== undefined);
@@ -153,7 +153,7 @@ function writeSend(writer: BorderWriter, send: Send): void {
   writer.bytes(send.bytes);
 }
 
-function readSend(reader: BorderReader): Send {
+function readSend(reader: AbiReader): Send {
   const name = reader.text();
   const to = name === '' ? 'all' : name;
   const lane = oneOf(LANES, reader);
@@ -162,7 +162,7 @@ function readSend(reader: BorderReader): Send {
   return after === undefined ? { to, lane, bytes } : { to, lane, bytes, after };
 }
 
-function writeCrypto(writer: BorderWriter, request: CryptoRequest): void {
+function writeCrypto(writer: AbiWriter, request: CryptoRequest): void {
   writer.byte(tagOf(CRYPTO, request.op));
   writer.uint(request.token);
   writer.bytes(request.message);
@@ -172,7 +172,7 @@ function writeCrypto(writer: BorderWriter, request: CryptoRequest): void {
   }
 }
 
-function readCrypto(reader: BorderReader): CryptoRequest {
+function readCrypto(reader: AbiReader): CryptoRequest {
   const op = oneOf(CRYPTO, reader);
   const token = reader.uint();
   const message = reader.bytes();
@@ -181,7 +181,7 @@ function readCrypto(reader: BorderReader): CryptoRequest {
     : { op, token, message, signer: reader.text(), signature: reader.bytes() };
 }
 
-export function writeDecision(writer: BorderWriter, decision: Decision): void {
+export function writeDecision(writer: AbiWriter, decision: Decision): void {
   writePosition(writer, decision.position);
   writer.text(decision.proposer);
   writer.uint(decision.session);
@@ -191,7 +191,7 @@ export function writeDecision(writer: BorderWriter, decision: Decision): void {
   writer.bytes(decision.certificate);
 }
 
-export function readDecision(reader: BorderReader): Decision {
+export function readDecision(reader: AbiReader): Decision {
   return {
     position: readPosition(reader),
     proposer: reader.text(),
@@ -203,7 +203,7 @@ export function readDecision(reader: BorderReader): Decision {
   };
 }
 
-function writeOutcome(writer: BorderWriter, outcome: Outcome): void {
+function writeOutcome(writer: AbiWriter, outcome: Outcome): void {
   writer.byte(tagOf(OUTCOMES, outcome.kind));
   switch (outcome.kind) {
     case 'committed':
@@ -220,7 +220,7 @@ function writeOutcome(writer: BorderWriter, outcome: Outcome): void {
   }
 }
 
-function readOutcome(reader: BorderReader): Outcome {
+function readOutcome(reader: AbiReader): Outcome {
   const kind = oneOf(OUTCOMES, reader);
   switch (kind) {
     case 'committed':
@@ -238,13 +238,13 @@ function readOutcome(reader: BorderReader): Outcome {
   }
 }
 
-function writeMisbehaviour(writer: BorderWriter, report: Misbehaviour): void {
+function writeMisbehaviour(writer: AbiWriter, report: Misbehaviour): void {
   writer.text(report.culprit);
   writer.text(report.kind);
   writer.flag(report.provable);
   writer.bytes(report.proof);
 }
 
-function readMisbehaviour(reader: BorderReader): Misbehaviour {
+function readMisbehaviour(reader: AbiReader): Misbehaviour {
   return { culprit: reader.text(), kind: reader.text(), provable: reader.flag(), proof: reader.bytes() };
 }

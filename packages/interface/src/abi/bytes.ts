@@ -13,7 +13,7 @@ const LEAST_BYTES = 256;
 const EMPTY = new Uint8Array(0);
 
 /** Appends values to a buffer that grows up to `maxBytes`. `reset` reuses the buffer, so steps do not allocate. */
-export class BorderWriter {
+export class AbiWriter {
   #bytes: Uint8Array<ArrayBuffer>;
   #view: DataView<ArrayBuffer>;
   #length = 0;
@@ -239,7 +239,7 @@ function putUtf8(into: Uint8Array, at: number, point: number): number {
  * Reads the values that a writer wrote, and throws a RangeError at the first non-canonical byte. With `copy`, byte
  * strings are returned as copies, so their recipient cannot read or change the underlying buffer.
  */
-export class BorderReader {
+export class AbiReader {
   readonly #bytes: Uint8Array;
   readonly #copy: boolean;
   #offset = 0;

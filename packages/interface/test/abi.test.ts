@@ -3,8 +3,8 @@ import { readFileSync, readdirSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
-  BorderReader,
-  BorderWriter,
+  AbiReader,
+  AbiWriter,
   decodeConfig,
   decodeEffects,
   decodeInit,
@@ -35,8 +35,8 @@ import {
 
 const MAX = 1 << 20;
 
-function encoded(write: (writer: BorderWriter) => void): Uint8Array {
-  const writer = new BorderWriter(MAX, 16);
+function encoded(write: (writer: AbiWriter) => void): Uint8Array {
+  const writer = new AbiWriter(MAX, 16);
   write(writer);
   return writer.written().slice();
 }
@@ -264,9 +264,9 @@ describe('one value has one form', () => {
   });
 
   it('refuses a longer form of an integer, a second truth, a second key and trailing bytes', () => {
-    expect(attempt(() => new BorderReader(Uint8Array.of(0x80, 0), true).uint())).toBeNull();
-    expect(new BorderReader(Uint8Array.of(0x7f), true).uint()).toBe(127);
-    expect(attempt(() => new BorderReader(Uint8Array.of(2), true).flag())).toBeNull();
+    expect(attempt(() => new AbiReader(Uint8Array.of(0x80, 0), true).uint())).toBeNull();
+    expect(new AbiReader(Uint8Array.of(0x7f), true).uint()).toBe(127);
+    expect(attempt(() => new AbiReader(Uint8Array.of(2), true).flag())).toBeNull();
     const twice = encoded((w) => {
       w.byte(6);
       w.uint(2);
@@ -283,12 +283,12 @@ describe('one value has one form', () => {
 describe('bounds', () => {
   it('a claimed length beyond the bytes is refused before anything is allocated', () => {
     const lie = encoded((w) => w.uint(Number.MAX_SAFE_INTEGER));
-    expect(() => new BorderReader(lie, true).bytes()).toThrow(RangeError);
-    expect(() => new BorderReader(lie, true).list(() => 0)).toThrow(RangeError);
+    expect(() => new AbiReader(lie, true).bytes()).toThrow(RangeError);
+    expect(() => new AbiReader(lie, true).list(() => 0)).toThrow(RangeError);
   });
 
   it('a writer refuses to grow beyond its limit', () => {
-    const writer = new BorderWriter(64, 16);
+    const writer = new AbiWriter(64, 16);
     writer.bytes(new Uint8Array(40));
     expect(() => writer.bytes(new Uint8Array(40))).toThrow(RangeError);
   });
@@ -296,7 +296,7 @@ describe('bounds', () => {
   it.each([10, 5_000_000])(
     '%i bytes that were taken stay as they were, and the writer goes on without them',
     (size) => {
-      const writer = new BorderWriter(8 * MAX, 16);
+      const writer = new AbiWriter(8 * MAX, 16);
       writer.bytes(new Uint8Array(size).fill(1));
       const taken = writer.take();
       const copy = taken.slice();
@@ -351,7 +351,7 @@ describe('strictness', () => {
       [0xff],
       [0xc3],
     ]) {
-      expect(() => new BorderReader(Uint8Array.of(bad.length, ...bad), true).text()).toThrow(RangeError);
+      expect(() => new AbiReader(Uint8Array.of(bad.length, ...bad), true).text()).toThrow(RangeError);
     }
   });
 
@@ -359,7 +359,7 @@ describe('strictness', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (value) => {
         const bytes = encoded((w) => w.text(value));
-        expect(new BorderReader(bytes, true).text()).toBe(value);
+        expect(new AbiReader(bytes, true).text()).toBe(value);
         expect(
           new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes.slice(lengthOfPrefix(bytes))),
         ).toBe(value);

@@ -1,6 +1,6 @@
-import { BorderReader, BorderWriter } from './border-bytes.ts';
-import { decodeInit, encodeInit } from './border-codec.ts';
-import type { DurableImage, Inheritance, KeyedValues, MechanismInit } from './mechanism.ts';
+import { AbiReader, AbiWriter } from './bytes.ts';
+import { decodeInit, encodeInit } from './calls.ts';
+import type { DurableImage, Inheritance, KeyedValues, MechanismInit } from '../mechanism.ts';
 
 /** The arguments of one `Heritage.image` call. */
 export interface InheritRequest {
@@ -8,8 +8,8 @@ export interface InheritRequest {
   readonly init: MechanismInit;
 }
 
-export function encodeInherit(writer: BorderWriter, { inheritance, init }: InheritRequest): void {
-  const inner = new BorderWriter(Number.MAX_SAFE_INTEGER);
+export function encodeInherit(writer: AbiWriter, { inheritance, init }: InheritRequest): void {
+  const inner = new AbiWriter(Number.MAX_SAFE_INTEGER);
   encodeInit(inner, init, new Map());
   writer.bytes(inner.written());
   writer.flag(inheritance.kind === 'own');
@@ -18,7 +18,7 @@ export function encodeInherit(writer: BorderWriter, { inheritance, init }: Inher
 }
 
 export function decodeInherit(bytes: Uint8Array): InheritRequest {
-  const reader = new BorderReader(bytes, true);
+  const reader = new AbiReader(bytes, true);
   const { init } = decodeInit(reader.bytes());
   const inheritance: Inheritance = reader.flag()
     ? { kind: 'own', state: reader.bytes() }
@@ -27,7 +27,7 @@ export function decodeInherit(bytes: Uint8Array): InheritRequest {
   return { inheritance, init };
 }
 
-export function encodeEntries(writer: BorderWriter, entries: readonly KeyedValues[]): void {
+export function encodeEntries(writer: AbiWriter, entries: readonly KeyedValues[]): void {
   writer.list(entries, ({ key, values }) => {
     writer.text(key);
     writer.list(values, (value) => writer.bytes(value));
@@ -35,12 +35,12 @@ export function encodeEntries(writer: BorderWriter, entries: readonly KeyedValue
 }
 
 /** Reads key-value entries. The reader's `copy` setting decides whether the values are copies. */
-export function readEntries(reader: BorderReader): readonly KeyedValues[] {
+export function readEntries(reader: AbiReader): readonly KeyedValues[] {
   return reader.list(() => ({ key: reader.text(), values: reader.list(() => reader.bytes()) }));
 }
 
 /** Encodes the result of `Heritage.image`, which is null if the state could not be imported. */
-export function encodeImageReply(writer: BorderWriter, image: DurableImage | null): void {
+export function encodeImageReply(writer: AbiWriter, image: DurableImage | null): void {
   writer.flag(image !== null);
   if (image === null) return;
   writer.list([...image], ([key, value]) => {
@@ -50,19 +50,19 @@ export function encodeImageReply(writer: BorderWriter, image: DurableImage | nul
 }
 
 export function decodeImageReply(bytes: Uint8Array): DurableImage | null {
-  const reader = new BorderReader(bytes, true);
+  const reader = new AbiReader(bytes, true);
   const image = reader.flag() ? new Map(reader.list(() => [reader.text(), reader.bytes()] as const)) : null;
   reader.end();
   return image;
 }
 
-export function encodeEntriesReply(writer: BorderWriter, entries: readonly KeyedValues[] | null): void {
+export function encodeEntriesReply(writer: AbiWriter, entries: readonly KeyedValues[] | null): void {
   writer.flag(entries !== null);
   if (entries !== null) encodeEntries(writer, entries);
 }
 
 export function decodeEntriesReply(bytes: Uint8Array): readonly KeyedValues[] | null {
-  const reader = new BorderReader(bytes, true);
+  const reader = new AbiReader(bytes, true);
   const entries = reader.flag() ? readEntries(reader) : null;
   reader.end();
   return entries;

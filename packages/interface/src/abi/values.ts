@@ -1,16 +1,10 @@
-import type { BorderReader, BorderWriter } from './border-bytes.ts';
-import type { Op, Position, VersionVector } from './guarantee.ts';
-import type { StopSign } from './inputs.ts';
-import type { Member, Membership, Status } from './mechanism.ts';
+import type { AbiReader, AbiWriter } from './bytes.ts';
+import type { Op, Position, VersionVector } from '../guarantee.ts';
+import type { StopSign } from '../inputs.ts';
+import type { Member, Membership, Status } from '../mechanism.ts';
 
 /** A JSON value. Configurations, status details and descriptors cross the sandbox boundary in this form. */
-export type BorderValue =
-  | null
-  | boolean
-  | number
-  | string
-  | readonly BorderValue[]
-  | { readonly [key: string]: BorderValue };
+export type AbiValue = null | boolean | number | string | readonly AbiValue[] | { readonly [key: string]: AbiValue };
 
 const MAX_DEPTH = 32;
 const TAGS = { null: 0, false: 1, true: 2, number: 3, text: 4, list: 5, object: 6 } as const;
@@ -19,7 +13,7 @@ const TAGS = { null: 0, false: 1, true: 2, number: 3, text: 4, list: 5, object: 
  * Throws a TypeError for a non-JSON value such as a function or bigint, and a RangeError for more than 32 levels of
  * nesting.
  */
-export function writeValue(writer: BorderWriter, value: unknown, depth = 0): void {
+export function writeValue(writer: AbiWriter, value: unknown, depth = 0): void {
   if (depth > MAX_DEPTH) throw new RangeError(`nested deeper than ${MAX_DEPTH}`);
   if (value === null) return writer.byte(TAGS.null);
   if (typeof value === 'boolean') return writer.byte(value ? TAGS.true : TAGS.false);
@@ -46,7 +40,7 @@ export function writeValue(writer: BorderWriter, value: unknown, depth = 0): voi
   }
 }
 
-export function readValue(reader: BorderReader, depth = 0): BorderValue {
+export function readValue(reader: AbiReader, depth = 0): AbiValue {
   if (depth > MAX_DEPTH) throw new RangeError(`nested deeper than ${MAX_DEPTH}`);
   const tag = reader.byte();
   switch (tag) {
@@ -69,31 +63,31 @@ export function readValue(reader: BorderReader, depth = 0): BorderValue {
   }
 }
 
-export function writeMember(writer: BorderWriter, member: Member): void {
+export function writeMember(writer: AbiWriter, member: Member): void {
   writer.text(member.id);
   writer.uint(member.weight);
 }
 
-export function readMember(reader: BorderReader): Member {
+export function readMember(reader: AbiReader): Member {
   return { id: reader.text(), weight: reader.uint() };
 }
 
-export function writeMembership(writer: BorderWriter, membership: Membership): void {
+export function writeMembership(writer: AbiWriter, membership: Membership): void {
   writer.list(membership.voters, (member) => writeMember(writer, member));
   writer.list(membership.learners, (id) => writer.text(id));
 }
 
-export function readMembership(reader: BorderReader): Membership {
+export function readMembership(reader: AbiReader): Membership {
   return { voters: reader.list(() => readMember(reader)), learners: reader.list(() => reader.text()) };
 }
 
-export function readObject(reader: BorderReader): { readonly [key: string]: BorderValue } {
+export function readObject(reader: AbiReader): { readonly [key: string]: AbiValue } {
   const value = readValue(reader);
   if (value === null || typeof value !== 'object' || Array.isArray(value)) throw new RangeError('not an object');
-  return value as { readonly [key: string]: BorderValue };
+  return value as { readonly [key: string]: AbiValue };
 }
 
-function readRecord<T>(reader: BorderReader, read: () => T): Record<string, T> {
+function readRecord<T>(reader: AbiReader, read: () => T): Record<string, T> {
   const record: Record<string, T> = {};
   for (let left = reader.count(); left > 0; left--) {
     const key = reader.text();
@@ -103,7 +97,7 @@ function readRecord<T>(reader: BorderReader, read: () => T): Record<string, T> {
   return record;
 }
 
-export function writeVector(writer: BorderWriter, vector: VersionVector): void {
+export function writeVector(writer: AbiWriter, vector: VersionVector): void {
   const entries = Object.entries(vector);
   writer.uint(entries.length);
   for (const [node, counter] of entries) {
@@ -112,14 +106,14 @@ export function writeVector(writer: BorderWriter, vector: VersionVector): void {
   }
 }
 
-export function readVector(reader: BorderReader): VersionVector {
+export function readVector(reader: AbiReader): VersionVector {
   return readRecord(reader, () => reader.uint());
 }
 
 /** Two operations are named `put`. The causal one has its own tag because it carries a context. */
 const OPS = ['append', 'write', 'put-causal', 'publish', 'put', 'delete', 'mutate', 'input'] as const;
 
-export function writeOp(writer: BorderWriter, op: Op): void {
+export function writeOp(writer: AbiWriter, op: Op): void {
   const kind = op.kind === 'put' && 'context' in op ? 'put-causal' : op.kind;
   writer.byte(tagOf(OPS, kind));
   if (op.kind === 'input') {
@@ -133,7 +127,7 @@ export function writeOp(writer: BorderWriter, op: Op): void {
   }
 }
 
-export function readOp(reader: BorderReader): Op {
+export function readOp(reader: AbiReader): Op {
   const kind = oneOf(OPS, reader);
   switch (kind) {
     case 'append':
@@ -159,7 +153,7 @@ export function readOp(reader: BorderReader): Op {
 
 const CLASSES = ['total-order', 'register', 'causal', 'convergent', 'approximate'] as const;
 
-export function writePosition(writer: BorderWriter, position: Position): void {
+export function writePosition(writer: AbiWriter, position: Position): void {
   writer.byte(tagOf(CLASSES, position.class));
   writer.uint(position.epoch);
   switch (position.class) {
@@ -182,7 +176,7 @@ export function writePosition(writer: BorderWriter, position: Position): void {
   }
 }
 
-export function readPosition(reader: BorderReader): Position {
+export function readPosition(reader: AbiReader): Position {
   const kind = oneOf(CLASSES, reader);
   const epoch = reader.uint();
   switch (kind) {
@@ -204,16 +198,16 @@ export function readPosition(reader: BorderReader): Position {
   }
 }
 
-export function writeStopSign(writer: BorderWriter, sign: StopSign): void {
+export function writeStopSign(writer: AbiWriter, sign: StopSign): void {
   writer.uint(sign.nextEpoch);
   writer.bytes(sign.metadata);
 }
 
-export function readStopSign(reader: BorderReader): StopSign {
+export function readStopSign(reader: AbiReader): StopSign {
   return { nextEpoch: reader.uint(), metadata: reader.bytes() };
 }
 
-export function writeStatus(writer: BorderWriter, status: Status): void {
+export function writeStatus(writer: AbiWriter, status: Status): void {
   writer.text(status.role);
   writer.flag(status.leader !== null);
   if (status.leader !== null) writer.text(status.leader);
@@ -224,7 +218,7 @@ export function writeStatus(writer: BorderWriter, status: Status): void {
   writeValue(writer, status.detail);
 }
 
-export function readStatus(reader: BorderReader): Status {
+export function readStatus(reader: AbiReader): Status {
   const role = reader.text();
   const leader = reader.flag() ? reader.text() : null;
   const term = reader.float();
@@ -244,7 +238,7 @@ export function tagOf<T extends string>(names: readonly T[], name: T): number {
   return tag;
 }
 
-export function oneOf<T extends string>(names: readonly T[], reader: BorderReader): T {
+export function oneOf<T extends string>(names: readonly T[], reader: AbiReader): T {
   const name = names[reader.byte()];
   if (name === undefined) throw new RangeError(`not one of ${names.join(', ')}`);
   return name;

@@ -3,7 +3,7 @@
  * caller owns, and throws a TypeError or RangeError for a value that the interface does not allow. Each decoder reads
  * exactly one value, and throws a RangeError for bytes that no encoder would produce.
  */
-import { BorderReader, type BorderWriter } from './border-bytes.ts';
+import { AbiReader, type AbiWriter } from './bytes.ts';
 import {
   oneOf,
   readMember,
@@ -22,12 +22,12 @@ import {
   writeStopSign,
   writeValue,
   writeVector,
-  type BorderValue,
-} from './border-values.ts';
-import type { ReadLevel } from './descriptor.ts';
-import type { VersionVector } from './guarantee.ts';
-import type { Input, Micros, NodeId } from './inputs.ts';
-import type { ConfigProblem, DurableImage, MechanismInit, Status } from './mechanism.ts';
+  type AbiValue,
+} from './values.ts';
+import type { ReadLevel } from '../descriptor.ts';
+import type { VersionVector } from '../guarantee.ts';
+import type { Input, Micros, NodeId } from '../inputs.ts';
+import type { ConfigProblem, DurableImage, MechanismInit, Status } from '../mechanism.ts';
 
 /** The arguments of one `step` call. */
 export interface StepRequest {
@@ -60,16 +60,16 @@ const READ_LEVELS = [
 ] as const satisfies readonly ReadLevel[];
 
 /** Starts a batch of inputs. Any number of `encodeInput` calls may follow; the batch ends with its bytes. */
-export function encodeNow(writer: BorderWriter, now: Micros): void {
+export function encodeNow(writer: AbiWriter, now: Micros): void {
   writer.uint(now);
 }
 
-export function encodeInputs(writer: BorderWriter, request: StepRequest): void {
+export function encodeInputs(writer: AbiWriter, request: StepRequest): void {
   encodeNow(writer, request.now);
   for (const input of request.inputs) encodeInput(writer, input);
 }
 
-export function encodeInput(writer: BorderWriter, input: Input): void {
+export function encodeInput(writer: AbiWriter, input: Input): void {
   writer.byte(tagOf(INPUTS, input.t));
   switch (input.t) {
     case 'time':
@@ -120,14 +120,14 @@ export function encodeInput(writer: BorderWriter, input: Input): void {
 
 /** Decodes a batch of inputs. Byte strings are copied, so a mechanism may keep and modify them. */
 export function decodeInputs(bytes: Uint8Array): StepRequest {
-  const reader = new BorderReader(bytes, true);
+  const reader = new AbiReader(bytes, true);
   const now = reader.uint();
   const inputs: Input[] = [];
   while (!reader.atEnd) inputs.push(readInput(reader));
   return { now, inputs };
 }
 
-function readInput(reader: BorderReader): Input {
+function readInput(reader: AbiReader): Input {
   const t = oneOf(INPUTS, reader);
   switch (t) {
     case 'time':
@@ -170,22 +170,22 @@ function readInput(reader: BorderReader): Input {
   }
 }
 
-function writeAfter(writer: BorderWriter, after: VersionVector | undefined): void {
+function writeAfter(writer: AbiWriter, after: VersionVector | undefined): void {
   writer.flag(after !== undefined);
   if (after !== undefined) writeVector(writer, after);
 }
 
-function readAfter(reader: BorderReader): VersionVector | null {
+function readAfter(reader: AbiReader): VersionVector | null {
   return reader.flag() ? readVector(reader) : null;
 }
 
-function readLost(reader: BorderReader): { readonly lost?: readonly NodeId[] } {
+function readLost(reader: AbiReader): { readonly lost?: readonly NodeId[] } {
   const lost = reader.list(() => reader.text());
   return lost.length === 0 ? {} : { lost };
 }
 
 /** Encodes the arguments of `create`. */
-export function encodeInit(writer: BorderWriter, init: MechanismInit, image: DurableImage): void {
+export function encodeInit(writer: AbiWriter, init: MechanismInit, image: DurableImage): void {
   writer.text(init.self);
   writer.list(init.members, (member) => writeMember(writer, member));
   writer.uint(init.epoch);
@@ -200,7 +200,7 @@ export function encodeInit(writer: BorderWriter, init: MechanismInit, image: Dur
 }
 
 export function decodeInit(bytes: Uint8Array): { readonly init: MechanismInit; readonly image: DurableImage } {
-  const reader = new BorderReader(bytes, true);
+  const reader = new AbiReader(bytes, true);
   const self = reader.text();
   const members = reader.list(() => readMember(reader));
   const [epoch, seed, now, applied] = [reader.uint(), reader.uint(), reader.uint(), reader.uint()];
@@ -211,20 +211,20 @@ export function decodeInit(bytes: Uint8Array): { readonly init: MechanismInit; r
 }
 
 /** Encodes the arguments of `validateConfig`. */
-export function encodeConfig(writer: BorderWriter, config: Readonly<Record<string, unknown>>, nodes: number): void {
+export function encodeConfig(writer: AbiWriter, config: Readonly<Record<string, unknown>>, nodes: number): void {
   writer.uint(nodes);
   writeValue(writer, config);
 }
 
-export function decodeConfig(bytes: Uint8Array): { config: Readonly<Record<string, BorderValue>>; nodes: number } {
-  const reader = new BorderReader(bytes, true);
+export function decodeConfig(bytes: Uint8Array): { config: Readonly<Record<string, AbiValue>>; nodes: number } {
+  const reader = new AbiReader(bytes, true);
   const nodes = reader.uint();
   const config = readObject(reader);
   reader.end();
   return { config, nodes };
 }
 
-export function encodeProblems(writer: BorderWriter, problems: readonly ConfigProblem[]): void {
+export function encodeProblems(writer: AbiWriter, problems: readonly ConfigProblem[]): void {
   writer.list(problems, (problem) => {
     writer.text(problem.key);
     writer.text(problem.allowed);
@@ -233,30 +233,30 @@ export function encodeProblems(writer: BorderWriter, problems: readonly ConfigPr
 }
 
 export function decodeProblems(bytes: Uint8Array): readonly ConfigProblem[] {
-  const reader = new BorderReader(bytes, true);
+  const reader = new AbiReader(bytes, true);
   const problems = reader.list(() => ({ key: reader.text(), allowed: reader.text(), reason: reader.text() }));
   reader.end();
   return problems;
 }
 
 /** Encodes a JSON-like value, such as a descriptor. */
-export function encodeValue(writer: BorderWriter, value: unknown): void {
+export function encodeValue(writer: AbiWriter, value: unknown): void {
   writeValue(writer, value);
 }
 
-export function decodeValue(bytes: Uint8Array): BorderValue {
-  const reader = new BorderReader(bytes, true);
+export function decodeValue(bytes: Uint8Array): AbiValue {
+  const reader = new AbiReader(bytes, true);
   const value = readValue(reader);
   reader.end();
   return value;
 }
 
-export function encodeStatus(writer: BorderWriter, status: Status): void {
+export function encodeStatus(writer: AbiWriter, status: Status): void {
   writeStatus(writer, status);
 }
 
 export function decodeStatus(bytes: Uint8Array): Status {
-  const reader = new BorderReader(bytes, true);
+  const reader = new AbiReader(bytes, true);
   const status = readStatus(reader);
   reader.end();
   return status;
