@@ -5,7 +5,7 @@ import { ledgerTable, readLedger, TABLE } from '../planted-bugs/ledger.ts';
 import { anchorProblem, plant } from '../planted-bugs/plant.ts';
 
 describe.for(mechanismsWithBugs())('the planted bugs of %s', (mechanism) => {
-  it('are at least ten, and each anchor stands exactly once in its file', () => {
+  it('are at least ten, and each anchor occurs exactly once in its file', () => {
     const bugs = plantedBugs(mechanism);
     expect(bugs.map(anchorProblem).filter((problem) => problem !== null)).toEqual([]);
     expect(bugs.length).toBeGreaterThanOrEqual(10);
@@ -64,8 +64,12 @@ describe('the list of planted bugs', () => {
     ['no list', 'id: x', 'must be a list'],
     ['an id used twice', `- ${good}\n- ${good}`, 'used twice'],
     ['an unknown key', `- ${good}\n  why: x`, 'unknown key "why"'],
-    ['a missing key', '- id: a\n  file: src/log.ts\n  anchor: x\n  replacement: y', '"story" must be a text'],
-    ['an empty anchor', `- ${good.replace('anchor: x', 'anchor: ""')}`, '"anchor" must be a text that is not empty'],
+    [
+      'a missing key',
+      '- id: a\n  file: src/log.ts\n  anchor: x\n  replacement: y',
+      '"story" must be a non-empty string',
+    ],
+    ['an empty anchor', `- ${good.replace('anchor: x', 'anchor: ""')}`, '"anchor" must be a non-empty string'],
     ['a bad id', `- ${good.replace('a-bug', 'A Bug')}`, 'lower-case'],
     ['a file elsewhere', `- ${good.replace('src/log.ts', '../../testkit/src/index.ts')}`, 'bugs go into src/'],
     ['a change that changes nothing', `- ${good.replace('replacement: y', 'replacement: x')}`, 'the anchor itself'],
@@ -82,7 +86,7 @@ describe('the list of planted bugs', () => {
     expect(parse(text).join('\n')).toContain(message);
   });
 
-  it('plants nothing where the anchor does not stand exactly once', () => {
+  it('plants nothing where the anchor does not occur exactly once', () => {
     const bug = {
       id: 'b',
       file: 'packages/mechanisms/raft/src/log.ts',
@@ -92,8 +96,8 @@ describe('the list of planted bugs', () => {
       run: {},
     };
     expect(plant(bug, 'a x b')).toBe('a y b');
-    expect(() => plant(bug, 'x x')).toThrow('stands 2 times');
-    expect(() => plant(bug, 'none')).toThrow('stands 0 times');
+    expect(() => plant(bug, 'x x')).toThrow('occurs 2 times');
+    expect(() => plant(bug, 'none')).toThrow('occurs 0 times');
     expect(anchorProblem({ ...bug, file: 'packages/mechanisms/raft/src/none.ts' })).toContain('there is no');
     expect(anchorProblem({ ...bug, anchor: 'surely not there' })).toContain('0 times');
   });
