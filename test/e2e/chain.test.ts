@@ -50,7 +50,7 @@ describe('with the vendor’s installer bundle', () => {
     expect(plugins('pro')).toEqual(PRO);
   });
 
-  // What changes an installation again and again is done to this one: each change has a self-test, and that of Basic is short.
+  // Tests that change an installation repeatedly use this one, because the self-test of Basic is short.
   it.concurrent('--tier Basic with a PRO license installs seven', async () => {
     expect(await vendor.install('basic', '--tier', 'Basic', '--license', pro)).toMatchObject({ code: 0 });
     expect(plugins('basic')).toEqual([...CORE, 'quorum', 'raft'].sort());

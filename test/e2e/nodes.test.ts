@@ -190,7 +190,7 @@ it.concurrent('tells systemd when it is ready, and when it stops', async () => {
   };
   const node = await host.serve(configuration, env);
   await node.end('SIGTERM');
-  expect(readFileSync(told, 'utf8')).toMatch(/^READY=1 STATUS=n1 serves raft .*\nSTOPPING=1 /);
+  expect(readFileSync(told, 'utf8')).toMatch(/^READY=1 STATUS=Node "n1" is running raft .*\nSTOPPING=1 /);
 });
 
 it.concurrent('ends, and says why, where what it had promised is gone', async () => {
