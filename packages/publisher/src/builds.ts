@@ -8,7 +8,6 @@ import {
   sha512Hex,
   type JsonValue,
 } from '@hypersync/base';
-import { loadCatalog } from '@hypersync/manifest';
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { buildPlugin, buildRuntime, type BuildRequest, type BuiltArtifact } from './build/artifact.ts';
 import { readSourcePackage } from './build/bundle.ts';
@@ -17,6 +16,7 @@ import { readBounded, writeDurably } from './durable-files.ts';
 import { fileBase } from './npm-metadata.ts';
 import { anchorFrom } from './self-check.ts';
 import { readHeads } from './tuf-author.ts';
+import { catalogOf } from './workspace-catalog.ts';
 import type { Workspace } from './workspace.ts';
 
 /** A build stored in the workspace, ready for `publish`. */
@@ -64,7 +64,7 @@ function runtime(workspace: Workspace, request: BuildRequest): Promise<BuiltArti
   const anchor = JSON.stringify(anchorFrom(workspace.paths.tree, workspace, root, 0));
   const { hypersync } = readSourcePackage(request.directory) as { hypersync?: { interfaceRange?: string } };
   const interfaceRange = hypersync?.interfaceRange ?? '^1.0.0';
-  const offer = JSON.stringify(loadCatalog());
+  const offer = JSON.stringify(catalogOf(workspace));
   return buildRuntime({ ...request, name: '@hypersync/runtime', interfaceRange, anchor, offer });
 }
 

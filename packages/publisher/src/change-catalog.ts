@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { bytesEqual, codes, HyperSyncError, LIMITS } from '@hypersync/base';
-import { loadCatalog, type Catalog } from '@hypersync/manifest';
+import type { Catalog } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import { readState, STATE_PATH, stateBytes, type CatalogState, type PublishedArtifact } from './catalog-state.ts';
 import { readBounded } from './durable-files.ts';
@@ -14,6 +14,7 @@ import type { Signer } from './signer.ts';
 import { lockTree } from './tree-lock.ts';
 import { commitFiles, isInterrupted, recoverTree, type TreeFile } from './tree-transaction.ts';
 import { readHeads, rootDocument, signDocument, type TufHeads } from './tuf-author.ts';
+import { catalogOf } from './workspace-catalog.ts';
 import type { Workspace } from './workspace.ts';
 
 /** A requested change to the catalog: the next state and the files that it needs. */
@@ -53,7 +54,7 @@ export interface ChangeOptions {
    * @default 60000
    */
   readonly waitMs?: number;
-  /** The tier and mechanism catalog. Defaults to the repository's `manifests/`. */
+  /** The tier and mechanism catalog. Defaults to the workspace's catalog. */
   readonly catalog?: Catalog;
   /** Called with the plan before anything is written. */
   readonly onPlan?: (plan: PublicationPlan) => void;
@@ -98,7 +99,7 @@ export async function changeCatalog(
     if (!dryRun) adoptKeys(workspace, before.keys);
     const keyring = openKeyring(workspace, passphrase);
     const now = workspace.clock.now();
-    const context = { heads: readHeads(tree), catalog: options.catalog ?? loadCatalog(), keyring, now, dryRun };
+    const context = { heads: readHeads(tree), catalog: options.catalog ?? catalogOf(workspace), keyring, now, dryRun };
     const wanted = withRootRenewal(workspace, await change(before, context), context);
     const result = await writeChange(workspace, wanted, before, context, options);
     return { ...result, recovered };

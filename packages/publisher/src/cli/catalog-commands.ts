@@ -3,21 +3,18 @@ import type { YankLevel } from '@hypersync/manifest';
 import { Option, type Command } from 'commander';
 import type { ChangeOptions, ChangeResult } from '../change-catalog.ts';
 import { formatPlan } from '../publication-plan.ts';
-import { ownCheckout } from '../own-checkout.ts';
 import type { AddCommand, CommandContext } from './program.ts';
 
 interface ChangeFlags {
   readonly dryRun?: boolean;
 }
 
-/** Adds the `init`, `build`, `publish`, `promote`, `yank` and `installer` commands. */
+/** Adds the `init`, `publish`, `promote` and `yank` commands. */
 export function addCatalogCommands(program: Command, add: AddCommand): void {
   addInit(program, add);
-  addBuild(program, add);
   addPublish(program, add);
   addPromote(program, add);
   addYank(program, add);
-  addInstaller(program, add);
 }
 
 function addInit(program: Command, add: AddCommand): void {
@@ -60,37 +57,6 @@ function addInit(program: Command, add: AddCommand): void {
     .requiredOption('--registry <url>', 'public URL of the registry; it is compiled into installers')
     .option('--builder <uri>', 'SLSA builder ID to record in provenance')
     .option('--source <uri>', 'source repository to record in provenance');
-}
-
-function addBuild(program: Command, add: AddCommand): void {
-  add<{ source: string; version?: string }>(
-    program,
-    'build [ids...]',
-    'build reproducible packages of the mechanisms and the runtime',
-    [
-      'hyper-publish build',
-      'hyper-publish build raft --version 1.1.0',
-      'hyper-publish build runtime --source ~/hypersync',
-    ],
-    async (context, flags, ids) => {
-      const { buildPackages } = await import('../builds.ts');
-      const workspace = await context.workspace();
-      const version = flags.version === undefined ? {} : { version: flags.version };
-      const builds = await buildPackages(workspace, { source: flags.source, only: ids, ...version });
-      const packages = builds.map(({ name, version, sha512, tarball }) => ({
-        name,
-        version,
-        sha512,
-        bytes: tarball.length,
-      }));
-      const lines = packages.map(
-        ({ name, version, bytes, sha512 }) => `${name}@${version}  ${bytes} bytes  sha512 ${sha512.slice(0, 16)}…`,
-      );
-      context.console.result({ kind: 'builds', packages }, lines.join('\n'));
-    },
-  )
-    .option('--source <dir>', 'checkout to build from', ownCheckout())
-    .option('--version <semver>', 'version to use instead of the one in the sources');
 }
 
 interface PublishFlags extends ChangeFlags {
@@ -197,29 +163,6 @@ function addYank(program: Command, add: AddCommand): void {
     .requiredOption('--reason <text>', 'reason to show to customers')
     .option('--use <version>', 'replacement version to recommend');
   withDryRun(command);
-}
-
-function addInstaller(program: Command, add: AddCommand): void {
-  add<{ out: string; platform?: 'linux-x64' | 'linux-arm64'; source: string }>(
-    program,
-    'installer',
-    'build hyper-install with this vendor’s trust anchor and registry URL compiled in',
-    ['hyper-publish installer --out dist', 'hyper-publish installer --platform linux-x64 --out dist'],
-    async (context, flags) => {
-      const { makeInstaller } = await import('../vendor-installer.ts');
-      const { source, out, platform = null } = flags;
-      const path = await makeInstaller(await context.workspace(), { source, out, platform });
-      context.console.result({ kind: 'installer', path, platform }, path);
-    },
-  )
-    .requiredOption('--out <dir>', 'output directory')
-    .addOption(
-      new Option('--platform <platform>', 'build a single file that includes Node.js for this platform').choices([
-        'linux-x64',
-        'linux-arm64',
-      ]),
-    )
-    .option('--source <dir>', 'checkout to build from', ownCheckout());
 }
 
 function withDryRun(command: Command): void {

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { addBuildCommands } from './build-commands.ts';
 import { addCatalogCommands } from './catalog-commands.ts';
 import { addKeyCommands } from './key-commands.ts';
 import { addLicenseCommands } from './license-commands.ts';
@@ -7,6 +8,7 @@ import type { AddCommand } from './program.ts';
 /** Adds all commands of `hyper-publish`. */
 export function addCommands(program: Command, add: AddCommand): void {
   addCatalogCommands(program, add);
+  addBuildCommands(program, add);
   addLicenseCommands(program, add);
   addKeyCommands(program, add);
 }
