@@ -1,6 +1,5 @@
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, readUserText, toUtf8 } from '@hypersync/base';
 import { parseYaml } from '@hypersync/manifest';
-import { nodeFileSystem } from '@hypersync/store';
 import { CONFIG_LIMITS, settingText } from './settings.ts';
 
 interface FileSetting {
@@ -15,19 +14,7 @@ interface FileSetting {
  * @throws HS-1007 for an unknown key, so that a misspelled setting is not silently ignored.
  */
 export function readConfig(path: string, allowed: readonly string[]): ReadonlyMap<string, FileSetting> {
-  let bytes: Uint8Array;
-  try {
-    bytes = nodeFileSystem.readFile(path, CONFIG_LIMITS.maxBytes);
-  } catch (cause) {
-    throw new HyperSyncError(
-      codes.fileUnreadable,
-      `Cannot read the configuration file ${path}: ${(cause as Error).message}.`,
-      {
-        cause,
-        details: { path },
-      },
-    );
-  }
+  const bytes = toUtf8(readUserText(path, CONFIG_LIMITS.maxBytes));
   const document = parseYaml(bytes, { ...CONFIG_LIMITS, source: path });
   if (document === null) return new Map();
   if (typeof document !== 'object' || Array.isArray(document)) {

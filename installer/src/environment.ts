@@ -50,6 +50,8 @@ export interface InstallerEnvironment {
   readonly stdout: Output;
   readonly stderr: Output;
   readonly fs: FileSystem;
+  /** Reads a file that the user named. Unlike `fs.readFile`, its default, it may follow symbolic links and pipes. */
+  readonly readUserFile?: (path: string, maxBytes: number) => Uint8Array;
   readonly clock: Clock;
   readonly anchor: TrustAnchor | null;
   readonly machine: Machine;

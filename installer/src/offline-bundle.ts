@@ -2,9 +2,9 @@ import { gzipSync } from 'node:zlib';
 import { codes, HyperSyncError, LIMITS, parseJson, sha512Hex, toUtf8 } from '@hypersync/base';
 import type { TierId } from '@hypersync/manifest';
 import type { Registry } from '@hypersync/registry-client';
-import { readError } from '@hypersync/store';
 import { Header } from 'tar';
 import type { Context } from './context.ts';
+import { readInput } from './input-file.ts';
 import { unpackTarball } from './unpack.ts';
 
 /** A bundle's description of itself. It is unsigned and is used only in messages. */
@@ -64,7 +64,7 @@ function archived(path: string, bytes: Uint8Array): readonly Uint8Array[] {
  * @throws HS-1004, HS-1604 or HS-1615.
  */
 export function openOfflineBundle({ environment }: Context, path: string, address: string): Registry {
-  const files = unpackTarball(readBundle(environment.fs, path), path);
+  const files = unpackTarball(readInput(environment, path, LIMITS.tarballBytes), path);
   const label = labelOf(files.get(LABEL), path);
   const have = (name: string): Uint8Array => {
     const bytes = files.get(name);
@@ -105,14 +105,6 @@ export function openOfflineBundle({ environment }: Context, path: string, addres
     bundle: async (wanted) => have(bundleName(wanted)),
     close: async () => {},
   };
-}
-
-function readBundle(fs: Context['environment']['fs'], path: string): Uint8Array {
-  try {
-    return fs.readFile(path, LIMITS.tarballBytes);
-  } catch (thrown) {
-    throw readError(thrown, `Reading the offline bundle ${path}`);
-  }
 }
 
 /** Returns the tier in the bundle's label, quoted for use in a message. */

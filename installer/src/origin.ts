@@ -9,7 +9,7 @@ import {
   type LicenseAction,
 } from '@hypersync/entitlement';
 import { tierName, TIERS, type TierId } from '@hypersync/manifest';
-import { readSecretFile, type Registry } from '@hypersync/registry-client';
+import { parseSecret, readSecretFile, type Registry } from '@hypersync/registry-client';
 import { fileMetadataStore } from '@hypersync/store';
 import {
   memoryMetadataStore,
@@ -165,8 +165,9 @@ function decideOrRefuse(question: {
 
 /** Reads the license from `--license`, falling back to the one saved in the installation. */
 async function readToken({ settings, store }: Context): Promise<string | null> {
-  if (settings.license === null) return store.readLicense();
-  return (await readSecretFile(settings.license)).reveal();
+  const { license } = settings;
+  if (license === null) return store.readLicense();
+  return ('file' in license ? await readSecretFile(license.file) : parseSecret(license.text, license.source)).reveal();
 }
 
 /** An in-memory store for building offline bundles, which must start from the anchor and not affect this host. */

@@ -1,5 +1,6 @@
 import { canonicalJson, codes, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
 import type { Context } from './context.ts';
+import { readInputText } from './input-file.ts';
 import { writeOutput } from './output-file.ts';
 import type { Plan } from './plan.ts';
 
@@ -16,7 +17,8 @@ export function loadPlan(
   { environment, settings }: Context,
   path: string,
 ): { readonly tier: string; readonly require: (plan: Plan) => void } {
-  const saved = readSaved(environment.fs, path);
+  // The output of `plan --output json` names no root. Its other fields still tie it to the installation's state.
+  const saved: Saved = { root: settings.root, ...readSaved(environment, path) };
   if (saved['root'] !== settings.root) {
     throw new HyperSyncError(
       codes.stalePlan,
@@ -39,15 +41,8 @@ export function loadPlan(
   };
 }
 
-function readSaved(fs: Context['environment']['fs'], path: string): Saved {
-  let bytes: Uint8Array;
-  try {
-    bytes = fs.readFile(path, LIMITS.manifestBytes);
-  } catch (cause) {
-    throw new HyperSyncError(codes.fileUnreadable, `Cannot read the plan ${path}: ${(cause as Error).message}.`, {
-      cause,
-    });
-  }
+function readSaved(environment: Context['environment'], path: string): Saved {
+  const bytes = toUtf8(readInputText(environment, path, LIMITS.manifestBytes));
   try {
     const limits = { maxBytes: LIMITS.manifestBytes, maxDepth: 8, source: path };
     const value = parseJson(bytes, limits) as Saved | null;

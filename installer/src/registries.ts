@@ -1,7 +1,7 @@
-import { codes, HyperSyncError } from '@hypersync/base';
 import { TIERS } from '@hypersync/manifest';
 import { readSecretFile, secretOf, type Registry, type Secret } from '@hypersync/registry-client';
 import type { Context } from './context.ts';
+import { readInputText } from './input-file.ts';
 
 /** Two clients for the same registry: one without the license and one with it. */
 export interface Registries {
@@ -56,9 +56,5 @@ export async function closeRegistries({ open, entitled }: Registries): Promise<v
 }
 
 async function readText({ environment }: Context, path: string): Promise<string> {
-  try {
-    return Buffer.from(environment.fs.readFile(path, 1 << 20)).toString('utf8');
-  } catch (cause) {
-    throw new HyperSyncError(codes.fileUnreadable, `Cannot read ${path}: ${(cause as Error).message}.`, { cause });
-  }
+  return readInputText(environment, path, 1 << 20);
 }

@@ -1,4 +1,4 @@
-import { codes, HyperSyncError, LIMITS, type JsonValue } from '@hypersync/base';
+import { codes, containsJwt, HyperSyncError, LIMITS, type JsonValue } from '@hypersync/base';
 import type { InstallerEnvironment } from './environment.ts';
 
 export type OutputForm = 'text' | 'json' | 'ndjson';
@@ -12,7 +12,8 @@ export interface Settings {
   readonly registryKind: 'auto' | 'hypersync' | 'npm';
   /** An offline bundle to use instead of the registry, with no network access. */
   readonly offline: string | null;
-  readonly license: string | null;
+  /** The license as a file, or by value with the name of the flag or variable that held it. */
+  readonly license: { readonly file: string } | { readonly text: string; readonly source: string } | null;
   readonly tokenFile: string | null;
   readonly ca: string | null;
   readonly output: OutputForm;
@@ -75,7 +76,7 @@ export async function resolveSettings(environment: InstallerEnvironment, flags: 
     registry: text('registry'),
     registryKind: oneOf(find('registryKind'), ['auto', 'hypersync', 'npm'], 'auto'),
     offline: path('offline'),
-    license: path('license'),
+    license: licenseOf(find('license'), machine.home),
     tokenFile: path('tokenFile'),
     ca: path('ca'),
     output: oneOf(find('output'), ['text', 'json', 'ndjson'], 'text'),
@@ -105,6 +106,12 @@ async function readConfigFile(
   const { readConfig } = await import('./config-file.ts');
   const allowed = Object.values(KEYS).map((key) => key.file);
   return readConfig(path, allowed);
+}
+
+function licenseOf(found: Found | null, home: string): Settings['license'] {
+  if (found === null) return null;
+  const { value, source, base } = found;
+  return containsJwt(value) ? { text: value, source } : { file: absolute(value, base, home) };
 }
 
 function oneOf<T extends string>(found: Found | null, allowed: readonly T[], otherwise: T): T {

@@ -1,7 +1,7 @@
 import os from 'node:os';
 import { join } from 'node:path';
 import tty from 'node:tty';
-import { systemClock } from '@hypersync/base';
+import { readUserFile, systemClock } from '@hypersync/base';
 import { nodeFileSystem } from '@hypersync/store';
 import { anchor } from './anchor.ts';
 import type { CommandLine } from './program.ts';
@@ -21,6 +21,7 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
       stdout: process.stdout,
       stderr: process.stderr,
       fs: nodeFileSystem,
+      readUserFile,
       clock: systemClock,
       anchor,
       machine: {

@@ -1,6 +1,6 @@
-import { codes, errorFrom, HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, LIMITS, readUserText, type Clock } from '@hypersync/base';
 import { Command, CommanderError, Option } from 'commander';
-import { readFile, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import about from '../package.json' with { type: 'json' };
 
 /** The external dependencies of the program. `main.ts` supplies the real ones. */
@@ -111,7 +111,7 @@ async function serve({ clock, stdout, stderr, stop }: ProgramEnvironment, option
   const port = Number(options.port);
   if (!/^\d{1,5}$/.test(options.port) || port > 65_535)
     throw new HyperSyncError(codes.invalidUsage, `--port ${options.port} is not a valid port.`);
-  const tls = await readTls(options);
+  const tls = readTls(options);
   const local = ['127.0.0.1', '::1', 'localhost'].includes(options.host);
   if (!local && tls === null && options.behindProxy !== true) {
     throw new HyperSyncError(codes.plainHttpRejected, `--host ${options.host} would serve remote clients without TLS.`);
@@ -152,30 +152,11 @@ function originOf(text: string): string {
   return url.href.replace(/\/+$/, '');
 }
 
-async function readTls({ tlsCert, tlsKey }: ServeOptions): Promise<{ cert: string; key: string } | null> {
+function readTls({ tlsCert, tlsKey }: ServeOptions): { cert: string; key: string } | null {
   if (tlsCert === undefined && tlsKey === undefined) return null;
   if (tlsCert === undefined || tlsKey === undefined)
     throw new HyperSyncError(codes.invalidUsage, '--tls-cert and --tls-key must be used together.');
-  const [cert, key] = await Promise.all([readPem(tlsCert), readPem(tlsKey)]);
-  return { cert, key };
-}
-
-async function readPem(path: string): Promise<string> {
-  try {
-    const { size } = await stat(path);
-    if (size > LIMITS.keyFileBytes)
-      throw new HyperSyncError(codes.limitExceeded, `${path} has ${size} bytes, more than ${LIMITS.keyFileBytes}.`);
-    return await readFile(path, 'utf8');
-  } catch (cause) {
-    if (cause instanceof HyperSyncError) throw cause;
-    throw new HyperSyncError(
-      codes.fileUnreadable,
-      `${path}: ${(cause as NodeJS.ErrnoException).code ?? 'cannot be read'}.`,
-      {
-        cause,
-      },
-    );
-  }
+  return { cert: readUserText(tlsCert, LIMITS.keyFileBytes), key: readUserText(tlsKey, LIMITS.keyFileBytes) };
 }
 
 async function mustBeFolder(path: string): Promise<void> {

@@ -61,7 +61,12 @@ export const PACKAGES: readonly PackageRules[] = [
     'base schemas manifest trust entitlement registry-client',
     'commander tar @sigstore/sign @sigstore/bundle @tufjs/models rolldown typescript',
   ),
-  rules(4, 'registry', 'base schemas manifest trust entitlement', 'fastify commander lru-cache pino tar'),
+  rules(
+    4,
+    'registry',
+    'base schemas manifest trust entitlement',
+    'fastify commander lru-cache pino tar @prometheus-io/client',
+  ),
   rules(4, 'installer', 'base manifest trust entitlement registry-client store', 'commander tar'),
   rules(2, 'packages/network', 'interface base', '@grpc/grpc-js @bufbuild/protobuf'),
   rules(

@@ -1,5 +1,6 @@
 import { codes } from './errors/codes.ts';
 import { ERRORS, type ErrorCode, type ExitCode } from './errors/table.ts';
+import { redact } from './redact.ts';
 
 /** Machine-readable context of an error, printed under `details` in JSON output. It must not contain secrets. */
 export type ErrorDetails = Readonly<Record<string, unknown>>;
@@ -18,11 +19,11 @@ export class HyperSyncError extends Error {
     message: string,
     options: { hint?: string; details?: ErrorDetails; cause?: unknown } = {},
   ) {
-    super(message, options.cause === undefined ? undefined : { cause: options.cause });
+    super(redact(message), options.cause === undefined ? undefined : { cause: options.cause });
     this.name = 'HyperSyncError';
     this.code = code;
     this.hint = options.hint ?? ERRORS[code].hint;
-    this.details = options.details ?? {};
+    this.details = redactValues(options.details ?? {});
   }
 
   get exitCode(): ExitCode {
@@ -50,6 +51,11 @@ export function isHyperSyncError(value: unknown): value is HyperSyncError {
   return (
     value instanceof Error && value.name === 'HyperSyncError' && typeof (value as { code?: unknown }).code === 'string'
   );
+}
+
+function redactValues(details: ErrorDetails): ErrorDetails {
+  const entries = Object.entries(details);
+  return Object.fromEntries(entries.map(([key, value]) => [key, typeof value === 'string' ? redact(value) : value]));
 }
 
 const NO_SPACE = new Set<unknown>(['ENOSPC', 'EDQUOT', 'EROFS', 'EMLINK']);

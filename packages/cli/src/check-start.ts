@@ -1,11 +1,10 @@
 import { createPrivateKey } from 'node:crypto';
-import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, readUserText } from '@hypersync/base';
 import { isBeyondLoopback, parseTokens, safeListenAddress } from '@hypersync/api';
 import type { NodeConfiguration } from '@hypersync/manifest';
 import { listenAddress, memberTlsOptions, type ClientToken } from '@hypersync/network';
 import { publicKeyOf } from './cluster-files.ts';
 import { readCredentials, readSigningKey } from './configuration.ts';
-import { readBytes } from './files.ts';
 
 /**
  * Checks the configuration and the files it names for anything that would prevent startup. `serve` runs it before doing
@@ -37,7 +36,7 @@ export function isApiGuarded({ apiAddress, apiTokens, tls }: NodeConfiguration):
 
 /** Reads the access list; null if no token file is configured. */
 export function readTokens({ apiTokens: path }: NodeConfiguration): readonly ClientToken[] | null {
-  return path === null ? null : parseTokens(Buffer.from(readBytes(path, LIMITS.configBytes)).toString(), path);
+  return path === null ? null : parseTokens(readUserText(path, LIMITS.configBytes), path);
 }
 
 /**

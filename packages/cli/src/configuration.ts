@@ -1,10 +1,9 @@
 import { existsSync } from 'node:fs';
-import { LIMITS } from '@hypersync/base';
+import { LIMITS, readUserText, toUtf8 } from '@hypersync/base';
 import type { Credentials } from '@hypersync/network';
 import type { BootstrapOptions, Host } from '@hypersync/host';
 import { readNodeConfiguration, type MechanismOffer, type NodeConfiguration } from '@hypersync/manifest';
 import { absolute, type Context } from './context.ts';
-import { readBytes } from './files.ts';
 
 /** The configuration file and the settings given as flags, under commander's camelCase names. */
 export type ConfigurationFlags = { readonly config?: string } & Readonly<Record<string, unknown>>;
@@ -20,7 +19,7 @@ export function readConfiguration(
 ): NodeConfiguration {
   const { env, cwd } = environment;
   const path = findConfiguration({ environment }, flags);
-  const file = path === null ? null : { path, bytes: readBytes(path, LIMITS.configBytes) };
+  const file = path === null ? null : { path, bytes: toUtf8(readUserText(path, LIMITS.configBytes)) };
   const named = Object.entries(flags).flatMap(([name, value]) =>
     typeof value === 'string' ? [[kebab(name), value]] : [],
   );
@@ -61,12 +60,12 @@ export function offerOfVendor({ environment }: Context): MechanismOffer {
  */
 export function readCredentials({ tls }: NodeConfiguration): Credentials | null {
   if (tls === null) return null;
-  const text = (path: string): string => Buffer.from(readBytes(path, LIMITS.keyFileBytes)).toString();
+  const text = (path: string): string => readUserText(path, LIMITS.keyFileBytes);
   return { ca: text(tls.ca), certificate: text(tls.certificate), key: text(tls.key) };
 }
 
 export function readSigningKey({ signingKey }: NodeConfiguration): string | null {
-  return signingKey === null ? null : Buffer.from(readBytes(signingKey, LIMITS.keyFileBytes)).toString();
+  return signingKey === null ? null : readUserText(signingKey, LIMITS.keyFileBytes);
 }
 
 /**

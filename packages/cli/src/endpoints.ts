@@ -1,11 +1,10 @@
-import { LIMITS } from '@hypersync/base';
+import { LIMITS, readUserText, tokenIn } from '@hypersync/base';
 import { connect, type Client } from '@hypersync/client';
 import type { NodeConfiguration } from '@hypersync/manifest';
 import type { ClientCredentials } from '@hypersync/network';
 import { isApiGuarded } from './check-start.ts';
 import { findConfiguration, offerOfVendor, readConfiguration, readCredentials } from './configuration.ts';
 import { aborted, absolute, usageError, type Context } from './context.ts';
-import { readBytes } from './files.ts';
 import { Remote } from './remote.ts';
 
 /** Flags that select the target node and the credentials. */
@@ -40,7 +39,7 @@ export function remoteOf(context: Context, flags: NodeFlags): Remote {
   const isTls = configuration?.tls != null && isApiGuarded(configuration);
   return new Remote({
     api: named === undefined ? `${isTls ? 'https' : 'http'}://${reachable(address)}` : urlOf(named),
-    token: textOf(context, flags.tokenFile ?? environment.env['HYPERSYNC_TOKEN_FILE']),
+    token: tokenOf(context, flags),
     credentials: credentialsOf(context, flags, configuration),
     interrupted: environment.interrupted,
   });
@@ -68,7 +67,7 @@ export function remotesOf(context: Context, flags: NodeFlags): readonly Remote[]
 /** Connects to the client services named by `--clients`, or else to that of the locally configured node. */
 export function clientOf(context: Context, flags: NodeFlags): Client {
   const { clients } = flags;
-  const token = textOf(context, flags.tokenFile ?? context.environment.env['HYPERSYNC_TOKEN_FILE']);
+  const token = tokenOf(context, flags);
   const configuration = clients === undefined ? ownNode(context, flags) : null;
   const address = configuration?.clientAddress;
   const addresses = clients?.split(',') ?? (address == null ? [] : [reachable(address)]);
@@ -133,7 +132,10 @@ const reachable = (address: string): string =>
 
 function textOf({ environment }: Context, path: string | undefined): string | null {
   if (path === undefined || path === '') return null;
-  return Buffer.from(readBytes(absolute(environment, path), LIMITS.keyFileBytes))
-    .toString()
-    .trim();
+  return readUserText(absolute(environment, path), LIMITS.keyFileBytes).trim();
+}
+
+function tokenOf(context: Context, { tokenFile }: NodeFlags): string | null {
+  const text = textOf(context, tokenFile ?? context.environment.env['HYPERSYNC_TOKEN_FILE']);
+  return text === null ? null : tokenIn(text);
 }

@@ -5,7 +5,6 @@ import { addCatalogue } from './command-line/catalogue.ts';
 import { addCluster } from './command-line/cluster.ts';
 import { addNodes } from './command-line/nodes.ts';
 import { addDiagnostics } from './command-line/diagnostics.ts';
-import type { CommandInfo } from './commands/completion.ts';
 import type { CommonFlags, Context } from './context.ts';
 import type { Output } from './environment.ts';
 
@@ -48,7 +47,7 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
   program.commandsGroup('Test, diagnose and recover:');
   addDiagnostics(add);
   add('completion <shell>', 'print the completion script for bash, zsh or fish', async (context, _, [shell]) =>
-    (await import('./commands/offline.ts')).completion(context, describeCommands(program), shell!),
+    (await import('./commands/offline.ts')).completion(context, program, shell!),
   );
   for (const command of program.commands) {
     command
@@ -71,16 +70,6 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
 
 /** Duplicated from the exit code table in base, which this module must not load. */
 const EXIT_USAGE = 64;
-
-/** Extracts the completion data of all commands. */
-function describeCommands({ commands }: Command): readonly CommandInfo[] {
-  return commands.map((command) => ({
-    name: command.name(),
-    summary: command.description(),
-    flags: command.options.flatMap(({ long }) => long ?? []),
-    takesMechanism: command.registeredArguments.some((argument) => argument.name() === 'mechanism'),
-  }));
-}
 
 const EXAMPLES = `
 Examples:

@@ -1,9 +1,8 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { LIMITS } from '@hypersync/base';
+import { LIMITS, readUserText, toUtf8 } from '@hypersync/base';
 import { readNodeConfiguration, type MechanismOffer } from '@hypersync/manifest';
 import type { NewMember } from './cluster-files.ts';
-import { readBytes } from './files.ts';
 
 /** The members that already have files in an output directory of `hypersync certs`. */
 export interface PresentMembers {
@@ -22,7 +21,7 @@ export function membersIn(folder: string, except: ReadonlySet<string>, offer: Me
   );
   const configurations = ids.map((id) => {
     const path = join(folder, id, 'node.yaml');
-    const file = { path, bytes: readBytes(path, LIMITS.configBytes) };
+    const file = { path, bytes: toUtf8(readUserText(path, LIMITS.configBytes)) };
     return readNodeConfiguration({ file, environment: {}, flags: {}, cwd: folder }, offer);
   });
   // A configuration has only the node's own listen address, so advertised addresses come from the others' peers lists.
@@ -32,7 +31,7 @@ export function membersIn(folder: string, except: ReadonlySet<string>, offer: Me
     address: addresses.get(id) ?? bindAddress,
     clientAddress,
     apiAddress,
-    signingKey: Buffer.from(readBytes(join(folder, id, 'signing.key'), LIMITS.keyFileBytes)).toString(),
+    signingKey: readUserText(join(folder, id, 'signing.key'), LIMITS.keyFileBytes),
     joins: false,
   }));
   return { members, mechanism: configurations[0]?.protocol.type ?? null };

@@ -4,7 +4,7 @@
  */
 export { openRegistry, type Registry, type RegistryOptions, type DownloadProgress } from './registry.ts';
 export { METADATA_PACKAGE, type Unpack } from './npm-registry.ts';
-export { readSecretFile, secretOf, type Secret } from './secret.ts';
+export { parseSecret, readSecretFile, secretOf, type Secret } from './secret.ts';
 export { publishPackage, type PublishRequest } from './publish-package.ts';
 export { parseAddress } from './address.ts';
 export type { TransferTimeouts } from './transport.ts';

@@ -112,3 +112,22 @@ export const API_ERRORS = {
     http: 409,
   },
 } as const satisfies ErrorTable;
+
+/** The symbolic names of these errors. */
+export const API_CODES = {
+  apiUnauthenticated: 'HS-2301',
+  apiForbidden: 'HS-2302',
+  routeNotFound: 'HS-2303',
+  methodNotAllowed: 'HS-2304',
+  rateLimited: 'HS-2305',
+  invalidRequest: 'HS-2306',
+  unsupportedMediaType: 'HS-2307',
+  migrationRequired: 'HS-2308',
+  mechanismNotInTier: 'HS-2309',
+  idempotencyKeyReused: 'HS-2310',
+  nodeNotReady: 'HS-2311',
+  apiUnprotected: 'HS-2312',
+  apiListenFailed: 'HS-2313',
+  originNotAllowed: 'HS-2314',
+  staleEpoch: 'HS-2315',
+} as const satisfies Record<string, keyof typeof API_ERRORS>;

@@ -68,3 +68,16 @@ export const BASE_ERRORS = {
     http: 500,
   },
 } as const satisfies ErrorTable;
+
+/** The symbolic names of these errors. */
+export const BASE_CODES = {
+  unexpected: 'HS-1001',
+  invalidUsage: 'HS-1002',
+  malformedJson: 'HS-1003',
+  fileUnreadable: 'HS-1004',
+  noSpace: 'HS-1005',
+  interrupted: 'HS-1006',
+  invalidConfiguration: 'HS-1007',
+  limitExceeded: 'HS-1008',
+  fileUnwritable: 'HS-1009',
+} as const satisfies Record<string, keyof typeof BASE_ERRORS>;

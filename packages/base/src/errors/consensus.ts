@@ -33,3 +33,11 @@ export const CONSENSUS_ERRORS = {
     http: 400,
   },
 } as const satisfies ErrorTable;
+
+/** The symbolic names of these errors. */
+export const CONSENSUS_CODES = {
+  simulationViolation: 'HS-2102',
+  simulationInconclusive: 'HS-2103',
+  invalidSimulationOptions: 'HS-2104',
+  invalidHistoryLine: 'HS-2105',
+} as const satisfies Record<string, keyof typeof CONSENSUS_ERRORS>;

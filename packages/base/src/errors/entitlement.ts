@@ -79,3 +79,17 @@ export const ENTITLEMENT_ERRORS = {
     http: 403,
   },
 } as const satisfies ErrorTable;
+
+/** The symbolic names of these errors. */
+export const ENTITLEMENT_CODES = {
+  notEntitled: 'HS-1301',
+  licenseNotYetValid: 'HS-1302',
+  licenseExpired: 'HS-1303',
+  licenseClockBehind: 'HS-1304',
+  licenseInGracePeriod: 'HS-1305',
+  invalidLicense: 'HS-1306',
+  licenseRevoked: 'HS-1307',
+  invalidLicenseTerms: 'HS-1308',
+  malformedLicenseKeys: 'HS-1309',
+  licenseSuperseded: 'HS-1310',
+} as const satisfies Record<string, keyof typeof ENTITLEMENT_ERRORS>;

@@ -114,3 +114,22 @@ export const INSTALLER_ERRORS = {
     http: 400,
   },
 } as const satisfies ErrorTable;
+
+/** The symbolic names of these errors. */
+export const INSTALLER_CODES = {
+  unsupportedNodeVersion: 'HS-1601',
+  insufficientDiskSpace: 'HS-1602',
+  clockBehindSignedTime: 'HS-1603',
+  archiveRejected: 'HS-1604',
+  incompatiblePlugin: 'HS-1605',
+  stalePlan: 'HS-1606',
+  invalidPlanFile: 'HS-1607',
+  installSelfTestFailed: 'HS-1608',
+  installSelfTestTimeout: 'HS-1609',
+  versionBlocked: 'HS-1610',
+  noRollbackTarget: 'HS-1611',
+  confirmationRequired: 'HS-1612',
+  packageManifestMismatch: 'HS-1613',
+  installedVersionChanged: 'HS-1614',
+  invalidOfflineBundle: 'HS-1615',
+} as const satisfies Record<string, keyof typeof INSTALLER_ERRORS>;

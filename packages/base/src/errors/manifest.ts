@@ -54,3 +54,14 @@ export const MANIFEST_ERRORS = {
     http: 422,
   },
 } as const satisfies ErrorTable;
+
+/** The symbolic names of these errors. */
+export const MANIFEST_CODES = {
+  unknownTier: 'HS-1101',
+  unknownMechanism: 'HS-1102',
+  schemaViolation: 'HS-1103',
+  malformedYaml: 'HS-1104',
+  lockFileNotCanonical: 'HS-1105',
+  manifestsInconsistent: 'HS-1106',
+  manifestMisplaced: 'HS-1107',
+} as const satisfies Record<string, keyof typeof MANIFEST_ERRORS>;

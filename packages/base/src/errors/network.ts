@@ -120,3 +120,22 @@ export const NETWORK_ERRORS = {
     http: 503,
   },
 } as const satisfies ErrorTable;
+
+/** The symbolic names of these errors. */
+export const NETWORK_CODES = {
+  invalidAddress: 'HS-2201',
+  invalidCredentials: 'HS-2202',
+  plaintextRejected: 'HS-2203',
+  clusterMismatch: 'HS-2204',
+  peerNotAMember: 'HS-2205',
+  peerIdentityMismatch: 'HS-2206',
+  protocolViolation: 'HS-2207',
+  handshakeFailed: 'HS-2208',
+  discoveryFailed: 'HS-2209',
+  clientUnauthenticated: 'HS-2210',
+  clientForbidden: 'HS-2211',
+  inFlightLimitReached: 'HS-2212',
+  connectionLost: 'HS-2213',
+  traceExportFailed: 'HS-2214',
+  repliesDisagree: 'HS-2215',
+} as const satisfies Record<string, keyof typeof NETWORK_ERRORS>;

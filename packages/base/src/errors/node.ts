@@ -87,3 +87,18 @@ export const NODE_ERRORS = {
     http: 507,
   },
 } as const satisfies ErrorTable;
+
+/** The symbolic names of these errors. */
+export const NODE_CODES = {
+  invalidEpoch: 'HS-2050',
+  dataDirectoryMismatch: 'HS-2051',
+  nodeNotInCluster: 'HS-2052',
+  migrationNotPossible: 'HS-2053',
+  migrationSuperseded: 'HS-2054',
+  migrationNeedsConsent: 'HS-2055',
+  memberCannotSign: 'HS-2056',
+  migrationCancelled: 'HS-2057',
+  writeOutcomeUnknown: 'HS-2058',
+  noQuorum: 'HS-2059',
+  stateFull: 'HS-2060',
+} as const satisfies Record<string, keyof typeof NODE_ERRORS>;

@@ -11,3 +11,8 @@ export const OBSERVE_ERRORS = {
     http: 500,
   },
 } as const satisfies ErrorTable;
+
+/** The symbolic names of these errors. */
+export const OBSERVE_CODES = {
+  auditLogModified: 'HS-2081',
+} as const satisfies Record<string, keyof typeof OBSERVE_ERRORS>;

@@ -136,3 +136,25 @@ export const PUBLISHER_ERRORS = {
     http: 500,
   },
 } as const satisfies ErrorTable;
+
+/** The symbolic names of these errors. */
+export const PUBLISHER_CODES = {
+  notAWorkspace: 'HS-1701',
+  workspaceExists: 'HS-1702',
+  versionImmutable: 'HS-1703',
+  keyFileExposed: 'HS-1704',
+  keyFileUnreadable: 'HS-1705',
+  passphraseRequired: 'HS-1706',
+  bundlingFailed: 'HS-1707',
+  packageNotSelfContained: 'HS-1708',
+  treeLocked: 'HS-1709',
+  treeInconsistent: 'HS-1710',
+  packageNotFound: 'HS-1711',
+  noCompleteTier: 'HS-1712',
+  invalidPackageSource: 'HS-1713',
+  versionStampFailed: 'HS-1714',
+  licenseNotFound: 'HS-1715',
+  nodeBinaryMissing: 'HS-1716',
+  keyNotRotatable: 'HS-1717',
+  publicationCheckFailed: 'HS-1718',
+} as const satisfies Record<string, keyof typeof PUBLISHER_ERRORS>;

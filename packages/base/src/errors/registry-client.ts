@@ -138,3 +138,25 @@ export const REGISTRY_CLIENT_ERRORS = {
     http: 502,
   },
 } as const satisfies ErrorTable;
+
+/** The symbolic names of these errors. */
+export const REGISTRY_CLIENT_CODES = {
+  registryUnreachable: 'HS-1401',
+  registryTimeout: 'HS-1402',
+  registryTlsFailed: 'HS-1403',
+  invalidSecretFile: 'HS-1404',
+  invalidRegistryUrl: 'HS-1405',
+  redirectRejected: 'HS-1406',
+  brokenResponse: 'HS-1407',
+  downloadDigestMismatch: 'HS-1408',
+  publishConflict: 'HS-1409',
+  proxyRejected: 'HS-1410',
+  registryUnauthorized: 'HS-1411',
+  registryForbidden: 'HS-1412',
+  registryNotFound: 'HS-1413',
+  registryVersionGone: 'HS-1414',
+  registryServerError: 'HS-1415',
+  unsafeName: 'HS-1416',
+  unexpectedResponse: 'HS-1417',
+  foreignTarballHost: 'HS-1418',
+} as const satisfies Record<string, keyof typeof REGISTRY_CLIENT_ERRORS>;

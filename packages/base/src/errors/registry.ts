@@ -96,3 +96,20 @@ export const REGISTRY_ERRORS = {
     http: 416,
   },
 } as const satisfies ErrorTable;
+
+/** The symbolic names of these errors. */
+export const REGISTRY_CODES = {
+  licenseRequired: 'HS-1801',
+  licenseRejected: 'HS-1802',
+  notInTier: 'HS-1803',
+  resourceNotFound: 'HS-1804',
+  resourceQuarantined: 'HS-1805',
+  registryReadOnly: 'HS-1806',
+  treeFileDamaged: 'HS-1807',
+  treeRejected: 'HS-1808',
+  treeCheckFailed: 'HS-1809',
+  treeChangedDuringBackup: 'HS-1810',
+  registryListenFailed: 'HS-1811',
+  plainHttpRejected: 'HS-1812',
+  rangeNotSatisfiable: 'HS-1813',
+} as const satisfies Record<string, keyof typeof REGISTRY_ERRORS>;

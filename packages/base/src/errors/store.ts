@@ -75,3 +75,17 @@ export const STORE_ERRORS = {
     http: 500,
   },
 } as const satisfies ErrorTable;
+
+/** The symbolic names of these errors. */
+export const STORE_CODES = {
+  notInstalled: 'HS-1501',
+  installationLocked: 'HS-1502',
+  installedFileModified: 'HS-1503',
+  generationRecordModified: 'HS-1504',
+  generationNotFound: 'HS-1505',
+  contentMismatch: 'HS-1506',
+  notAnInstallation: 'HS-1507',
+  diskError: 'HS-1508',
+  storedTreeDamaged: 'HS-1509',
+  inconsistentTransaction: 'HS-1510',
+} as const satisfies Record<string, keyof typeof STORE_ERRORS>;

@@ -155,3 +155,27 @@ export const TRUST_ERRORS = {
     http: 502,
   },
 } as const satisfies ErrorTable;
+
+/** The symbolic names of these errors. */
+export const TRUST_CODES = {
+  noTrustAnchor: 'HS-1201',
+  rootRejected: 'HS-1202',
+  rootVersionOutOfOrder: 'HS-1203',
+  rootRollback: 'HS-1204',
+  signatureThresholdNotMet: 'HS-1205',
+  metadataRollback: 'HS-1206',
+  metadataExpired: 'HS-1207',
+  metadataMismatch: 'HS-1208',
+  tierNotPublished: 'HS-1209',
+  malformedMetadata: 'HS-1210',
+  artifactDigestMismatch: 'HS-1211',
+  versionQuarantined: 'HS-1212',
+  invalidSignatureBundle: 'HS-1213',
+  signerNotAllowed: 'HS-1214',
+  invalidSignature: 'HS-1215',
+  statementSubjectMismatch: 'HS-1216',
+  provenanceMismatch: 'HS-1217',
+  metadataMissing: 'HS-1218',
+  releaseTooOld: 'HS-1219',
+  metadataTooLarge: 'HS-1220',
+} as const satisfies Record<string, keyof typeof TRUST_ERRORS>;

@@ -1,6 +1,6 @@
 import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { cannotWrite, LIMITS } from '@hypersync/base';
+import { cannotWrite, LIMITS, readUserText } from '@hypersync/base';
 import { mechanismOf } from '@hypersync/manifest';
 import { ROLES, type ClientIdentity } from '@hypersync/network';
 import { clusterFiles, listeningAt, publicKeyOf, type ClusterFile, type NewMember } from '../cluster-files.ts';
@@ -8,7 +8,6 @@ import { membersIn } from '../stored-members.ts';
 import { defaultMechanism } from '../default-mechanism.ts';
 import { offerOfVendor } from '../configuration.ts';
 import { absolute, usageError, type Context } from '../context.ts';
-import { readBytes } from '../files.ts';
 
 export interface CertsFlags {
   readonly nodes?: string;
@@ -175,7 +174,7 @@ function servicesBeside(address: string): Pick<NewMember, 'clientAddress' | 'api
   return { clientAddress: listeningAt(address, 100), apiAddress: `127.0.0.1:${port + 1000}` };
 }
 
-const read = (path: string): string => Buffer.from(readBytes(path, LIMITS.keyFileBytes)).toString();
+const read = (path: string): string => readUserText(path, LIMITS.keyFileBytes);
 
 /**
  * Writes the files. Certificates and their TLS keys are replaced. Existing signing keys, the CA key and configurations

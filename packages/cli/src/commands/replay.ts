@@ -1,5 +1,5 @@
 import { closeSync, openSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { cannotWrite, codes, ERRORS, LIMITS } from '@hypersync/base';
+import { cannotWrite, codes, ERRORS, LIMITS, readUserFile } from '@hypersync/base';
 import {
   packRecord,
   recordInFolder,
@@ -11,7 +11,6 @@ import {
   type ReplayedCall,
 } from '@hypersync/host';
 import { absolute, integerFlag, usageError, type Context } from '../context.ts';
-import { readBytes } from '../files.ts';
 import { withInstallation } from '../installation.ts';
 import { plain } from '../report.ts';
 import { resolveDataDir, type DataDirFlags } from './audit.ts';
@@ -63,7 +62,7 @@ const NUMBERS = { most: 1e9 };
 async function recordAt(source: string, { epoch }: ReplayFlags): Promise<EpochRecord> {
   if (isFolder(source))
     return recordInFolder(source, epoch === undefined ? undefined : integerFlag(epoch, '--epoch', NUMBERS));
-  const bytes = readBytes(source, LIMITS.savedRecordBytes);
+  const bytes = readUserFile(source, LIMITS.savedRecordBytes);
   if (epoch !== undefined)
     throw usageError(`--epoch applies only to a data directory; ${source} is a file with a single epoch.`);
   return unpackRecord(source, bytes);

@@ -1,7 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
-import { codes, HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
-import { secretOf, type Secret } from '@hypersync/registry-client';
-import { readBounded } from '../durable-files.ts';
+import { HyperSyncError, type Clock } from '@hypersync/base';
 
 /** The external dependencies of the program. Tests supply fakes. */
 export interface PublisherEnvironment {
@@ -45,39 +43,4 @@ export function createConsole(environment: PublisherEnvironment, form: OutputFor
       stderr.write(clean(`error ${code} ${title}\n  ${message}\n  What to do: ${hint}\n`));
     },
   };
-}
-
-/**
- * Reads the passphrase from the first line of the given source, keeping spaces. Returns null if no source was given.
- */
-export async function readPassphrase(
-  environment: PublisherEnvironment,
-  options: { readonly passphraseFile?: string; readonly passphraseStdin?: boolean },
-): Promise<Secret | null> {
-  const { passphraseFile, passphraseStdin = false } = options;
-  if (passphraseFile !== undefined && passphraseStdin) {
-    throw new HyperSyncError(codes.invalidUsage, '--passphrase-file and --passphrase-stdin cannot be used together.');
-  }
-  if (passphraseFile !== undefined) {
-    const bytes = readBounded(passphraseFile, LIMITS.licenseBytes);
-    if (bytes === null)
-      throw new HyperSyncError(codes.passphraseRequired, `The passphrase file ${passphraseFile} does not exist.`);
-    return firstLine(Buffer.from(bytes).toString('utf8'), passphraseFile);
-  }
-  return passphraseStdin ? firstLine(await readLine(environment.stdin), 'standard input') : null;
-}
-
-async function readLine(stdin: PublisherEnvironment['stdin']): Promise<string> {
-  let text = '';
-  for await (const chunk of stdin) {
-    text += typeof chunk === 'string' ? chunk : Buffer.from(chunk).toString('utf8');
-    if (text.includes('\n') || text.length > LIMITS.licenseBytes) break;
-  }
-  return text;
-}
-
-function firstLine(text: string, source: string): Secret {
-  const line = text.split(/\r?\n/, 1)[0] ?? '';
-  if (line === '') throw new HyperSyncError(codes.passphraseRequired, `The first line of ${source} is empty.`);
-  return secretOf(line);
 }

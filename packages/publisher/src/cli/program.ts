@@ -1,6 +1,6 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { Command, CommanderError, Option } from 'commander';
-import { createConsole, readPassphrase, type Console, type OutputForm, type PublisherEnvironment } from './console.ts';
+import { createConsole, type Console, type OutputForm, type PublisherEnvironment } from './console.ts';
 import type { Secret } from '@hypersync/registry-client';
 import type { Workspace } from '../workspace.ts';
 
@@ -96,7 +96,8 @@ Secrets are read from files or standard input only.
 `;
 
 function contextFor(environment: PublisherEnvironment, console: Console, flags: CommonFlags): CommandContext {
-  const passphrase = (): Promise<Secret | null> => readPassphrase(environment, flags);
+  const passphrase = async (): Promise<Secret | null> =>
+    (await import('./passphrase.ts')).readPassphrase(environment.stdin, flags);
   return {
     environment,
     console,
