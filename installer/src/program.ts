@@ -139,7 +139,10 @@ function vendor(command: Command, withTier = true): Command {
     .option('--registry <url>', 'registry or mirror URL (default: the vendor’s registry)')
     .option('--registry-kind <kind>', 'registry type: auto, hypersync or npm (default: auto)')
     .option('--token-file <file>', 'file with the access token for a standard npm registry')
-    .option('--ca <file>', 'PEM file with additional trusted CA certificates');
+    .option('--ca <file>', 'PEM file with additional trusted CA certificates')
+    .option('--connect-timeout <seconds>', 'time allowed for connecting, including the proxy tunnel and TLS')
+    .option('--timeout <seconds>', 'time that a request may go without receiving data')
+    .option('--retries <count>', 'number of times to repeat a request that failed without progress');
 }
 
 function waiting(command: Command): Command {

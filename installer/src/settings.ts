@@ -19,6 +19,16 @@ export interface Settings {
   readonly output: OutputForm;
   readonly waitMs: number;
   readonly selfTestTimeoutMs: number;
+  readonly network: NetworkSettings;
+}
+
+/** The limits of requests to the registry. Null selects the registry client's default. */
+export interface NetworkSettings {
+  /** The time allowed for a connection, including the proxy tunnel and the TLS handshake. */
+  readonly connectTimeoutMs: number | null;
+  /** The time that a request may go without receiving data. */
+  readonly idleTimeoutMs: number | null;
+  readonly retries: number | null;
 }
 
 /** Unparsed flag values, keyed by commander's option names. */
@@ -47,12 +57,16 @@ const KEYS = {
     variable: 'HYPERSYNC_SELF_TEST_TIMEOUT',
     file: 'self_test_timeout',
   },
+  connectTimeout: { flag: 'connectTimeout', variable: 'HYPERSYNC_CONNECT_TIMEOUT', file: 'connect_timeout' },
+  timeout: { flag: 'timeout', variable: 'HYPERSYNC_TIMEOUT', file: 'timeout' },
+  retries: { flag: 'retries', variable: 'HYPERSYNC_RETRIES', file: 'retries' },
 } as const satisfies Record<string, Key>;
 
 type Name = keyof typeof KEYS;
 type Found = { readonly value: string; readonly source: string; readonly base: string };
 
 const SELF_TEST_SECONDS = 120;
+const MAX_RETRIES = 100;
 
 export async function resolveSettings(environment: InstallerEnvironment, flags: RawSettings): Promise<Settings> {
   const { env, cwd, machine } = environment;
@@ -82,6 +96,11 @@ export async function resolveSettings(environment: InstallerEnvironment, flags: 
     output: oneOf(find('output'), ['text', 'json', 'ndjson'], 'text'),
     waitMs: 1000 * seconds(find('wait'), 0),
     selfTestTimeoutMs: 1000 * seconds(find('selfTestTimeout'), SELF_TEST_SECONDS),
+    network: {
+      connectTimeoutMs: timeLimitMs(find('connectTimeout')),
+      idleTimeoutMs: timeLimitMs(find('timeout')),
+      retries: retryCount(find('retries')),
+    },
   };
 }
 
@@ -125,6 +144,20 @@ function seconds(found: Found | null, otherwise: number): number {
   if (found === null) return otherwise;
   if (/^\d{1,6}(\.\d{1,3})?$/.test(found.value)) return Number(found.value);
   throw wrong(found, `is ${JSON.stringify(found.value.slice(0, 40))}, not a number of seconds`);
+}
+
+/** Parses a time limit. Zero is refused, because every phase of a request must have a limit. */
+function timeLimitMs(found: Found | null): number | null {
+  if (found === null) return null;
+  const limit = Math.round(1000 * seconds(found, 0));
+  if (limit > 0) return limit;
+  throw wrong(found, 'must be more than 0 seconds');
+}
+
+function retryCount(found: Found | null): number | null {
+  if (found === null) return null;
+  if (/^\d{1,3}$/.test(found.value) && Number(found.value) <= MAX_RETRIES) return Number(found.value);
+  throw wrong(found, `is ${JSON.stringify(found.value.slice(0, 40))}, not a whole number from 0 to ${MAX_RETRIES}`);
 }
 
 function wrong({ source }: Found, what: string): HyperSyncError {
