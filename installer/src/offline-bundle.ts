@@ -1,53 +1,26 @@
 import { gzipSync } from 'node:zlib';
-import { codes, HyperSyncError, LIMITS, parseJson, sha512Hex, toUtf8 } from '@hypersync/base';
-import type { TierId } from '@hypersync/manifest';
+import { codes, HyperSyncError, LIMITS, parseJson, sha512Hex } from '@hypersync/base';
 import type { Registry } from '@hypersync/registry-client';
+import { checkOfflineSize, OFFLINE_PATHS, offlineFiles, type OfflineContents } from '@hypersync/trust';
 import { Header } from 'tar';
 import type { Context } from './context.ts';
 import { readInput } from './input-file.ts';
 import { unpackTarball } from './unpack.ts';
 
-/** A bundle's description of itself. It is unsigned and is used only in messages. */
-interface Label {
-  readonly tier: TierId;
-  readonly release: number;
-}
-
-const LABEL = 'offline.json';
 const BLOCK = 512;
 
 /**
- * Builds an offline bundle: the metadata and artifacts that a registry would serve for one release of a tier, in the
- * same restricted tar format as plugins. It contains no license, and the installing host verifies everything again.
+ * Packs an offline bundle as a reproducible gzipped tarball, in the same restricted tar format as plugins. The
+ * installing host verifies everything again.
+ * @throws HS-1615 if it is larger than installers accept.
  */
-export class OfflineContents {
-  readonly #files = new Map<string, Uint8Array>();
-
-  metadata(path: string, bytes: Uint8Array): void {
-    this.#files.set(plainName(path), bytes);
-  }
-
-  artifact(entry: { name: string; version: string }, tarball: Uint8Array, bundle: Uint8Array): void {
-    this.#files.set(tarballName(entry), tarball);
-    this.#files.set(bundleName(entry), bundle);
-  }
-
-  /**
-   * Returns the bundle as a reproducible gzipped tarball.
-   * @throws HS-1615 if it is larger than installers accept.
-   */
-  pack(label: Label): Uint8Array {
-    this.#files.set(LABEL, toUtf8(`${JSON.stringify({ schemaVersion: 1, kind: 'offline-bundle', ...label })}\n`));
-    const names = [...this.#files.keys()].sort();
-    const blocks = names.flatMap((name) => archived(`package/${name}`, this.#files.get(name) ?? new Uint8Array()));
-    const packed = gzipSync(Buffer.concat([...blocks, new Uint8Array(2 * BLOCK)]), { level: 1 });
-    packed[9] = 255; // OS "unknown" (RFC 1952), so that the bytes are the same on every platform
-    if (packed.length <= LIMITS.tarballBytes) return packed;
-    throw new HyperSyncError(
-      codes.invalidOfflineBundle,
-      `The bundle is ${packed.length} bytes long, but installers accept at most ${LIMITS.tarballBytes}.`,
-    );
-  }
+export function packOfflineBundle(contents: OfflineContents): Uint8Array {
+  const files = [...offlineFiles(contents)].sort(([a], [b]) => (a < b ? -1 : 1));
+  const blocks = files.flatMap(([name, bytes]) => archived(`package/${name}`, bytes));
+  const packed = gzipSync(Buffer.concat([...blocks, new Uint8Array(2 * BLOCK)]), { level: 1 });
+  packed[9] = 255; // OS "unknown" (RFC 1952), so that the bytes are the same on every platform
+  checkOfflineSize(packed);
+  return packed;
 }
 
 function archived(path: string, bytes: Uint8Array): readonly Uint8Array[] {
@@ -65,7 +38,7 @@ function archived(path: string, bytes: Uint8Array): readonly Uint8Array[] {
  */
 export function openOfflineBundle({ environment }: Context, path: string, address: string): Registry {
   const files = unpackTarball(readInput(environment, path, LIMITS.tarballBytes), path);
-  const label = labelOf(files.get(LABEL), path);
+  const label = labelOf(files.get(OFFLINE_PATHS.label), path);
   const have = (name: string): Uint8Array => {
     const bytes = files.get(name);
     if (bytes !== undefined) return bytes;
@@ -77,7 +50,7 @@ export function openOfflineBundle({ environment }: Context, path: string, addres
     address,
     kind: 'hypersync',
     metadata: async (wanted, maxBytes) => {
-      const bytes = files.get(plainName(wanted)) ?? null;
+      const bytes = files.get(OFFLINE_PATHS.metadata(wanted)) ?? null;
       if (bytes !== null && bytes.length > maxBytes) {
         throw new HyperSyncError(codes.limitExceeded, `${wanted} in ${path} is larger than ${maxBytes} bytes.`);
       }
@@ -92,37 +65,27 @@ export function openOfflineBundle({ environment }: Context, path: string, addres
     },
     tarball: async (wanted, onProgress) => {
       const { name, size, sha512 } = wanted;
-      const bytes = have(tarballName(wanted));
+      const bytes = have(OFFLINE_PATHS.tarball(wanted));
       if (bytes.length !== size || sha512Hex(bytes) !== sha512) {
         throw new HyperSyncError(
           codes.downloadDigestMismatch,
-          `${tarballName(wanted)} in ${path} does not match the signed manifest.`,
+          `${OFFLINE_PATHS.tarball(wanted)} in ${path} does not match the signed manifest.`,
         );
       }
       onProgress?.({ name, received: size, total: size });
       return bytes;
     },
-    bundle: async (wanted) => have(bundleName(wanted)),
+    bundle: async (wanted) => have(OFFLINE_PATHS.signatures(wanted)),
     close: async () => {},
   };
 }
 
 /** Returns the tier in the bundle's label, quoted for use in a message. */
 function labelOf(bytes: Uint8Array | undefined, path: string): string {
-  const limits = { maxBytes: LIMITS.configBytes, maxDepth: 4, source: `${LABEL} in ${path}` };
+  const limits = { maxBytes: LIMITS.configBytes, maxDepth: 4, source: `${OFFLINE_PATHS.label} in ${path}` };
   const label = (bytes === undefined ? null : parseJson(bytes, limits)) as Readonly<Record<string, unknown>> | null;
   if (label?.['kind'] === 'offline-bundle' && label['schemaVersion'] === 1) {
     return JSON.stringify(label['tier'] ?? null).slice(0, 40);
   }
   throw new HyperSyncError(codes.invalidOfflineBundle, `${path} is not a version 1 offline bundle.`);
 }
-
-/**
- * Drops the digest prefix of a TUF target's name, which is too long for a ustar header. The reader checks the digest.
- */
-const plainName = (path: string): string => `tuf/${path.replace(/\/[0-9a-f]{128}\.([^/]+)$/, '/$1')}`;
-
-const fileBase = ({ name, version }: { name: string; version: string }): string =>
-  `${name.slice(name.indexOf('/') + 1)}-${version}`;
-const tarballName = (entry: { name: string; version: string }): string => `tarballs/${fileBase(entry)}.tgz`;
-const bundleName = (entry: { name: string; version: string }): string => `bundles/${fileBase(entry)}.sigstore.json`;

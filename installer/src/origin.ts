@@ -1,4 +1,4 @@
-import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, LIMITS } from '@hypersync/base';
 import {
   decide,
   parseLicenseKeys,
@@ -13,6 +13,7 @@ import { parseSecret, readSecretFile, type Registry } from '@hypersync/registry-
 import { fileMetadataStore } from '@hypersync/store';
 import {
   memoryMetadataStore,
+  OFFLINE_PERMIT,
   openTrustedCatalog,
   type MetadataStore,
   type TrustAnchor,
@@ -20,6 +21,7 @@ import {
   type VerifiedTierManifest,
 } from '@hypersync/trust';
 import { anchorOf, checkInterrupted, type Context } from './context.ts';
+import { explainOutdatedBundle } from './outdated-bundle.ts';
 import { closeRegistries, openRegistries, registryFor, type Registries, type RegistryKind } from './registries.ts';
 import { noteRefresh } from './revocations.ts';
 
@@ -67,7 +69,7 @@ export async function openOrigin(
       : `Reading the signed catalog from ${settings.offline}`;
   report.progress({ event: 'phase', phase: 'catalog', message: asked });
   const { metadata, flush } = record === null ? metadataStore(context) : temporaryMetadataStore();
-  const { registries, catalog } = await openCatalog(context, { anchor, address, token, metadata, record });
+  const { registries, catalog } = await openCatalog(context, { anchor, address, tier, token, metadata, record });
   try {
     if (record === null) await noteRefresh(context, catalog);
     const keys = parseLicenseKeys(catalog.licenseKeys, 'license-keys.json');
@@ -97,7 +99,7 @@ export async function openOrigin(
   } catch (thrown) {
     await closeRegistries(registries);
     checkInterrupted(context);
-    throw thrown;
+    throw explainOutdatedBundle(thrown, settings.offline, tier);
   }
 }
 
@@ -110,13 +112,14 @@ async function openCatalog(
   from: {
     readonly anchor: TrustAnchor;
     readonly address: string;
+    readonly tier: TierId;
     readonly token: string | null;
     readonly metadata: MetadataStore;
     readonly record: Recorder | null;
   },
 ): Promise<{ readonly registries: Registries; readonly catalog: TrustedCatalog }> {
   const { environment, settings } = context;
-  const { anchor, address, token, metadata, record } = from;
+  const { anchor, address, tier, token, metadata, record } = from;
   const assumed = settings.offline === null && settings.registry === null && settings.registryKind === 'auto';
   const attempt = async (kind: RegistryKind) => {
     const registries = await openRegistries(context, { address, token, kind, resume: record === null });
@@ -126,12 +129,14 @@ async function openCatalog(
         if (bytes !== null) record?.(path, bytes);
         return bytes;
       };
-      const { clock } = environment;
-      return { registries, catalog: await openTrustedCatalog({ anchor, source: { fetch }, store: metadata, clock }) };
+      // A permit from a registry would let it freeze this host for a year, so only a bundle is asked for one.
+      const offlinePermit = settings.offline === null ? null : await fetch(OFFLINE_PERMIT, LIMITS.tufTimestampBytes);
+      const options = { anchor, source: { fetch }, store: metadata, clock: environment.clock, offlinePermit };
+      return { registries, catalog: await openTrustedCatalog(options) };
     } catch (thrown) {
       await closeRegistries(registries);
       checkInterrupted(context);
-      throw thrown;
+      throw explainOutdatedBundle(thrown, settings.offline, tier);
     }
   };
   if (!assumed) return attempt(settings.registryKind);

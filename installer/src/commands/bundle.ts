@@ -1,8 +1,8 @@
-import { codes, HyperSyncError, parseJson, LIMITS, sha512Hex } from '@hypersync/base';
+import { codes, HyperSyncError, sha512Hex } from '@hypersync/base';
 import { parseTier, tierName, type TierId } from '@hypersync/manifest';
 import type { Context } from '../context.ts';
 import { fetchRelease } from '../fetch-artifacts.ts';
-import { OfflineContents } from '../offline-bundle.ts';
+import { packOfflineBundle } from '../offline-bundle.ts';
 import { openOrigin } from '../origin.ts';
 import { writeOutput } from '../output-file.ts';
 import { size } from '../report.ts';
@@ -20,14 +20,12 @@ export async function bundle(context: Context, out: string | null): Promise<numb
     for (const [name, bytes] of origin.catalog.files()) {
       if (name.endsWith('.root.json')) metadata.set(`metadata/${name}`, bytes);
     }
-    const contents = new OfflineContents();
-    for (const [path, bytes] of metadata) contents.metadata(path, bytes);
-    for (const { entry, tarball, bundle: signatures } of artifacts) contents.artifact(entry, tarball, signatures);
     const { release } = origin.manifest.manifest;
-    const packed = contents.pack({ tier, release });
+    const packed = packOfflineBundle({ tier, release, metadata, artifacts });
     const file = out ?? `${environment.cwd}/hypersync-${tier}-${release}.tgz`;
     writeOutput(context, file, packed);
-    const expires = earliestExpiry(metadata).toISOString();
+    const times = origin.catalog.expiries().map((role) => Date.parse(role.expires));
+    const expires = new Date(Math.min(...times)).toISOString();
     report.result(
       {
         schemaVersion: 1,
@@ -58,18 +56,4 @@ function tierOf({ settings, store }: Context): TierId {
   throw new HyperSyncError(codes.invalidUsage, 'No tier was given, and there is no installation to take it from.', {
     hint: 'Pass --tier, for example hyper-install bundle --tier CORE, which needs no license.',
   });
-}
-
-/** Returns the earliest expiry among the newest versions of all TUF roles. */
-function earliestExpiry(metadata: ReadonlyMap<string, Uint8Array>): Date {
-  const roles = new Map<string, { readonly version: number; readonly expires: number }>();
-  for (const [path, bytes] of metadata) {
-    const role = /^metadata\/(?:\d+\.)?([a-z-]+)\.json$/.exec(path)?.[1];
-    if (role === undefined) continue;
-    const limits = { maxBytes: bytes.length, maxDepth: LIMITS.manifestDepth, source: path };
-    const { signed } = parseJson(bytes, limits) as { signed: { version: number; expires: string } };
-    if (signed.version < (roles.get(role)?.version ?? 0)) continue;
-    roles.set(role, { version: signed.version, expires: Date.parse(signed.expires) });
-  }
-  return new Date(Math.min(...[...roles.values()].map(({ expires }) => expires)));
 }

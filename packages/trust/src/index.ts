@@ -8,6 +8,7 @@ export { memoryMetadataStore } from './metadata-store.ts';
 export {
   openTrustedCatalog,
   openStoredCatalog,
+  type RoleExpiry,
   type TrustedCatalog,
   type VerifiedTierManifest,
 } from './trusted-catalog.ts';
@@ -22,3 +23,5 @@ export {
 } from './verify-artifact.ts';
 export { packageUrl, PREDICATE_TYPE, STATEMENT_TYPE } from './statement.ts';
 export { bundleBytes } from './envelope.ts';
+export { checkOfflineSize, OFFLINE_PATHS, offlineFiles, type OfflineContents } from './offline-layout.ts';
+export { MAX_PERMIT_DAYS, OFFLINE_PERMIT, signablePermit, type OfflinePermit } from './offline-permit.ts';

@@ -15,6 +15,7 @@ import type { TrustAnchor } from './anchor.ts';
 import { loadTargets, runWorkflow, type Accepted, type TrustedState } from './client-workflow.ts';
 import { readHighWaterMarks, writeHighWaterMarks, type HighWaterMarks } from './high-water-marks.ts';
 import type { MetadataSource, MetadataStore } from './metadata-store.ts';
+import { checkPermittedManifest, permittedFetcher, verifyPermit, type OfflinePermit } from './offline-permit.ts';
 import { withTrustError } from './trust-error.ts';
 import { replayRoots, rootsBefore } from './root-chain.ts';
 import { storedFetcher, remoteFetcher, type MetadataFetcher } from './metadata-fetcher.ts';
@@ -56,6 +57,14 @@ export interface TrustedCatalog {
    * verification.
    */
   files(): ReadonlyMap<string, Uint8Array>;
+  /** Returns when each role that is loaded so far expires. An offline permit's expiry replaces all of them. */
+  expiries(): readonly RoleExpiry[];
+}
+
+/** The time at which a role's signed metadata expires. */
+export interface RoleExpiry {
+  readonly role: string;
+  readonly expires: string;
 }
 
 /** Refreshes and verifies the catalog from the trust anchor, rejects rollbacks, and stores the result. */
@@ -64,11 +73,13 @@ export async function openTrustedCatalog(options: {
   source: MetadataSource;
   store: MetadataStore;
   clock: Clock;
+  /** The unverified permit of the offline bundle that `source` reads. It must never come from a registry. */
+  offlinePermit?: Uint8Array | null;
 }): Promise<TrustedCatalog> {
-  const { anchor, store } = options;
+  const { anchor, store, offlinePermit = null } = options;
   const now = options.clock.now();
-  const fetcher = remoteFetcher(options.source, store);
-  const chain = await replayRoots(anchor, fetcher.nextRoot);
+  const remote = remoteFetcher(options.source, store);
+  const chain = await replayRoots(anchor, remote.nextRoot);
   const storedMarks = await readHighWaterMarks(store);
   if (chain.root.signed.version < storedMarks.rootVersion) {
     throw new HyperSyncError(
@@ -78,8 +89,12 @@ export async function openTrustedCatalog(options: {
   }
   const before = await resetAfterKeyRotation(chain.root, storedMarks, store);
   // Setting the clock back must not make expired metadata valid again (attacks T17, L04).
-  const reference = Math.max(now, before.signedTime);
-  const state = await runWorkflow(chain, fetcher, () => acceptedBefore(chain.root, store), reference);
+  const present = Math.max(now, before.signedTime);
+  const loadAccepted = (): Promise<Accepted> => acceptedBefore(chain.root, store);
+  const permit = offlinePermit === null ? null : verifyPermit(chain.root, offlinePermit, present);
+  const fetcher = permit === null ? remote : permittedFetcher(remote, permit, loadAccepted);
+  const reference = permit === null ? present : Date.parse(permit.issued);
+  const state = await runWorkflow(chain, fetcher, loadAccepted, reference);
   const signedTime = Math.max(before.signedTime, signedTimeOf(state));
   let marks: HighWaterMarks = {
     ...before,
@@ -93,6 +108,7 @@ export async function openTrustedCatalog(options: {
     state,
     fetcher,
     reference,
+    permit,
     signedTime,
     marks: () => marks,
     recordRelease: async (tier, release, keys) => {
@@ -116,6 +132,7 @@ export async function openStoredCatalog(options: {
     state,
     fetcher,
     reference: null,
+    permit: null,
     signedTime,
     marks: () => null,
     recordRelease: async () => {},
@@ -127,6 +144,7 @@ interface CatalogDeps {
   readonly state: TrustedState;
   readonly fetcher: MetadataFetcher;
   readonly reference: number | null;
+  readonly permit: OfflinePermit | null;
   readonly signedTime: number;
   readonly marks: () => HighWaterMarks | null;
   readonly recordRelease: (tier: TierId, release: number, keys: readonly string[]) => Promise<void>;
@@ -156,7 +174,18 @@ async function catalogOf(deps: CatalogDeps): Promise<TrustedCatalog> {
     tiers: TIERS.filter((tier) => Object.hasOwn(roles, `tier-${tier}`)),
     tierManifest: (tier, options) => loadTierManifest(deps, tier, options?.floor ?? 0),
     files: () => new Map(files),
+    expiries: () => expiriesOf(deps),
   };
+}
+
+function expiriesOf({ state, permit }: CatalogDeps): readonly RoleExpiry[] {
+  if (permit !== null) return [{ role: 'offline-permit', expires: permit.expires }];
+  const { chain, targets, snapshot, timestamp, files } = state;
+  const tiers = [...files]
+    .filter(([name]) => name.startsWith('tier-'))
+    .map(([name, bytes]) => [name.replace(/\.json$/, ''), parseRole('targets', bytes, name)] as const);
+  const roles = [...Object.entries({ root: chain.root, targets, snapshot, timestamp }), ...tiers];
+  return roles.map(([role, { signed }]) => ({ role, expires: signed.expires }));
 }
 
 async function loadTierManifest(deps: CatalogDeps, tier: TierId, floor: number): Promise<VerifiedTierManifest> {
@@ -180,6 +209,8 @@ async function loadTierManifest(deps: CatalogDeps, tier: TierId, floor: number):
   const bytes = await loadTarget(document, path, `${tier}.manifest.json`, LIMITS.manifestBytes, fetcher, state.files);
   const manifest = withTrustError(codes.malformedMetadata, path, () => parseTierManifest(bytes, path));
   if (manifest.tier !== tier) throw malformed(path, `is the manifest of ${manifest.tier}`);
+  const sha512 = sha512Hex(bytes);
+  if (deps.permit !== null) checkPermittedManifest(deps.permit, tier, sha512);
   const storedMarks = deps.marks()?.releases[tier];
   const known = storedMarks !== undefined && sameKeys(storedMarks.keys, delegation.keyIDs) ? storedMarks.release : 0;
   checkFloor(manifest, Math.max(deps.anchor.floor, floor, known));
@@ -187,7 +218,7 @@ async function loadTierManifest(deps: CatalogDeps, tier: TierId, floor: number):
   return brandManifest({
     manifest,
     bytes,
-    sha512: sha512Hex(bytes),
+    sha512,
     role,
     roleVersion: document.signed.version,
     rootVersion: state.chain.root.signed.version,
