@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { sha512Hex, sha512Integrity, toUtf8 } from '@hypersync/base';
+import { sha256Hex, sha512Hex, sha512Integrity, toUtf8 } from '@hypersync/base';
 import { bundleBytes, packageUrl, PREDICATE_TYPE, STATEMENT_TYPE } from '@hypersync/trust';
 import { DSSEBundleBuilder } from '@sigstore/sign';
 import type { Signer } from './signer.ts';
@@ -16,9 +16,11 @@ export interface StatementSubject {
  * Creates an in-toto statement with SLSA v1 provenance, using the builder and source that the signer policy requires.
  */
 export function provenanceStatement(subject: StatementSubject, vendor: VendorFacts): unknown {
+  // Installers require exactly one subject and check its SHA-512. cosign hashes a given file with SHA-256.
+  const digest = { sha256: sha256Hex(subject.tarball), sha512: sha512Hex(subject.tarball) };
   return {
     _type: STATEMENT_TYPE,
-    subject: [{ name: packageUrl(subject.name, subject.version), digest: { sha512: sha512Hex(subject.tarball) } }],
+    subject: [{ name: packageUrl(subject.name, subject.version), digest }],
     predicateType: PREDICATE_TYPE,
     predicate: {
       buildDefinition: {
@@ -46,7 +48,11 @@ export async function signEvidence(
   };
   const builder = new DSSEBundleBuilder({ signer: adapter, witnesses: [] });
   const data = Buffer.from(toUtf8(JSON.stringify(provenanceStatement(subject, vendor))));
-  return bundleBytes(await builder.create({ data, type: 'application/vnd.in-toto+json' }));
+  const bundle = await builder.create({ data, type: 'application/vnd.in-toto+json' });
+  // The builder copies the hint into the signature's key ID, but cosign skips a signature whose key ID is neither empty
+  // nor the key's fingerprint. Installers select the key by the hint.
+  for (const signature of bundle.content.dsseEnvelope.signatures) signature.keyid = '';
+  return bundleBytes(bundle);
 }
 
 /** Returns the npm ID of a registry key: the unpadded base64 SHA-256 of its SPKI. */
@@ -54,12 +60,17 @@ export function npmKeyId(spki: Uint8Array): string {
   return `SHA256:${createHash('sha256').update(spki).digest('base64').replace(/=+$/, '')}`;
 }
 
-/** Creates an npm registry signature, which covers `name@version:integrity`. */
+/** Returns what an npm registry signature covers: `name@version:integrity`. */
+export function npmSignedText({ name, version }: Omit<StatementSubject, 'tarball'>, sha512: string): Uint8Array {
+  return toUtf8(`${name}@${version}:${sha512Integrity(sha512)}`);
+}
+
+/** Creates an npm registry signature. */
 export async function signForNpm(
   subject: StatementSubject,
   signer: Signer,
 ): Promise<{ readonly keyid: string; readonly sig: string }> {
-  const text = `${subject.name}@${subject.version}:${sha512Integrity(sha512Hex(subject.tarball))}`;
-  const sig = Buffer.from(await signer.sign(toUtf8(text))).toString('base64');
+  const text = npmSignedText(subject, sha512Hex(subject.tarball));
+  const sig = Buffer.from(await signer.sign(text)).toString('base64');
   return { keyid: npmKeyId(signer.publicKey), sig };
 }
