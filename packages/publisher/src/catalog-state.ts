@@ -97,6 +97,10 @@ export function yankLevel(state: CatalogState, name: string, version: string): n
   return LEVELS.indexOf(yank?.level ?? 'none');
 }
 
+export function isQuarantined(state: CatalogState, name: string, version: string): boolean {
+  return LEVELS[yankLevel(state, name, version)] === 'quarantine';
+}
+
 /**
  * Selects the version for tier manifests: the highest stable version that is not yanked. If all are yanked, it selects
  * the least severely yanked one, because a TUF role cannot be removed; installers then apply the revocation.

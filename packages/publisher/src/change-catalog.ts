@@ -5,6 +5,7 @@ import type { Catalog } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import { readState, STATE_PATH, stateBytes, type CatalogState, type PublishedArtifact } from './catalog-state.ts';
 import { readBounded } from './durable-files.ts';
+import { roleExpiries, type RoleExpiry } from './expiry.ts';
 import { adoptKeys, keyListDigest, openKeyring, writeKeys, type KeyRole, type Keyring } from './keyring.ts';
 import { npmMetadataFiles, packagePath } from './npm-metadata.ts';
 import { planPublication, type PublicationPlan } from './publication-plan.ts';
@@ -71,9 +72,9 @@ export interface ChangeResult {
   readonly files: number;
   /** Whether an interrupted publication was completed first. */
   readonly recovered: boolean;
+  /** When each role in the tree expires, after the change. */
+  readonly expiries: readonly RoleExpiry[];
 }
-
-const WAIT_MS = 60_000;
 
 /**
  * Applies a change to the registry tree. Every publisher command goes through these steps: lock the tree, complete any
@@ -89,7 +90,7 @@ export async function changeCatalog(
 ): Promise<ChangeResult> {
   const { tree } = workspace.paths;
   const dryRun = options.dryRun ?? false;
-  const unlock = await lockTree(tree, options.waitMs ?? WAIT_MS);
+  const unlock = await lockTree(tree, options.waitMs);
   try {
     const recovered = dryRun ? false : recoverTree(tree, options.onStep);
     if (dryRun && isInterrupted(tree)) {
@@ -102,7 +103,7 @@ export async function changeCatalog(
     const context = { heads: readHeads(tree), catalog: options.catalog ?? catalogOf(workspace), keyring, now, dryRun };
     const wanted = withRootRenewal(workspace, await change(before, context), context);
     const result = await writeChange(workspace, wanted, before, context, options);
-    return { ...result, recovered };
+    return { ...result, recovered, expiries: roleExpiries(readHeads(tree), now) };
   } finally {
     unlock();
   }
@@ -114,7 +115,7 @@ async function writeChange(
   before: CatalogState,
   { heads, catalog, keyring, now, dryRun }: ChangeContext,
   options: ChangeOptions,
-): Promise<Omit<ChangeResult, 'recovered'>> {
+): Promise<Omit<ChangeResult, 'recovered' | 'expiries'>> {
   const { tree } = workspace.paths;
   const ring = wanted.keyring ?? keyring;
   const resign = wanted.resign ?? new Map<KeyRole, readonly Signer[]>();
@@ -125,12 +126,17 @@ async function writeChange(
   const plan = planPublication(before, { ...state, release }, catalog, new Set(heads.tiers.keys()));
   options.onPlan?.(plan);
   if (dryRun) return { plan, written: false, files: 0 };
-  const made = await makeRelease(request);
-  const last = wanted.rootVersion === undefined ? [] : [await signedRoot(wanted.rootVersion, ring, now)];
-  const files = filesToWrite(workspace, ring, catalog, wanted, made, last);
+  const { rootVersion } = wanted;
+  const last = rootVersion === undefined ? [] : [await signedRoot(rootVersion, ring, resign.get('root') ?? [], now)];
+  // A rotation before the first publication changes only the keys and the root.
+  const isKeysOnly = heads.timestamp === null && wanted.keyring !== undefined;
+  const made = isKeysOnly ? { state, files: [] } : await makeRelease(request);
+  const files = filesToWrite(workspace, ring, catalog, { ...wanted, renewal: renewal || isKeysOnly }, made, last);
   if (files.length === 0) return { plan, written: false, files: 0 };
-  workspace.onProgress({ step: 'check', detail: 'verifying the release as an installer would' });
-  await verifyAsClient(tree, workspace, files, now);
+  if (!isKeysOnly) {
+    workspace.onProgress({ step: 'check', detail: 'verifying the release as an installer would' });
+    await verifyAsClient(tree, workspace, files, now);
+  }
   workspace.onProgress({ step: 'write', detail: `${files.length} files` });
   if (wanted.keyring !== undefined) writeKeys(workspace, ring.records, true);
   commitFiles(tree, files, options.onStep);
@@ -145,12 +151,15 @@ function withRootRenewal(workspace: Workspace, change: CatalogChange, context: C
   return isRenewed('root', root, { workspace, ...context }) ? { ...change, rootVersion: root.version + 1 } : change;
 }
 
-/**
- * Signs a root with the active root keys. Rotation replaces one key at a time, so they also meet the previous
- * threshold.
- */
-async function signedRoot(version: number, keyring: Keyring, now: number): Promise<TreeFile> {
-  const bytes = await signDocument(rootDocument(version, keyring.records, now), keyring.signersOf('root'));
+/** Signs a root with the active root keys, and any outgoing keys that the previous root's threshold needs. */
+async function signedRoot(
+  version: number,
+  keyring: Keyring,
+  outgoing: readonly Signer[],
+  now: number,
+): Promise<TreeFile> {
+  const signers = [...keyring.signersOf('root'), ...outgoing];
+  const bytes = await signDocument(rootDocument(version, keyring.records, now), signers);
   return { path: `tuf/metadata/${version}.root.json`, bytes };
 }
 

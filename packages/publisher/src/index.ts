@@ -6,7 +6,7 @@ export { promote, publish, renew, yank, type PublishOptions, type YankRequest } 
 export type { ChangeOptions, ChangeResult } from './change-catalog.ts';
 export { formatPlan, type PublicationPlan, type TierChange, type TierOutlook } from './publication-plan.ts';
 export { rotateKeys, type RotateRequest, type RotateResult } from './rotate-keys.ts';
-export { KEY_ROLES, readKeys, type KeyRecord, type KeyRole, type KeyState } from './keyring.ts';
+export { exportPublicKey, KEY_ROLES, readKeys, type KeyRecord, type KeyRole, type KeyState } from './keyring.ts';
 export type { Signer, SignatureAlgorithm } from './signer.ts';
 export {
   issueWorkspaceLicense,
@@ -22,3 +22,6 @@ export { publishToNpm, type NpmResult, type NpmTarget } from './publish-to-npm.t
 export { ownCheckout } from './own-checkout.ts';
 export { runPublisher } from './cli/program.ts';
 export type { PublisherEnvironment } from './cli/console.ts';
+export { makeOfflineBundle, type BundleRequest, type SignedBundle } from './offline-bundle.ts';
+export { workspaceStatus, type LicenseExpiry, type TierStatus, type WorkspaceStatus } from './status.ts';
+export type { RoleExpiry } from './expiry.ts';

@@ -3,9 +3,17 @@ import { join, resolve } from 'node:path';
 import { codes, HyperSyncError, type Clock } from '@hypersync/base';
 import type { Secret } from '@hypersync/registry-client';
 import { diskError, writeDurably } from './durable-files.ts';
+import { ignoreSecrets } from './gitignore.ts';
 import { KEY_ROLES, makeKey, openKeyring, readKeys, shapeOf, writeKeys, type KeyRecord } from './keyring.ts';
 import { rootDocument, signDocument } from './tuf-author.ts';
-import { openWorkspace, workspacePaths, writeFacts, type VendorFacts, type Workspace } from './workspace.ts';
+import {
+  checkNewFacts,
+  openWorkspace,
+  workspacePaths,
+  writeFacts,
+  type VendorFacts,
+  type Workspace,
+} from './workspace.ts';
 
 export interface InitOptions
   extends Partial<Pick<VendorFacts, 'builder' | 'source'>>, Pick<VendorFacts, 'vendor' | 'registry'> {
@@ -31,12 +39,15 @@ export async function initWorkspace(options: InitOptions): Promise<Workspace> {
   }
   const builder = options.builder ?? `${options.registry}/builders/hyper-publish`;
   const source = options.source ?? `${options.registry}/source`;
+  const facts = { vendor: options.vendor, registry: options.registry, builder, source };
+  checkNewFacts(facts);
   const paths = workspacePaths(directory);
   try {
     mkdirSync(paths.keys, { recursive: true, mode: 0o700 });
   } catch (cause) {
     throw diskError(paths.keys, cause);
   }
+  ignoreSecrets(directory);
   const rootPath = join(paths.tree, 'tuf', 'metadata', '1.root.json');
   const hasRoot = existsSync(rootPath);
   // If a root exists, so did its keys. A missing key list must fail with HS-1705 instead of creating new keys.
@@ -45,7 +56,7 @@ export async function initWorkspace(options: InitOptions): Promise<Workspace> {
     const signers = openKeyring({ paths }, options.passphrase, keys).signersOf('root');
     writeDurably(rootPath, await signDocument(rootDocument(1, keys, options.clock.now()), signers));
   }
-  writeFacts(directory, { vendor: options.vendor, registry: options.registry, builder, source });
+  writeFacts(directory, facts);
   return openWorkspace({ directory, clock: options.clock });
 }
 

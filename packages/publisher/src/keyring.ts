@@ -1,3 +1,4 @@
+import { createPublicKey } from 'node:crypto';
 import { existsSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import {
@@ -96,6 +97,21 @@ export function readKeys(workspace: Pick<Workspace, 'paths'>): readonly KeyRecor
     throw new HyperSyncError(codes.keyFileUnreadable, `${path} is not the key list of a workspace.`);
   }
   return value.keys;
+}
+
+/**
+ * Returns a key's record and its public half as PEM, the form that cosign and OpenSSL read. It needs no passphrase.
+ * @param id Defaults to the key that signs new packages.
+ * @throws HS-1731 if there is no such key.
+ */
+export function exportPublicKey(workspace: Pick<Workspace, 'paths'>, id?: string): { key: KeyRecord; pem: string } {
+  const key = readKeys(workspace).findLast((record) =>
+    id === undefined ? record.role === 'plugins' && record.state === 'active' : record.id === id,
+  );
+  if (key === undefined)
+    throw new HyperSyncError(codes.keyNotFound, `The workspace has no key ${JSON.stringify(id?.slice(0, 64))}.`);
+  const object = createPublicKey({ key: Buffer.from(key.spki, 'base64'), format: 'der', type: 'spki' });
+  return { key, pem: object.export({ format: 'pem', type: 'spki' }).toString() };
 }
 
 /**

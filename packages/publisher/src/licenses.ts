@@ -1,6 +1,7 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import {
+  cannotWrite,
   canonicalJsonBytes,
   codes,
   fromUtf8,
@@ -20,9 +21,8 @@ import { readState } from './catalog-state.ts';
 import { changeCatalog, type ChangeOptions, type ChangeResult } from './change-catalog.ts';
 import { readBounded, writeDurably } from './durable-files.ts';
 import { newestSigner, openKeyring } from './keyring.ts';
+import { DAY } from './tuf-author.ts';
 import type { Workspace } from './workspace.ts';
-
-const DAY = 86_400_000;
 
 export interface LicenseRequest {
   readonly customer: string;
@@ -45,6 +45,8 @@ export interface LicenseRequest {
   readonly floor?: number;
   /** The start of validity, in ms since the Unix epoch. Defaults to now. */
   readonly notBefore?: number;
+  /** A file that also receives the token. It must be new or empty. */
+  readonly out?: string | undefined;
 }
 
 /** A license stored in the workspace. `file` is the path of its token, which is a credential. */
@@ -57,7 +59,7 @@ export interface IssuedLicense {
 
 /**
  * Issues a license and stores its token in the workspace with mode 0600.
- * @throws HS-1308 for invalid terms.
+ * @throws HS-1308 for invalid terms, or HS-1730 if `request.out` already has content.
  */
 export async function issueWorkspaceLicense(
   workspace: Workspace,
@@ -65,6 +67,7 @@ export async function issueWorkspaceLicense(
   request: LicenseRequest,
   random: Random = systemRandom,
 ): Promise<IssuedLicense & { readonly token: Secret }> {
+  if (request.out !== undefined) refuseOverwrite(request.out);
   const signer = newestSigner(openKeyring(workspace, passphrase), 'licenses');
   const now = workspace.clock.now();
   const serial = request.serial ?? `L-${toHex(random.bytes(8))}`;
@@ -91,8 +94,24 @@ export async function issueWorkspaceLicense(
     throw new HyperSyncError(codes.versionImmutable, `A license with the serial ${serial} has already been issued.`);
   writeDurably(file, toUtf8(`${token}\n`), 0o600);
   writeDurably(recordPath(workspace, serial), canonicalJsonBytes({ terms, key: signer.id } as unknown as JsonValue));
+  if (request.out !== undefined) copyToken(token, request.out, file);
   const secret: Secret = { reveal: () => token, toString: () => '[secret]', toJSON: () => '[secret]' };
   return { terms, key: signer.id, revoked: false, file, token: secret };
+}
+
+function refuseOverwrite(path: string): void {
+  if (!existsSync(path)) return;
+  const present = statSync(path);
+  if (present.isFile() && present.size === 0) return;
+  throw new HyperSyncError(codes.outputExists, `${path} already exists, so no license was issued.`);
+}
+
+function copyToken(token: string, out: string, kept: string): void {
+  try {
+    writeDurably(out, toUtf8(`${token}\n`), 0o600);
+  } catch (cause) {
+    throw cannotWrite(out, (cause as Error).cause, `The license was issued. Copy its token from ${kept}.`);
+  }
 }
 
 /** Lists the workspace's licenses, oldest first. */

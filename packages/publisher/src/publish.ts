@@ -5,6 +5,7 @@ import { readBuilds, type StoredBuild } from './builds.ts';
 import {
   artifactOf,
   compareVersions,
+  isQuarantined,
   withArtifact,
   type CatalogState,
   type PackageFacts,
@@ -16,8 +17,10 @@ import { signEvidence, signForNpm } from './evidence.ts';
 import type { Secret } from '@hypersync/registry-client';
 import { newestSigner, type Keyring } from './keyring.ts';
 import { packagePath } from './npm-metadata.ts';
+import { reSign } from './re-sign.ts';
 import { tierContents } from './tier-manifests.ts';
 import type { TreeFile } from './tree-transaction.ts';
+import type { TufHeads } from './tuf-author.ts';
 import type { Workspace } from './workspace.ts';
 
 export interface PublishOptions extends ChangeOptions {
@@ -80,9 +83,16 @@ export async function renew(
   options: ChangeOptions = {},
 ): Promise<ChangeResult> {
   return changeCatalog(workspace, passphrase, options, async (before, { heads }) => {
-    if (heads.timestamp === null)
-      throw new HyperSyncError(codes.packageNotFound, 'Nothing has been published from this workspace yet.');
+    requirePublished(heads);
     return { state: before, artifacts: [], renewal: true };
+  });
+}
+
+/** Throws HS-1711 before the first publication. */
+export function requirePublished({ timestamp }: TufHeads): void {
+  if (timestamp !== null) return;
+  throw new HyperSyncError(codes.packageNotFound, 'Nothing has been published from this workspace yet.', {
+    hint: 'Run hyper-publish build and hyper-publish publish first.',
   });
 }
 
@@ -126,7 +136,7 @@ export async function yank(
   request: YankRequest,
   options: ChangeOptions = {},
 ): Promise<ChangeResult> {
-  return changeCatalog(workspace, passphrase, options, async (before, { now }) => {
+  return changeCatalog(workspace, passphrase, options, async (before, { now, keyring, dryRun }) => {
     const { name, version } = named(before, request.package).entry;
     if (request.replacement !== null) artifactOf(before, name, request.replacement);
     const others = before.yanked.filter((entry) => entry.package !== name || entry.version !== version);
@@ -144,7 +154,10 @@ export async function yank(
               at: new Date(now).toISOString(),
             } satisfies Revocation,
           ];
-    return { state: { ...before, yanked: [...others, ...entry] }, artifacts: [] };
+    const state = { ...before, yanked: [...others, ...entry] };
+    // A key may have been revoked while the version was quarantined.
+    const isLifted = isQuarantined(before, name, version) && level !== 'quarantine';
+    return isLifted && !dryRun ? reSign(workspace, state, keyring) : { state, artifacts: [] };
   });
 }
 

@@ -199,7 +199,7 @@ export function isRenewed(
   document: { readonly expires: string },
   { workspace, keyring, now }: Pick<ReleaseRequest, 'workspace' | 'keyring' | 'now'>,
 ): boolean {
-  if (!needsRenewal(document, role.startsWith('tier-') ? 'tier' : role, now)) return false;
+  if (!needsRenewal(document, role, now)) return false;
   const missing = keyring.missingOf(role);
   if (missing.length === 0 || Date.parse(document.expires) <= now) return true;
   const detail = `${role} expires on ${document.expires.slice(0, 10)}: mount ${missing.join(' and ')}, then publish again`;
@@ -219,14 +219,18 @@ function topTargets(request: ReleaseRequest, state: CatalogState): ReadonlyMap<s
   };
   return new Map([
     ['license-keys.json', json(licenseKeys(workspace, keyring.records, state.revokedSerials))],
-    ['policy.json', json(signerPolicy(workspace, keyring.records, state))],
+    ['policy.json', json(signerPolicy(workspace, keyring.records, Object.keys(state.packages)))],
     ['revocations.json', json(revocations)],
     ['trusted_root.json', json(trustedRoot)],
   ]);
 }
 
 /** Builds the signer policy, with one rule per published package. Retired keys stay allowed unless they are revoked. */
-export function signerPolicy(vendor: VendorFacts, records: readonly KeyRecord[], state: CatalogState): SignerPolicy {
+export function signerPolicy(
+  vendor: VendorFacts,
+  records: readonly KeyRecord[],
+  packages: readonly string[],
+): SignerPolicy {
   const signing = records.filter((record) => record.role === 'plugins');
   const usable = signing.filter((record) => record.state !== 'revoked').map((record) => record.id);
   return {
@@ -238,15 +242,13 @@ export function signerPolicy(vendor: VendorFacts, records: readonly KeyRecord[],
       spki,
       revoked: state === 'revoked',
     })),
-    rules: Object.keys(state.packages)
-      .sort()
-      .map((name) => ({
-        package: name,
-        mode: 'public-key',
-        keys: usable,
-        builder: vendor.builder,
-        source: vendor.source,
-      })),
+    rules: packages.toSorted().map((name) => ({
+      package: name,
+      mode: 'public-key',
+      keys: usable,
+      builder: vendor.builder,
+      source: vendor.source,
+    })),
   };
 }
 

@@ -7,7 +7,7 @@ import {
   type ChangeOptions,
   type ChangeResult,
 } from './change-catalog.ts';
-import { isTufRole, KEY_ROLES, makeKey, openKeyring, type KeyRecord, type KeyRole } from './keyring.ts';
+import { isTufRole, KEY_ROLES, makeKey, openKeyring, shapeOf, type KeyRecord, type KeyRole } from './keyring.ts';
 import { reSign } from './re-sign.ts';
 import type { Signer } from './signer.ts';
 import type { Workspace } from './workspace.ts';
@@ -39,16 +39,14 @@ export async function rotateKeys(
 ): Promise<RotateResult> {
   let outcome: Pick<RotateResult, 'made' | 'changed'> = { made: [], changed: [] };
   const result = await changeCatalog(workspace, passphrase, options, async (state, context) => {
-    if (context.heads.timestamp === null) {
-      throw new HyperSyncError(codes.keyNotRotatable, 'Keys can be rotated only after the first publication.');
-    }
     const planned = planRotation(workspace, passphrase, request, context, options.dryRun === true);
     outcome = planned;
+    if (planned.changed.length === 0) return { state, artifacts: [], renewal: true, keyring: context.keyring };
     const keyring = openKeyring(workspace, passphrase, planned.records);
     const change: CatalogChange = { state, artifacts: [], keyring };
     if (isTufRole(request.role)) return { ...change, ...tufChange(request, planned.changed, context) };
     if (request.role === 'licenses') return change;
-    return { ...change, ...(await reSign(workspace, state, keyring, request.role)) };
+    return { ...change, ...(await reSign(workspace, state, keyring)) };
   });
   return { ...result, ...outcome };
 }
@@ -70,7 +68,9 @@ function planRotation(
   const own = keyring.records.filter((record) => record.role === role);
   const revoke = new Set(request.revoke ?? []);
   for (const id of revoke) {
-    if (!own.some((record) => record.id === id && record.state !== 'revoked')) {
+    const known = own.find((record) => record.id === id);
+    if (known?.state === 'revoked') workspace.onProgress({ step: 'note', detail: `${id} is already revoked` });
+    if (known === undefined) {
       throw new HyperSyncError(
         codes.keyNotRotatable,
         `${role} has no key ${JSON.stringify(id.slice(0, 64))} that could be revoked.`,
@@ -83,7 +83,7 @@ function planRotation(
   const retired = new Date(now).toISOString();
   const changed: KeyRecord[] = [];
   const records = keyring.records.map((record) => {
-    if (!leaving.includes(record) && !revoke.has(record.id)) return record;
+    if (record.state === 'revoked' || (!leaving.includes(record) && !revoke.has(record.id))) return record;
     const state = revoke.has(record.id) || isTufRole(role) ? ('revoked' as const) : ('accepted' as const);
     const next = { ...record, state, retired: record.retired ?? retired };
     changed.push(next);
@@ -103,7 +103,14 @@ function tufChange(
 ): Partial<CatalogChange> {
   if (role.startsWith('tier-')) return { resign: new Map([[role, []]]) };
   const rootVersion = (heads.root?.document.signed.version ?? 0) + 1;
-  if (role === 'root') return { rootVersion };
+  if (role === 'root') {
+    // If too few root keys remain to meet the previous root's threshold, revoked ones sign their own replacement.
+    const { keys, threshold } = shapeOf(role);
+    const lacking = Math.max(0, threshold - (keys - changed.length));
+    const lost = keyring.missingOf(role);
+    const outgoing = changed.toSorted((a, b) => Number(lost.includes(a.id)) - Number(lost.includes(b.id)));
+    return { rootVersion, resign: new Map([[role, outgoing.slice(0, lacking).map(({ id }) => keyring.signer(id))]]) };
+  }
   // Clients know only the old keys until the new root is published. A revoked key does not sign: it is lost or stolen.
   const leaving = changed.filter((record) => !revoke.includes(record.id));
   const signers: readonly Signer[] = leaving.map((record) => keyring.signer(record.id));

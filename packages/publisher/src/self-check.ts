@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { codes, fixedClock, fromUtf8, HyperSyncError } from '@hypersync/base';
+import { yankOf } from '@hypersync/manifest';
 import {
   memoryMetadataStore,
   openTrustedCatalog,
@@ -45,17 +46,18 @@ export async function verifyAsClient(
   }
   try {
     const catalog = await openTrustedCatalog({ ...options, source: sourceOf(tree, overlay) });
+    const { policy, revocations } = catalog;
     for (const tier of catalog.tiers) {
       const { manifest } = await catalog.tierManifest(tier);
       for (const entry of [manifest.runtime, ...manifest.plugins]) {
+        // A manifest lists a quarantined version if there is no other. Installers leave it out, and its key may be revoked.
+        if (yankOf(revocations, entry.name, entry.version)?.level === 'quarantine') continue;
         const [tarball, bundle] = (['tgz', 'sigstore.json'] as const).map((extension) => {
           const path = packagePath(entry.name, entry.version, extension);
           return overlay.get(path) ?? readBounded(join(tree, path), 64 * 1024 * 1024) ?? new Uint8Array();
         });
-        // Ignore yanks here: a manifest still lists a yanked version if there is no other.
-        const revocations = { ...catalog.revocations, yanked: [] };
         const claim = { entry, tarball: tarball ?? new Uint8Array(), bundle: bundle ?? new Uint8Array() };
-        verifyArtifact(claim, { policy: catalog.policy, evidence: manifest.evidence, revocations });
+        verifyArtifact(claim, { policy, evidence: manifest.evidence, revocations });
       }
     }
   } catch (cause) {

@@ -7,13 +7,14 @@ import { diskError } from './durable-files.ts';
 
 const SQLITE_BUSY = 5;
 const POLL_MS = 50;
+const WAIT_MS = 60_000;
 
 /**
  * Takes the tree's exclusive lock and returns the release function. It is a SQLite file lock, which the kernel releases
  * when the process exits.
  * @throws HS-1709 if another publisher still holds it after `waitMs`.
  */
-export async function lockTree(tree: string, waitMs: number): Promise<() => void> {
+export async function lockTree(tree: string, waitMs = WAIT_MS): Promise<() => void> {
   const path = join(tree, '.publish', 'lock');
   const deadline = performance.now() + waitMs;
   for (;;) {

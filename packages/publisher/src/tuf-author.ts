@@ -39,7 +39,7 @@ export const LIFETIMES: Readonly<Record<string, number>> = {
   snapshot: 60,
   timestamp: 30,
 };
-const DAY = 86_400_000;
+export const DAY = 86_400_000;
 const SPEC = '1.0.31';
 
 /** The newest TUF metadata in a tree. Only `root` is set before the first publication. */
@@ -205,8 +205,9 @@ export async function signDocument(document: Signable, signers: readonly Signer[
 }
 
 /** Checks whether more than half of the metadata's lifetime has passed. */
-export function needsRenewal(signed: { readonly expires: string }, lifetime: string, now: number): boolean {
-  return Date.parse(signed.expires) - now < ((LIFETIMES[lifetime] ?? 1) * DAY) / 2;
+export function needsRenewal(signed: { readonly expires: string }, role: string, now: number): boolean {
+  const days = LIFETIMES[role.startsWith('tier-') ? 'tier' : role] ?? 1;
+  return Date.parse(signed.expires) - now < (days * DAY) / 2;
 }
 
 function expiry(lifetime: string, now: number): string {

@@ -79,6 +79,26 @@ export function readFacts(directory: string): VendorFacts | null {
   return checkFacts(value, path);
 }
 
+/**
+ * Checks the settings of a new workspace. They are published, so their URLs must not contain credentials.
+ * @throws HS-1701.
+ */
+export function checkNewFacts(facts: VendorFacts): void {
+  for (const name of ['registry', 'builder', 'source'] as const) {
+    const url = URL.parse(facts[name]);
+    // The user name of an SSH URL is not a secret, but that of an HTTP URL is often a token.
+    if (url === null || (url.password === '' && (url.username === '' || url.protocol.endsWith('ssh:')))) continue;
+    throw new HyperSyncError(
+      codes.notAWorkspace,
+      `The URL of --${name} contains credentials, and it would be published.`,
+      {
+        hint: `Remove the user name and password from --${name}.`,
+      },
+    );
+  }
+  checkFacts(facts as unknown as JsonValue, 'the options');
+}
+
 export function writeFacts(directory: string, facts: VendorFacts): void {
   const { vendor, registry, builder, source } = checkFacts(facts as unknown as JsonValue, 'the options');
   const body = { schemaVersion: 1, kind: 'vendor', vendor, registry, builder, source };

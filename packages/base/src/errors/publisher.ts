@@ -135,6 +135,20 @@ export const PUBLISHER_ERRORS = {
     exit: 70,
     http: 500,
   },
+  'HS-1730': {
+    title: 'Output file already exists',
+    cause: 'The file may hold another license, which writing this one would destroy.',
+    hint: 'Pass a new file name to --out, or move the existing file away.',
+    exit: 64,
+    http: 409,
+  },
+  'HS-1731': {
+    title: 'Key not found',
+    cause: 'This workspace has no key with that ID.',
+    hint: 'Run hyper-publish keys list to see the key IDs.',
+    exit: 65,
+    http: 404,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -157,4 +171,6 @@ export const PUBLISHER_CODES = {
   nodeBinaryMissing: 'HS-1716',
   keyNotRotatable: 'HS-1717',
   publicationCheckFailed: 'HS-1718',
+  outputExists: 'HS-1730',
+  keyNotFound: 'HS-1731',
 } as const satisfies Record<string, keyof typeof PUBLISHER_ERRORS>;

@@ -2,6 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { YankLevel } from '@hypersync/manifest';
 import { Option, type Command } from 'commander';
 import type { ChangeOptions, ChangeResult } from '../change-catalog.ts';
+import { expiryWarnings, formatExpiries } from '../expiry.ts';
 import { formatPlan } from '../publication-plan.ts';
 import type { AddCommand, CommandContext } from './program.ts';
 
@@ -23,7 +24,7 @@ function addInit(program: Command, add: AddCommand): void {
     'init',
     'create a vendor workspace with keys for every role and the first TUF root',
     [
-      'hyper-publish init --workspace acme --vendor "Acme" --registry https://registry.acme.example --passphrase-file pass',
+      'hyper-publish init --workspace acme --vendor "Acme" --registry https://registry.acme.example --passphrase-file ~/passphrase',
     ],
     async (context, flags) => {
       const { initWorkspace } = await import('../init.ts');
@@ -73,13 +74,14 @@ function addPublish(program: Command, add: AddCommand): void {
     'sign and publish the builds, and renew expiring metadata',
     [
       'hyper-publish publish --dry-run',
-      'hyper-publish publish --passphrase-file pass',
-      'hyper-publish publish raft@1.1.0 --stage candidate --passphrase-file pass',
-      'hyper-publish publish --renew --passphrase-file pass',
-      'hyper-publish publish --to-npm https://npm.corp.example --token-file token',
+      'hyper-publish publish --passphrase-file ~/passphrase',
+      'hyper-publish publish raft@1.1.0 --stage candidate --passphrase-file ~/passphrase',
+      'hyper-publish publish --renew --passphrase-file ~/passphrase',
+      'hyper-publish publish --to-npm https://npm.corp.example --token-file ~/npm-token',
     ],
     async (context, flags, only) => {
-      if (flags.toNpm !== undefined) return mirrorToNpm(context, flags.toNpm, flags.tokenFile);
+      if (flags.toNpm !== undefined)
+        return (await import('./mirror-to-npm.ts')).mirrorToNpm(context, flags.toNpm, flags);
       const { publish, renew } = await import('../publish.ts');
       if (flags.renew === true && only.length > 0)
         throw new HyperSyncError(
@@ -108,21 +110,12 @@ function addPublish(program: Command, add: AddCommand): void {
   withDryRun(command);
 }
 
-async function mirrorToNpm(context: CommandContext, address: string, tokenFile: string | undefined): Promise<void> {
-  const { publishToNpm } = await import('../publish-to-npm.ts');
-  const { readSecretFile } = await import('@hypersync/registry-client');
-  const token = tokenFile === undefined ? null : await readSecretFile(tokenFile);
-  const { published, existing } = await publishToNpm(await context.workspace(), { address, token });
-  const text = `Published ${published.length} packages; ${existing.length} already existed.`;
-  context.console.result({ kind: 'npm-publication', registry: address, published, existing }, text);
-}
-
 function addPromote(program: Command, add: AddCommand): void {
   const command = add<ChangeFlags>(
     program,
     'promote [packages...]',
     'promote candidates (all, or each name@version) so that tiers install them',
-    ['hyper-publish promote --dry-run', 'hyper-publish promote raft@1.1.0 --passphrase-file pass'],
+    ['hyper-publish promote --dry-run', 'hyper-publish promote raft@1.1.0 --passphrase-file ~/passphrase'],
     async (context, flags, packages) => {
       const { promote } = await import('../publish.ts');
       const options = changeOptions(context, flags);
@@ -142,8 +135,8 @@ function addYank(program: Command, add: AddCommand): void {
     'yank <package>',
     'withdraw a version (name@version), or undo that with --level none',
     [
-      'hyper-publish yank raft@1.1.0 --level warn --reason "slow elections" --use 1.1.1 --passphrase-file pass',
-      'hyper-publish yank raft@1.1.0 --level quarantine --reason "loses writes" --use 1.0.0 --passphrase-file pass',
+      'hyper-publish yank raft@1.1.0 --level warn --reason "slow elections" --use 1.1.1 --passphrase-file ~/passphrase',
+      'hyper-publish yank raft@1.1.0 --level quarantine --reason "loses writes" --use 1.0.0 --passphrase-file ~/passphrase',
     ],
     async (context, flags, [id = '']) => {
       const { yank } = await import('../publish.ts');
@@ -181,13 +174,18 @@ export function report(
   flags: ChangeFlags,
   more: Readonly<Record<string, unknown>> = {},
 ): void {
-  const { plan, written, files, recovered } = result;
+  const { plan, written, files, recovered, expiries } = result;
   const dryRun = flags.dryRun ?? false;
   if (recovered) context.console.note('An interrupted publication was completed first.');
-  const text = dryRun
-    ? 'Dry run: nothing was written.'
-    : written
-      ? `Release ${plan.release.to} is published (${files} files).`
-      : 'Nothing to do: everything is published and no metadata needs renewal.';
-  context.console.result({ kind: 'publication', dryRun, written, files, recovered, ...plan, ...more }, text);
+  context.console.note(formatExpiries(expiries));
+  const body = { kind: 'publication', dryRun, written, files, recovered, expiries, ...plan, ...more };
+  context.console.result(body, dryRun ? 'Dry run: nothing was written.' : outcomeOf(result));
+  for (const warning of expiryWarnings(expiries)) context.console.warning(warning);
+}
+
+function outcomeOf({ plan, written, files, expiries }: ChangeResult): string {
+  if (written && plan.release.to === 0) return 'The keys are changed. Nothing is published yet.';
+  if (written) return `Release ${plan.release.to} is published (${files} files).`;
+  if (expiries.some(({ state }) => state !== 'valid')) return 'Nothing was written, but metadata is due for renewal.';
+  return 'Nothing to do: everything is published and no metadata needs renewal.';
 }

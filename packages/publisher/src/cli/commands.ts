@@ -1,14 +1,29 @@
+import { completionScript } from '@hypersync/base/completion';
 import type { Command } from 'commander';
 import { addBuildCommands } from './build-commands.ts';
+import { addBundleCommand } from './bundle-command.ts';
 import { addCatalogCommands } from './catalog-commands.ts';
 import { addKeyCommands } from './key-commands.ts';
 import { addLicenseCommands } from './license-commands.ts';
 import type { AddCommand } from './program.ts';
+import { addStatusCommand } from './status-command.ts';
 
 /** Adds all commands of `hyper-publish`. */
 export function addCommands(program: Command, add: AddCommand): void {
   addCatalogCommands(program, add);
   addBuildCommands(program, add);
+  addBundleCommand(program, add);
   addLicenseCommands(program, add);
   addKeyCommands(program, add);
+  addStatusCommand(program, add);
+  add(
+    program,
+    'completion <shell>',
+    'print the completion script for bash, zsh or fish',
+    ['source <(hyper-publish completion bash)'],
+    async (context, _flags, [shell = '']) => {
+      const script = completionScript(program, shell);
+      context.console.result({ kind: 'completion', shell, script }, script.trimEnd());
+    },
+  );
 }

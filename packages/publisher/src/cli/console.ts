@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
-import { HyperSyncError, type Clock } from '@hypersync/base';
+import { redact, type Clock, type HyperSyncError } from '@hypersync/base';
 
 /** The external dependencies of the program. Tests supply fakes. */
 export interface PublisherEnvironment {
@@ -20,6 +20,8 @@ export interface Console {
   readonly form: OutputForm;
   /** Prints a progress note to stderr. */
   note(text: string): void;
+  /** Prints a warning to stderr. */
+  warning(text: string): void;
   result(value: Result, text: string): void;
   error(error: HyperSyncError): void;
 }
@@ -30,9 +32,11 @@ export function createConsole(environment: PublisherEnvironment, form: OutputFor
   const clean = (text: string): string => text.split('\n').map(stripVTControlCharacters).join('\n');
   const json = (value: object): void =>
     void stdout.write(`${JSON.stringify({ schemaVersion: 1, ...value }, null, 2)}\n`);
+  const note = (text: string): void => void stderr.write(`${redact(clean(text))}\n`);
   return {
     form,
-    note: (text) => void stderr.write(`${clean(text)}\n`),
+    note,
+    warning: (text) => note(`warning: ${text}`),
     result: (value, text) => {
       if (form === 'json') json(value);
       else if (text !== '') stdout.write(`${clean(text)}\n`);

@@ -1,28 +1,39 @@
 import { Option, type Command } from 'commander';
 import { formatPlan } from '../publication-plan.ts';
-import { KEY_ROLES, readKeys, type KeyRole } from '../keyring.ts';
+import { exportPublicKey, KEY_ROLES, readKeys, type KeyRole } from '../keyring.ts';
 import { report } from './catalog-commands.ts';
 import type { AddCommand } from './program.ts';
 
-/** Adds the `keys list` and `keys rotate` commands. */
+/** Adds the `keys list`, `keys export` and `keys rotate` commands. */
 export function addKeyCommands(program: Command, add: AddCommand): void {
-  const keys = program.command('keys').description('list and rotate keys');
+  const keys = program.command('keys').description('list, export and rotate keys');
   add(keys, 'list', 'list the ID, role and state of every key', ['hyper-publish keys list'], async (context) => {
-    const records = readKeys(await context.workspace());
+    const records = readKeys(await context.workspace({ readOnly: true }));
     const lines = records.map(({ id, role, algorithm, state, created }) =>
       [id.padEnd(22), role.padEnd(18), algorithm.padEnd(18), state.padEnd(9), created.slice(0, 10)].join(' '),
     );
     context.console.result({ kind: 'keys', keys: records }, lines.join('\n'));
   });
+  add(
+    keys,
+    'export [id]',
+    'print a public key as PEM, for tools such as cosign (default: the key that signs new packages)',
+    ['hyper-publish keys export > plugins.pub', 'hyper-publish keys export plugins-1'],
+    async (context, _flags, [id]) => {
+      const { key, pem } = exportPublicKey(await context.workspace({ readOnly: true }), id);
+      if (key.state === 'revoked') context.console.warning(`${key.id} is revoked. Do not trust its signatures.`);
+      context.console.result({ kind: 'public-key', id: key.id, role: key.role, state: key.state, pem }, pem.trimEnd());
+    },
+  );
   add<{ role: KeyRole; revoke?: string[]; dryRun?: boolean }>(
     keys,
     'rotate',
     'replace a role’s key; existing signatures are renewed or remain accepted',
     [
-      'hyper-publish keys rotate --role timestamp --passphrase-file pass',
-      'hyper-publish keys rotate --role timestamp --revoke timestamp-1 --passphrase-file pass',
-      'hyper-publish keys rotate --role plugins --passphrase-file pass',
-      'hyper-publish keys rotate --role plugins --revoke plugins-1 --passphrase-file pass',
+      'hyper-publish keys rotate --role timestamp --passphrase-file ~/passphrase',
+      'hyper-publish keys rotate --role timestamp --revoke timestamp-1 --passphrase-file ~/passphrase',
+      'hyper-publish keys rotate --role plugins --passphrase-file ~/passphrase',
+      'hyper-publish keys rotate --role plugins --revoke plugins-1 --passphrase-file ~/passphrase',
     ],
     async (context, flags) => {
       const { rotateKeys } = await import('../rotate-keys.ts');
@@ -31,11 +42,8 @@ export function addKeyCommands(program: Command, add: AddCommand): void {
       const options = { dryRun: flags.dryRun ?? false, onPlan };
       const result = await rotateKeys(await context.workspace(), await context.neededPassphrase(), request, options);
       const changed = result.changed.map(({ id, state }) => ({ id, state }));
-      context.console.note(
-        [...result.made.map(({ id }) => `new key ${id}`), ...changed.map(({ id, state }) => `${id} is ${state}`)].join(
-          '\n',
-        ),
-      );
+      for (const { id } of result.made) context.console.note(`new key ${id}`);
+      for (const { id, state } of changed) context.console.note(`${id} is ${state}`);
       report(context, result, flags, { made: result.made.map(({ id }) => id).join(' ') || null, changed });
     },
   )

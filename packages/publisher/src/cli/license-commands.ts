@@ -22,11 +22,11 @@ export function addLicenseCommands(program: Command, add: AddCommand): void {
     license,
     'issue',
     'issue a license and write its token to a file that only you can read',
-    ['hyper-publish license issue --customer "Globex" --tier PRO --days 365 --passphrase-file pass --out globex.jwt'],
+    [
+      'hyper-publish license issue --customer "Globex" --tier PRO --days 365 --passphrase-file ~/passphrase --out ~/globex.jwt',
+    ],
     async (context, flags) => {
-      const { issueWorkspaceLicense, licenseToken } = await import('../licenses.ts');
-      const { writeDurably } = await import('../durable-files.ts');
-      const { toUtf8 } = await import('@hypersync/base');
+      const { issueWorkspaceLicense } = await import('../licenses.ts');
       const workspace = await context.workspace();
       const floor = flags.floor === undefined ? {} : { floor: wholeNumber('--floor', flags.floor, 0) };
       const issued = await issueWorkspaceLicense(workspace, await context.neededPassphrase(), {
@@ -37,10 +37,9 @@ export function addLicenseCommands(program: Command, add: AddCommand): void {
         graceDays: wholeNumber('--grace', flags.grace, 14),
         ...(flags.serial === undefined ? {} : { serial: flags.serial }),
         ...floor,
+        out: flags.out,
       });
       const file = flags.out ?? issued.file;
-      if (flags.out !== undefined)
-        writeDurably(flags.out, toUtf8(`${licenseToken(workspace, issued.terms.serial)}\n`), 0o600);
       context.console.result({ kind: 'license', ...shown(issued), file }, `${describe(issued)}\n${file}`);
     },
   )
@@ -51,7 +50,7 @@ export function addLicenseCommands(program: Command, add: AddCommand): void {
     .option('--grace <number>', 'days after expiry during which upgrades still work (default: 14)')
     .option('--serial <text>', 'serial number (default: random)')
     .option('--floor <number>', 'lowest release number that the customer’s hosts accept (default: the current release)')
-    .option('--out <file>', 'also write the token to this file; a copy is always kept in the workspace');
+    .option('--out <file>', 'also write the token to this new file; a copy is always kept in the workspace');
   add(
     license,
     'show [serial]',
@@ -59,7 +58,7 @@ export function addLicenseCommands(program: Command, add: AddCommand): void {
     ['hyper-publish license show', 'hyper-publish license show L-0a1b2c3d4e5f6071 --output json'],
     async (context, _flags, [serial]) => {
       const { listLicenses, showLicense } = await import('../licenses.ts');
-      const workspace = await context.workspace();
+      const workspace = await context.workspace({ readOnly: true });
       const licenses = serial === undefined ? listLicenses(workspace) : [showLicense(workspace, serial)];
       const text = licenses.length === 0 ? 'No licenses have been issued yet.' : licenses.map(describe).join('\n');
       context.console.result({ kind: 'licenses', licenses: licenses.map(shown) }, text);
@@ -69,7 +68,7 @@ export function addLicenseCommands(program: Command, add: AddCommand): void {
     license,
     'revoke <serial>',
     'publish the revocation of a license to the registry, installers and hosts',
-    ['hyper-publish license revoke L-0a1b2c3d4e5f6071 --passphrase-file pass'],
+    ['hyper-publish license revoke L-0a1b2c3d4e5f6071 --passphrase-file ~/passphrase'],
     async (context, flags, [serial = '']) => {
       const { revokeLicense } = await import('../licenses.ts');
       const options = { dryRun: flags.dryRun ?? false };

@@ -1,7 +1,9 @@
-import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, redact } from '@hypersync/base';
 import { Command, CommanderError, Option } from 'commander';
 import { createConsole, type Console, type OutputForm, type PublisherEnvironment } from './console.ts';
 import type { Secret } from '@hypersync/registry-client';
+import about from '../../package.json' with { type: 'json' };
+import { ignoreSecrets } from '../gitignore.ts';
 import type { Workspace } from '../workspace.ts';
 
 /** The flags common to all commands. */
@@ -10,14 +12,15 @@ export interface CommonFlags {
   readonly output: OutputForm;
   readonly passphraseFile?: string;
   readonly passphraseStdin?: boolean;
+  readonly dryRun?: boolean;
 }
 
 /** The dependencies of a command. */
 export interface CommandContext {
   readonly environment: PublisherEnvironment;
   readonly console: Console;
-  /** Opens the workspace, with progress going to stderr. */
-  workspace(): Promise<Workspace>;
+  /** Opens the workspace, with progress going to stderr. A command that writes also completes its `.gitignore`. */
+  workspace(options?: { readonly readOnly: boolean }): Promise<Workspace>;
   /** Reads the passphrase, or returns null if none was given. `neededPassphrase` throws HS-1706 instead. */
   passphrase(): Promise<Secret | null>;
   neededPassphrase(): Promise<Secret>;
@@ -69,10 +72,14 @@ export async function runPublisher(argv: readonly string[], environment: Publish
   };
   const program = new Command('hyper-publish')
     .description('Builds, signs and publishes HyperSync packages, and manages a vendor’s keys and licenses.')
+    .version(about.version, '-V, --version')
+    // `build` has a --version of its own.
+    .enablePositionalOptions()
     .exitOverride()
     .configureOutput({
       writeOut: (text) => environment.stdout.write(text),
       writeErr: (text) => environment.stderr.write(text),
+      outputError: (text, write) => write(withoutSecrets(text)),
     })
     .showHelpAfterError('(run with --help to see usage and examples)')
     .addHelpText('after', EXIT_CODES);
@@ -89,6 +96,13 @@ export async function runPublisher(argv: readonly string[], environment: Publish
   return exitCode;
 }
 
+/** Removes what commander quotes from a mistaken command line, such as `--passphrase=...` or an unquoted passphrase. */
+function withoutSecrets(usageError: string): string {
+  return redact(usageError)
+    .replace(/(unknown option '[^=']*)=.*'/, "$1'")
+    .replace(/(too many arguments.* but got \d+).*/, '$1.');
+}
+
 const EXIT_CODES = `
 Exit codes: 0 success, 64 invalid usage, 65 invalid data, 69 registry unreachable, 70 internal error, 73 disk full,
 75 tree is locked, 78 invalid configuration or keys.
@@ -102,11 +116,18 @@ function contextFor(environment: PublisherEnvironment, console: Console, flags: 
     environment,
     console,
     passphrase,
-    workspace: async () => {
+    workspace: async ({ readOnly } = { readOnly: flags.dryRun ?? false }) => {
       const { openWorkspace } = await import('../workspace.ts');
       const onProgress = (event: { step: string; detail: string }): void =>
         console.note(`${event.step.padEnd(8)} ${event.detail}`);
-      return openWorkspace({ directory: flags.workspace, clock: environment.clock, onProgress });
+      const workspace = openWorkspace({ directory: flags.workspace, clock: environment.clock, onProgress });
+      try {
+        if (!readOnly) ignoreSecrets(workspace.directory);
+      } catch (thrown) {
+        // A scheduled renewal may be allowed to write only to the tree.
+        console.warning(errorFrom(thrown).message);
+      }
+      return workspace;
     },
     neededPassphrase: async () => {
       const secret = await passphrase();

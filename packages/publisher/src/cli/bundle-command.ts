@@ -1,0 +1,32 @@
+import { parseTier, tierName } from '@hypersync/manifest';
+import type { Command } from 'commander';
+import { wholeNumber, type AddCommand } from './program.ts';
+
+const DEFAULT_DAYS = 90;
+
+/** Adds the `bundle` command. */
+export function addBundleCommand(program: Command, add: AddCommand): void {
+  add<{ tier: string; days?: string; out?: string }>(
+    program,
+    'bundle',
+    'sign an offline bundle of a published tier that stays valid for up to a year',
+    ['hyper-publish bundle --tier PRO --days 365 --out pro.tgz --passphrase-file ~/passphrase'],
+    async (context, flags) => {
+      const { makeOfflineBundle } = await import('../offline-bundle.ts');
+      const days = wholeNumber('--days', flags.days, DEFAULT_DAYS);
+      const request = { tier: parseTier(flags.tier), days, out: flags.out };
+      const bundle = await makeOfflineBundle(await context.workspace(), await context.neededPassphrase(), request);
+      const { tier, release, artifacts, file, expires } = bundle;
+      context.console.result(
+        { kind: 'bundle', ...bundle },
+        [
+          `Wrote ${tierName(tier)} release ${release} (${artifacts - 1} plugins and the runtime) to ${file}.`,
+          `The bundle expires on ${expires.slice(0, 10)}. To install it, run: hyper-install --tier ${tier} --offline ${file}`,
+        ].join('\n'),
+      );
+    },
+  )
+    .requiredOption('--tier <tier>', 'tier to include, such as CORE or PRO')
+    .option('--days <number>', `days of validity, up to a year (default: ${DEFAULT_DAYS})`)
+    .option('--out <file>', 'output file (default: hypersync-<tier>-<release>.tgz)');
+}

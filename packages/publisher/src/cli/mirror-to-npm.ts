@@ -1,0 +1,45 @@
+import { redact } from '@hypersync/base';
+import { METADATA_PACKAGE, readSecretFile } from '@hypersync/registry-client';
+import { readState } from '../catalog-state.ts';
+import { visibleVersions } from '../npm-metadata.ts';
+import { publishToNpm } from '../publish-to-npm.ts';
+import { requirePublished } from '../publish.ts';
+import { readHeads } from '../tuf-author.ts';
+import type { Workspace } from '../workspace.ts';
+import type { CommandContext } from './program.ts';
+
+/** `hyper-publish publish --to-npm`. A dry run lists the packages and does not contact the registry. */
+export async function mirrorToNpm(
+  context: CommandContext,
+  address: string,
+  { tokenFile, dryRun = false }: { readonly tokenFile?: string; readonly dryRun?: boolean },
+): Promise<void> {
+  const token = tokenFile === undefined ? null : await readSecretFile(tokenFile);
+  const workspace = await context.workspace();
+  const body = { kind: 'npm-publication', registry: withoutCredentials(address), dryRun };
+  if (dryRun) {
+    const planned = mirroredPackages(workspace);
+    const heading = `Dry run: nothing was sent. These would be published to ${body.registry} unless it has them:`;
+    return context.console.result(
+      { ...body, published: [], existing: [], planned },
+      [heading, ...planned].join('\n  '),
+    );
+  }
+  const { published, existing } = await publishToNpm(workspace, { address, token });
+  const text = `Published ${published.length} packages; ${existing.length} already existed.`;
+  context.console.result({ ...body, published, existing }, text);
+}
+
+function mirroredPackages({ paths, vendor }: Workspace): readonly string[] {
+  requirePublished(readHeads(paths.tree));
+  const state = readState(paths.tree, vendor);
+  const versions = Object.keys(state.packages)
+    .sort()
+    .flatMap((name) => visibleVersions(state, name).map((version) => `${name}@${version}`));
+  return [...versions, METADATA_PACKAGE];
+}
+
+/** Removes everything before the last `@` of an address, because a password may contain any character. */
+function withoutCredentials(address: string): string {
+  return redact(address.replace(/^(\w+:\/\/)?.*@/s, '$1'));
+}

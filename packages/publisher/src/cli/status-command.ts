@@ -1,0 +1,48 @@
+import { parseTier, tierName } from '@hypersync/manifest';
+import type { Command } from 'commander';
+import { expiryPhrase, formatExpiries } from '../expiry.ts';
+import type { WorkspaceStatus } from '../status.ts';
+import type { AddCommand } from './program.ts';
+
+/** Adds the `status` command. */
+export function addStatusCommand(program: Command, add: AddCommand): void {
+  add(
+    program,
+    'status',
+    'show what is published, what is waiting and what expires when; needs no passphrase',
+    ['hyper-publish status', 'hyper-publish status --output json'],
+    async (context) => {
+      const { workspaceStatus } = await import('../status.ts');
+      const status = workspaceStatus(await context.workspace({ readOnly: true }));
+      context.console.result({ kind: 'publisher-status', ...status }, formatStatus(status));
+      for (const warning of status.warnings) context.console.warning(warning);
+    },
+  );
+}
+
+function formatStatus(status: WorkspaceStatus): string {
+  const { vendor, registry, release } = status;
+  const tiers = status.tiers.map(({ title, published, packages, missing }) => {
+    const lacks = missing.length === 0 ? '' : `; lacks ${missing.join(', ')}`;
+    return `${title.padEnd(12)} ${published ? `published, ${packages} packages` : 'not published'}${lacks}`;
+  });
+  const yanked = status.yanked.map((yank) => `${yank.package}@${yank.version} (${yank.level}): ${yank.reason}`);
+  const licenses = status.licenses.map((license) => {
+    const { serial, tier, customer, state } = license;
+    const mark = state === 'revoked' || state === 'superseded' ? ` (${state})` : '';
+    return `${serial}  ${tierName(parseTier(tier))}  ${customer}, ${expiryPhrase(license)}${mark}`;
+  });
+  return [
+    `${vendor} at ${registry}: ${release === 0 ? 'nothing is published yet' : `release ${release}`}.`,
+    section('Tiers', tiers),
+    section('Unpublished builds', status.unpublished),
+    section('Candidates', status.candidates),
+    section('Yanked versions', yanked),
+    formatExpiries(status.expiries),
+    section('Licenses', licenses),
+  ].join('\n');
+}
+
+function section(title: string, lines: readonly string[]): string {
+  return lines.length === 0 ? `${title}: none` : [title, ...lines].join('\n  ');
+}

@@ -1,0 +1,77 @@
+import { verify } from 'node:crypto';
+import { join } from 'node:path';
+import { codes, HyperSyncError, isHyperSyncError, LIMITS, sha512Hex } from '@hypersync/base';
+import { verifyEvidence } from '@hypersync/trust';
+import type { PublishedArtifact } from './catalog-state.ts';
+import { readBounded } from './durable-files.ts';
+import { npmSignedText } from './evidence.ts';
+import type { KeyRecord } from './keyring.ts';
+import { fileBase, packagePath } from './npm-metadata.ts';
+import { signerPolicy } from './release.ts';
+import type { Workspace } from './workspace.ts';
+
+/**
+ * Returns the tarball of a published version, if something other than a revoked key shows that this vendor published
+ * it. The holder of a stolen key may have written to the tree, so the tree alone proves nothing. The proof is either a
+ * build in the workspace, or the version's other signature, checked against the workspace's own key list.
+ * @throws HS-1711 if there is no such proof.
+ */
+export function genuineTarball(
+  workspace: Workspace,
+  artifact: PublishedArtifact,
+  records: readonly KeyRecord[],
+): Uint8Array {
+  const { name, version, tarball } = artifact.entry;
+  const matching = (path: string): Uint8Array | null => {
+    const bytes = readBounded(path, Number.MAX_SAFE_INTEGER);
+    return bytes !== null && sha512Hex(bytes) === tarball.sha512 ? bytes : null;
+  };
+  const built = matching(join(workspace.paths.builds, `${fileBase(name, version)}.tgz`));
+  if (built !== null) return built;
+  const id = `${name}@${version}`;
+  const published = matching(join(workspace.paths.tree, packagePath(name, version, 'tgz')));
+  const witness = npmSigner(artifact, records) ?? bundleSigner(workspace, artifact, records);
+  if (published !== null && witness !== undefined) {
+    workspace.onProgress({ step: 'note', detail: `${id} has no matching build, but ${witness} has signed its bytes` });
+    return published;
+  }
+  const problem =
+    published === null ? 'its published tarball is missing or changed' : 'only a revoked key has signed it';
+  throw new HyperSyncError(
+    codes.packageNotFound,
+    `${id} cannot be re-signed: it has no matching build, and ${problem}.`,
+    {
+      hint:
+        `Restore its build to ${workspace.paths.builds} from a backup, or withdraw it with: ` +
+        `hyper-publish yank ${id} --level quarantine --reason TEXT. Then run this command again.`,
+    },
+  );
+}
+
+/** Returns the ID of the unrevoked key whose npm signature covers the version's digest. */
+function npmSigner({ entry, npmSignature }: PublishedArtifact, records: readonly KeyRecord[]): string | undefined {
+  const text = npmSignedText(entry, entry.tarball.sha512);
+  const signature = Buffer.from(npmSignature.sig, 'base64');
+  const hasSigned = ({ spki }: KeyRecord): boolean =>
+    verify('sha256', text, { key: Buffer.from(spki, 'base64'), format: 'der', type: 'spki' }, signature);
+  return records.find((record) => record.role === 'npm' && record.state !== 'revoked' && hasSigned(record))?.id;
+}
+
+/** Returns the ID of the unrevoked key whose Sigstore bundle covers the version's digest. */
+function bundleSigner(
+  workspace: Workspace,
+  { entry }: PublishedArtifact,
+  records: readonly KeyRecord[],
+): string | undefined {
+  const path = join(workspace.paths.tree, packagePath(entry.name, entry.version, 'sigstore.json'));
+  try {
+    return verifyEvidence(entry, readBounded(path, LIMITS.bundleBytes) ?? new Uint8Array(), {
+      policy: signerPolicy(workspace, records, [entry.name]),
+      evidence: { bundle: true, license: false, provenance: false },
+      revocations: { schemaVersion: 1, kind: 'revocations', yanked: [] },
+    }).keys[0];
+  } catch (thrown) {
+    if (isHyperSyncError(thrown)) return undefined;
+    throw thrown;
+  }
+}
