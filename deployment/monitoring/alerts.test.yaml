@@ -203,3 +203,18 @@ tests:
             exp_annotations:
               summary: "The audit log of n1 cannot be written"
               description: "Administrative operations are rejected until the audit log is writable. Free disk space or check the disk."
+
+  - name: HyperSyncQuarantined
+    interval: 15s
+    input_series:
+      - { series: 'hypersync_quarantined{job="hypersync",instance="n1"}', values: "0x3 1" }
+      - { series: 'hypersync_quarantined{job="hypersync",instance="near"}', values: "0x4" }
+    alert_rule_test:
+      - { eval_time: 45s, alertname: HyperSyncQuarantined, exp_alerts: [] }
+      - eval_time: 1m
+        alertname: HyperSyncQuarantined
+        exp_alerts:
+          - exp_labels: { severity: critical, job: hypersync, instance: n1 }
+            exp_annotations:
+              summary: "n1 is running a quarantined plugin or runtime"
+              description: "Run hypersync status for the reason. Do not restart the node before hyper-install upgrade has installed a replacement or the cluster has migrated to another mechanism."

@@ -122,6 +122,13 @@ groups:
           summary: "The certificate {{ $labels.certificate }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: "Replace the certificate file and send SIGHUP to the node. Existing connections stay open."
 
+      - alert: HyperSyncQuarantined
+        expr: hypersync_quarantined == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} is running a quarantined plugin or runtime"
+          description: "Run hypersync status for the reason. Do not restart the node before hyper-install upgrade has installed a replacement or the cluster has migrated to another mechanism."
+
       - alert: HyperSyncLicenseExpires
         expr: hypersync_license_expiry_timestamp_seconds - time() < 30 * 86400
         for: 1h

@@ -10,9 +10,11 @@ import {
 import { checkInterrupted, type Context } from './context.ts';
 import type { Obtained } from './fetch-artifacts.ts';
 import type { Origin } from './origin.ts';
-import { makePlan, planText, type Plan, type Planned } from './plan.ts';
+import { makePlan, type Plan, type Planned } from './plan.ts';
+import { planText } from './plan-text.ts';
 import { refuseOldCatalog } from './revocations.ts';
 import { runSelfTest, type SelfTestReport } from './self-test.ts';
+import { mechanismsToTest } from './self-test-scope.ts';
 
 export interface Applied {
   readonly plan: Plan;
@@ -57,13 +59,15 @@ export async function apply(context: Context, origin: Origin, options: ApplyOpti
       const license = store.readLicense();
       await saveSharedFiles(context, session, origin);
       checkInterrupted(context);
-      const previous = session.state.current;
+      const { current: previous, generations } = session.state;
+      const base = generations.find(({ id }) => id === previous);
+      const mechanisms = mechanismsToTest(context, plan, origin.manifest.manifest, base);
       context.report.progress({ event: 'phase', phase: 'write', message: 'Writing and activating the new generation' });
       const generation = await session.commit(contentOf(origin, plan, artifacts), (event) =>
         reportSwitch(context, event),
       );
       const entry = runtimeEntry(origin);
-      const selfTest = await selfTestOrRollBack(context, session, { generation, previous, license, entry });
+      const selfTest = await selfTestOrRollBack(context, session, { generation, previous, license, entry, mechanisms });
       return { plan, changed: true, generation, previous, selfTest };
     },
     { waitMs: settings.waitMs },
@@ -179,7 +183,13 @@ function contentOf(origin: Origin, plan: Plan, artifacts: readonly Obtained[]): 
 
 /** Asks for confirmation before removing or downgrading packages. Without a terminal, `--yes` is required. */
 async function confirmLoss({ environment, report }: Context, plan: Plan, yes: boolean): Promise<void> {
-  const lossy = plan.changes.filter((change) => change.action === 'remove' || change.action === 'downgrade');
+  // The runtime already refuses a quarantined plugin, so removing it loses nothing.
+  const unusable = new Set(
+    plan.withdrawn.filter(({ installed, level }) => installed && level === 'quarantine').map(({ id }) => id),
+  );
+  const lossy = plan.changes.filter(
+    ({ id, action }) => action === 'downgrade' || (action === 'remove' && !unusable.has(id)),
+  );
   if (lossy.length === 0 || yes) return;
   const names = lossy.map((change) => change.name).join(', ');
   const ask = report.form === 'text' ? environment.confirm : null;
@@ -196,17 +206,19 @@ interface Candidate {
   /** The license saved before the command. It is restored on failure, because the new one may not cover `previous`. */
   readonly license?: string | null;
   readonly entry: string;
+  /** The mechanisms to test. The default is all of them. */
+  readonly mechanisms?: readonly string[] | null;
 }
 
 /** Self-tests the generation that was just activated, and rolls back if it fails (attack C06). */
 export async function selfTestOrRollBack(
   context: Context,
   session: WriteSession,
-  { generation, previous, instead, license = null, entry }: Candidate,
+  { generation, previous, instead, license = null, entry, mechanisms = null }: Candidate,
 ): Promise<SelfTestReport> {
   let result: SelfTestReport;
   try {
-    result = await runSelfTest(context, entry);
+    result = await runSelfTest(context, entry, mechanisms);
   } catch (thrown) {
     // Only a failed test marks the generation unhealthy; an interrupted one proves nothing.
     const failed = isHyperSyncError(thrown) && thrown.code !== codes.interrupted;
@@ -220,9 +232,9 @@ export async function selfTestOrRollBack(
 }
 
 /** Records a passed self-test. If that write fails, the generation stays active and the next command tests it again. */
-async function noteHealthy({ report }: Context, session: WriteSession, generation: number): Promise<void> {
+async function noteHealthy({ environment, report }: Context, session: WriteSession, generation: number): Promise<void> {
   try {
-    await session.markHealthy(generation);
+    await session.markHealthy(generation, environment.machine.node);
   } catch (thrown) {
     report.progress({
       event: 'warning',

@@ -26,6 +26,10 @@ export interface SelfTestRequest {
   readonly root: string;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
+  /** The mechanisms to test. The default is all of them. */
+  readonly mechanisms?: readonly string[];
+  /** Receives the runtime's line about each mechanism as soon as its test ends. */
+  readonly onProgress?: (line: string) => void;
 }
 
 /** How a self-test process ended. */

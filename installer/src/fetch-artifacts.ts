@@ -1,5 +1,5 @@
 import { codes, HyperSyncError, isHyperSyncError, LIMITS, type ErrorCode } from '@hypersync/base';
-import type { ArtifactEntry, LockedArtifact } from '@hypersync/manifest';
+import { yankOf, type ArtifactEntry, type LockedArtifact } from '@hypersync/manifest';
 import { bundleName, type GenerationArtifact, type WriteSession } from '@hypersync/store';
 import {
   verifyArtifact,
@@ -37,7 +37,7 @@ export async function obtainArtifacts(
   const entries = entriesOf(manifest);
   const wanted = changes.flatMap(({ id, action }) => {
     const entry = entries.get(id);
-    return entry === undefined ? [] : [{ id, entry, keep: action === 'keep' }];
+    return entry === undefined || action === 'remove' ? [] : [{ id, entry, keep: action === 'keep' }];
   });
   return checkAll(context, wanted, async ({ id, entry, keep }, hasFailed): Promise<Obtained> => {
     if (keep) {
@@ -60,7 +60,11 @@ export async function fetchRelease(
 ): Promise<readonly { readonly entry: ArtifactEntry; readonly tarball: Uint8Array; readonly bundle: Uint8Array }[]> {
   const { manifest } = origin.manifest;
   const { policy, revocations } = origin.catalog;
-  const wanted = [...entriesOf(manifest).values()].map((entry) => ({ entry }));
+  // A registry does not serve a quarantined plugin, and an installation leaves it out.
+  const plugins = manifest.plugins.filter(
+    ({ name, version }) => yankOf(revocations, name, version)?.level !== 'quarantine',
+  );
+  const wanted = [manifest.runtime, ...plugins].map((entry) => ({ entry }));
   return checkAll(context, wanted, async ({ entry }) => {
     const rules = { policy, revocations, evidence: manifest.evidence };
     const { tarball, bundle } = (await fetchArtifact(context, origin, entry, rules)).artifact;

@@ -57,6 +57,8 @@ function readSaved(environment: Context['environment'], path: string): Saved {
 function differences(saved: Saved, now: Readonly<Record<string, unknown>>): readonly string[] {
   const keys = new Set([...Object.keys(saved), ...Object.keys(now)]);
   keys.delete('warnings');
+  // Plans saved by release 0.1.0 lack this field.
+  if (!('withdrawn' in saved)) keys.delete('withdrawn');
   const text = (value: unknown): string => (value === undefined ? '' : canonicalJson(value as JsonValue));
   return [...keys].filter((key) => text(saved[key]) !== text(now[key]));
 }

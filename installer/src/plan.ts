@@ -1,19 +1,16 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import {
   planChanges,
-  tierName,
-  yankOf,
   type ArtifactEntry,
   type LockFile,
   type PlanChange,
-  type Revocation,
   type TierId,
   type TierManifest,
 } from '@hypersync/manifest';
 import type { Context } from './context.ts';
 import type { Origin } from './origin.ts';
 import { preflight, throwFirstFailure } from './preflight.ts';
-import { refuseQuarantined } from './quarantine.ts';
+import { describeWithdrawal, findWithdrawals, withoutLeftOut, type Withdrawal } from './withdrawals.ts';
 
 /**
  * The planned action for one artifact. `repair` downloads the installed version again because its files are damaged.
@@ -31,6 +28,7 @@ export interface Plan {
   readonly release: number;
   readonly manifestSha512: string;
   readonly changes: readonly Change[];
+  readonly withdrawn: readonly Withdrawal[];
   /** Signed metadata files (revocations, license keys, signer policy, manifest) that differ from the installed ones. */
   readonly records: readonly string[];
   readonly downloadBytes: number;
@@ -47,13 +45,13 @@ export interface Planned {
 
 /** Compares the installation with the signed release. Throws if the release cannot be installed on this machine. */
 export function makePlan(context: Context, origin: Origin): Planned {
-  const { manifest } = origin.manifest;
   const state = context.store.state();
   const current = state.generations.find((generation) => generation.current) ?? null;
   const lock = current?.lock ?? null;
+  const withdrawn = findWithdrawals(lock, origin.manifest.manifest, origin.catalog.revocations);
+  const manifest = withoutLeftOut(origin.manifest.manifest, withdrawn);
   const changes = planChanges(lock, manifest).map((change) => repairIfDamaged(context, manifest, change));
   rejectChangedVersions(lock, changes);
-  const yanks = checkYanks(changes, manifest, origin.catalog.revocations.yanked);
   const checks = preflight(context, manifest, {
     neededBytes: neededBytes(changes, manifest),
     latestSignedTime: origin.catalog.latestSignedTime,
@@ -73,10 +71,11 @@ export function makePlan(context: Context, origin: Origin): Planned {
       release: manifest.release,
       manifestSha512: origin.manifest.sha512,
       changes,
+      withdrawn,
       records,
       downloadBytes: changes.reduce((sum, change) => sum + change.bytes, 0),
       warnings: [
-        ...yanks,
+        ...withdrawn.filter((one) => isNoteworthy(one, changes)).map(describeWithdrawal),
         ...checks.filter((check) => check.status === 'warn').map((check) => check.message),
         ...(untested ? ['the installed generation has not passed its self-test yet'] : []),
         ...(origin.decision.state === 'grace' ? [origin.decision.reason] : []),
@@ -84,6 +83,11 @@ export function makePlan(context: Context, origin: Origin): Planned {
       pending,
     },
   };
+}
+
+/** Keeping a hidden version needs no warning. Installing or replacing one does. */
+function isNoteworthy({ id, level }: Withdrawal, changes: readonly Change[]): boolean {
+  return level !== 'hidden' || changes.some((change) => change.id === id && change.action !== 'keep');
 }
 
 export function entriesOf(manifest: TierManifest): ReadonlyMap<string, ArtifactEntry> {
@@ -112,36 +116,6 @@ function rejectChangedVersions(lock: LockFile | null, changes: readonly Change[]
       },
     );
   }
-}
-
-/**
- * Checks the plan against yanked versions and returns warnings. A blocked version cannot be newly installed. An
- * installed version can be kept or repaired unless it is quarantined.
- */
-function checkYanks(
-  changes: readonly Change[],
-  manifest: TierManifest,
-  yanked: readonly Revocation[],
-): readonly string[] {
-  const entries = entriesOf(manifest);
-  const list = { schemaVersion: 1, kind: 'revocations', yanked } as const;
-  const warnings: string[] = [];
-  for (const { id, action } of changes) {
-    const entry = entries.get(id);
-    const yank = entry === undefined ? null : yankOf(list, entry.name, entry.version);
-    if (entry === undefined || yank === null) continue;
-    refuseQuarantined(entry, list);
-    const instead = yank.replacement === null ? '' : ` Use ${yank.replacement} instead.`;
-    const message = `${entry.name} ${entry.version} was yanked (${yank.level}): ${yank.reason}${instead}`;
-    const isNew = action !== 'keep' && action !== 'repair';
-    if (isNew && yank.level === 'block') {
-      throw new HyperSyncError(codes.versionBlocked, message, {
-        details: { package: entry.name, version: entry.version, level: yank.level, replacement: yank.replacement },
-      });
-    }
-    if (isNew || yank.level !== 'hidden') warnings.push(message);
-  }
-  return warnings;
 }
 
 /** Sums the unpacked files and the tarball of each download. A partial download keeps the tarball on disk too. */
@@ -177,27 +151,3 @@ function changedRecords({ environment, store }: Context, generation: number, ori
   }
   return changed.sort();
 }
-
-/** Formats a plan as a count per action, followed by one line per change. */
-export function planText(plan: Plan, verbs: 'would' | 'will'): string {
-  const counted = new Map<string, number>();
-  for (const { action } of plan.changes) counted.set(action, (counted.get(action) ?? 0) + 1);
-  const order = ['add', 'upgrade', 'downgrade', 'replace', 'repair', 'remove', 'keep'];
-  const counts = order.flatMap((action) => {
-    const count = counted.get(action);
-    return count === undefined ? [] : [`${count} to ${action}`];
-  });
-  const lines = [`Tier ${tierName(plan.tier)}, release ${plan.release}: ${counts.join(', ')}.`];
-  for (const { action, name, from, to } of plan.changes) {
-    if (action === 'keep') continue;
-    const versions = from === null ? to : to === null || from === to ? from : `${from} -> ${to}`;
-    lines.push(`  ${MARKS[action]} ${name} ${versions ?? ''}`.trimEnd());
-  }
-  if (plan.records.length > 0) lines.push(`  ~ signed metadata: ${plan.records.join(', ')}`);
-  if (!plan.pending) lines.push('Nothing to do: this release is already installed.');
-  else if (verbs === 'would')
-    lines.push('Nothing was changed. To make these changes, run hyper-install apply with the same --tier.');
-  return lines.join('\n');
-}
-
-const MARKS = { add: '+', upgrade: '~', downgrade: '~', replace: '~', repair: '!', remove: '-', keep: '=' } as const;

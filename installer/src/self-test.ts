@@ -16,12 +16,16 @@ const OUTPUT_BYTES = 1024 * 1024;
  * Runs the current generation's runtime in a child process, which loads every plugin and reaches agreement with it.
  * @throws HS-1608 on failure, HS-1609 on timeout, or HS-1006 if interrupted.
  */
-export async function runSelfTest(context: Context, entry: string): Promise<SelfTestReport> {
+export async function runSelfTest(
+  context: Context,
+  entry: string,
+  mechanisms: readonly string[] | null = null,
+): Promise<SelfTestReport> {
   const { environment, settings, report, store } = context;
   report.progress({
     event: 'phase',
     phase: 'self-test',
-    message: 'Self-test: running a small cluster with each plugin',
+    message: `Self-test: running a small cluster with ${mechanisms?.join(', ') ?? 'each plugin'}`,
   });
   const begin = performance.now();
   const outcome = await environment.spawnSelfTest({
@@ -29,6 +33,8 @@ export async function runSelfTest(context: Context, entry: string): Promise<Self
     root: store.root,
     timeoutMs: settings.selfTestTimeoutMs,
     signal: environment.interrupted,
+    ...(mechanisms === null ? {} : { mechanisms }),
+    onProgress: (line) => report.progress({ event: 'note', message: `  ${line}` }),
   });
   checkInterrupted(context);
   const runtime = parseOutput(outcome);

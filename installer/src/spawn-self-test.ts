@@ -9,7 +9,7 @@ const INHERITED_VARIABLES = ['PATH', 'HOME', 'TMPDIR', 'LANG', 'LC_ALL', 'System
  * Runs the self-test with this Node.js binary and captures bounded output. The child gets SIGKILL on timeout or abort.
  */
 export function spawnSelfTest(request: SelfTestRequest): Promise<SelfTestOutcome> {
-  const { runtime, root, timeoutMs, signal } = request;
+  const { runtime, root, timeoutMs, signal, mechanisms = [], onProgress } = request;
   const env: Record<string, string> = {};
   for (const name of INHERITED_VARIABLES) {
     const value = process.env[name];
@@ -19,6 +19,7 @@ export function spawnSelfTest(request: SelfTestRequest): Promise<SelfTestOutcome
     // Give the runtime a shorter timeout than ours, so that it can report which mechanism was too slow.
     const ownLimit = String(Math.max(1, Math.floor(timeoutMs / 1000) - 1));
     const argv = [runtime, 'self-test', '--root', root, '--output', 'json', '--timeout', ownLimit];
+    argv.push(...mechanisms.flatMap((id) => ['--mechanism', id]));
     const child = spawn(process.execPath, argv, {
       env,
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -37,6 +38,8 @@ export function spawnSelfTest(request: SelfTestRequest): Promise<SelfTestOutcome
       stdout = (stdout + text).slice(0, MAX_OUTPUT);
     });
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
+      const lines = (stderr.slice(stderr.lastIndexOf('\n') + 1) + text).split('\n').slice(0, -1);
+      for (const line of lines) if (/^(ok|FAILED) /.test(line)) onProgress?.(line.slice(0, 300));
       stderr = (stderr + text).slice(-MAX_OUTPUT);
     });
     const finish = (exitCode: number | null): void => {

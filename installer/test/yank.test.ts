@@ -34,18 +34,17 @@ it('block: cannot be newly installed, but an installed copy stays', async () => 
   yank('block');
   expect((await host.run('--tier', 'core')).code).toBe(0);
   const other = new Host(vendor);
-  expect(await other.json('--tier', 'core')).toMatchObject({
-    code: 81,
-    json: { error: { code: 'HS-1610', details: { replacement: '1.0.1' } } },
-  });
-  expect(other.disk.stat(ROOT)).toBeNull();
+  const run = await other.json('--tier', 'core');
+  expect(run).toMatchObject({ code: 0, json: { withdrawn: [{ id: 'gossip', level: 'block', leftOut: true }] } });
+  expect(other.disk.stat(`${ROOT}/generations/1/plugins/gossip`)).toBeNull();
+  expect(host.disk.stat(`${ROOT}/generations/2/plugins/gossip`)).not.toBeNull();
 });
 
 it('quarantine: cannot be installed, kept, verified or rolled back to', async () => {
   await host.run('--tier', 'core');
   yank('quarantine');
-  expect((await host.json('--tier', 'core')).json.error.code).toBe('HS-1212');
-  expect((await host.json('plan')).json.error.code, 'said by the plan already').toBe('HS-1212');
+  expect((await host.json('plan')).json.withdrawn).toMatchObject([{ installed: true, leftOut: true }]);
+  expect((await host.json('verify')).json.error.code).toBe('HS-1212');
   await vendor.addPlugin('gossip', '1.0.1');
   vendor.publish();
   expect((await host.json('--tier', 'core')).code).toBe(0);
@@ -93,7 +92,7 @@ it.each(['snapshot', 'revocations'])(
   async (missing) => {
     await host.run('--tier', 'core');
     yank('quarantine');
-    expect((await host.json('upgrade')).json.error.code).toBe('HS-1212');
+    expect((await host.run('plan')).code).toBe(0);
     const honest = host.registry;
     host.registry = (options) => {
       const registry = honest(options);

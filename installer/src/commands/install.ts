@@ -3,9 +3,11 @@ import { parseTier, tierCovers, tierName, type TierId } from '@hypersync/manifes
 import { apply, type Applied } from '../apply.ts';
 import { notePending, type Context } from '../context.ts';
 import { openOrigin } from '../origin.ts';
-import { makePlan, planText } from '../plan.ts';
+import { makePlan } from '../plan.ts';
+import { planText } from '../plan-text.ts';
 import { loadPlan, savePlan } from '../plan-file.ts';
 import { size } from '../report.ts';
+import { describeWithdrawal } from '../withdrawals.ts';
 
 export interface InstallFlags {
   readonly yes: boolean;
@@ -49,7 +51,10 @@ export async function plan(context: Context, flags: PlanFlags): Promise<number> 
   const origin = await openOrigin(context, tier, licenseAction(context, tier));
   try {
     const { plan: made } = makePlan(context, origin);
-    for (const message of made.warnings) context.report.progress({ event: 'warning', message });
+    // The text of the plan shows the withdrawals itself.
+    const shown = context.report.form === 'text' ? made.withdrawn.map(describeWithdrawal) : [];
+    for (const message of made.warnings)
+      if (!shown.includes(message)) context.report.progress({ event: 'warning', message });
     if (flags.out !== null) savePlan(context, flags.out, made);
     const saved = flags.out === null ? '' : `\nSaved the plan. To apply it, run: hyper-install apply ${flags.out}`;
     const fetched = made.downloadBytes > 0 ? `\nDownload size: ${size(made.downloadBytes)}.` : '';
@@ -65,9 +70,9 @@ async function applyTier(context: Context, tier: TierId, options: Parameters<typ
   try {
     const applied = await apply(context, origin, options);
     const { plan, changed, generation, previous, selfTest } = applied;
-    const { changes, release } = plan;
+    const { changes, withdrawn, release } = plan;
     context.report.result(
-      { schemaVersion: 1, kind: 'apply', tier, release, changed, generation, previous, changes, selfTest },
+      { schemaVersion: 1, kind: 'apply', tier, release, changed, generation, previous, changes, withdrawn, selfTest },
       appliedText(context, tier, applied),
     );
     return 0;

@@ -20,6 +20,7 @@ import { DEFAULT_LIMITS, type PluginLimits } from './sandbox/plugin-worker.ts';
 import { KeyValue } from './state/key-value.ts';
 import type { StateMachine } from './state/state-machine.ts';
 import type { Traces } from './telemetry/traces.ts';
+import type { AdmittedPlugin } from './plugins/admission.ts';
 
 /** Options for {@link createNode}. */
 export interface CreateNodeOptions extends BootstrapOptions {
@@ -158,7 +159,8 @@ async function start(
       joins: options.joins ?? false,
       plugin: (mechanism) => host.plugin(mechanism),
       admit,
-      openRealm: realms.open,
+      openRealm: (plugin) =>
+        realms.open(isRunning(node, plugin) ? { ...plugin, assertLoadable: async () => {} } : plugin),
       ...(options.record === true ? { record: recorderIn(options.dataDir) } : {}),
       storage,
       release,
@@ -185,6 +187,14 @@ async function start(
     await realms.end(errorFrom(thrown));
     throw thrown;
   }
+}
+
+/**
+ * Whether the node already runs this plugin. A quarantine does not stop such a node: it must still be able to restart
+ * its mechanism, change members and migrate away.
+ */
+function isRunning(node: Node, plugin: AdmittedPlugin): boolean {
+  return node.isMember && node.descriptor.id === plugin.id;
 }
 
 function networkOf(

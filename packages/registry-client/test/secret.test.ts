@@ -31,7 +31,7 @@ test('no way of printing shows it', () => {
 
 test.each([
   ['empty', ''],
-  ['blank', ' \nabc'],
+  ['blank', ' \n\n'],
   ['not text', 'abc\u0000def'],
   ['two words', 'Bearer abc'],
   ['too large', 'x'.repeat(9000)],

@@ -17,7 +17,7 @@ export type { Collected } from './garbage-collection.ts';
 export { bundleName } from './layout.ts';
 export { loadGeneration, type VerifiedGeneration, type VerifiedPlugin } from './load-generation.ts';
 export { ownNodePath } from './launcher.ts';
-export { keepRefresh, newestCatalog } from './newest-catalog.ts';
+export { followNewestCatalog, keepRefresh, newestCatalog } from './newest-catalog.ts';
 export { readError } from './disk-error.ts';
 export { fileMetadataStore, type FileMetadataStore } from './metadata-files.ts';
 export { isSafePath } from './tree.ts';

@@ -1,6 +1,7 @@
 import { bytesEqual, codes, HyperSyncError, LIMITS, sha512Hex, isHyperSyncError } from '@hypersync/base';
 import {
   parseLockFile,
+  yankOf,
   type ArtifactEntry,
   type LockedArtifact,
   type LockFile,
@@ -48,6 +49,8 @@ export interface VerifiedGeneration {
   readonly latestSignedTime: number;
   /** The revocation list as of the generation's installation. */
   readonly revocations: RevocationList;
+  /** The newest verified revocation list on this host. It may quarantine packages of this generation. */
+  readonly newestRevocations?: RevocationList;
 }
 
 /**
@@ -80,6 +83,7 @@ export async function loadGeneration(options: {
   const verified = await catalog.tierManifest(lock.tier);
   checkLock(lock, verified, kept.get('manifest.json'), layout.generation(id));
   const { manifest } = verified;
+  const installed = installedPlugins(lock, manifest, catalog.revocations, layout.generation(id));
   const rules: ArtifactRules = {
     policy: catalog.policy,
     evidence: manifest.evidence,
@@ -88,23 +92,25 @@ export async function loadGeneration(options: {
   const admit = (entry: ArtifactEntry, locked: LockedArtifact | undefined): AdmittedEvidence =>
     admitted(entry, locked, bundles.get(bundleName(entry)), rules);
 
-  checkLinks(fs, layout, id, manifest);
+  checkLinks(fs, layout, id, { ...manifest, plugins: installed });
   admit(manifest.runtime, lock.runtime);
-  const plugins = manifest.plugins.map((entry): [string, VerifiedPlugin] => {
+  const plugins = installed.map((entry): [string, VerifiedPlugin] => {
     const evidence = admit(entry, lock.plugins[entry.mechanism.id]);
     return [entry.mechanism.id, { entry, evidence, files: readTree(fs, layout.tree(entry.tarball.sha512), entry) }];
   });
   const { runtime } = manifest;
+  const newest = await newestSince(options, catalog);
   return {
     id,
     lock,
     manifest,
     plugins: new Map(plugins),
     runtimeFiles: readTree(fs, layout.tree(runtime.tarball.sha512), runtime),
-    licenseKeys: manifest.evidence.license ? await newestLicenseKeys(options, catalog) : catalog.licenseKeys,
+    licenseKeys: newest.licenseKeys,
     license: readableLicense(fs, layout),
     latestSignedTime: catalog.latestSignedTime,
     revocations: catalog.revocations,
+    newestRevocations: newest.revocations,
   };
 }
 
@@ -185,9 +191,26 @@ function checkLock(lock: LockFile, verified: VerifiedTierManifest, kept: Uint8Ar
     recorded.release === manifest.release &&
     recorded.role === verified.role &&
     recorded.roleVersion === verified.roleVersion &&
-    recorded.rootVersion === verified.rootVersion &&
-    Object.keys(lock.plugins).length === manifest.plugins.length;
+    recorded.rootVersion === verified.rootVersion;
   if (!agrees) throw changed(folder, 'lock.json', 'does not match the signed manifest');
+}
+
+/**
+ * Returns the manifest's plugins that the generation contains. It may lack only those that its own signed revocation
+ * list blocks or quarantines.
+ */
+function installedPlugins(
+  lock: LockFile,
+  manifest: TierManifest,
+  revocations: RevocationList,
+  folder: string,
+): readonly PluginEntry[] {
+  const installed = manifest.plugins.filter(({ mechanism, name, version }) => {
+    const level = yankOf(revocations, name, version)?.level;
+    return Object.hasOwn(lock.plugins, mechanism.id) || (level !== 'block' && level !== 'quarantine');
+  });
+  if (installed.length === Object.keys(lock.plugins).length) return installed;
+  throw changed(folder, 'lock.json', 'does not match the signed manifest');
 }
 
 function admitted(
@@ -245,12 +268,13 @@ function checkLinks(fs: FileSystem, layout: Layout, id: number, manifest: TierMa
   }
 }
 
-async function newestLicenseKeys(
+/** Returns the newest verified catalog on this host, or the generation's own if none is newer. */
+async function newestSince(
   installation: Parameters<typeof newestCatalog>[0],
   own: TrustedCatalog,
-): Promise<Uint8Array> {
+): Promise<TrustedCatalog> {
   const newest = await newestCatalog(installation);
-  return newest !== null && newest.latestSignedTime >= own.latestSignedTime ? newest.licenseKeys : own.licenseKeys;
+  return newest !== null && newest.latestSignedTime >= own.latestSignedTime ? newest : own;
 }
 
 /**

@@ -53,3 +53,35 @@ function unpacked(bytes: Uint8Array): Files {
   const files = JSON.parse(fromUtf8(bytes)) as Readonly<Record<string, string>>;
   return new Map(Object.entries(files).map(([name, text]) => [name, Buffer.from(text, 'base64')]));
 }
+
+/**
+ * Returns a function that gives the newest verified catalog if the stored metadata has changed since its last call, and
+ * null otherwise. It is cheap enough to poll.
+ */
+export function followNewestCatalog(
+  options: Parameters<typeof newestCatalog>[0],
+): () => Promise<TrustedCatalog | null> {
+  const { root, fs } = options;
+  const read = (name: string): Uint8Array => {
+    try {
+      return fs.readFile(`${layoutOf(root).trust}/${name}`, MAX_BYTES);
+    } catch {
+      return new Uint8Array();
+    }
+  };
+  const contents = (): Buffer => Buffer.concat([read(LAST_REFRESH), read('timestamp.json')]);
+  let seen = contents();
+  let verifying: Promise<TrustedCatalog | null> | null = null;
+  return async () => {
+    const now = contents();
+    if (!now.equals(seen)) {
+      seen = now;
+      verifying = newestCatalog(options).catch(() => null);
+    }
+    // Concurrent callers all wait for the verification, so that none proceeds with an outdated list.
+    const pending = verifying;
+    const catalog = await pending;
+    if (verifying === pending) verifying = null;
+    return catalog;
+  };
+}

@@ -41,6 +41,8 @@ export interface GenerationSummary {
   readonly healthy: boolean;
   /** `untested` means that the command exited before the self-test finished. */
   readonly health: 'untested' | 'healthy' | 'unhealthy';
+  /** The Node.js version with which the self-test passed, if it was recorded. */
+  readonly testedWith?: string;
 }
 
 /** The generations of an installation, and any problem that needs recovery. */
@@ -99,7 +101,8 @@ export interface WriteSession {
   switchOff(): Promise<void>;
   /** Marks a generation as unhealthy, so that a rollback does not select it automatically. */
   markUnhealthy(generation: number): Promise<void>;
-  markHealthy(generation: number): Promise<void>;
+  /** Records that the self-test passed, and with which Node.js version. */
+  markHealthy(generation: number, node?: string): Promise<void>;
   /** Saves the license token with mode 0600, replacing any previous one. */
   keepLicense(token: string): Promise<void>;
   /** Creates or updates the launcher, `<root>/bin/hypersync`. */
@@ -168,9 +171,14 @@ function sessionOf(
   known: LockFileCache,
 ): WriteSession {
   const { fs, layout, clock } = context;
-  const mark = async (generation: number, healthy: boolean): Promise<void> => {
+  const mark = async (generation: number, healthy: boolean, node?: string): Promise<void> => {
     const at = new Date(clock.now()).toISOString();
-    const note = new Map([[healthName(generation), canonicalJsonBytes({ schemaVersion: 1, healthy, at })]]);
+    const note = new Map([
+      [
+        healthName(generation),
+        canonicalJsonBytes({ schemaVersion: 1, healthy, at, ...(node === undefined ? {} : { node }) }),
+      ],
+    ]);
     await guarded(`Recording the health of generation ${generation}`, () =>
       replaceFiles(fs, layout.generations, note, 0o644),
     );
@@ -191,13 +199,13 @@ function sessionOf(
       await guarded(`Switching generations in ${layout.root}`, () => switchGeneration(context, generation));
     },
     switchOff: () => guarded(`Deactivating the generation in ${layout.root}`, () => switchOff(context)),
-    markHealthy: (generation) => mark(generation, true),
+    markHealthy: (generation, node) => mark(generation, true, node),
     markUnhealthy: (generation) => mark(generation, false),
     keepLicense: (token) => guarded('Saving the license', () => keepLicense(fs, layout, token)),
     keepLauncher: (launcher) => guarded('Writing the launcher', () => keepLauncher(fs, layout, launcher)),
     collectGarbage: (keep) => {
       const sound = (id: number): boolean =>
-        readHealth(fs, layout, id) !== 'unhealthy' && readLock(fs, layout, id, new Map()) !== null;
+        readHealth(fs, layout, id).health !== 'unhealthy' && readLock(fs, layout, id, new Map()) !== null;
       return guarded(`Removing unused generations in ${layout.root} (the active one is not affected)`, () =>
         collectGarbage(context, locks, keep, sound),
       );
@@ -219,13 +227,13 @@ function readState(fs: FileSystem, layout: Layout, locks: LockFiles | null, know
     problem = thrown.message;
   }
   const generations = generationIds(fs, layout).map((id): GenerationSummary => {
-    const health = readHealth(fs, layout, id);
+    const result = readHealth(fs, layout, id);
     return {
       id,
       current: id === current,
       lock: readLock(fs, layout, id, known),
-      healthy: health !== 'unhealthy',
-      health,
+      healthy: result.health !== 'unhealthy',
+      ...result,
     };
   });
   const intent = readIntent(fs, layout);
@@ -248,13 +256,17 @@ function readLock(fs: FileSystem, layout: Layout, id: number, known: LockFileCac
   }
 }
 
-function readHealth(fs: FileSystem, layout: Layout, id: number): GenerationSummary['health'] {
+function readHealth(fs: FileSystem, layout: Layout, id: number): Pick<GenerationSummary, 'health' | 'testedWith'> {
   try {
     const path = layout.health(id);
     const value = parseJson(fs.readFile(path, 4096), { maxBytes: 4096, maxDepth: 2, source: path });
-    return (value as { healthy?: unknown }).healthy === true ? 'healthy' : 'unhealthy';
+    const { healthy, node } = value as { healthy?: unknown; node?: unknown };
+    return {
+      health: healthy === true ? 'healthy' : 'unhealthy',
+      ...(typeof node === 'string' ? { testedWith: node } : {}),
+    };
   } catch {
-    return 'untested';
+    return { health: 'untested' };
   }
 }
 

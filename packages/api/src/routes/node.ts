@@ -1,5 +1,5 @@
 import { codes, describeError, HyperSyncError } from '@hypersync/base';
-import type { Host } from '@hypersync/host';
+import { runningQuarantines, type Host } from '@hypersync/host';
 import type { Handler } from '../call.ts';
 import { RawResponse } from '../raw-response.ts';
 import { openApi30 } from '../contract/document-30.ts';
@@ -61,6 +61,7 @@ export const getInstallation: Handler = async (_call, { host, nodeOrNull, audit 
             graceDays: license.graceDays,
           },
     plugins: pluginsOf(host),
+    quarantined: await runningQuarantines(host, nodeOrNull()),
     audit: audit?.head ?? null,
   };
 };

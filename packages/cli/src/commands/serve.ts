@@ -28,6 +28,7 @@ import type { Environment } from '../environment.ts';
 import { openEventLog } from '../event-log.ts';
 import { withInstallation } from '../installation.ts';
 import { reloadAccess, serveClients, startApi, logRefusals } from '../node-services.ts';
+import { logQuarantines } from '../quarantine-log.ts';
 import { quotedList } from '../report.ts';
 import { configuredSelection, writeSelection, readSelection } from '../selection.ts';
 import { notifySystemd } from '../systemd.ts';
@@ -71,6 +72,7 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     const clients = await serveClients(node, configuration, audit);
     if (clients !== null) opened.defer(() => clients.close());
     opened.defer(logRefusals({ peers: made, clients, api }, { audit, log }));
+    opened.defer(logQuarantines(host, node, log));
     await announce(context, node, configuration, { api, clients });
     const services = { current, node: made, clients, api, audit };
     const forget = environment.onHangUp(() => reloadAccess(log, configuration, services));

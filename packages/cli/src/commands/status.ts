@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { describeQuarantine, type Quarantine } from '@hypersync/host';
 import { integerFlag, type Context } from '../context.ts';
 import { ownNode, remoteOf, type NodeFlags } from '../endpoints.ts';
 import { withInstallation } from '../installation.ts';
@@ -36,6 +37,7 @@ interface Running {
   readonly migration: string;
   readonly members: readonly { readonly id: string; readonly connected: boolean }[];
   readonly fault: string | null;
+  readonly quarantined: readonly Quarantine[];
 }
 
 /** Shows the desired, installed and running state side by side. Exits with an error if the node is not ready. */
@@ -123,7 +125,8 @@ interface ClusterAnswer {
 async function runningOf(remote: Remote): Promise<Running> {
   const [cluster, installation] = await Promise.all([
     remote.request<ClusterAnswer>('GET', '/v1/cluster'),
-    remote.request<{ readonly generation: number }>('GET', '/v1/node'),
+    // Nodes of release 0.1.0 do not report quarantines.
+    remote.request<{ readonly generation: number; readonly quarantined?: readonly Quarantine[] }>('GET', '/v1/node'),
   ]);
   const { node, epoch, leader, mayStillFail, migration, fault, mechanism } = cluster;
   return {
@@ -137,6 +140,7 @@ async function runningOf(remote: Remote): Promise<Running> {
     migration,
     members: cluster.members.map(({ id, peer }) => ({ id, connected: peer === null || peer.connected })),
     fault: fault === null ? null : `${fault.code}: ${fault.message}`,
+    quarantined: installation.quarantined ?? [],
   };
 }
 
@@ -200,6 +204,11 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
       ? style.red('The cluster has lost its quorum and makes no decisions.')
       : `The cluster tolerates ${moreFailures(mayStillFail)}.`,
     ...migrationLines(running),
+    ...running.quarantined.map((one) =>
+      style.red(
+        `${describeQuarantine(one)} The node will not start with it again. Run hyper-install upgrade, or migrate to another mechanism.`,
+      ),
+    ),
   ];
 }
 

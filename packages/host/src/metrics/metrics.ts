@@ -4,10 +4,11 @@ import type { Node } from '../node/node.ts';
 import { reportOf } from '../node/report.ts';
 import type { Host } from '../plugins/host.ts';
 import { clusterMetrics } from './cluster-metrics.ts';
-import type { Family, Sample } from './family.ts';
+import { single, type Family, type Sample } from './family.ts';
 import { GovernanceMetrics } from './governance-metrics.ts';
 import { installationMetrics } from './installation-metrics.ts';
 import type * as Prometheus from '@prometheus-io/client';
+import { runningQuarantines } from './running-quarantines.ts';
 
 export interface MetricsOptions {
   readonly host: Host;
@@ -48,7 +49,13 @@ export class Metrics {
     const { host, certificates, audit = null } = this.#options;
     const installation = installationMetrics(host, certificates?.() ?? {}, audit);
     if (node === null || !node.isMember) return installation;
-    return [...installation, ...clusterMetrics(node, await reportOf(node)), ...this.#governance(node)];
+    const quarantined = single(
+      'gauge',
+      'hypersync_quarantined',
+      'Whether the vendor has quarantined the plugin or runtime that this node is running.',
+      (await runningQuarantines(host, node)).length > 0,
+    );
+    return [...installation, quarantined, ...clusterMetrics(node, await reportOf(node)), ...this.#governance(node)];
   }
 
   /** Governance metrics exist only under the Byzantine fault model. */

@@ -26,6 +26,8 @@ export interface AdmittedPlugin {
   readonly signedDescriptor: string;
   /** The signatures and other evidence with which the plugin was verified. */
   readonly evidence: VerifiedPlugin['evidence'];
+  /** Throws HS-1212 if the plugin has been quarantined. It must be called before each evaluation of `module`. */
+  readonly assertLoadable?: () => Promise<void>;
 }
 
 const MODULE = 'plugin.mjs';

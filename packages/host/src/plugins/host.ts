@@ -1,10 +1,18 @@
 import { codes, fromUtf8, HyperSyncError, isHyperSyncError, systemClock } from '@hypersync/base';
-import type { MechanismFacts, TierManifest } from '@hypersync/manifest';
-import { loadGeneration, nodeFileSystem, openStore, type FileSystem, type VerifiedGeneration } from '@hypersync/store';
+import type { MechanismFacts, RevocationList, TierManifest } from '@hypersync/manifest';
+import {
+  followNewestCatalog,
+  loadGeneration,
+  nodeFileSystem,
+  openStore,
+  type FileSystem,
+  type VerifiedGeneration,
+} from '@hypersync/store';
 import type { TrustAnchor } from '@hypersync/trust';
 import type { SandboxCode } from '../sandbox/plugin-worker.ts';
 import { admitPlugin, type AdmittedPlugin } from './admission.ts';
 import { readNodeLimits, type NodeLimits } from './node-limits.ts';
+import { Quarantines } from './quarantines.ts';
 
 /** A verified generation of an installation, with all its plugins ready to load. */
 export interface Host {
@@ -19,9 +27,12 @@ export interface Host {
    * Returns a mechanism's plugin.
    *
    * @throws HS-2012 if it is not installed; the hint lists those that are.
+   * @throws HS-1212 if it was left out of the installation because it is quarantined.
    */
   plugin(mechanism: string): AdmittedPlugin;
   readonly limits: NodeLimits;
+  /** The vendor's recalls as this host knows them, including those that it learns of while the process runs. */
+  readonly quarantines?: Quarantines;
   /** Releases the generation so that `hyper-install gc` may remove it. Running clusters are not affected. */
   close(): void;
   /** The verified code of the sandbox. */
@@ -61,8 +72,12 @@ export async function openHost(options: {
       codes.runtimeWithoutTrustAnchor,
       'This runtime has no trust anchor, because it was not published by a vendor.',
     );
+  const newerCatalog = followNewestCatalog({ root, anchor, fs });
   const verified = await loadGeneration({ root, anchor, fs, ...(generation === undefined ? {} : { generation }) });
-  const host = await admitGeneration(verified, parts ?? sandboxCodeOf(verified));
+  const { manifest, revocations, newestRevocations = revocations } = verified;
+  const reload = async (): Promise<RevocationList | null> => (await newerCatalog())?.revocations ?? null;
+  const quarantines = new Quarantines(manifest.runtime, newestRevocations, reload);
+  const host = await admitGeneration(verified, parts ?? sandboxCodeOf(verified), quarantines);
   return fs === nodeFileSystem ? { ...host, close: pinGeneration(root, verified.id) } : host;
 }
 
@@ -83,11 +98,13 @@ function pinGeneration(root: string, generation: number): () => void {
 export async function admitGeneration(
   verified: Pick<VerifiedGeneration, 'id' | 'manifest' | 'plugins' | 'license' | 'licenseKeys' | 'latestSignedTime'>,
   parts: SandboxCode,
+  quarantines?: Quarantines,
 ): Promise<Host> {
   const { manifest } = verified;
   const plugins = new Map<string, AdmittedPlugin>();
   for (const [id, plugin] of verified.plugins) {
-    plugins.set(id, admitPlugin(plugin, manifest.runtime.interfaceRange));
+    const assertLoadable = async (): Promise<void> => quarantines?.assertLoadable(plugin.entry);
+    plugins.set(id, { ...admitPlugin(plugin, manifest.runtime.interfaceRange), assertLoadable });
   }
   const mechanisms = [...plugins.values()].map(summaryOf).sort((a, b) => (a.id < b.id ? -1 : 1));
   return {
@@ -97,11 +114,14 @@ export async function admitGeneration(
     runtimeVersion: manifest.runtime.version,
     mechanisms,
     limits: await readNodeLimits(verified),
+    ...(quarantines === undefined ? {} : { quarantines }),
     parts,
     close: () => {},
     plugin(mechanism) {
       const plugin = plugins.get(mechanism);
       if (plugin !== undefined) return plugin;
+      const listed = manifest.plugins.find((entry) => entry.mechanism.id === mechanism);
+      if (listed !== undefined) quarantines?.assertNotKnown(listed);
       throw new HyperSyncError(
         codes.mechanismNotInstalled,
         `The mechanism ${JSON.stringify(mechanism.slice(0, 64))} is not installed.`,

@@ -8,6 +8,7 @@ export interface RealmSource {
   /**
    * Evaluates the plugin in a new realm.
    *
+   * @throws HS-1212 if the plugin is quarantined.
    * @throws HS-2007 to HS-2011 if the plugin fails to load.
    */
   open(this: void, plugin: AdmittedPlugin): Promise<Realm>;
@@ -48,6 +49,7 @@ export function realmSource(parts: SandboxCode, limits: PluginLimits, workers: '
 }
 
 async function load(worker: PluginWorker, plugin: AdmittedPlugin): Promise<Realm> {
+  await plugin.assertLoadable?.();
   const realm = await worker.open(plugin.id, plugin.module);
   await checkModule(plugin, realm);
   return realm;

@@ -56,7 +56,8 @@ export async function* replayNode(
 ): AsyncGenerator<ReplayedCall> {
   try {
     const { head } = await readRecord(record.files, record.directory, options.incarnation ?? null);
-    const { module } = host.plugin(head.plugin);
+    const { module, assertLoadable } = host.plugin(head.plugin);
+    await assertLoadable?.();
     yield* replayRecord({ ...record, ...options, module, parts: host.parts });
   } catch (thrown) {
     throw asMalformed(thrown, record.directory);

@@ -35,7 +35,14 @@ export const NODE_SCHEMAS: Readonly<Record<string, Schema>> = {
     maxNodes: count('Maximum nodes per cluster under the tier and license; 0 for no limit.'),
     license: refOrNull('License', 'Null if the tier requires no license.'),
     plugins: list(ref('Plugin'), 'Sorted by mechanism ID.'),
+    quarantined: list(ref('Quarantine'), 'Quarantined packages that this node is still running.'),
     audit: refOrNull('AuditHead', 'Null if the node keeps no audit log.'),
+  }),
+  Quarantine: object('A package version that the vendor has recalled. A node cannot start with it.', {
+    name: text('Package name.'),
+    version: text('Package version.'),
+    reason: text('The reason that the vendor gave.'),
+    replacement: orNull(text('The version to use instead; null if there is none.')),
   }),
   License: object('The license of this installation. Its expiry never stops a running cluster.', {
     customer: text('Licensee.'),

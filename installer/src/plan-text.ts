@@ -1,0 +1,41 @@
+import { tierName } from '@hypersync/manifest';
+import type { Change, Plan } from './plan.ts';
+import { describeWithdrawal } from './withdrawals.ts';
+
+const MARKS = { add: '+', upgrade: '~', downgrade: '~', replace: '~', repair: '!', remove: '-', keep: '=' } as const;
+
+/** What a change to each signed metadata file means for the operator. */
+const RECORDS: readonly (readonly [RegExp, string])[] = [
+  [/revocations/, 'the list of withdrawn versions'],
+  [/license-keys/, 'the license keys and revoked licenses'],
+  [/policy|trusted_root/, 'the keys that may sign packages'],
+  [/root\.json$/, 'the vendor’s root of trust'],
+];
+
+/** Formats a plan as a count per action, followed by one line per change. */
+export function planText(plan: Plan, verbs: 'would' | 'will'): string {
+  const counts = (Object.keys(MARKS) as Change['action'][]).flatMap((action) => {
+    const { length } = plan.changes.filter((change) => change.action === action);
+    return length === 0 ? [] : [`${length} to ${action}`];
+  });
+  const lines = [`Tier ${tierName(plan.tier)}, release ${plan.release}: ${counts.join(', ')}.`];
+  for (const { action, name, from, to } of plan.changes) {
+    if (action === 'keep') continue;
+    const versions = from === null ? to : to === null || from === to ? from : `${from} -> ${to}`;
+    lines.push(`  ${MARKS[action]} ${name} ${versions ?? ''}`.trimEnd());
+  }
+  lines.push(...describeRecords(plan).map((text) => `  ~ ${text}`));
+  // A plan that is being applied has already printed these as warnings.
+  if (verbs === 'would') lines.push(...plan.withdrawn.map(describeWithdrawal));
+  if (!plan.pending) lines.push('Nothing to do: this release is already installed.');
+  else if (verbs === 'would')
+    lines.push('Nothing was changed. To make these changes, run hyper-install apply with the same --tier.');
+  return lines.join('\n');
+}
+
+function describeRecords({ records, changes }: Plan): readonly string[] {
+  const subjects = new Set(records.flatMap((name) => RECORDS.find(([pattern]) => pattern.test(name))?.[1] ?? []));
+  if (subjects.size > 0) return [...subjects].map((subject) => `update ${subject}`);
+  const isOnlyChange = records.length > 0 && changes.every(({ action }) => action === 'keep');
+  return isOnlyChange ? ['record the vendor’s newer signed description of this tier; no package changes'] : [];
+}

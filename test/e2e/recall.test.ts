@@ -1,0 +1,71 @@
+import { checkOutput } from '@hypersync/manifest/output-schemas';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { NodeHost, type Served } from './nodes.ts';
+import { run, Vendor } from './vendor.ts';
+import { versionsOf } from './versions.ts';
+
+let vendor: Vendor;
+let host: NodeHost;
+let registry: readonly string[];
+let configurations: readonly string[];
+let nodes: Served[];
+
+const install = (...args: string[]) =>
+  run(process.execPath, [vendor.installer[1], ...args, ...registry, '--root', `${host.folder}/root`]);
+const command = (...args: string[]) => host.hypersync(...args, '--api', nodes[0]!.first.api);
+const metrics = async () => (await fetch(`${nodes[0]!.first.api}/metrics`)).text();
+
+beforeAll(async () => {
+  [vendor, host] = await Promise.all([Vendor.create(), NodeHost.create()]);
+  configurations = await host.configure('cluster');
+  nodes = await Promise.all(configurations.map((path) => host.serve(path)));
+  expect(await metrics()).toMatch(/^hypersync_quarantined 0$/m);
+  await vendor.publish(
+    'yank',
+    `raft@${versionsOf('raft').current}`,
+    '--level',
+    'quarantine',
+    '--reason',
+    'loses writes',
+  );
+  registry = await vendor.serveAt('127.0.0.1');
+  // A plan changes no generation, but it tells the host of the quarantine.
+  expect((await install('plan')).stdout).toContain('(level quarantine): loses writes');
+});
+afterAll(() => Promise.all([host?.remove(), vendor?.close()]));
+
+describe('a host that has learned of a quarantine', () => {
+  it('refuses to start that plugin, and starts the others', async () => {
+    expect(await host.hypersync('run', '--mechanism', 'raft', '--propose', 'x')).toMatchObject({
+      code: 81,
+      json: { error: { code: 'HS-1212', details: { reason: 'loses writes' } } },
+    });
+    expect(await host.hypersync('run', '--mechanism', 'paxos', '--propose', 'x')).toMatchObject({ code: 0 });
+  });
+
+  it('keeps a node running that already uses it, and reports it in status, log and metrics', async () => {
+    const status = await command('status', '--wait', '30');
+    expect(status).toMatchObject({ code: 0, json: { running: { quarantined: [{ reason: 'loses writes' }] } } });
+    checkOutput(status.json);
+    expect(await metrics()).toMatch(/^hypersync_quarantined 1$/m);
+    await nodes[0]!.until('package.quarantined');
+    expect(await host.hypersync('propose', 'color', 'blue', '--config', configurations[0]!)).toMatchObject({ code: 0 });
+  });
+
+  it('lets the cluster migrate away from it, but not back', async () => {
+    expect(await command('migrate', 'start', '--to', 'paxos')).toMatchObject({ code: 0 });
+    expect(await metrics()).toMatch(/^hypersync_quarantined 0$/m);
+    const back = await command('migrate', 'start', '--to', 'raft');
+    expect(back.code).not.toBe(0);
+    expect(back.json.error.message).toContain('quarantined');
+  });
+
+  it('upgrades without the plugin, and still says why it is missing', async () => {
+    expect(await install('upgrade')).toMatchObject({ code: 0, stderr: expect.stringContaining('left out') });
+    expect((await host.hypersync('run', '--mechanism', 'raft')).json.error).toMatchObject({ code: 'HS-1212' });
+    await nodes[2]!.end('SIGTERM');
+    nodes[2] = await host.serve(configurations[2]!);
+    const read = await host.hypersync('read', 'color', '--config', configurations[2]!);
+    expect(read.stdout).toContain('blue');
+  });
+});
