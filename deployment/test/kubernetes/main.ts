@@ -132,8 +132,8 @@ await assertRevision('1');
 passed('deploy.sh installs; the pods are admitted');
 
 const stranger = kubernetesSource(await sourceAs('default'), () => Promise.resolve());
-await assert.rejects(stranger.list(new AbortController().signal), /answered 403/);
-await assert.rejects(stranger.change(new AbortController().signal), /answered 403/);
+await assert.rejects(stranger.list(new AbortController().signal), /status 403/);
+await assert.rejects(stranger.change(new AbortController().signal), /status 403/);
 const discovery = discover(await sourceAs((await pods())[0]!.spec.serviceAccountName), {
   found: (peers) => (found = peers),
   failed: ({ message }) => failures.push(message),
