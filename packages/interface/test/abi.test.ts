@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { readFileSync, readdirSync } from 'node:fs';
+import { readFileSync, globSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
@@ -387,11 +387,11 @@ describe('strictness', () => {
   });
 });
 
-it('the room runs in a realm that has nothing but ECMAScript: it imports nothing at run time', () => {
+it('the package imports nothing at run time, so it can run inside the sandbox', () => {
   const src = fileURLToPath(new URL('../src', import.meta.url));
-  for (const file of readdirSync(src)) {
+  for (const file of globSync('**/*.ts', { cwd: src })) {
     const text = readFileSync(`${src}/${file}`, 'utf8');
-    expect(text).not.toMatch(/^import (?!type).*from '(?!\.\/)/m);
+    expect(text).not.toMatch(/^import (?!type).*from '(?!\.)/m);
   }
 });
 
