@@ -130,6 +130,7 @@ export class NodeDriver {
   #stepping = false;
   #flushing = false;
   #flushWanted = false;
+  #cryptoInFlight = 0;
   #started = false;
   #ended: HyperSyncError | null = null;
   #status: Status | null = null;
@@ -261,6 +262,11 @@ export class NodeDriver {
     }
     this.#pending.set(input.ticket, listener);
     this.#push(input, false);
+  }
+
+  /** Whether the mechanism is waiting for a timer or a message, with no step, flush or signature in progress. */
+  get isIdle(): boolean {
+    return this.#started && !this.#stepping && !this.#flushing && this.#cryptoInFlight === 0;
   }
 
   #push(input: Input, urgent: boolean): void {
@@ -406,16 +412,18 @@ export class NodeDriver {
   #crypto(request: CryptoRequest): void {
     const { keys } = this.#options;
     const { token } = request;
+    const done = (input: Input): void => {
+      this.#cryptoInFlight--;
+      this.#push(input, true);
+    };
+    const failed = (thrown: unknown): void => this.#fail(errorFrom(thrown));
+    this.#cryptoInFlight++;
     if (request.op === 'sign') {
-      keys.sign(this.id, request.message).then(
-        (signature) => this.#push({ t: 'signed', token, signature }, true),
-        (thrown: unknown) => this.#fail(errorFrom(thrown)),
-      );
+      keys.sign(this.id, request.message).then((signature) => done({ t: 'signed', token, signature }), failed);
     } else {
-      keys.verify(request.signer, request.message, request.signature).then(
-        (valid) => this.#push({ t: 'verified', token, valid }, true),
-        (thrown: unknown) => this.#fail(errorFrom(thrown)),
-      );
+      keys
+        .verify(request.signer, request.message, request.signature)
+        .then((valid) => done({ t: 'verified', token, valid }), failed);
     }
   }
 

@@ -63,6 +63,11 @@ export class Cluster {
     return [...this.#deps.nodes.keys()];
   }
 
+  /** Whether every node is waiting for a timer. */
+  get isIdle(): boolean {
+    return this.#all.every((node) => node.member.driver.isIdle);
+  }
+
   /** The descriptor of the current mechanism. */
   get descriptor(): Descriptor {
     return this.#all[0]!.descriptor;

@@ -1,7 +1,8 @@
-import { codes, errorFrom, ERRORS, HyperSyncError, type ErrorCode } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import type { Guarantee } from '@hypersync/interface';
 import type { Host } from '../plugins/host.ts';
 import type { Cluster } from './cluster.ts';
+import { FastForwardTime } from './fast-forward-time.ts';
 import { agree } from './self-test-checks.ts';
 import { startCluster } from './start-cluster.ts';
 
@@ -33,7 +34,7 @@ export interface SelfTestOptions {
   readonly host: Host;
   /** Timeout for all mechanisms together, in ms. */
   readonly timeoutMs: number;
-  /** Number of clusters to run concurrently. They spend most of their time waiting for timers. @default 4 */
+  /** Number of clusters to run concurrently. @default 4 */
   readonly parallel?: number;
   /** The mechanisms to test. The default is all installed mechanisms. */
   readonly mechanisms?: readonly string[];
@@ -87,49 +88,24 @@ async function testMechanism(host: Host, mechanism: string, deadline: number): P
   }
 }
 
-/**
- * Runs one mechanism's check. Slot-based mechanisms advance by wall time even when idle, so they are tried with
- * shortened timers first, and then as configured.
- */
+/** Runs one mechanism's check with its configured settings, on a clock that skips the waits between timers. */
 async function agreement(host: Host, mechanism: string, nodes: number, deadline: number): Promise<number> {
-  const { entry, descriptor } = host.plugin(mechanism);
-  if (descriptor.timing === 'synchronous-slots') {
-    try {
-      const half = performance.now() + left(deadline) / 2;
-      return await attempt(host, mechanism, nodes, half, withShortTimers(entry.config));
-    } catch (thrown) {
-      if (errorFrom(thrown).exitCode === ERRORS[codes.pluginDescriptorMismatch].exit) throw thrown;
-    }
-  }
-  return attempt(host, mechanism, nodes, deadline, {});
-}
-
-/** Divides every duration of at least 100 ms by ten. This is safe because in-process messages take microseconds. */
-function withShortTimers(config: Readonly<Record<string, unknown>>): Record<string, unknown> {
-  const times = Object.entries(config).filter(([key, value]) => key.endsWith('Ms') && Number(value) >= 100);
-  return Object.fromEntries(times.map(([key, value]) => [key, Math.ceil(Number(value) / 10)]));
-}
-
-async function attempt(
-  host: Host,
-  mechanism: string,
-  nodes: number,
-  deadline: number,
-  config: Readonly<Record<string, unknown>>,
-): Promise<number> {
+  const time = new FastForwardTime();
   let cluster: Cluster | null = null;
   const limit = timeLimit(deadline, mechanism);
   try {
-    const forming = startCluster({ host, mechanism, nodes, config, workers: 'shared', purpose: 'diagnosis' });
+    const forming = startCluster({ host, mechanism, nodes, time, workers: 'shared', purpose: 'diagnosis' });
     // A cluster that starts after the timeout must still be stopped.
     forming.then((late) => limit.over() && void late.stop({ drainMs: 0 })).catch(() => {});
     cluster = await Promise.race([forming, limit.reached]);
-    const settings = { ...host.plugin(mechanism).entry.config, ...config };
-    return await Promise.race([agree(cluster, deadline, settings), limit.reached]);
+    const started = cluster;
+    time.start(() => started.isIdle);
+    return await Promise.race([agree(cluster, deadline, host.plugin(mechanism).entry.config), limit.reached]);
   } catch (thrown) {
     throw faultOf(cluster) ?? thrown;
   } finally {
     limit.clear();
+    time.stop();
     await cluster?.stop({ drainMs: 0 });
   }
 }
