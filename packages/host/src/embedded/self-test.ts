@@ -1,10 +1,13 @@
+import { availableParallelism } from 'node:os';
 import { codes, errorFrom, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import type { Guarantee } from '@hypersync/interface';
 import type { Host } from '../plugins/host.ts';
+import { reusableRealmSource, type RealmSource } from '../plugins/realms.ts';
+import { DEFAULT_LIMITS } from '../sandbox/plugin-worker.ts';
 import type { Cluster } from './cluster.ts';
 import { FastForwardTime } from './fast-forward-time.ts';
 import { agree } from './self-test-checks.ts';
-import { startCluster } from './start-cluster.ts';
+import { startClusterIn } from './start-cluster.ts';
 
 /** The self-test result of one mechanism. */
 export interface MechanismResult {
@@ -34,7 +37,7 @@ export interface SelfTestOptions {
   readonly host: Host;
   /** Timeout for all mechanisms together, in ms. */
   readonly timeoutMs: number;
-  /** Number of clusters to run concurrently. @default 4 */
+  /** Number of clusters to run concurrently. The default is the number of cores, up to 4. */
   readonly parallel?: number;
   /** The mechanisms to test. The default is all installed mechanisms. */
   readonly mechanisms?: readonly string[];
@@ -54,14 +57,20 @@ export async function selfTest(options: SelfTestOptions): Promise<SelfTestResult
   // Start the slowest mechanisms first, so that they overlap with the others.
   const waiting = [...ids].sort((a, b) => slow(a) - slow(b));
   const results: MechanismResult[] = [];
-  const one = async (): Promise<void> => {
+  // Each lane keeps its worker thread, because starting one costs about as much as testing a mechanism.
+  const lane = async (): Promise<void> => {
+    const realms = reusableRealmSource(host.parts, DEFAULT_LIMITS);
+    const finished = new HyperSyncError(codes.clusterStopped, 'The self-test has finished.');
     for (let id = waiting.shift(); id !== undefined; id = waiting.shift()) {
-      const result = await testMechanism(host, id, deadline);
+      const result = await testMechanism({ host, realms, deadline }, id);
+      // A failed plugin may have left the worker busy, which must not count against the next one.
+      if (!result.ok) await realms.end(finished);
       results.push(result);
       options.onProgress?.(result);
     }
+    await realms.end(finished);
   };
-  await Promise.all(Array.from({ length: options.parallel ?? 4 }, one));
+  await Promise.all(Array.from({ length: options.parallel ?? Math.min(availableParallelism(), 4) }, lane));
   return {
     schemaVersion: 1,
     kind: 'self-test',
@@ -74,13 +83,19 @@ export async function selfTest(options: SelfTestOptions): Promise<SelfTestResult
   };
 }
 
-async function testMechanism(host: Host, mechanism: string, deadline: number): Promise<MechanismResult> {
+interface Lane {
+  readonly host: Host;
+  readonly realms: RealmSource;
+  readonly deadline: number;
+}
+
+async function testMechanism(lane: Lane, mechanism: string): Promise<MechanismResult> {
   const started = performance.now();
-  const { entry, descriptor } = host.plugin(mechanism);
+  const { entry, descriptor } = lane.host.plugin(mechanism);
   const nodes = Math.max(entry.profile.minNodes, descriptor.faults.minNodes, 1);
   const base = { mechanism, version: entry.version, guarantee: descriptor.guarantee, nodes };
   try {
-    const decided = await agreement(host, mechanism, nodes, deadline);
+    const decided = await agreement(lane, mechanism, nodes);
     return { ...base, ok: true, decided, ms: since(started), error: null };
   } catch (thrown) {
     const { code, message, hint } = errorFrom(thrown);
@@ -89,12 +104,12 @@ async function testMechanism(host: Host, mechanism: string, deadline: number): P
 }
 
 /** Runs one mechanism's check with its configured settings, on a clock that skips the waits between timers. */
-async function agreement(host: Host, mechanism: string, nodes: number, deadline: number): Promise<number> {
+async function agreement({ host, realms, deadline }: Lane, mechanism: string, nodes: number): Promise<number> {
   const time = new FastForwardTime();
   let cluster: Cluster | null = null;
   const limit = timeLimit(deadline, mechanism);
   try {
-    const forming = startCluster({ host, mechanism, nodes, time, workers: 'shared', purpose: 'diagnosis' });
+    const forming = startClusterIn(realms, { host, mechanism, nodes, time, purpose: 'diagnosis' });
     // A cluster that starts after the timeout must still be stopped.
     forming.then((late) => limit.over() && void late.stop({ drainMs: 0 })).catch(() => {});
     cluster = await Promise.race([forming, limit.reached]);

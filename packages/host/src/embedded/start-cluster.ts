@@ -10,7 +10,7 @@ import { Node } from '../node/node.ts';
 import { checkConfig, plainConfig } from '../plugins/config.ts';
 import type { Host } from '../plugins/host.ts';
 import { checkNodes } from '../plugins/node-limits.ts';
-import { realmSource } from '../plugins/realms.ts';
+import { realmSource, type RealmSource } from '../plugins/realms.ts';
 import { EventStream } from '../primitives/event-stream.ts';
 import { ChangeNotifier } from '../primitives/notifier.ts';
 import { systemTime, type Time } from '../primitives/time.ts';
@@ -53,11 +53,19 @@ export interface ClusterOptions {
  * @throws HS-2007 to HS-2011 if the plugin fails to start.
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
+  const limits = { ...DEFAULT_LIMITS, ...options.limits };
+  return startClusterIn(realmSource(options.host.parts, limits, options.workers ?? 'per-node'), options);
+}
+
+/** Like {@link startCluster}, with the sandboxes from a given source. */
+export async function startClusterIn(
+  realms: RealmSource,
+  options: Omit<ClusterOptions, 'limits' | 'workers'>,
+): Promise<Cluster> {
   const { host } = options;
   const plugin = host.plugin(options.mechanism);
   const members = membersOf(options);
   checkNodes(members.length, plugin.entry, host.limits, options.purpose);
-  const realms = realmSource(host.parts, { ...DEFAULT_LIMITS, ...options.limits }, options.workers ?? 'per-node');
   const shared = {
     events: new EventStream<NodeEvent>(options.eventBuffer ?? 10_000),
     notifier: new ChangeNotifier(),

@@ -25,7 +25,7 @@ export interface RealmSource {
  * worker for all, which starts faster.
  */
 export function realmSource(parts: SandboxCode, limits: PluginLimits, workers: 'per-node' | 'shared'): RealmSource {
-  if (workers === 'shared') return sharedWorker(() => new PluginWorker(parts, limits));
+  if (workers === 'shared') return sharedWorker(() => new PluginWorker(parts, limits), false);
   const open = new Set<PluginWorker>();
   const end = async (worker: PluginWorker, reason: HyperSyncError): Promise<void> => {
     open.delete(worker);
@@ -55,8 +55,18 @@ async function load(worker: PluginWorker, plugin: AdmittedPlugin): Promise<Realm
   return realm;
 }
 
-/** Keeps one worker while any of its realms is in use, and starts a new one after it has terminated. */
-function sharedWorker(start: () => PluginWorker): RealmSource {
+/**
+ * Creates a source whose one worker outlives its realms, for running clusters one after another. Call `end` after the
+ * last.
+ */
+export function reusableRealmSource(parts: SandboxCode, limits: PluginLimits): RealmSource {
+  return sharedWorker(() => new PluginWorker(parts, limits), true);
+}
+
+/**
+ * Keeps one worker while any of its realms is in use, or until `end` with `keepIdle`. It replaces a terminated worker.
+ */
+function sharedWorker(start: () => PluginWorker, keepIdle: boolean): RealmSource {
   let worker: PluginWorker | null = null;
   let users = 0;
   return {
@@ -74,7 +84,7 @@ function sharedWorker(start: () => PluginWorker): RealmSource {
         call: realm.call,
         release: async (reason) => {
           await realm.release(reason);
-          if (mine === worker && --users === 0) await mine.terminate(reason);
+          if (mine === worker && --users === 0 && !keepIdle) await mine.terminate(reason);
         },
       };
     },
