@@ -24,13 +24,27 @@ export interface Lab {
   readonly packages: readonly { readonly name: string; readonly version: string; readonly integrity: string }[];
 }
 
-/** Starts the lab as a program, gives it to `body`, and ends it. */
-export async function withLab<T>(body: (lab: Lab) => Promise<T>): Promise<T> {
-  const child = spawn(process.execPath, ['test/clients/lab.ts'], { cwd: CHECKOUT, stdio: ['pipe', 'pipe', 'inherit'] });
+/** What `test/compat/released-lab.ts` prints: the installer of the first release, and its running registry. */
+export interface ReleasedLab {
+  readonly version: string;
+  readonly installer: string;
+  readonly license: string;
+  readonly registry: string;
+}
+
+/** Starts the lab as a program, passes it to `body`, and stops it. */
+export const withLab = <T>(body: (lab: Lab) => Promise<T>): Promise<T> =>
+  withProgram('test/clients/lab.ts', (line) => body(JSON.parse(line) as Lab));
+
+export const withReleasedLab = <T>(body: (lab: ReleasedLab) => Promise<T>): Promise<T> =>
+  withProgram('test/compat/released-lab.ts', (line) => body(JSON.parse(line) as ReleasedLab));
+
+async function withProgram<T>(script: string, body: (firstLine: string) => Promise<T>): Promise<T> {
+  const child = spawn(process.execPath, [script], { cwd: CHECKOUT, stdio: ['pipe', 'pipe', 'inherit'] });
   const ended = once(child, 'close');
   try {
-    for await (const line of createInterface(child.stdout)) return await body(JSON.parse(line) as Lab);
-    throw new Error('test/clients/lab.ts exited without printing its configuration.');
+    for await (const line of createInterface(child.stdout)) return await body(line);
+    throw new Error(`${script} exited without printing its configuration.`);
   } finally {
     child.stdin.end();
     await ended;
