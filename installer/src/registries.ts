@@ -1,7 +1,15 @@
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { TIERS } from '@hypersync/manifest';
-import { readSecretFile, secretOf, type Registry, type Secret } from '@hypersync/registry-client';
+import {
+  isUnknownPath,
+  parseCertificates,
+  readCredentialFile,
+  secretOf,
+  type Registry,
+  type RegistryOptions,
+} from '@hypersync/registry-client';
 import type { Context } from './context.ts';
-import { readInputText } from './input-file.ts';
+import { readInput } from './input-file.ts';
 
 /** Two clients for the same registry: one without the license and one with it. */
 export interface Registries {
@@ -29,10 +37,9 @@ export async function openRegistries(
   }
   const { address, token } = at;
   const { environment, settings, store, report } = context;
-  const own = settings.tokenFile === null ? null : await readSecretFile(settings.tokenFile);
-  const secret: Secret | null = own ?? (token === null ? null : secretOf(token));
-  const ca = settings.ca === null ? {} : { ca: await readText(context, settings.ca) };
-  const common = { address, ...ca, signal: environment.interrupted, environment: environment.env };
+  const own = settings.tokenFile === null ? null : await readCredentialFile(settings.tokenFile);
+  const secret = own ?? (token === null ? null : secretOf(token));
+  const common = { address, ...networkOptions(context) };
   const unpack = async (tarball: Uint8Array) =>
     (await import('./unpack.ts')).unpackTarball(tarball, `the metadata package of ${address}`);
   const open = await environment.openRegistry({ ...common, kind: at.kind, token: own, partials: null }, unpack);
@@ -43,7 +50,41 @@ export async function openRegistries(
     { ...common, kind: open.kind, token: token_, partials: at.resume ? `${store.root}/partial` : null },
     unpack,
   );
-  return { open, entitled };
+  const isAssumed = at.kind === 'hypersync' && settings.registryKind === 'auto';
+  return { open: isAssumed ? withUnknownPathsMissing(open) : open, entitled };
+}
+
+/** A pause this long would look like a hang without a note. */
+const NOTICEABLE_PAUSE_MS = 2000;
+
+function networkOptions({ environment, settings, report }: Context): Partial<RegistryOptions> {
+  const { ca, network } = settings;
+  return {
+    ...(ca === null ? {} : { ca: parseCertificates(readInput(environment, ca, LIMITS.certificateBundleBytes), ca) }),
+    network,
+    signal: environment.interrupted,
+    environment: environment.env,
+    onRetry({ code, message, details }, pauseMs) {
+      const timedOut = code === codes.registryTimeout || details['reason'] === 'ETIMEDOUT';
+      if (timedOut || pauseMs >= NOTICEABLE_PAUSE_MS)
+        report.progress({ event: 'note', message: `${message} Trying again in ${Math.ceil(pauseMs / 1000)} s.` });
+    },
+  };
+}
+
+/**
+ * Wraps a registry that is only assumed to be a HyperSync registry. An npm registry refuses the TUF paths in many ways.
+ * Reporting all of them as missing metadata makes the caller detect the kind, which also finds the real cause.
+ */
+function withUnknownPathsMissing(registry: Registry): Registry {
+  return {
+    ...registry,
+    metadata: (path, maxBytes) =>
+      registry.metadata(path, maxBytes).catch((cause: unknown) => {
+        if (!isUnknownPath(cause)) throw cause;
+        throw new HyperSyncError(codes.metadataMissing, `The registry has no ${path}.`, { cause, details: { path } });
+      }),
+  };
 }
 
 export function registryFor(path: string, { open, entitled }: Registries): Registry {
@@ -53,8 +94,4 @@ export function registryFor(path: string, { open, entitled }: Registries): Regis
 
 export async function closeRegistries({ open, entitled }: Registries): Promise<void> {
   await Promise.allSettled([open.close(), entitled.close()]);
-}
-
-async function readText({ environment }: Context, path: string): Promise<string> {
-  return readInputText(environment, path, 1 << 20);
 }

@@ -27,10 +27,16 @@ export const LIMITS = {
   configBytes: 256 * KIB,
   keyFileBytes: 64 * KIB,
   generationsKept: 1000,
-  /** Idle timeout of a download. The minimum average rate below applies after the first five seconds. */
-  downloadIdleMs: 20_000,
+  /** A file of CA certificates. */
+  certificateBundleBytes: 4 * MIB,
+  /** Default time to open a connection to a registry, including a proxy's tunnel and the TLS handshake. */
+  downloadConnectMs: 20_000,
+  /** Default idle timeout of a download. A download may also fall this far behind the minimum rate. */
+  downloadIdleMs: 120_000,
   downloadMinBytesPerSecond: 1024,
   downloadRetries: 4,
+  /** The longest Retry-After that a client waits for. */
+  downloadRetryAfterMs: 300_000,
   downloadParallel: 6,
   messageBytes: 4 * MIB,
   /** Outgoing messages queued for one peer on one lane. */

@@ -9,10 +9,13 @@ export function parseAddress(text: string): URL {
   const url = URL.parse(text);
   if (url === null) throw refuse(text, 'is not a URL');
   if (url.protocol !== 'https:' && url.protocol !== 'http:')
-    throw refuse(text, `uses ${url.protocol.slice(0, 20)} instead of https`);
+    throw refuse(
+      text,
+      text.includes('://') ? `uses ${url.protocol.slice(0, 20)} instead of https` : 'does not start with https://',
+    );
   if (url.username !== '' || url.password !== '')
-    throw refuse(url.origin, 'contains credentials, which belong in a license or token file');
-  if (url.search !== '' || url.hash !== '') throw refuse(url.origin, 'contains a query or fragment');
+    throw refuse(text, 'contains credentials, which belong in a license or token file');
+  if (url.search !== '' || url.hash !== '') throw refuse(text, 'contains a query or fragment');
   if (url.protocol === 'http:' && !isLoopback(url.hostname)) throw refuse(text, 'uses plain HTTP to a remote host');
   url.pathname = url.pathname.replace(/\/+$/, '');
   return url;
@@ -21,6 +24,18 @@ export function parseAddress(text: string): URL {
 /** Matches 127.0.0.0/8, ::1 and localhost. `URL` has already normalized forms such as 0x7f.1 and 2130706433. */
 export function isLoopback(hostname: string): boolean {
   return hostname === 'localhost' || hostname === '[::1]' || /^127\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(hostname);
+}
+
+/** Returns a URL's host name or IP address, without the brackets around an IPv6 address. */
+export const hostOf = (url: URL): string => url.hostname.replaceAll(/[[\]]/g, '');
+
+export const portOf = (url: URL): number => Number(url.port || (url.protocol === 'https:' ? 443 : 80));
+
+/** Hides everything that could be a credential in a rejected address, which need not be a valid URL. */
+function redactAddress(text: string): string {
+  // An `@` after a `?` or `#` may end a password or be part of a query, so nothing after the scheme is safe to show.
+  const secret = /[?#].*@/s.test(text) ? /^(\w+:\/\/)?.*/s : /^(\w+:\/\/)?.*(?=@)/s;
+  return text.replace(secret, '$1***').replace(/([?#]).*/s, '$1***');
 }
 
 /** Appends `path`, which has no leading slash, to a base URL. */
@@ -65,6 +80,6 @@ function refuseName(what: string, text: string): HyperSyncError {
 function refuse(address: string, reason: string): HyperSyncError {
   return new HyperSyncError(
     codes.invalidRegistryUrl,
-    `The registry URL ${JSON.stringify(address.slice(0, 200))} ${reason}.`,
+    `The registry URL ${JSON.stringify(redactAddress(address).slice(0, 200))} ${reason}.`,
   );
 }

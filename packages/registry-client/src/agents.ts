@@ -1,68 +1,86 @@
 import { LIMITS } from '@hypersync/base';
 import type { Agent } from 'node:http';
-import { isLoopback } from './address.ts';
-import { http, https, tls } from './node-http.ts';
+import type { ConnectionOptions } from 'node:tls';
+import { hostOf, portOf } from './address.ts';
+import { trustedContext } from './authorities.ts';
+import { connectTimeout } from './failures.ts';
+import { http, https } from './node-http.ts';
+import { proxyFor, type Environment, type HttpProxy } from './proxy.ts';
+import { openTunnel } from './tunnel.ts';
 
 export interface Agents {
   /**
-   * Returns the agent for a URL. Loopback never uses a proxy, which would send the license off the machine in
-   * plaintext.
+   * Returns the keep-alive agent for a URL's origin.
+   * @throws HS-1420 if the proxy that applies is malformed or unsupported.
    */
   for(url: URL): Agent;
+  /** Closes all connections, including those that are still being opened. */
   close(): void;
 }
 
-export interface AgentOptions {
+interface AgentOptions {
   /** Additional trusted CA certificates, in PEM format. */
-  readonly ca?: string | undefined;
-  /** The environment from which HTTPS_PROXY and NO_PROXY are read, in upper or lower case. */
-  readonly environment: Readonly<Record<string, string | undefined>>;
+  readonly ca: string | undefined;
+  readonly environment: Environment;
+  /** The time limit for opening a connection: name resolution, TCP, a proxy's tunnel and the TLS handshake. */
+  readonly connectMs: number;
+  readonly signal: AbortSignal | undefined;
 }
 
-/** Creates keep-alive agents on demand for loopback HTTP, direct HTTPS and proxied HTTPS. */
-export function createAgents({ ca, environment }: AgentOptions): Agents {
-  const pool = { keepAlive: true, maxSockets: LIMITS.downloadParallel, scheduling: 'lifo' as const };
-  const made: Agent[] = [];
-  const once = (make: () => Agent): (() => Agent) => {
-    let agent: Agent | null = null;
-    return () => {
-      if (agent === null) made.push((agent = make()));
-      return agent;
-    };
+const POOL = { keepAlive: true, maxSockets: LIMITS.downloadParallel, scheduling: 'lifo' } as const;
+
+/** Node.js abandons each address of a host after 250 ms by default, which is too soon on satellite and VPN links. */
+const DIALING = { autoSelectFamilyAttemptTimeout: 2000 };
+
+export function createAgents({ ca, environment, connectMs, signal }: AgentOptions): Agents {
+  const agents = new Map<string, Agent>();
+  const closed = new AbortController();
+  const ended = signal === undefined ? closed.signal : AbortSignal.any([signal, closed.signal]);
+
+  const create = (url: URL): Agent => {
+    if (url.protocol === 'http:') return limitConnecting(new http.Agent({ ...POOL, ...DIALING }), url, connectMs);
+    const proxy = proxyFor(url, environment);
+    // The connection carries the license, so NODE_TLS_REJECT_UNAUTHORIZED must not turn verification off.
+    const socket = { ...DIALING, rejectUnauthorized: true, secureContext: trustedContext(ca, environment) };
+    const agent = new (https().Agent)({ ...POOL, ...socket });
+    return proxy === null ? limitConnecting(agent, url, connectMs) : throughProxy(agent, url, proxy, socket);
   };
-  const trust = (): TlsOptions => tlsOptions(ca);
-  const plain = once(() => new http.Agent(pool));
-  const direct = once(() => new (https().Agent)({ ...pool, ...trust() }));
-  const proxied = once(() => new (https().Agent)({ ...pool, ...trust(), proxyEnv: proxySettings(environment) }));
+
+  const throughProxy = (agent: Agent, url: URL, proxy: HttpProxy, socket: ConnectionOptions): Agent => {
+    const target = { host: hostOf(url), port: portOf(url) };
+    agent.createConnection = (_, created) => {
+      openTunnel(proxy, target, { socket, connectMs, signal: ended }).then(
+        (tunnel) => created?.(null, tunnel),
+        (error: Error) => (created as (error: Error) => void)(error),
+      );
+      return undefined;
+    };
+    return agent;
+  };
+
   return {
-    for: (url) => (url.protocol === 'http:' ? plain() : isLoopback(url.hostname) ? direct() : proxied()),
-    close: () => {
-      for (const agent of made) agent.destroy();
+    for(url) {
+      const agent = agents.get(url.origin) ?? create(url);
+      agents.set(url.origin, agent);
+      return agent;
+    },
+    close() {
+      closed.abort();
+      for (const agent of agents.values()) agent.destroy();
     },
   };
 }
 
-interface TlsOptions {
-  readonly rejectUnauthorized: true;
-  readonly ca?: string[];
-}
+/** Returns the event by which a new socket announces that it is ready for a request. */
+export const readyEvent = (url: URL): string => (url.protocol === 'https:' ? 'secureConnect' : 'connect');
 
-/**
- * Returns TLS options that always verify certificates, even if NODE_TLS_REJECT_UNAUTHORIZED is set, because the
- * connection carries the license.
- * @param ca PEM certificates to trust in addition to the Node.js defaults.
- */
-export function tlsOptions(ca: string | undefined): TlsOptions {
-  const authorities = ca === undefined ? {} : { ca: [...tls().getCACertificates('default'), ca] };
-  return { rejectUnauthorized: true, ...authorities };
-}
-
-export function proxySettings(environment: AgentOptions['environment']): Record<string, string> {
-  const https =
-    environment['https_proxy'] ?? environment['HTTPS_PROXY'] ?? environment['all_proxy'] ?? environment['ALL_PROXY'];
-  const none = environment['no_proxy'] ?? environment['NO_PROXY'];
-  return {
-    ...(https === undefined || https === '' ? {} : { HTTPS_PROXY: https }),
-    ...(none === undefined || none === '' ? {} : { NO_PROXY: none }),
+function limitConnecting(agent: Agent, url: URL, connectMs: number): Agent {
+  const connect = agent.createConnection.bind(agent);
+  agent.createConnection = (options, created) => {
+    const socket = connect(options, created);
+    const timer = setTimeout(() => socket?.destroy(connectTimeout(url.host, connectMs)), connectMs);
+    for (const event of [readyEvent(url), 'close']) socket?.once(event, () => clearTimeout(timer));
+    return socket;
   };
+  return agent;
 }

@@ -1,4 +1,4 @@
-import type { TransferTimeouts } from './transport.ts';
+import type { TransferTimeouts } from './transfer-watch.ts';
 
 /** @deprecated Use {@link TransferTimeouts}. */
 export type Patience = TransferTimeouts;

@@ -1,51 +1,88 @@
-import { codes, HyperSyncError, sha512Hex } from '@hypersync/base';
-import type { IncomingMessage } from 'node:http';
-import { displayUrl } from './failures.ts';
+import { codes, HyperSyncError, LIMITS, sha512Hex } from '@hypersync/base';
+import type { Connection } from './connection.ts';
+import { decodeBody } from './content-encoding.ts';
 import { noPartial, partialFile } from './partial-file.ts';
-import { withRetries, type RetryPolicy } from './retry.ts';
-import { broken, type Sink, type Transport } from './transport.ts';
+import { digestMismatch, resumableBody, type ResumableBody } from './resumable-body.ts';
+import { withRetries } from './retry.ts';
+import { milliseconds } from './transfer-watch.ts';
 
-/** The expected size and digest of a download. */
-export interface Wanted {
+/** The signed size and digest of a download. */
+interface Wanted {
   readonly name: string;
   readonly size: number;
   readonly sha512: string;
 }
 
+/** The progress of one tarball download, in bytes. */
+export interface DownloadProgress {
+  readonly name: string;
+  readonly received: number;
+  readonly total: number;
+}
+
+/** How far a download may fall behind the minimum rate before its progress no longer restores the retries. */
+const RESUME_GRACE_MS = 30 * 60_000;
+
 /**
  * Downloads a file and verifies its size and digest. An interrupted transfer resumes, also in a later process if
- * `partials` is set. If a resumed download has the wrong digest, it is restarted once from the beginning.
+ * `partials` names a directory.
  * @throws HS-1408 if the content does not match.
  */
 export async function downloadExactly(
-  wanted: Wanted,
-  at: { url: URL; transport: Transport; retry: RetryPolicy; partials: string | null },
-  onBytes: (received: number) => void,
+  connection: Connection,
+  { name, size, sha512 }: Wanted,
+  at: { readonly url: URL; readonly partials: string | null },
+  onProgress?: (progress: DownloadProgress) => void,
 ): Promise<Uint8Array> {
-  const partial = at.partials === null ? noPartial : partialFile(at.partials, wanted.sha512);
-  const buffer = new Uint8Array(wanted.size);
-  const body = exactBody(wanted.size, at.url, buffer, await partial.read(buffer), onBytes);
+  const partial = at.partials === null ? noPartial : partialFile(at.partials, sha512);
+  const body = resumableBody(at.url, size, await partial.read(size), (received) =>
+    onProgress?.({ name, received: Math.min(received, size), total: size }),
+  );
   try {
-    for (let again = false; ; again = true) {
-      await withRetries(at.retry, () => attempt(at, body));
-      if (sha512Hex(buffer) === wanted.sha512) break;
-      // Restart only once, or a server that corrupts every resumed transfer could stall us forever (attack C08).
-      if (again || !body.spliced()) throw digestMismatch(at.url, 'its SHA-512 differs');
-      body.restart();
-    }
+    const isWanted = (bytes: Uint8Array): boolean => bytes.length === size && sha512Hex(bytes) === sha512;
+    const bytes = await download(connection, { url: at.url, size, isWanted }, body);
+    if (bytes === null) throw digestMismatch(at.url, 'its SHA-512 differs');
+    await partial.remove();
+    return bytes;
   } catch (error) {
-    // Keep the received bytes for resuming, unless they are known to be wrong.
-    if (error instanceof HyperSyncError && error.code === codes.downloadDigestMismatch) await partial.remove();
-    else await partial.write(buffer.subarray(0, body.received()));
+    // Keep the received bytes for resuming, unless they are known to be wrong or a later process could not decode them.
+    const wrong = error instanceof HyperSyncError && error.code === codes.downloadDigestMismatch;
+    await (wrong || body.codings().length > 0 ? partial.remove() : partial.write(body.bytes()));
     throw error;
   }
-  await partial.remove();
-  return buffer;
 }
 
-async function attempt({ url, transport }: { url: URL; transport: Transport }, body: ExactBody): Promise<void> {
-  const get = (): Promise<void> =>
-    transport.get(url, { accept: 'application/octet-stream', ...body.nextRange(), sink: body });
+/** Downloads a tarball that has no signed size or digest. Returns null if `isWanted` rejects it. */
+export function downloadUnsigned(
+  connection: Connection,
+  url: URL,
+  isWanted: (bytes: Uint8Array) => boolean,
+): Promise<Uint8Array | null> {
+  const body = resumableBody(url, null, new Uint8Array(), () => undefined);
+  return download(connection, { url, size: null, isWanted }, body);
+}
+
+interface RemoteFile {
+  readonly url: URL;
+  readonly size: number | null;
+  isWanted(bytes: Uint8Array): boolean;
+}
+
+async function download(connection: Connection, file: RemoteFile, body: ResumableBody): Promise<Uint8Array | null> {
+  for (let again = false; ; again = true) {
+    await withRetries(connection.retry, () => attempt(connection, file, body), progressOf(body));
+    const bytes = contentOf(file, body);
+    // Restart a resumed download only once, or a server that corrupts each of them could stall us forever (attack C08).
+    if (bytes !== null || again || !body.spliced()) return bytes;
+    body.restart();
+  }
+}
+
+async function attempt({ transport }: Connection, { url }: RemoteFile, body: ResumableBody): Promise<void> {
+  const get = (): Promise<void> => {
+    const range = body.received() > 0 ? { rangeFrom: body.received() } : {};
+    return transport.send(url, { accept: 'application/octet-stream', ...range, sink: body });
+  };
   try {
     await get();
   } catch (error) {
@@ -56,72 +93,33 @@ async function attempt({ url, transport }: { url: URL; transport: Transport }, b
   }
 }
 
-interface ExactBody extends Sink {
-  received(): number;
-  /** Whether the buffer contains data from more than one response. */
-  spliced(): boolean;
-  nextRange(): { rangeFrom?: number };
-  restart(): void;
+/**
+ * Returns a function that tells whether the body has grown beyond any earlier attempt. A server that sends a few bytes
+ * per connection cannot use this to stall a client forever (attack T25).
+ */
+function progressOf(body: ResumableBody): () => boolean {
+  const started = milliseconds();
+  let best = body.received();
+  return () => {
+    if (body.received() <= best) return false;
+    best = body.received();
+    return milliseconds() - started < RESUME_GRACE_MS + (best * 1000) / LIMITS.downloadMinBytesPerSecond;
+  };
 }
 
 /**
- * Creates a sink that fills `buffer` from offset `start`. It rejects a wrong Content-Length before reading the body.
+ * Returns the wanted file, or null. With `Content-Encoding: gzip`, some servers compress a `.tgz` a second time and
+ * others only describe the file as it is, so both readings are tried.
  */
-function exactBody(
-  size: number,
-  url: URL,
-  buffer: Uint8Array,
-  start: number,
-  onBytes: (received: number) => void,
-): ExactBody {
-  let received = start;
-  let spliced = start > 0;
-  const restart = (): void => {
-    received = 0;
-    spliced = false;
-  };
-  return {
-    received: () => received,
-    spliced: () => spliced,
-    restart,
-    nextRange: () => (received > 0 && received < size ? { rangeFrom: received } : {}),
-    begin(response) {
-      if (response.statusCode !== 206) restart();
-      else {
-        const wrong = wrongRange(response, url, received, size);
-        // Request the whole file next time: a server with broken range support may still serve it.
-        if (wrong !== null) restart();
-        if (wrong !== null) throw wrong;
-        spliced = true;
-      }
-      const announced = response.headers['content-length'];
-      if (announced !== undefined && Number(announced) !== size - received) {
-        throw digestMismatch(url, `Content-Length is ${announced.slice(0, 20)} instead of ${size - received}`);
-      }
-      onBytes(received);
-    },
-    write(chunk) {
-      if (received + chunk.length > size) throw digestMismatch(url, `it is larger than ${size} bytes`);
-      buffer.set(chunk, received);
-      received += chunk.length;
-      onBytes(received);
-    },
-  };
-}
-
-/** Checks Content-Range, because a wrong range would splice unrelated data together (attack C08). */
-function wrongRange(response: IncomingMessage, url: URL, from: number, size: number): HyperSyncError | null {
-  const range = response.headers['content-range'] ?? 'none';
-  const wanted = `bytes ${from}-${size - 1}/${size}`;
-  return from > 0 && range === wanted ? null : broken(url, `its range is ${range.slice(0, 60)}, not ${wanted}`);
-}
-
-function digestMismatch(url: URL, what: string): HyperSyncError {
-  return new HyperSyncError(
-    codes.downloadDigestMismatch,
-    `${displayUrl(url)} does not match the signed manifest: ${what}.`,
-    {
-      details: { url: displayUrl(url) },
-    },
-  );
+function contentOf(file: RemoteFile, body: ResumableBody): Uint8Array | null {
+  const raw = body.bytes();
+  if (body.codings().length > 0) {
+    try {
+      const decoded = decodeBody(raw, body.codings(), file.size ?? LIMITS.tarballBytes, file.url);
+      if (file.isWanted(decoded)) return decoded;
+    } catch {
+      // The header may be wrong, which the next check finds out.
+    }
+  }
+  return file.isWanted(raw) ? raw : null;
 }

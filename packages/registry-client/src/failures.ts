@@ -1,7 +1,7 @@
 import { codes, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import type { IncomingHttpHeaders } from 'node:http';
 
-/** Errors that are worth retrying. */
+/** Errors that are worth retrying, unless their `final` detail says otherwise. */
 const TRANSIENT: ReadonlySet<ErrorCode> = new Set([
   codes.registryUnreachable,
   codes.registryTimeout,
@@ -9,44 +9,44 @@ const TRANSIENT: ReadonlySet<ErrorCode> = new Set([
   codes.registryServerError,
 ]);
 
-export function isTransient(error: HyperSyncError): boolean {
-  return TRANSIENT.has(error.code) && error.details['final'] !== true;
+export function isTransient({ code, details }: HyperSyncError): boolean {
+  return typeof details['final'] === 'boolean' ? !details['final'] : TRANSIENT.has(code);
 }
 
 /** Converts a Node.js network error to a HyperSyncError. */
 export function failureFrom(thrown: unknown, url: URL): HyperSyncError {
   if (thrown instanceof HyperSyncError) return thrown;
-  const error = thrown as NodeJS.ErrnoException & { statusCode?: number; hostname?: string };
-  const code = error.code ?? '';
+  const reason = reasonOf(thrown);
   const where = displayUrl(url);
-  const details = { url: where, reason: code };
-  if (code === 'ABORT_ERR' || error.name === 'AbortError') return interrupted(url, error);
-  if (code === 'ERR_PROXY_TUNNEL') {
-    const status = error.statusCode === undefined ? '' : ` with status ${error.statusCode}`;
-    return new HyperSyncError(codes.proxyRejected, `The proxy refused a connection to ${url.host}${status}.`, {
-      cause: error,
-      details: { ...details, status: error.statusCode ?? null },
+  const options = { cause: thrown, details: { url: where, reason } };
+  if (reason === 'ABORT_ERR') return interrupted(url, thrown);
+  if (isTlsFailure(reason)) {
+    const { message } = thrown as Error;
+    if (!/wrong version number|packet length too long/.test(message))
+      return new HyperSyncError(codes.registryTlsFailed, `${where}: ${reason}, ${printable(message)}.`, options);
+    return new HyperSyncError(codes.registryTlsFailed, `${where}: the server did not answer with TLS (${reason}).`, {
+      ...options,
+      hint: 'Check the scheme and port of the URL. A firewall or login portal may be answering instead of the registry.',
     });
   }
-  if (/CERT|SELF_SIGNED|UNABLE_TO_|^EPROTO$|^ERR_(TLS|SSL)_/.test(code)) {
-    return new HyperSyncError(codes.registryTlsFailed, `${where}: ${code}, ${printable(error.message)}.`, {
-      cause: error,
-      details,
-    });
-  }
-  if (code.startsWith('HPE_')) {
-    return new HyperSyncError(codes.brokenResponse, `${where}: the response is not valid HTTP (${code}).`, {
-      cause: error,
-      details,
-    });
-  }
+  if (reason.startsWith('HPE_'))
+    return new HyperSyncError(codes.brokenResponse, `${where}: the response is not valid HTTP (${reason}).`, options);
   // Retrying does not help with an unknown host name or a denied permission.
-  const final = code === 'ENOTFOUND' || code === 'EACCES';
-  const reason = code === '' ? printable(error.message) : code;
+  const final = reason === 'ENOTFOUND' || reason === 'EACCES';
   return new HyperSyncError(codes.registryUnreachable, `${where}: ${reason}.`, {
-    cause: error,
-    details: { ...details, final },
+    cause: thrown,
+    details: { ...options.details, final },
   });
+}
+
+/** Returns the code of a Node.js error, or its message if it has none. */
+export function reasonOf(thrown: unknown): string {
+  const { code, message } = thrown as NodeJS.ErrnoException;
+  return typeof code === 'string' ? code : printable(message);
+}
+
+export function isTlsFailure(reason: string): boolean {
+  return /CERT|SELF_SIGNED|UNABLE_TO_|^INVALID_(CA|PURPOSE)$|^EPROTO$|^ERR_(TLS|SSL)_/.test(reason);
 }
 
 export function interrupted(url: URL, cause: unknown): HyperSyncError {
@@ -56,53 +56,40 @@ export function interrupted(url: URL, cause: unknown): HyperSyncError {
   });
 }
 
-const BY_STATUS: Readonly<Record<number, readonly [ErrorCode, string]>> = {
-  401: [codes.registryUnauthorized, 'requires a valid license'],
-  403: [codes.registryForbidden, 'denied access for this license'],
-  404: [codes.registryNotFound, 'does not have this resource'],
-  407: [codes.proxyRejected, 'is behind a proxy that requires credentials'],
-  410: [codes.registryVersionGone, 'no longer serves this resource'],
-};
-
-/** Converts an HTTP error response to a HyperSyncError. It quotes the server's message, sanitized and truncated. */
-export function failureOf(status: number, body: Uint8Array, headers: IncomingHttpHeaders, url: URL): HyperSyncError {
-  const where = displayUrl(url);
-  const busy = status >= 500 || status === 408 || status === 425 || status === 429;
-  const [code, words] =
-    BY_STATUS[status] ??
-    (busy
-      ? [codes.registryServerError, 'is temporarily unavailable']
-      : [codes.unexpectedResponse, 'returned an unexpected status']);
-  const reported = problemIn(body);
-  const tail = reported.detail === null ? '' : ` The server reported: ${reported.detail}`;
-  return new HyperSyncError(code, `${url.host} ${words} (${status} for ${where}).${tail}`, {
-    details: { url: where, status, ...reported.facts, retryAfter: retryAfter(headers) },
+export function connectTimeout(route: string, connectMs: number): HyperSyncError {
+  return new HyperSyncError(codes.registryTimeout, `Cannot connect to ${route} within ${connectMs / 1000} s.`, {
+    hint: 'If this network requires a proxy, set HTTPS_PROXY. On a slow network, raise hyper-install --connect-timeout.',
+    details: { reason: 'ETIMEDOUT' },
   });
 }
 
-/** Extracts details from a problem+json body or an npm registry's `error` field. Only string values are used. */
-function problemIn(body: Uint8Array): { detail: string | null; facts: Record<string, unknown> } {
-  let value: unknown;
-  try {
-    value = JSON.parse(new TextDecoder().decode(body));
-  } catch {
-    return { detail: null, facts: {} };
-  }
-  if (typeof value !== 'object' || value === null) return { detail: null, facts: {} };
-  const problem = value as Readonly<Record<string, unknown>>;
-  const detail = [problem['detail'], problem['error'], problem['title']].find((text) => typeof text === 'string');
-  const facts: Record<string, unknown> = {};
-  for (const key of ['code', 'tier', 'reason', 'replacement'] as const) {
-    const fact = problem[key];
-    if (typeof fact === 'string') facts[key === 'code' ? 'serverCode' : key] = printable(fact);
-  }
-  return { detail: typeof detail === 'string' ? printable(detail) : null, facts };
+export function broken(url: URL, what: string): HyperSyncError {
+  return new HyperSyncError(codes.brokenResponse, `The response from ${displayUrl(url)} is broken: ${what}.`, {
+    details: { url: displayUrl(url) },
+  });
 }
 
-/** Returns the Retry-After header in seconds, or null if it is absent or not a number. */
-function retryAfter(headers: IncomingHttpHeaders): number | null {
-  const seconds = Number(headers['retry-after']);
-  return Number.isFinite(seconds) && seconds >= 0 ? seconds : null;
+export function tooLarge(url: URL, maxBytes: number): HyperSyncError {
+  return new HyperSyncError(codes.limitExceeded, `${displayUrl(url)} is larger than ${maxBytes} bytes.`, {
+    details: { url: displayUrl(url), maxBytes },
+  });
+}
+
+/**
+ * Returns the Retry-After header in seconds, or null if it is absent or malformed. A date is measured from the
+ * response's own Date header, so that a difference between the two clocks does not matter.
+ */
+export function retryAfter(headers: IncomingHttpHeaders): number | null {
+  const value = headers['retry-after'] ?? '';
+  if (/^\d+(\.\d+)?$/.test(value)) return Number(value);
+  const until = parseHttpDate(value);
+  return until === null ? null : Math.max(0, (until - (parseHttpDate(headers.date ?? '') ?? Date.now())) / 1000);
+}
+
+/** Parses the three date formats of RFC 9110 section 5.6.7. The obsolete asctime format omits its time zone. */
+function parseHttpDate(text: string): number | null {
+  const time = /^[A-Z][a-z]{2}/.test(text) ? Date.parse(text.endsWith('GMT') ? text : `${text} GMT`) : Number.NaN;
+  return Number.isNaN(time) ? null : time;
 }
 
 /** Sanitizes remote text for terminals and logs: removes control characters and keeps at most 300 characters. */

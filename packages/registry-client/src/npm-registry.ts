@@ -1,20 +1,12 @@
-import {
-  codes,
-  hexFromIntegrity,
-  HyperSyncError,
-  LIMITS,
-  sha512Hex,
-  type JsonObject,
-  type JsonValue,
-} from '@hypersync/base';
-import { appendPath, checkMetadataPath, checkVersion, splitName } from './address.ts';
-import { downloadExactly } from './download.ts';
+import { codes, HyperSyncError, type JsonObject } from '@hypersync/base';
+import { checkMetadataPath, checkVersion, splitName } from './address.ts';
+import type { Connection } from './connection.ts';
+import { downloadExactly, downloadUnsigned } from './download.ts';
 import { displayUrl } from './failures.ts';
-import { checkSize, type Connection } from './hypersync-registry.ts';
-import type { NpmClient } from './npm-fetch.ts';
+import { checkSize } from './hypersync-registry.ts';
+import { distOf, fetchPackument, isObject, matchesDist, notPackument, packumentUrl, tarballUrl } from './packument.ts';
 import type { Registry } from './registry.ts';
-import { withRetries } from './retry.ts';
-import { memorySink } from './transport.ts';
+import { isGzip } from './response.ts';
 
 /** Extracts a gzipped tarball in memory, and returns its files by path. */
 export type Unpack = (tarball: Uint8Array) => Promise<ReadonlyMap<string, Uint8Array>>;
@@ -25,17 +17,19 @@ export type Unpack = (tarball: Uint8Array) => Promise<ReadonlyMap<string, Uint8A
  */
 export const METADATA_PACKAGE = '@hypersync/metadata';
 
-const ABBREVIATED = 'application/vnd.npm.install-v1+json; q=1.0, application/json; q=0.8';
+const ABBREVIATED = 'application/vnd.npm.install-v1+json; q=1.0, application/json; q=0.8, */*; q=0.1';
+const TIER_MANIFEST = /^targets\/([a-z-]+)\/[0-9a-f]{128}\.manifest\.json$/;
+const MIRROR_HINT = `If this is a mirror, check that it forwards the @hypersync scope to the vendor's registry with a current license for this tier, and that its cache is fresh.`;
 
 /**
  * Creates a client for a standard npm registry. The registry is untrusted: callers verify TUF metadata by signature,
  * and tarballs and bundles by the digests in the signed manifest.
  */
-export function npmRegistry(connection: Connection, client: NpmClient, unpack: Unpack): Registry {
+export function npmRegistry(connection: Connection, partials: string | null, unpack: Unpack): Registry {
   const { base } = connection;
   const packuments = new Map<string, Promise<JsonObject>>();
   const packument = (name: string): Promise<JsonObject> =>
-    memoized(packuments, name, () => readPackument(connection, client, name));
+    memoized(packuments, name, () => readPackument(connection, name));
   const carried = new Map<string, Promise<ReadonlyMap<string, Uint8Array>>>();
   const files = (): Promise<ReadonlyMap<string, Uint8Array>> =>
     memoized(carried, METADATA_PACKAGE, async () =>
@@ -51,6 +45,9 @@ export function npmRegistry(connection: Connection, client: NpmClient, unpack: U
       // Targets are stored without their digest prefix, which is too long for a ustar header. The caller checks the
       // digest.
       const bytes = carried.get(name) ?? carried.get(name.replace(/\/[0-9a-f]{128}\.([^/]+)$/, '/$1')) ?? null;
+      const tier = bytes === null ? TIER_MANIFEST.exec(path)?.[1] : undefined;
+      if (tier !== undefined)
+        throw missing(`${METADATA_PACKAGE} on ${base.host} has no manifest for the tier ${tier}.`);
       if (bytes !== null && bytes.length > maxBytes) {
         throw new HyperSyncError(
           codes.limitExceeded,
@@ -60,19 +57,13 @@ export function npmRegistry(connection: Connection, client: NpmClient, unpack: U
       return bytes;
     },
     async tarball(wanted, onProgress) {
-      const url = tarballAddress(await packument(wanted.name), wanted.name, checkVersion(wanted.version), base);
-      return downloadExactly(wanted, { ...connection, url }, (received) =>
-        onProgress?.({ name: wanted.name, received, total: wanted.size }),
-      );
+      const { url } = locate(await packument(wanted.name), wanted.name, checkVersion(wanted.version), base);
+      return downloadExactly(connection, wanted, { url, partials }, onProgress);
     },
     async bundle(wanted) {
       const file = `bundles/${splitName(wanted.name).base}-${checkVersion(wanted.version)}.sigstore.json`;
       const bytes = (await files()).get(file);
-      if (bytes === undefined)
-        throw new HyperSyncError(
-          codes.registryNotFound,
-          `${METADATA_PACKAGE} on ${base.host} does not contain ${file}.`,
-        );
+      if (bytes === undefined) throw missing(`${METADATA_PACKAGE} on ${base.host} does not contain ${file}.`);
       return checkSize(bytes, wanted.size, file);
     },
     close: async () => connection.transport.close(),
@@ -90,13 +81,13 @@ function memoized<T>(cache: Map<string, Promise<T>>, key: string, make: () => Pr
   return value;
 }
 
-async function readPackument(connection: Connection, client: NpmClient, name: string): Promise<JsonObject> {
-  const { scope, base } = splitName(name);
-  const url = appendPath(connection.base, `@${scope}%2f${base}`);
-  const value = await withRetries(connection.retry, () => client.request({ method: 'GET', url, accept: ABBREVIATED }));
-  if (!isObject(value) || value['name'] !== name || !isObject(value['versions'])) {
-    throw new HyperSyncError(codes.unexpectedResponse, `${displayUrl(url)} is not the packument of ${name}.`);
-  }
+export async function readPackument(connection: Connection, name: string): Promise<JsonObject> {
+  const value = await fetchPackument(connection, name, ABBREVIATED).catch((error: unknown) => {
+    const absent = error instanceof HyperSyncError && error.code === codes.registryNotFound;
+    throw absent ? missing(error.message, error.details) : error;
+  });
+  if (value['name'] !== name || !isObject(value['versions']))
+    throw notPackument(packumentUrl(connection.base, name), name);
   return value;
 }
 
@@ -109,50 +100,25 @@ async function readMetadataPackage(
   const latest = isObject(tags) ? tags['latest'] : undefined;
   if (typeof latest !== 'string')
     throw new HyperSyncError(codes.unexpectedResponse, `${METADATA_PACKAGE} has no version tagged latest.`);
-  const url = tarballAddress(packument, METADATA_PACKAGE, checkVersion(latest), connection.base);
-  const tarball = await withRetries(connection.retry, async () => {
-    const body = memorySink(LIMITS.tarballBytes, url);
-    await connection.transport.get(url, { accept: 'application/octet-stream', sink: body });
-    return body.bytes();
-  });
+  const { dist, url } = locate(packument, METADATA_PACKAGE, checkVersion(latest), connection.base);
   // The packument is unsigned, so this is not a security check. It only gives a clear error for a damaged download.
-  const integrity = distOf(packument, METADATA_PACKAGE, latest)['integrity'];
-  const sha512 = typeof integrity === 'string' ? hexFromIntegrity(integrity) : null;
-  if (sha512 !== null && sha512 !== sha512Hex(tarball)) {
+  const tarball = await downloadUnsigned(connection, url, (bytes) => matchesDist(dist, bytes) ?? isGzip(bytes));
+  if (tarball === null) {
     throw new HyperSyncError(
       codes.downloadDigestMismatch,
-      `${displayUrl(url)} does not match the SHA-512 digest in its packument.`,
+      `${displayUrl(url)} is not the tarball that its packument describes.`,
     );
   }
   const files = await unpack(tarball);
   return new Map([...files].map(([path, bytes]) => [path.replace(/^package\//, ''), bytes]));
 }
 
-function distOf(packument: JsonObject, name: string, version: string): JsonObject {
-  const versions = packument['versions'] as JsonObject;
-  const entry = Object.hasOwn(versions, version) ? versions[version] : undefined;
-  if (!isObject(entry)) throw new HyperSyncError(codes.registryNotFound, `The registry has no ${name}@${version}.`);
-  const dist = entry['dist'];
-  if (!isObject(dist))
-    throw new HyperSyncError(codes.unexpectedResponse, `The packument of ${name}@${version} has no "dist" field.`);
-  return dist;
+function locate(packument: JsonObject, name: string, version: string, base: URL): { dist: JsonObject; url: URL } {
+  const dist = distOf(packument, version);
+  if (dist === null) throw missing(`The registry has no ${name}@${version}.`);
+  return { dist, url: tarballUrl(dist, `${name}@${version}`, base) };
 }
 
-/** Returns a version's tarball URL, which must be on the registry's own origin (attack N24). */
-function tarballAddress(packument: JsonObject, name: string, version: string, base: URL): URL {
-  const text = distOf(packument, name, version)['tarball'];
-  const url = typeof text === 'string' ? URL.parse(text) : null;
-  if (url === null)
-    throw new HyperSyncError(codes.unexpectedResponse, `The packument of ${name}@${version} has no tarball URL.`);
-  if (url.origin !== base.origin || url.username !== '' || url.password !== '') {
-    throw new HyperSyncError(
-      codes.foreignTarballHost,
-      `The tarball of ${name}@${version} is hosted at ${url.origin} instead of ${base.origin}.`,
-    );
-  }
-  return url;
-}
-
-export function isObject(value: JsonValue | undefined): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
+function missing(message: string, details: HyperSyncError['details'] = {}): HyperSyncError {
+  return new HyperSyncError(codes.registryNotFound, message, { hint: MIRROR_HINT, details });
 }

@@ -1,15 +1,19 @@
-import { closeSync, existsSync, fstatSync, mkdirSync, openSync, readSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** The saved prefix of an interrupted download. It is as untrusted as data from the network. */
 export interface Partial {
-  /** Copies the saved bytes to the start of `into` and returns their count. A file that is too long counts as empty. */
-  read(into: Uint8Array): Promise<number>;
+  /** Returns the saved prefix of a file of `size` bytes. One that is too long counts as empty. */
+  read(size: number): Promise<Uint8Array>;
   write(bytes: Uint8Array): Promise<void>;
   remove(): Promise<void>;
 }
 
-export const noPartial: Partial = { read: async () => 0, write: async () => undefined, remove: async () => undefined };
+export const noPartial: Partial = {
+  read: async () => new Uint8Array(),
+  write: async () => undefined,
+  remove: async () => undefined,
+};
 
 /** Smaller prefixes are faster to download again than to save. */
 const MIN_SAVED_BYTES = 16 * 1024;
@@ -21,7 +25,7 @@ const MIN_SAVED_BYTES = 16 * 1024;
 export function partialFile(folder: string, sha512: string): Partial {
   const path = join(folder, `${sha512}.partial`);
   return {
-    read: async (into) => readWhole(path, into),
+    read: async (size) => readPrefix(path, size),
     async write(bytes) {
       if (bytes.length < MIN_SAVED_BYTES) return;
       try {
@@ -36,17 +40,11 @@ export function partialFile(folder: string, sha512: string): Partial {
   };
 }
 
-function readWhole(path: string, into: Uint8Array): number {
-  if (!existsSync(path)) return 0;
-  let file;
+function readPrefix(path: string, size: number): Uint8Array {
   try {
-    file = openSync(path, 'r');
-    const { size } = fstatSync(file);
-    if (size === 0 || size >= into.length) return 0;
-    return readSync(file, into, 0, size, 0) === size ? size : 0;
+    const saved = statSync(path, { throwIfNoEntry: false });
+    return saved !== undefined && saved.isFile() && saved.size < size ? readFileSync(path) : new Uint8Array();
   } catch {
-    return 0;
-  } finally {
-    if (file !== undefined) closeSync(file);
+    return new Uint8Array();
   }
 }

@@ -1,37 +1,18 @@
-import {
-  codes,
-  HyperSyncError,
-  sha512Hex,
-  sha512Integrity,
-  systemRandom,
-  type JsonObject,
-  type Random,
-} from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, sha512Hex, sha512Integrity, toUtf8, type JsonObject } from '@hypersync/base';
 import { createHash } from 'node:crypto';
-import { appendPath, checkVersion, parseAddress, splitName } from './address.ts';
-import { npmClient, type NpmClient } from './npm-fetch.ts';
-import { isObject } from './npm-registry.ts';
-import { realWait, withRetries, type Wait } from './retry.ts';
-import type { Secret } from './secret.ts';
+import { appendPath, checkVersion, splitName } from './address.ts';
+import { createConnection, type Connection, type ConnectionOptions } from './connection.ts';
+import { downloadUnsigned } from './download.ts';
+import { distOf, fetchPackument, matchesDist, packumentUrl, tarballUrl } from './packument.ts';
+import { withRetries } from './retry.ts';
+import { memorySink } from './sink.ts';
 
 /** A package to publish, and the npm registry to publish it to. */
-export interface PublishRequest {
-  readonly address: string;
-  readonly token: Secret | null;
+export interface PublishRequest extends ConnectionOptions {
   /** The tarball's package.json, plus any extra `dist` fields such as signatures. */
   readonly manifest: Readonly<Record<string, unknown>>;
   readonly tarball: Uint8Array;
   readonly tag: string;
-  /** Additional trusted CA certificates, in PEM format. */
-  readonly ca?: string;
-  readonly signal?: AbortSignal;
-  /**
-   * The environment from which HTTPS_PROXY and NO_PROXY are read.
-   * @default process.env
-   */
-  readonly environment?: Readonly<Record<string, string | undefined>>;
-  readonly random?: Random;
-  readonly wait?: Wait;
 }
 
 /**
@@ -40,61 +21,61 @@ export interface PublishRequest {
  * @throws HS-1409 if the version exists with a different digest.
  */
 export async function publishPackage(request: PublishRequest): Promise<'published' | 'exists'> {
-  const { address, token, signal, ca, environment = process.env } = request;
-  const base = parseAddress(address);
+  const connection = createConnection(request);
+  const { base, transport, retry } = connection;
   const name = String(request.manifest['name']);
   const version = checkVersion(String(request.manifest['version']));
-  const parts = splitName(name);
-  const url = appendPath(base, `@${parts.scope}%2f${parts.base}`);
-  const client = npmClient({ base, token, signal, ca, environment });
-  const integrity = sha512Integrity(sha512Hex(request.tarball));
-  const body = publishBody(request, {
-    name,
-    version,
-    integrity,
-    tarball: appendPath(base, `${name}/-/${parts.base}-${version}.tgz`).href,
-  });
-  const policy = { random: request.random ?? systemRandom, wait: request.wait ?? realWait, signal };
-  return withRetries(policy, async () => {
-    if (await isPublished(client, url, { name, version, integrity })) return 'exists';
-    try {
-      await client.request({ method: 'PUT', url, body, accept: 'application/json' });
-      return 'published';
-    } catch (error) {
-      // A concurrent publisher may have won the race. That is fine if it published the same bytes.
-      const status = error instanceof HyperSyncError ? error.details['status'] : undefined;
-      if (status !== 409 && status !== 403) throw error;
-      if (await isPublished(client, url, { name, version, integrity })) return 'exists';
-      throw error;
-    }
-  });
+  const url = packumentUrl(base, name);
+  const offered = { name, version, integrity: sha512Integrity(sha512Hex(request.tarball)), bytes: request.tarball };
+  const tarball = appendPath(base, `${name}/-/${splitName(name).base}-${version}.tgz`).href;
+  const upload = toUtf8(JSON.stringify(publishBody(request, { ...offered, tarball })));
+  // The loop below retries the check together with the upload.
+  const exists = (): Promise<boolean> => isPublished({ ...connection, retry: { ...retry, retries: 0 } }, offered);
+  try {
+    return await withRetries(retry, async () => {
+      if (await exists()) return 'exists';
+      try {
+        await transport.send(url, { accept: 'application/json', upload, sink: memorySink(LIMITS.packumentBytes, url) });
+        return 'published';
+      } catch (error) {
+        // A concurrent publisher may have won the race. That is fine if it published the same bytes.
+        const status = error instanceof HyperSyncError ? error.details['status'] : undefined;
+        if (CONFLICT_STATUSES.has(status) && (await exists())) return 'exists';
+        throw error;
+      }
+    });
+  } finally {
+    transport.close();
+  }
 }
 
-/** Checks whether the version is published. Throws HS-1409 if it is published with a different digest. */
+/** Registries disagree on the status for a version that already exists. */
+const CONFLICT_STATUSES: ReadonlySet<unknown> = new Set([400, 403, 409, 422]);
+
+/** Checks whether the version is published. Throws HS-1409 if it is published with different content. */
 async function isPublished(
-  client: NpmClient,
-  url: URL,
-  wanted: { name: string; version: string; integrity: string },
+  connection: Connection,
+  { name, version, integrity, bytes }: { name: string; version: string; integrity: string; bytes: Uint8Array },
 ): Promise<boolean> {
-  let packument;
+  let dist;
   try {
-    packument = await client.request({ method: 'GET', url, accept: 'application/json' });
+    dist = distOf(await fetchPackument(connection, name, 'application/json'), version);
   } catch (error) {
-    if (error instanceof HyperSyncError && error.code === codes.registryNotFound) return false;
+    const status = error instanceof HyperSyncError ? error.details['status'] : undefined;
+    if (status === 404 || status === 400) return false;
     throw error;
   }
-  const versions = isObject(packument) ? packument['versions'] : undefined;
-  const entry = isObject(versions) && Object.hasOwn(versions, wanted.version) ? versions[wanted.version] : undefined;
-  if (!isObject(entry)) return false;
-  const held = isObject(entry['dist']) ? entry['dist']['integrity'] : undefined;
-  if (held === wanted.integrity) return true;
-  throw new HyperSyncError(
-    codes.publishConflict,
-    `${wanted.name}@${wanted.version} is already published with different content.`,
-    {
-      details: { name: wanted.name, version: wanted.version, published: held ?? null, offered: wanted.integrity },
-    },
-  );
+  if (dist === null) return false;
+  const id = `${name}@${version}`;
+  // If the packument has no digest, compare the tarball itself.
+  const isOffered = (held: Uint8Array): boolean => Buffer.compare(held, bytes) === 0;
+  const same =
+    matchesDist(dist, bytes) ??
+    (await downloadUnsigned(connection, tarballUrl(dist, id, connection.base), isOffered)) !== null;
+  if (same) return true;
+  throw new HyperSyncError(codes.publishConflict, `${id} is already published with different content.`, {
+    details: { name, version, published: dist['integrity'] ?? dist['shasum'] ?? null, offered: integrity },
+  });
 }
 
 function publishBody(

@@ -1,45 +1,19 @@
-import { codes, HyperSyncError, LIMITS, systemRandom, type Random } from '@hypersync/base';
-import { createAgents } from './agents.ts';
-import { parseAddress } from './address.ts';
-import { fetchBytes, hypersyncRegistry, type Connection } from './hypersync-registry.ts';
-import { npmClient } from './npm-fetch.ts';
-import { npmRegistry, type Unpack } from './npm-registry.ts';
-import { realWait, type Wait } from './retry.ts';
-import type { Secret } from './secret.ts';
-import { createTransport, DEFAULT_TIMEOUTS, type TransferTimeouts } from './transport.ts';
+import { codes, LIMITS, type HyperSyncError } from '@hypersync/base';
+import { appendPath } from './address.ts';
+import { createConnection, fetchBytes, type Connection, type ConnectionOptions } from './connection.ts';
+import type { DownloadProgress } from './download.ts';
+import { hypersyncRegistry } from './hypersync-registry.ts';
+import { METADATA_PACKAGE, npmRegistry, readPackument, type Unpack } from './npm-registry.ts';
+import { isUnknownPath } from './refusals.ts';
 
-export interface RegistryOptions {
-  /** The base URL. Plain HTTP is accepted only for loopback. */
-  readonly address: string;
-  readonly token: Secret | null;
+export interface RegistryOptions extends ConnectionOptions {
   /**
    * The kind of server. `hypersync` is a `hyper-registry` server. `npm` is any npm registry, where metadata and bundles
    * come from the `@hypersync/metadata` package. `auto` detects the kind with an extra request.
    */
   readonly kind: 'hypersync' | 'npm' | 'auto';
-  /** Additional trusted CA certificates, in PEM format. */
-  readonly ca?: string;
   /** The directory in which to save partial downloads, or null to resume only within this process. */
   readonly partials: string | null;
-  readonly signal?: AbortSignal;
-  /**
-   * The environment from which HTTPS_PROXY and NO_PROXY are read.
-   * @default process.env
-   */
-  readonly environment?: Readonly<Record<string, string | undefined>>;
-  /**
-   * For tests: `random` supplies the retry jitter, `wait` sleeps between attempts, and `patience` sets the timeouts.
-   */
-  readonly random?: Random;
-  readonly wait?: Wait;
-  readonly patience?: TransferTimeouts;
-}
-
-/** The progress of one tarball download, in bytes. */
-export interface DownloadProgress {
-  readonly name: string;
-  readonly received: number;
-  readonly total: number;
 }
 
 /**
@@ -65,33 +39,28 @@ export interface Registry {
  * @param unpack Extracts a `.tgz`. It is used only for the metadata package on standard npm registries.
  */
 export async function openRegistry(options: RegistryOptions, unpack: Unpack): Promise<Registry> {
-  const { token, signal, ca, environment = process.env } = options;
-  const base = parseAddress(options.address);
-  const agents = createAgents({ ca, environment });
-  const connection: Connection = {
-    base,
-    transport: createTransport({ base, token, agents, timeouts: options.patience ?? DEFAULT_TIMEOUTS, signal }),
-    retry: { random: options.random ?? systemRandom, wait: options.wait ?? realWait, signal },
-    partials: options.partials,
-  };
-  const kind = options.kind === 'auto' ? await detectKind(connection) : options.kind;
-  if (kind === 'hypersync') return hypersyncRegistry(connection);
-  return npmRegistry(connection, npmClient({ base, token, signal, ca, environment }), unpack);
+  const connection = createConnection(options);
+  try {
+    const kind = options.kind === 'auto' ? await detectKind(connection) : options.kind;
+    return kind === 'hypersync'
+      ? hypersyncRegistry(connection, options.partials)
+      : npmRegistry(connection, options.partials, unpack);
+  } catch (error) {
+    connection.transport.close();
+    throw error;
+  }
 }
 
 /** Detects the kind of registry: only a HyperSync registry serves a TUF timestamp at this path. */
 async function detectKind(connection: Connection): Promise<'hypersync' | 'npm'> {
+  const timestamp = appendPath(connection.base, '-/hypersync/tuf/metadata/timestamp.json');
   try {
-    await fetchBytes(
-      connection,
-      '-/hypersync/tuf/metadata/timestamp.json',
-      LIMITS.tufTimestampBytes,
-      'application/json',
-    );
+    await fetchBytes(connection, timestamp, LIMITS.tufTimestampBytes);
     return 'hypersync';
   } catch (error) {
-    if (error instanceof HyperSyncError && error.code === codes.registryNotFound) return 'npm';
-    connection.transport.close();
-    throw error;
+    if (!isUnknownPath(error)) throw error;
+    // A refusal other than 404 may come from a firewall. If so, it also refuses this request, which reports it.
+    if ((error as HyperSyncError).code !== codes.registryNotFound) await readPackument(connection, METADATA_PACKAGE);
+    return 'npm';
   }
 }

@@ -1,4 +1,4 @@
-import { errorFrom, LIMITS, type Random } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, LIMITS, type Random } from '@hypersync/base';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isTransient } from './failures.ts';
 
@@ -6,36 +6,59 @@ import { isTransient } from './failures.ts';
 export type Wait = (milliseconds: number, signal: AbortSignal | undefined) => Promise<void>;
 
 export const realWait: Wait = async (milliseconds, signal) => {
-  await delay(milliseconds, undefined, signal === undefined ? {} : { signal });
+  try {
+    await delay(milliseconds, undefined, signal === undefined ? {} : { signal });
+  } catch (cause) {
+    throw new HyperSyncError(codes.interrupted, 'Interrupted while waiting to retry a request.', { cause });
+  }
 };
 
+/** Receives a transient failure and the pause before the next attempt. */
+export type RetryListener = (error: HyperSyncError, pauseMs: number) => void;
+
 export interface RetryPolicy {
+  readonly retries: number;
   readonly random: Random;
   readonly wait: Wait;
   readonly signal: AbortSignal | undefined;
+  readonly onRetry: RetryListener | undefined;
 }
 
 const FIRST_PAUSE_MS = 200;
 const LONGEST_PAUSE_MS = 10_000;
 
 /**
- * Retries transient failures up to `LIMITS.downloadRetries` times. It honours Retry-After, and otherwise uses
- * exponential backoff with full jitter so that hosts that failed together do not retry together.
+ * Retries transient failures. It honours Retry-After, and otherwise uses exponential backoff with full jitter so that
+ * hosts that failed together do not retry together.
+ * @param madeProgress Is asked after each failure. An attempt that made progress restores all retries.
  */
-export async function withRetries<T>(policy: RetryPolicy, attempt: () => Promise<T>): Promise<T> {
-  for (let failed = 0; ; failed++) {
+export async function withRetries<T>(
+  policy: RetryPolicy,
+  attempt: () => Promise<T>,
+  madeProgress: () => boolean = () => false,
+): Promise<T> {
+  for (let failures = 0; ;) {
     try {
       return await attempt();
     } catch (thrown) {
       const error = errorFrom(thrown);
-      if (!isTransient(error) || failed === LIMITS.downloadRetries) throw error;
-      const asked = error.details['retryAfter'];
-      const ceiling = Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** failed);
-      const pause =
-        typeof asked === 'number' ? Math.min(LONGEST_PAUSE_MS, asked * 1000) : ceiling * fraction(policy.random);
+      failures = madeProgress() ? 0 : failures + 1;
+      if (!isTransient(error) || failures > policy.retries) throw error;
+      const ceiling = Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** Math.max(0, failures - 1));
+      const pause = requestedPause(error) ?? ceiling * fraction(policy.random);
+      policy.onRetry?.(error, pause);
       await policy.wait(pause, policy.signal);
     }
   }
+}
+
+/** Returns the pause that the server asked for, in ms. Throws if it is too long, because retrying early is futile. */
+function requestedPause({ code, message, details }: HyperSyncError): number | null {
+  const seconds = details['retryAfter'];
+  if (typeof seconds !== 'number') return null;
+  if (seconds * 1000 <= LIMITS.downloadRetryAfterMs) return seconds * 1000;
+  const hint = `The server asks for a pause of ${Math.ceil(seconds / 60)} minutes. Run the command again after that.`;
+  throw new HyperSyncError(code, message, { hint, details });
 }
 
 /** Returns a uniform value in [0, 1) with 16 bits of precision. */

@@ -21,13 +21,16 @@ export function secretOf(text: string): Secret {
  * @throws HS-1404 if the file is unreadable, empty, too large or not printable ASCII.
  */
 export async function readSecretFile(path: string): Promise<Secret> {
-  let text: string;
+  return parseSecret(readSecretText(path), path);
+}
+
+/** Reads a file that contains a credential, and reports any failure as HS-1404. */
+export function readSecretText(path: string): string {
   try {
-    text = readUserText(path, LIMITS.licenseBytes);
+    return readUserText(path, LIMITS.licenseBytes);
   } catch (thrown) {
     throw new HyperSyncError(codes.invalidSecretFile, (thrown as Error).message, { details: { path } });
   }
-  return parseSecret(text, path);
 }
 
 /**

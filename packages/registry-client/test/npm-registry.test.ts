@@ -110,14 +110,14 @@ test('a tarball at another host is refused and the token never goes there (attac
   expect(thief.seen).toEqual([]);
 });
 
-test("npm's own client may not carry the token to another port, nor to plain http (attack N25)", async () => {
+test('a redirected packument request carries no token to another port, and never goes to plain http (attack N25)', async () => {
   await using thief = await serve(stock());
   await using server = await serve(
     (_, response) => void response.writeHead(302, { location: `${thief.address}/${RAFT}` }).end(),
   );
   const registry = await open(server);
-  await expect(registry.tarball(WANTED)).rejects.toThrow(failsWith('HS-1406', `redirects to 127.0.0.1:${thief.port}`));
-  expect(thief.seen).toEqual([]);
+  await expect(registry.tarball(WANTED)).rejects.toThrow(failsWith('HS-1418', thief.address));
+  expect(thief.seen.splice(0)).toMatchObject([{ path: `/${RAFT}`, authorization: undefined }]);
 
   await using secure = await serveTls((_, response) => void response.writeHead(302, { location: thief.address }).end());
   const overTls = await open(secure, 'npm', { ca: testAuthority() });

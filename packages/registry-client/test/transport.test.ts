@@ -1,6 +1,7 @@
 import { sha512Hex, toUtf8 } from '@hypersync/base';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { parseAddress } from '../src/index.ts';
+import { resolveToLoopback } from './loopback.ts';
 import { connect, serve, serveProxy, serveTls, testAuthority, type Handler } from './servers.ts';
 
 const ok: Handler = (_, response) => void response.end('{}');
@@ -192,8 +193,8 @@ test('a redirect loop is rejected', async () => {
     (request, response) => void response.writeHead(307, { location: `${request.url}x` }).end(),
   );
   const registry = await connect(server.address);
-  await expect(registry.metadata(TIMESTAMP, 100)).rejects.toThrow(failsWith('HS-1406', 'redirects 4 times in a row'));
-  expect(server.seen.length).toBe(4);
+  await expect(registry.metadata(TIMESTAMP, 100)).rejects.toThrow(failsWith('HS-1406', 'redirects 21 times in a row'));
+  expect(server.seen.length).toBe(21);
 });
 
 test('from https to http there is no redirect, not even on this machine', async () => {
@@ -209,7 +210,7 @@ test("a company's own authority is accepted when named, and only then", async ()
   const trusting = await connect(server.address, { ca: testAuthority() });
   expect(await trusting.metadata(TIMESTAMP, 100)).toEqual(toUtf8('{}'));
   const wary = await connect(server.address);
-  const refused = failsWith('HS-1403', 'UNABLE_TO_VERIFY_LEAF_SIGNATURE');
+  const refused = failsWith('HS-1403', 'UNABLE_TO_GET_ISSUER_CERT');
   await expect(wary.metadata(TIMESTAMP, 100)).rejects.toThrow(refused);
   vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0');
   onTestFinished(() => void vi.unstubAllEnvs());
@@ -241,13 +242,17 @@ test('https goes through the proxy of the environment, with its credentials', as
   await registry.close();
 });
 
-test.each([407, 403, 502])('a proxy that refuses with %i is named as such (attack C08)', async (refuse) => {
+test.each([
+  [407, 1],
+  [403, 1],
+  [502, 5],
+])('a proxy that refuses with %i is named as such (attack C08)', async (refuse, requests) => {
   await using proxy = await serveProxy({ refuse });
   const registry = await connect('https://registry.test', { environment: { https_proxy: proxy.address } });
   await expect(registry.metadata(TIMESTAMP, 100)).rejects.toThrow(
     failsWith('HS-1410', `registry.test with status ${refuse}`),
   );
-  expect(proxy.seen.length).toBe(1);
+  expect(proxy.seen.length).toBe(requests);
 });
 
 test('NO_PROXY is obeyed, and this machine is never reached through a proxy', async () => {
@@ -264,8 +269,9 @@ test('NO_PROXY is obeyed, and this machine is never reached through a proxy', as
   await using secure = await serveTls(ok);
   const overTls = await connect(secure.address, { environment, ca: testAuthority() });
   expect(await overTls.metadata(TIMESTAMP, 100)).toEqual(toUtf8('{}'));
-  const direct = await connect('https://registry.test', { environment });
-  await expect(direct.metadata(TIMESTAMP, 100)).rejects.toThrow(failsWith('HS-1401', 'registry.test'));
+  resolveToLoopback();
+  const direct = await connect(`https://registry.test:${secure.port}`, { environment, ca: testAuthority() });
+  expect(await direct.metadata(TIMESTAMP, 100)).toEqual(toUtf8('{}'));
   expect(proxy.seen).toEqual([]);
 });
 

@@ -5,15 +5,15 @@ export const REGISTRY_CLIENT_ERRORS = {
   'HS-1401': {
     title: 'Registry is unreachable',
     cause: 'The host name does not resolve, the connection was refused, or it closed before a response arrived.',
-    hint: 'Run hyper-install doctor to check the URL, network and firewall, then try again. Completed downloads are kept.',
+    hint: 'Check the URL and the firewall. If this network requires a proxy, set HTTPS_PROXY; HTTP_PROXY does not apply to HTTPS. Completed downloads are kept.',
     exit: 69,
     http: 502,
   },
   'HS-1402': {
     title: 'Registry timed out',
     cause:
-      'No data arrived within the idle timeout, or the average transfer rate fell below the minimum. These limits stop an attacker from stalling a client indefinitely.',
-    hint: 'Run the command again; downloads resume where they stopped. If the error persists, use a mirror or an offline bundle.',
+      'The connection was not open within the connect timeout, no data arrived within the idle timeout, or the average transfer rate fell below the minimum. These limits stop an attacker from stalling a client indefinitely.',
+    hint: 'Run the command again; downloads resume where they stopped. If a gateway delays or scans downloads, raise hyper-install --timeout.',
     exit: 69,
     http: 504,
   },
@@ -21,7 +21,7 @@ export const REGISTRY_CLIENT_ERRORS = {
     title: 'TLS verification failed',
     cause:
       'The certificate of the registry, or of a TLS-intercepting proxy, is not signed by a trusted CA, is for a different host, or has expired.',
-    hint: 'If your organization has its own CA, pass its PEM file with --ca. Otherwise check the URL and the system clock. Verification cannot be disabled.',
+    hint: 'If your organization has its own CA, add it to the system store, or name its file with --ca or SSL_CERT_FILE. Otherwise check the URL and the system clock. Verification cannot be disabled.',
     exit: 69,
     http: 502,
   },
@@ -43,7 +43,7 @@ export const REGISTRY_CLIENT_ERRORS = {
   'HS-1406': {
     title: 'Redirect rejected',
     cause: 'The registry redirected to plain HTTP, to a location that is not an HTTP(S) URL, or in a loop.',
-    hint: 'The redirect was not followed. Report it to the registry operator; if they did not configure it, the connection is being tampered with.',
+    hint: 'The redirect was not followed. If it leads to a login page, sign in to the network or ask its administrator to exempt the registry. Otherwise report it to the registry operator.',
     exit: 80,
     http: 502,
   },
@@ -71,22 +71,24 @@ export const REGISTRY_CLIENT_ERRORS = {
     http: 409,
   },
   'HS-1410': {
-    title: 'Proxy refused the connection',
-    cause: 'The proxy in HTTPS_PROXY requires credentials (407), denies access to the registry, or does not respond.',
-    hint: 'Add credentials to HTTPS_PROXY (http://user:password@proxy:port), or list the registry in NO_PROXY.',
+    title: 'Proxy connection failed',
+    cause: 'The proxy is unreachable, does not answer, requires credentials (407) or denies access to the registry.',
+    hint: 'Check the address in HTTPS_PROXY and that the proxy is running. If the registry is reachable directly, list it in NO_PROXY.',
     exit: 69,
     http: 502,
   },
   'HS-1411': {
-    title: 'Registry requires a valid license',
-    cause: 'No license was sent, or the registry rejected it as expired, revoked or malformed (401).',
+    title: 'Registry requires valid credentials',
+    cause:
+      'No license was sent, or the registry rejected it as expired, revoked or malformed (401). A mirror requires an account of its own instead.',
     hint: 'Pass the license with --license FILE. Run hyper-install doctor to see its dates. CORE does not require a license.',
     exit: 77,
     http: 401,
   },
   'HS-1412': {
-    title: 'License does not cover this resource',
-    cause: 'The license is valid, but its tier does not include the requested resource (403).',
+    title: 'Registry denied access',
+    cause:
+      'The license is valid, but its tier does not include the requested resource (403). On a mirror, the account lacks permission.',
     hint: 'Choose a tier that the license covers, or ask the vendor for a license for the tier named in the message.',
     exit: 77,
     http: 403,
@@ -137,6 +139,29 @@ export const REGISTRY_CLIENT_ERRORS = {
     exit: 80,
     http: 502,
   },
+  'HS-1419': {
+    title: 'Request was blocked or intercepted',
+    cause:
+      'A firewall, gateway or login portal answered instead of the registry, with a web page or with a refusal that a registry does not send.',
+    hint: 'Check the registry URL. Sign in to the network, set HTTPS_PROXY, or ask the network administrator to allow this URL.',
+    exit: 69,
+    http: 502,
+  },
+  'HS-1420': {
+    title: 'Invalid proxy setting',
+    cause:
+      'HTTPS_PROXY or ALL_PROXY is malformed or names an unsupported kind of proxy, such as SOCKS. No request was sent, because it would have bypassed the proxy.',
+    hint: 'Set HTTPS_PROXY to http://HOST:PORT or http://USER:PASSWORD@HOST:PORT. To connect directly, list the registry in NO_PROXY.',
+    exit: 78,
+    http: 500,
+  },
+  'HS-1421': {
+    title: 'Invalid certificate file',
+    cause: 'The file given with --ca contains no X.509 certificate in PEM or DER format, or a damaged one.',
+    hint: 'Export the CA certificate as PEM or DER. To convert a PKCS #7 file, run openssl pkcs7 -print_certs.',
+    exit: 78,
+    http: 500,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -159,4 +184,7 @@ export const REGISTRY_CLIENT_CODES = {
   unsafeName: 'HS-1416',
   unexpectedResponse: 'HS-1417',
   foreignTarballHost: 'HS-1418',
+  requestIntercepted: 'HS-1419',
+  invalidProxy: 'HS-1420',
+  invalidCertificateFile: 'HS-1421',
 } as const satisfies Record<string, keyof typeof REGISTRY_CLIENT_ERRORS>;

@@ -1,0 +1,75 @@
+import { codes, decodeUserText, HyperSyncError, LIMITS } from '@hypersync/base';
+import { X509Certificate } from 'node:crypto';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import type { SecureContext } from 'node:tls';
+import { tls } from './node-http.ts';
+import type { Environment } from './proxy.ts';
+
+const PEM_CERTIFICATE = /-----BEGIN ((?:TRUSTED |X509 )?CERTIFICATE)-----([^-]+)-----END \1-----/g;
+/** A DER certificate starts with a SEQUENCE tag and a length in the long form. */
+const isDer = (bytes: Uint8Array): boolean => bytes[0] === 0x30 && (bytes[1] === 0x81 || bytes[1] === 0x82);
+
+/**
+ * Converts the content of a certificate file, either a PEM bundle or one DER certificate, to PEM.
+ * @throws HS-1421 if it contains no certificate, or a damaged one.
+ */
+export function parseCertificates(bytes: Uint8Array, source: string): string {
+  const encoded = isDer(bytes)
+    ? [bytes]
+    : [...decodeUserText(bytes, source).matchAll(PEM_CERTIFICATE)].map(([, , base64 = '']) =>
+        Buffer.from(base64, 'base64'),
+      );
+  const refuse = (reason: string): HyperSyncError =>
+    new HyperSyncError(codes.invalidCertificateFile, `${source} ${reason}.`, { details: { path: source } });
+  if (encoded.length === 0) throw refuse('contains no certificate in PEM or DER format');
+  try {
+    return encoded.map((der) => new X509Certificate(der).toString()).join('');
+  } catch {
+    throw refuse('contains a damaged certificate, or data that is not an X.509 certificate');
+  }
+}
+
+/** Building a context parses hundreds of certificates, so the clients of one process share the latest one. */
+let latest: { readonly added: string; readonly context: SecureContext } | null = null;
+
+/**
+ * Returns a TLS context that trusts the Node.js roots, the system's store, the certificates that the environment names
+ * and `ca`. As in curl, an intermediate CA can be the trust anchor.
+ */
+export function trustedContext(ca: string | undefined, environment: Environment): SecureContext {
+  const own = [...certificatesNamedIn(environment), ...(ca === undefined ? [] : [ca])];
+  const added = own.join('\n');
+  if (latest?.added !== added) {
+    const all = [...tls().getCACertificates('default'), ...tls().getCACertificates('system'), ...own];
+    const distinct = new Map(all.map((pem) => [pem.replaceAll(/\s/g, ''), pem]));
+    const context = tls().createSecureContext({ ca: [...distinct.values()], allowPartialTrustChain: true });
+    latest = { added, context };
+  }
+  return latest.context;
+}
+
+/** Reads the files and directories in the variables of OpenSSL and curl. Like OpenSSL, it skips unreadable ones. */
+function certificatesNamedIn(environment: Environment): readonly string[] {
+  const directories = environment['SSL_CERT_DIR']?.split(delimiter) ?? [];
+  const files = [environment['SSL_CERT_FILE'], environment['CURL_CA_BUNDLE'], ...directories.flatMap(filesIn)];
+  return files.flatMap((path) => (path === undefined ? [] : certificatesIn(path)));
+}
+
+function filesIn(directory: string): readonly string[] {
+  try {
+    return readdirSync(directory).map((name) => join(directory, name));
+  } catch {
+    return [];
+  }
+}
+
+function certificatesIn(path: string): readonly string[] {
+  try {
+    const facts = statSync(path);
+    if (!facts.isFile() || facts.size > LIMITS.certificateBundleBytes) return [];
+    return readFileSync(path, 'latin1').match(PEM_CERTIFICATE) ?? [];
+  } catch {
+    return [];
+  }
+}

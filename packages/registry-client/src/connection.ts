@@ -1,0 +1,101 @@
+import { LIMITS, systemRandom, type Random } from '@hypersync/base';
+import { parseAddress } from './address.ts';
+import { createAgents } from './agents.ts';
+import type { Environment } from './proxy.ts';
+import { realWait, withRetries, type RetryListener, type RetryPolicy, type Wait } from './retry.ts';
+import type { Secret } from './secret.ts';
+import { memorySink } from './sink.ts';
+import type { TransferTimeouts } from './transfer-watch.ts';
+import { createTransport, type Transport } from './transport.ts';
+
+/** The time limits and retries of requests. Null selects the default. */
+export interface NetworkLimits {
+  /**
+   * The time limit for opening a connection, including a proxy's tunnel and the TLS handshake, in ms.
+   * @default 20000
+   */
+  readonly connectTimeoutMs?: number | null;
+  /**
+   * The longest time without data on an open connection, in ms.
+   * @default 120000
+   */
+  readonly idleTimeoutMs?: number | null;
+  /**
+   * How often to retry a transient failure. An attempt that makes progress does not count.
+   * @default 4
+   */
+  readonly retries?: number | null;
+}
+
+/** How to reach a registry. */
+export interface ConnectionOptions {
+  /** The base URL. Plain HTTP is accepted only for loopback. */
+  readonly address: string;
+  /** A license or other bearer token, `user:password`, or an `_auth` or `_authToken` line of an .npmrc file. */
+  readonly token: Secret | null;
+  /** Additional trusted CA certificates, in PEM format. */
+  readonly ca?: string;
+  readonly signal?: AbortSignal;
+  /**
+   * The environment from which the proxy and certificate variables are read.
+   * @default process.env
+   */
+  readonly environment?: Environment;
+  readonly network?: NetworkLimits;
+  readonly onRetry?: RetryListener;
+  /** For tests: `random` supplies the retry jitter, `wait` sleeps between attempts, and `patience` sets the timeouts. */
+  readonly random?: Random;
+  readonly wait?: Wait;
+  readonly patience?: TransferTimeouts;
+}
+
+export interface Connection {
+  readonly base: URL;
+  readonly transport: Transport;
+  readonly retry: RetryPolicy;
+}
+
+/** Node.js fires a timer with a longer delay at once. */
+const LONGEST_TIMER_MS = 2 ** 31 - 1;
+
+/**
+ * Prepares requests to a registry. It opens no socket yet.
+ * @throws HS-1405 if the address is not acceptable.
+ */
+export function createConnection(options: ConnectionOptions): Connection {
+  const { token, signal, ca, onRetry, network, environment = process.env } = options;
+  const base = parseAddress(options.address);
+  const connectMs = Math.min(Math.ceil(network?.connectTimeoutMs ?? LIMITS.downloadConnectMs), LONGEST_TIMER_MS);
+  const idleMs = network?.idleTimeoutMs ?? LIMITS.downloadIdleMs;
+  const timeouts = options.patience ?? {
+    idleMs,
+    minBytesPerSecond: LIMITS.downloadMinBytesPerSecond,
+    graceMs: Math.max(idleMs, LIMITS.downloadIdleMs),
+  };
+  const agents = createAgents({ ca, environment, connectMs, signal });
+  return {
+    base,
+    transport: createTransport({ base, token, agents, timeouts, signal }),
+    retry: {
+      retries: network?.retries ?? LIMITS.downloadRetries,
+      random: options.random ?? systemRandom,
+      wait: options.wait ?? realWait,
+      signal,
+      onRetry,
+    },
+  };
+}
+
+/** Fetches a document of at most `maxBytes`, with retries. */
+export function fetchBytes(
+  { transport, retry }: Connection,
+  url: URL,
+  maxBytes: number,
+  accept = 'application/json',
+): Promise<Uint8Array> {
+  return withRetries(retry, async () => {
+    const sink = memorySink(maxBytes, url);
+    await transport.send(url, { accept, sink });
+    return sink.bytes();
+  });
+}
