@@ -33,9 +33,12 @@ export function createAuthenticator(tree: Tree, clock: Clock): Authenticator {
   return {
     async authenticate(authorization) {
       if (authorization === undefined || authorization === '') return { kind: 'anonymous' };
-      const token = /^Bearer +([\x21-\x7e]+) *$/i.exec(authorization)?.[1];
+      const token = tokenOf(authorization);
       if (token === undefined || token.length > LIMITS.licenseBytes) {
-        return { kind: 'refused', reason: 'The Authorization header must have the form "Bearer <license>".' };
+        return {
+          kind: 'refused',
+          reason: 'Send the license as a bearer token, or as the password of basic authentication.',
+        };
       }
       const key = createHash('sha256').update(token).digest('base64');
       const verification = await cache.memo(key, { context: token });
@@ -44,6 +47,13 @@ export function createAuthenticator(tree: Tree, clock: Clock): Authenticator {
         : { kind: 'refused', reason: verification.reason };
     },
   };
+}
+
+/** Extracts the license. Basic authentication is for mirrors that can only send a user name and a password. */
+function tokenOf(authorization: string): string | undefined {
+  const [, scheme, value] = /^(Bearer|Basic) +([\x21-\x7e]+) *$/i.exec(authorization) ?? [];
+  if (value === undefined || scheme?.toLowerCase() === 'bearer') return value;
+  return /^[^:]*:([\x21-\x7e]+)$/.exec(Buffer.from(value, 'base64').toString())?.[1];
 }
 
 async function verify(token: string, tree: Tree): Promise<Verification> {

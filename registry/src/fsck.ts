@@ -2,6 +2,7 @@ import { codes, errorFrom, isHyperSyncError, LIMITS, sha512Hex, type Clock, type
 import { yankOf, type ArtifactEntry } from '@hypersync/manifest';
 import type { TrustedCatalog } from '@hypersync/trust';
 import { createHash, createPublicKey, verify, type KeyObject } from 'node:crypto';
+import { expiriesOf, type Expiry } from './expiry.ts';
 import { openSignedState } from './signed-state.ts';
 import { baseOf, bundlePath, JOURNAL_PATH, packumentPath, readFileOf, tarballPath } from './tree-files.ts';
 import { readTree, type Package, type Tree } from './tree.ts';
@@ -37,6 +38,8 @@ export interface FsckReport {
     readonly bytes: number;
   };
   readonly faults: readonly Fault[];
+  /** When each TUF role expires, soonest first. Metadata that is only about to expire is not a fault. */
+  readonly expiries: readonly Expiry[];
 }
 
 /**
@@ -81,6 +84,7 @@ export async function fsck(directory: string, clock: Clock): Promise<FsckReport>
     ok: faults.length === 0,
     checked: { ...counts, files: listing.files.size, bytes },
     faults,
+    expiries: expiriesOf(tree?.roles ?? [], clock.now()),
   };
 }
 

@@ -1,7 +1,11 @@
 import type { Clock } from '@hypersync/base';
 import { createResolver, type Resolver } from './resolver.ts';
 import { createAuthenticator, type Authenticator } from './authentication.ts';
+import { expiriesOf } from './expiry.ts';
+import { createExpiryLog } from './expiry-log.ts';
+import { createMetadataPackages } from './metadata-package.ts';
 import type { RegistryLogger } from './server.ts';
+import type { SignedRole } from './signed-roles.ts';
 import { createTarballStore } from './tarball-store.ts';
 import { readTree } from './tree.ts';
 import { treeFingerprint } from './tree-files.ts';
@@ -12,6 +16,7 @@ export interface TreeState {
   readonly resolver: Resolver;
   readonly release: number;
   readonly origin: string;
+  readonly roles: readonly SignedRole[];
 }
 
 export interface LiveTree {
@@ -19,11 +24,13 @@ export interface LiveTree {
   current(): Promise<TreeState>;
   /** Returns the snapshot in use, without checking the disk. */
   served(): TreeState;
+  /** Whether the last attempt to load a changed tree failed. */
+  reloadFailed(): boolean;
 }
 
 /**
  * Loads a tree and reloads it when its fingerprint changes and no publication is in progress. If a reload fails, it
- * logs the error and keeps serving the previous snapshot.
+ * logs the error and keeps serving the previous snapshot. Each check also logs metadata that is about to expire.
  */
 export async function createLiveTree(options: {
   directory: string;
@@ -33,24 +40,28 @@ export async function createLiveTree(options: {
   recheckMs: number;
 }): Promise<LiveTree> {
   const { directory, clock, logger, recheckMs } = options;
-  const tarballs = createTarballStore(directory);
+  const stores = { tarballs: createTarballStore(directory), metadata: createMetadataPackages() };
+  const logExpiries = createExpiryLog(clock, logger);
   const load = async (): Promise<TreeState> => {
     const tree = await readTree(directory, null);
     const origin = options.origin ?? tree.info.origin;
+    const expires = Object.fromEntries(expiriesOf(tree.roles, clock.now()).map((one) => [one.role, one.expires]));
     logger.info(
-      { tree: directory, release: tree.info.release, packages: tree.packages.size },
+      { tree: directory, release: tree.info.release, packages: tree.packages.size, expires },
       'loaded the registry tree',
     );
     return {
       authenticator: createAuthenticator(tree, clock),
-      resolver: createResolver(tree, tarballs, origin),
+      resolver: createResolver(tree, stores, origin),
       release: tree.info.release,
       origin,
+      roles: tree.roles,
     };
   };
 
   let fingerprint = await treeFingerprint(directory);
   let state = await load();
+  logExpiries(state.roles);
   let lastCheck = performance.now();
   let reloading: Promise<void> | null = null;
   let failed: string | null = null;
@@ -82,11 +93,13 @@ export async function createLiveTree(options: {
 
   return {
     served: () => state,
+    reloadFailed: () => failed !== null,
     async current() {
       if (performance.now() - lastCheck >= recheckMs) {
         reloading ??= reload().finally(() => {
           lastCheck = performance.now();
           reloading = null;
+          logExpiries(state.roles);
         });
         await reloading;
       }

@@ -1,7 +1,8 @@
 import { toUtf8, type JsonObject, type JsonValue } from '@hypersync/base';
 import { newestVersion, tiersCoveredBy, yankOf, type TierId } from '@hypersync/manifest';
 import { baseOf } from './tree-files.ts';
-import { isObject, type Package, type Tree } from './tree.ts';
+import { isObject } from './json.ts';
+import type { Package, Tree } from './tree.ts';
 
 /**
  * What a caller can see: all versions for its tier, or, within a tier view, only those promoted to that view's tier.
@@ -127,7 +128,7 @@ export function versionManifest(
  * Returns a tarball URL. In a tier view it stays under `/tiers/<slug>/`, because npm sends a token only to URLs under
  * the one that it was configured for.
  */
-function tarballAddress(origin: string, view: TierId | null, name: string, version: string): string {
+export function tarballAddress(origin: string, view: TierId | null, name: string, version: string): string {
   return `${origin}${view === null ? '' : `/tiers/${view}`}/${name}/-/${baseOf(name)}-${version}.tgz`;
 }
 

@@ -1,7 +1,9 @@
 import { codes, errorFrom, HyperSyncError, LIMITS, readUserText, type Clock } from '@hypersync/base';
+import { completionScript } from '@hypersync/base/completion';
 import { Command, CommanderError, Option } from 'commander';
 import { stat } from 'node:fs/promises';
 import about from '../package.json' with { type: 'json' };
+import { describeExpiry } from './expiry.ts';
 
 /** The external dependencies of the program. `main.ts` supplies the real ones. */
 export interface ProgramEnvironment {
@@ -22,7 +24,8 @@ Examples:
   hyper-registry serve --tree ./tree
   hyper-registry serve --tree /srv/tree --host 0.0.0.0 --tls-cert cert.pem --tls-key key.pem
   hyper-registry fsck --tree /srv/tree --output json
-  hyper-registry backup --tree /srv/tree --to /backup/tree-monday.tar`;
+  hyper-registry backup --tree /srv/tree --to /backup/tree-monday.tar
+  source <(hyper-registry completion bash)`;
 
 /** Runs `hyper-registry` and resolves to its exit code. It never rejects. */
 export async function runProgram(environment: ProgramEnvironment): Promise<number> {
@@ -80,7 +83,9 @@ function build(environment: ProgramEnvironment, exit: (code: number) => void): C
 
   program
     .command('fsck')
-    .description('check the integrity of every file in the tree; exits with 65 if it finds a problem')
+    .description(
+      'check the integrity of every file in the tree and list expiry dates; exits with 65 if it finds a problem',
+    )
     .addOption(tree())
     .addOption(output())
     .action(async (options: { tree: string; output: Form }) => exit(await check(environment, options)));
@@ -92,6 +97,16 @@ function build(environment: ProgramEnvironment, exit: (code: number) => void): C
     .requiredOption('--to <path>', 'new directory, or new file ending in .tar')
     .addOption(output())
     .action(async (options: { tree: string; to: string; output: Form }) => copy(environment, options));
+
+  program
+    .command('completion <shell>')
+    .description('print the completion script for bash, zsh or fish')
+    .addOption(output())
+    .action((shell: string, options: { output: Form }) => {
+      const script = completionScript(program, shell);
+      const value = { schemaVersion: 1, kind: 'completion', shell, script };
+      environment.stdout.write(options.output === 'json' ? `${JSON.stringify(value, null, 2)}\n` : script);
+    });
   return program;
 }
 
@@ -146,8 +161,10 @@ async function serve({ clock, stdout, stderr, stop }: ProgramEnvironment, option
 
 function originOf(text: string): string {
   const url = URL.parse(text);
-  if (url === null || !/^https?:$/.test(url.protocol) || url.search !== '' || url.hash !== '' || url.username !== '') {
-    throw new HyperSyncError(codes.invalidUsage, `--origin ${text} is not a URL such as https://registry.example.`);
+  if (url === null || !/^https?:$/.test(url.protocol) || url.search + url.hash + url.username + url.password !== '') {
+    // The value is not quoted, because it may contain a password.
+    const message = '--origin must be a URL such as https://registry.example, without credentials, query or fragment.';
+    throw new HyperSyncError(codes.invalidUsage, message);
   }
   return url.href.replace(/\/+$/, '');
 }
@@ -182,11 +199,14 @@ async function check(
   if (output === 'json') stdout.write(`${JSON.stringify(report, null, 2)}\n`);
   else {
     for (const fault of report.faults) stdout.write(`${fault.kind}: ${fault.path}: ${fault.message}\n`);
+    for (const expiry of report.expiries) stdout.write(`${describeExpiry(expiry, clock.now())}\n`);
     const { packages, versions, tiers, files } = report.checked;
     stdout.write(
       `${packages} packages, ${versions} versions, ${tiers} tiers, ${files} files: ${report.ok ? 'no problems found' : `${report.faults.length} problem(s)`}\n`,
     );
   }
+  const expiring = report.expiries.filter(({ state }) => state === 'expiring').map(({ role }) => role);
+  if (expiring.length > 0) stderr.write(`warning: metadata that must be renewed soon: ${expiring.join(', ')}\n`);
   if (report.ok) return 0;
   const error = new HyperSyncError(codes.treeCheckFailed, `${tree} has ${report.faults.length} problem(s).`);
   stderr.write(`error ${error.code} ${error.message}\n  What to do: ${error.hint}\n`);

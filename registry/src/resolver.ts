@@ -1,46 +1,18 @@
-import {
-  codes,
-  isHyperSyncError,
-  LIMITS,
-  parseJson,
-  sha256Hex,
-  toUtf8,
-  type JsonObject,
-  type JsonValue,
-} from '@hypersync/base';
+import { codes, isHyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
 import { LRUCache } from 'lru-cache';
-import type { Readable } from 'node:stream';
 import { yankOf } from '@hypersync/manifest';
 import { admit, licenseNeeded, notFound, refuseQuarantined, tierOf, type Needed } from './access.ts';
 import type { Identity } from './authentication.ts';
+import { bytesContent, JSON_TYPE, jsonContent, tarballContent, type Content } from './content.ts';
+import { isObject } from './json.ts';
+import { METADATA_PACKAGE, type MetadataPackages } from './metadata-package.ts';
+import { resolveMetadataPackage } from './metadata-routes.ts';
 import { distTags, renderPackument, versionManifest, visibleVersions, type Visibility } from './packument-view.ts';
 import type { Address, Resource } from './resource.ts';
 import { searchResults } from './search.ts';
 import type { TarballStore } from './tarball-store.ts';
-import { baseOf, bundlePath, readFileOf, tarballPath } from './tree-files.ts';
-import { isObject, type Package, type Tree } from './tree.ts';
-
-/** The HTTP caching policy of a response. */
-export type Caching =
-  /** Immutable, and cacheable by shared caches. */
-  | 'public-for-ever'
-  /** Immutable, but cacheable only by the authorized client. */
-  | 'private-for-ever'
-  /** Must be revalidated on every use. */
-  | 'private-revalidate'
-  | 'public-revalidate';
-
-export interface Content {
-  readonly type: string;
-  readonly caching: Caching;
-  /** A strong ETag, without quotes. */
-  readonly etag: string;
-  readonly body:
-    | { readonly bytes: Uint8Array }
-    | { readonly size: number; stream(start: number, end: number): Readable };
-  /** Whether the response depends on the Accept header and may be compressed. */
-  readonly negotiated: boolean;
-}
+import { baseOf, bundlePath, readFileOf, tarballPath, versionIn } from './tree-files.ts';
+import type { Package, Tree } from './tree.ts';
 
 export interface ResourceRequest {
   readonly address: Address;
@@ -49,20 +21,25 @@ export interface ResourceRequest {
   readonly abbreviated: boolean;
 }
 
+/** The caches that outlive a snapshot of the tree. */
+interface Stores {
+  readonly tarballs: TarballStore;
+  readonly metadata: MetadataPackages;
+}
+
 export interface Resolver {
   /** Authorizes a request and resolves its content. Throws a HyperSyncError if it is denied or not found. */
   resolve(request: ResourceRequest): Promise<Content>;
 }
 
-const JSON_TYPE = 'application/json; charset=utf-8';
 const ABBREVIATED_TYPE = 'application/vnd.npm.install-v1+json; charset=utf-8';
 const PACKUMENT_CACHE_BYTES = 64 * 1024 * 1024;
 
 /** Creates the request resolver for one snapshot of the tree. It caches rendered packuments for its own lifetime. */
-export function createResolver(tree: Tree, tarballs: TarballStore, origin: string): Resolver {
+export function createResolver(tree: Tree, stores: Stores, origin: string): Resolver {
   const rendered = new LRUCache<string, Content>({ maxSize: PACKUMENT_CACHE_BYTES });
   const byBase = new Map([...tree.packages.keys()].map((name) => [baseOf(name), name]));
-  const context: Context = { tree, tarballs, origin, rendered, byBase };
+  const context: Context = { ...stores, tree, origin, rendered, byBase };
   return {
     async resolve({ address, identity, abbreviated }) {
       const { resource, view, query } = address;
@@ -70,6 +47,7 @@ export function createResolver(tree: Tree, tarballs: TarballStore, origin: strin
       const needed = neededBy(tree, resource, name);
       const tier = admit(identity, needed, view);
       try {
+        if (name === METADATA_PACKAGE) return await resolveMetadataPackage(context, resource, { tier, view });
         // A tier view hides packages outside its tier, even if the license covers them.
         if (view !== null && name !== null && tree.views.get(view)?.has(name) !== true) throw notFound();
         return await found(context, { resource, query, identity, abbreviated, visibility: { tier, view } });
@@ -125,9 +103,8 @@ async function found(
   }
 }
 
-interface Context {
+interface Context extends Stores {
   readonly tree: Tree;
-  readonly tarballs: TarballStore;
   readonly origin: string;
   readonly rendered: LRUCache<string, Content>;
   /** Full package names by unscoped name, such as `mechanism-raft`. */
@@ -162,6 +139,7 @@ function neededBy(tree: Tree, resource: Resource, name: string | null): Needed {
     case 'bundle':
     case 'attestations':
     case 'unknown':
+      if (name === METADATA_PACKAGE) return 'core';
       return name === null ? null : tierOf(tree, name);
   }
 }
@@ -211,9 +189,7 @@ async function tarball(context: Context, { name, file }: { name: string; file: s
   const wanted = versionIn(file, name, '.tgz');
   if (wanted === null || !isKnown(context.tree, pkg, wanted)) throw notFound();
   refuseQuarantined(context.tree, name, wanted);
-  const body = await context.tarballs.read(tarballPath(name, wanted), pkg.versions.get(wanted) ?? null);
-  const etag = `sha512-${body.sha512.slice(0, 64)}`;
-  return { type: 'application/octet-stream', caching: 'private-for-ever', etag, body, negotiated: false };
+  return tarballContent(await context.tarballs.read(tarballPath(name, wanted), pkg.versions.get(wanted) ?? null));
 }
 
 /**
@@ -245,11 +221,6 @@ function bundle(context: Context, resource: Evidence): Content {
   );
 }
 
-function versionIn(file: string, name: string, suffix: string): string | null {
-  const prefix = `${baseOf(name)}-`;
-  return file.startsWith(prefix) && file.endsWith(suffix) ? file.slice(prefix.length, -suffix.length) : null;
-}
-
 function predicateTypeOf(bundle: JsonValue): string {
   const envelope = isObject(bundle) ? bundle['dsseEnvelope'] : undefined;
   const payload = isObject(envelope) ? envelope['payload'] : undefined;
@@ -279,12 +250,4 @@ async function tuf({ tree }: Context, resource: Resource & { kind: 'tuf-metadata
     JSON_TYPE,
     resource.kind === 'tuf-target' && resource.tier !== null ? 'private-for-ever' : 'public-for-ever',
   );
-}
-
-function jsonContent(value: JsonObject, caching: Caching): Content {
-  return bytesContent(toUtf8(JSON.stringify(value)), JSON_TYPE, caching);
-}
-
-function bytesContent(bytes: Uint8Array, type: string, caching: Caching): Content {
-  return { type, caching, etag: sha256Hex(bytes).slice(0, 32), body: { bytes }, negotiated: false };
 }

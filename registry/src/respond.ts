@@ -1,7 +1,7 @@
 import { codes, ERRORS, errorFrom, HyperSyncError, toUtf8 } from '@hypersync/base';
 import type { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
-import type { Content, Caching } from './resolver.ts';
+import type { Content, Caching } from './content.ts';
 
 /** An HTTP response. */
 export interface Reply {
@@ -60,6 +60,12 @@ export function replyTo(content: Content, conditions: Conditions): Reply {
     headers: { ...headers, 'content-encoding': 'gzip', 'content-length': String(packed.length) },
     body: packed,
   };
+}
+
+/** Builds a response that no cache may store. */
+export function uncachedReply(type: string, body: Uint8Array): Reply {
+  const headers = { 'content-type': type, 'content-length': String(body.length), 'cache-control': 'no-store' };
+  return { status: 200, headers: { ...SECURITY_HEADERS, ...headers }, body };
 }
 
 function rangeReply(content: Content, conditions: Conditions, headers: Record<string, string>): Reply {
@@ -130,7 +136,7 @@ export function problemReply(thrown: unknown): Reply {
       'content-length': String(bytes.length),
       'cache-control': 'no-store',
       vary: 'Authorization',
-      ...(http === 401 ? { 'www-authenticate': 'Bearer realm="hypersync"' } : {}),
+      ...(http === 401 ? { 'www-authenticate': 'Bearer realm="hypersync", Basic realm="hypersync"' } : {}),
       ...(http === 405 ? { allow: 'GET, HEAD', connection: 'close' } : {}),
     },
     body: bytes,

@@ -1,7 +1,8 @@
 import type { JsonObject } from '@hypersync/base';
 import { tierCovers } from '@hypersync/manifest';
 import { distTags, visibleVersions, type Visibility } from './packument-view.ts';
-import { isObject, type Package, type Tree } from './tree.ts';
+import { isObject } from './json.ts';
+import type { Package, Tree } from './tree.ts';
 
 const MOST = 250;
 

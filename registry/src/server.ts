@@ -2,8 +2,9 @@ import { codes, HyperSyncError, isHyperSyncError, systemClock, type Clock } from
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import type { AddressInfo } from 'node:net';
 import { createLiveTree, type LiveTree } from './live-tree.ts';
+import { createMonitoring, type Monitoring } from './monitoring.ts';
 import { parseAddress } from './resource.ts';
-import { problemReply, replyTo, type Reply } from './respond.ts';
+import { problemReply, replyTo, type Conditions, type Reply } from './respond.ts';
 
 /** The server's logger. A pino logger satisfies this interface. */
 export interface RegistryLogger {
@@ -44,6 +45,13 @@ export interface RegistryServer {
 /** Twice the maximum size of a license, which is the only large thing that clients send. */
 const LIMITED = { maxHeaderSize: 16 * 1024 };
 
+const IDLE_CHECK_MS = 60_000;
+
+const MONITORING_ROUTES: ReadonlyMap<string, 'health' | 'metrics'> = new Map([
+  ['/-/health', 'health'],
+  ['/-/metrics', 'metrics'],
+]);
+
 const silent: RegistryLogger = { info: () => undefined, warn: () => undefined, error: () => undefined };
 
 /**
@@ -74,9 +82,12 @@ export async function createRegistryServer(options: RegistryServerOptions): Prom
     forceCloseConnections: 'idle',
   } as object);
   app.server.maxConnections = 2048;
+  const monitoring = createMonitoring(live, clock);
+  // Without requests, nothing else would notice a renewal or an approaching expiry.
+  const idleCheck = setInterval(() => void live.current(), IDLE_CHECK_MS).unref();
   // Respond in the first hook, so that no request body is ever parsed.
   app.addHook('onRequest', async (request, reply) => {
-    await handle(request, reply, live, logger);
+    await handle(request, reply, { live, monitoring, logger });
     return reply;
   });
   return {
@@ -94,7 +105,10 @@ export async function createRegistryServer(options: RegistryServerOptions): Prom
       const name = bound.family === 'IPv6' ? `[${bound.address}]` : bound.address;
       return `${tls === undefined ? 'http' : 'https'}://${name}:${bound.port}`;
     },
-    close: () => closeGracefully(app),
+    close() {
+      clearInterval(idleCheck);
+      return closeGracefully(app);
+    },
     state: () => live.served(),
   };
 }
@@ -117,11 +131,14 @@ async function closeGracefully(app: FastifyInstance): Promise<void> {
 async function handle(
   request: FastifyRequest,
   reply: FastifyReply,
-  live: LiveTree,
-  logger: RegistryLogger,
+  { live, monitoring, logger }: { live: LiveTree; monitoring: Monitoring; logger: RegistryLogger },
 ): Promise<void> {
   const began = performance.now();
   const { headers, method } = request;
+  // Only the path is logged, because the query and headers may contain secrets.
+  const [path = ''] = request.originalUrl.split('?', 1);
+  const probe = MONITORING_ROUTES.get(path);
+  const address = parseAddress(request.originalUrl);
   let customer: string | null = null;
   let code: string | null = null;
   let response: Reply;
@@ -129,28 +146,37 @@ async function handle(
     if (method !== 'GET' && method !== 'HEAD')
       throw new HyperSyncError(codes.registryReadOnly, `This registry does not support the ${method} method.`);
     const state = await live.current();
-    const identity = await state.authenticator.authenticate(headers.authorization);
-    if (identity.kind === 'licensed') customer = identity.customer;
-    const abbreviated = (headers.accept ?? '').includes('application/vnd.npm.install-v1+json');
-    const found = await state.resolver.resolve({ address: parseAddress(request.originalUrl), identity, abbreviated });
-    response = replyTo(found, {
-      ifNoneMatch: headers['if-none-match'],
-      acceptEncoding: headers['accept-encoding']?.toString(),
-      range: headers.range,
-      ifRange: headers['if-range']?.toString(),
-    });
+    if (probe === undefined) {
+      const identity = await state.authenticator.authenticate(headers.authorization);
+      if (identity.kind === 'licensed') customer = identity.customer;
+      const abbreviated = (headers.accept ?? '').includes('application/vnd.npm.install-v1+json');
+      response = replyTo(await state.resolver.resolve({ address, identity, abbreviated }), conditionsOf(request));
+    } else response = await monitoring[probe]();
   } catch (thrown) {
     response = problemReply(thrown);
     code = isHyperSyncError(thrown) ? thrown.code : codes.unexpected;
     if (response.status >= 500) logger.error({ code, error: (thrown as Error).message }, 'request failed');
   }
-  // Log only the path, because the query and headers may contain secrets.
-  const path = request.originalUrl.split('?', 1)[0]?.slice(0, 300);
-  logger.info(
-    { method, path, status: response.status, code, customer, ms: Math.round(performance.now() - began) },
-    'request',
-  );
+  const [{ status }, ms] = [response, performance.now() - began];
+  monitoring.observe(probe ?? address.resource.kind, status, ms / 1000);
+  // Probes and scrapes arrive every few seconds and would drown the log.
+  if (probe === undefined || code !== null)
+    logger.info({ method, path: loggedPath(path), status, code, customer, ms: Math.round(ms) }, 'request');
   void reply.code(response.status).headers(response.headers);
   if (method === 'HEAD' && response.body !== null && !(response.body instanceof Uint8Array)) response.body.destroy();
   await reply.send(method === 'HEAD' ? undefined : (response.body ?? undefined));
+}
+
+function conditionsOf({ headers }: FastifyRequest): Conditions {
+  return {
+    ifNoneMatch: headers['if-none-match'],
+    acceptEncoding: headers['accept-encoding']?.toString(),
+    range: headers.range,
+    ifRange: headers['if-range']?.toString(),
+  };
+}
+
+/** Shortens a request target. One in absolute form loses its authority, which may contain credentials. */
+function loggedPath(target: string): string {
+  return target.replace(/^\w+:\/\/[^/]*/, '').slice(0, 300);
 }

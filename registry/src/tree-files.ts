@@ -20,6 +20,12 @@ export function baseOf(name: string): string {
   return name.slice(name.indexOf('/') + 1);
 }
 
+/** Returns the version in the name of a package's file, or null if it is not such a name. */
+export function versionIn(file: string, name: string, suffix: string): string | null {
+  const prefix = `${baseOf(name)}-`;
+  return file.startsWith(prefix) && file.endsWith(suffix) ? file.slice(prefix.length, -suffix.length) : null;
+}
+
 /** Opens a regular file in the tree, or returns null if it does not exist. It fails if the file is a symlink. */
 export async function openFileOf(directory: string, path: string): Promise<{ file: FileHandle; size: number } | null> {
   let file: FileHandle;

@@ -6,7 +6,6 @@ import {
   parseJson,
   type Clock,
   type JsonObject,
-  type JsonValue,
 } from '@hypersync/base';
 import { parseLicenseKeys, type LicenseKeySet } from '@hypersync/entitlement';
 import {
@@ -20,6 +19,8 @@ import {
   type TierId,
 } from '@hypersync/manifest';
 import { join } from 'node:path';
+import { isObject } from './json.ts';
+import { readSignedRoles, type SignedRole } from './signed-roles.ts';
 import { openSignedState } from './signed-state.ts';
 import { bundlePath, packumentPath, readFileOf } from './tree-files.ts';
 
@@ -51,6 +52,7 @@ export interface Tree {
   readonly latestSignedTime: number;
   readonly rootVersion: number;
   readonly timestamp: Uint8Array;
+  readonly roles: readonly SignedRole[];
 }
 
 /**
@@ -96,6 +98,7 @@ async function readChecked(directory: string, clock: Clock | null): Promise<Tree
     latestSignedTime: signed.latestSignedTime,
     rootVersion: signed.rootVersion,
     timestamp,
+    roles: await readSignedRoles(directory, signed.files(), signed.rootVersion),
   };
 }
 
@@ -166,10 +169,6 @@ export function readPackument(name: string, bytes: Uint8Array, source: string): 
     versions.set(version, sha512);
   }
   return { name, packument, versions };
-}
-
-export function isObject(value: JsonValue | undefined): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function refuse(message: string): HyperSyncError {

@@ -21,7 +21,7 @@ export type Target = TierId | 'nowhere' | 'open' | 'whoami';
 /** The API through which the resource is requested. */
 export type Surface = 'root' | `tiers/${TierId}`;
 
-const BAD: readonly TokenKind[] = ['garbage', 'basic-auth', 'other-key', 'revoked', 'expired', 'not-yet'];
+const BAD: readonly TokenKind[] = ['garbage', 'other-key', 'revoked', 'expired', 'not-yet'];
 
 /** The valid tokens and their tiers. A license in its grace period can still fetch. */
 const GOOD: Readonly<Partial<Record<TokenKind, number>>> = {
@@ -29,6 +29,7 @@ const GOOD: Readonly<Partial<Record<TokenKind, number>>> = {
   basic: 1,
   pro: 2,
   'in-grace': 2,
+  'basic-auth': 2,
   'qm-imperium': 6,
 };
 
@@ -43,7 +44,7 @@ const RANK: Readonly<Partial<Record<Target, number>>> = { core: 0, basic: 1, pro
 export const MATRIX: Readonly<Record<TokenKind, readonly number[]>> = {
   none: [200, 401, 401, 401, 200, 401],
   garbage: [401, 401, 401, 401, 200, 401],
-  'basic-auth': [401, 401, 401, 401, 200, 401],
+  'basic-auth': [200, 200, 200, 404, 200, 200],
   'other-key': [401, 401, 401, 401, 200, 401],
   revoked: [401, 401, 401, 401, 200, 401],
   expired: [401, 401, 401, 401, 200, 401],

@@ -136,7 +136,7 @@ test('a 403 names the required tier and reveals nothing else', async () => {
 
 test('a rejected license gets the reason', async () => {
   const reasons: Record<string, string> = {};
-  for (const kind of ['expired', 'not-yet', 'revoked', 'other-key', 'basic-auth'] as const) {
+  for (const kind of ['expired', 'not-yet', 'revoked', 'other-key'] as const) {
     reasons[kind] = (await bench.get('/-/whoami', { token: tokens.get(kind) ?? null })).json()['detail'] ?? '';
   }
   expect(reasons).toEqual({
@@ -144,8 +144,9 @@ test('a rejected license gets the reason', async () => {
     'not-yet': 'The license is not valid until 2030-01-02.',
     revoked: 'License L-REVOKED of Example Customer was revoked by Example Vendor.',
     'other-key': 'The license is invalid: its signature does not verify.',
-    'basic-auth': 'The Authorization header must have the form "Bearer <license>".',
   });
+  const withoutPassword = await bench.get('/-/whoami', { token: `Basic ${btoa('user')}` });
+  expect(withoutPassword.json()['detail']).toContain('as the password of basic authentication');
 });
 
 /** Spellings that must never resolve. They get 404 with a license and 401 without. */

@@ -1,6 +1,7 @@
 import { errorFrom } from '@hypersync/base';
 import { rmSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { createMetadataPackages } from '../src/metadata-package.ts';
 import { createResolver } from '../src/resolver.ts';
 import type { Identity } from '../src/authentication.ts';
 import { parseAddress } from '../src/resource.ts';
@@ -65,7 +66,11 @@ async function stepsOf(identity: Identity, address: string, base: string): Promi
     tell(`read ${path}`);
     throw new Error('a refusal reads no file');
   };
-  const answerer = createResolver(watched(tree, 'tree', tell), { read }, 'https://registry.example');
+  const answerer = createResolver(
+    watched(tree, 'tree', tell),
+    { tarballs: { read }, metadata: createMetadataPackages() },
+    'https://registry.example',
+  );
   // This is read once per snapshot of the tree, regardless of the caller.
   steps.length = 0;
   try {

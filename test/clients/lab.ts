@@ -11,6 +11,7 @@ import { CHECKOUT, startServer, type Finished } from '../../deployment/quickstar
 import { freePort } from '../../packages/network/src/primitives/free-port.ts';
 import { removeTree } from '../e2e/shared.ts';
 import { stockTools, type Tools } from './tools.ts';
+import { startVerdaccio } from './verdaccio.ts';
 
 export interface Served {
   readonly address: string;
@@ -100,7 +101,7 @@ async function build(folder: string, servers: Set<number>): Promise<Lab> {
     PRO: join(folder, 'pro.jwt'),
     Basic: join(folder, 'basic.jwt'),
   };
-  const verdaccio = startVerdaccio(tools, join(folder, 'verdaccio'), servers);
+  const verdaccio = startEmptyVerdaccio(tools, join(folder, 'verdaccio'), servers);
   await publish('init', '--vendor', 'Clients (development keys)', '--registry', address);
   await publish('build');
   await publish('publish');
@@ -143,41 +144,12 @@ function pluginsIn(tree: string): readonly PublishedPackage[] {
     });
 }
 
-/** A default Verdaccio configuration that requires a token to read or publish. */
-async function startVerdaccio(tools: Tools, folder: string, servers: Set<number>): Promise<Served> {
-  mkdirSync(folder, { recursive: true });
-  const config = join(folder, 'config.yaml');
-  const rules = { access: '$authenticated', publish: '$authenticated' };
-  // JSON is YAML.
-  writeFileSync(
-    config,
-    JSON.stringify({
-      storage: join(folder, 'storage'),
-      auth: { htpasswd: { file: join(folder, 'htpasswd'), max_users: 1 } },
-      // Verdaccio's other token format contains the password, and costs one bcrypt per request.
-      security: { api: { legacy: false, jwt: { sign: { expiresIn: '1d' } } } },
-      uplinks: {},
-      packages: { '@hypersync/*': rules, '**': rules },
-      middlewares: { audit: { enabled: false } },
-      web: { enable: false },
-      log: { type: 'stdout', format: 'pretty', level: 'warn' },
-    }),
-  );
-  const address = `http://127.0.0.1:${await freePort()}`;
-  const [, program = ''] = tools.verdaccio;
-  const server = await startServer(program, ['--config', config, '--listen', address], /http address/);
-  servers.add(server.pid ?? 0);
+async function startEmptyVerdaccio(tools: Tools, folder: string, servers: Set<number>): Promise<Served> {
   const user = { name: 'vendor', password: randomBytes(12).toString('hex') };
-  const answer = await fetch(`${address}/-/user/org.couchdb.user:vendor`, {
-    method: 'PUT',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify(user),
-  });
-  const { token } = (await answer.json()) as { token?: string };
-  if (token === undefined) throw new Error(`Verdaccio gave no token: ${answer.status}`);
+  const { address, pid, token } = await startVerdaccio(tools, folder, { user, onStart: (id) => servers.add(id) });
   const tokenFile = join(folder, 'token');
   writeFileSync(tokenFile, token, { mode: 0o600 });
-  return { address, pid: server.pid ?? 0, tokenFile };
+  return { address, pid, tokenFile };
 }
 
 /**

@@ -1,0 +1,40 @@
+import { sha256Hex, toUtf8, type JsonObject } from '@hypersync/base';
+import type { Readable } from 'node:stream';
+import type { Tarball } from './tarball-store.ts';
+
+/** The HTTP caching policy of a response. */
+export type Caching =
+  /** Immutable, and cacheable by shared caches. */
+  | 'public-for-ever'
+  /** Immutable, but cacheable only by the authorized client. */
+  | 'private-for-ever'
+  /** Must be revalidated on every use. */
+  | 'private-revalidate'
+  | 'public-revalidate';
+
+export interface Content {
+  readonly type: string;
+  readonly caching: Caching;
+  /** A strong ETag, without quotes. */
+  readonly etag: string;
+  readonly body:
+    | { readonly bytes: Uint8Array }
+    | { readonly size: number; stream(start: number, end: number): Readable };
+  /** Whether the response depends on the Accept header and may be compressed. */
+  readonly negotiated: boolean;
+}
+
+export const JSON_TYPE = 'application/json; charset=utf-8';
+
+export function jsonContent(value: JsonObject, caching: Caching): Content {
+  return bytesContent(toUtf8(JSON.stringify(value)), JSON_TYPE, caching);
+}
+
+export function bytesContent(bytes: Uint8Array, type: string, caching: Caching): Content {
+  return { type, caching, etag: sha256Hex(bytes).slice(0, 32), body: { bytes }, negotiated: false };
+}
+
+export function tarballContent(body: Tarball): Content {
+  const etag = `sha512-${body.sha512.slice(0, 64)}`;
+  return { type: 'application/octet-stream', caching: 'private-for-ever', etag, body, negotiated: false };
+}

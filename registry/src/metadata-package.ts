@@ -1,0 +1,115 @@
+/**
+ * @file Builds `@hypersync/metadata`, which carries the TUF repository and the signature bundles through npm mirrors.
+ * A mirror forwards only packuments and tarballs.
+ */
+import { codes, HyperSyncError, LIMITS, sha512Hex, sha512Integrity, toUtf8, type JsonObject } from '@hypersync/base';
+import { parseTierManifest, TIERS, tiersCoveredBy, yankOf, type TierId } from '@hypersync/manifest';
+import { LRUCache } from 'lru-cache';
+import { createHash } from 'node:crypto';
+import { packTarball } from './pack-tarball.ts';
+import { baseOf, bundlePath, readFileOf } from './tree-files.ts';
+import type { Tree } from './tree.ts';
+
+export const METADATA_PACKAGE = '@hypersync/metadata';
+
+/** One version of the package. It contains the manifests and bundles of `tier` and the tiers below it. */
+export interface MetadataPackage {
+  readonly version: string;
+  readonly tier: TierId;
+  /** The version's entry in a packument, without the tarball URL. */
+  readonly manifest: JsonObject & { readonly dist: JsonObject };
+  readonly tarball: Uint8Array;
+  readonly sha512: string;
+}
+
+export interface MetadataPackages {
+  /** Returns the version for a snapshot of the tree and a tier, and builds it on first use. */
+  current(tree: Tree, tier: TierId): Promise<MetadataPackage>;
+  /** Returns a version that this process has built. A mirror's cached packument may still list an earlier one. */
+  built(version: string): Promise<MetadataPackage> | undefined;
+}
+
+/** Enough for every tier of the last several renewals. */
+const VERSIONS_KEPT = 64;
+
+export function createMetadataPackages(): MetadataPackages {
+  const built = new LRUCache<string, Promise<MetadataPackage>>({ max: VERSIONS_KEPT });
+  return {
+    current(tree, tier) {
+      const version = versionOf(tree, tier);
+      let building = built.get(version);
+      if (building === undefined) {
+        building = build(tree, tier, version);
+        built.set(version, building);
+        building.catch(() => built.delete(version));
+      }
+      return building;
+    },
+    built: (version) => built.get(version),
+  };
+}
+
+/**
+ * Mirrors keep a version forever, so the version includes everything that determines the content. It rises with each
+ * release, renewal and root, and when a mirror gets a license for a higher tier.
+ */
+function versionOf({ info, roles, rootVersion }: Tree, tier: TierId): string {
+  const timestamp = roles.find(({ role }) => role === 'timestamp')?.version ?? 0;
+  return `${info.release}.${timestamp}.${100 * rootVersion + TIERS.indexOf(tier) + 1}`;
+}
+
+async function build(tree: Tree, tier: TierId, version: string): Promise<MetadataPackage> {
+  const description = `TUF metadata and signature bundles of ${tree.info.vendor}.`;
+  const about = { name: METADATA_PACKAGE, version, description, license: 'Apache-2.0' };
+  const files = await contentFor(tree, tier);
+  files.set('package.json', toUtf8(`${JSON.stringify(about, null, 2)}\n`));
+  const tarball = packTarball(files);
+  const sha512 = sha512Hex(tarball);
+  const dist = { integrity: sha512Integrity(sha512), shasum: createHash('sha1').update(tarball).digest('hex') };
+  return { version, tier, manifest: { ...about, dist }, tarball, sha512 };
+}
+
+/** Collects the public TUF files, and the manifests and bundles that a tier is entitled to. */
+async function contentFor(tree: Tree, tier: TierId): Promise<Map<string, Uint8Array>> {
+  const files = new Map<string, Uint8Array>();
+  for (let version = 1; version < tree.rootVersion; version++) {
+    const path = `tuf/metadata/${version}.root.json`;
+    files.set(path, (await readFileOf(tree.directory, path, LIMITS.tufRootBytes)) ?? damaged(path));
+  }
+  const entitled = new Set(tiersCoveredBy(tier).map((covered) => `tier-${covered}`));
+  for (const { role, version, bytes, targets } of tree.roles) {
+    files.set(role === 'timestamp' ? 'tuf/metadata/timestamp.json' : `tuf/metadata/${version}.${role}.json`, bytes);
+    if (role !== 'targets' && !entitled.has(role)) continue;
+    for (const [path, sha512] of targets) {
+      const target = await readTarget(tree, path, sha512);
+      // The digest prefix is left out, because it is too long for a tar header.
+      files.set(`tuf/targets/${path}`, target);
+      if (role !== 'targets') addBundles(files, tree, target, path);
+    }
+  }
+  return files;
+}
+
+async function readTarget(tree: Tree, path: string, sha512: string): Promise<Uint8Array> {
+  const cut = path.lastIndexOf('/') + 1;
+  const stored = `tuf/targets/${path.slice(0, cut)}${sha512}.${path.slice(cut)}`;
+  const bytes = await readFileOf(tree.directory, stored, LIMITS.tufTargetsBytes);
+  return bytes !== null && sha512Hex(bytes) === sha512 ? bytes : damaged(stored);
+}
+
+function addBundles(files: Map<string, Uint8Array>, tree: Tree, manifest: Uint8Array, source: string): void {
+  const { runtime, plugins } = parseTierManifest(manifest, source);
+  for (const { name, version, bundle } of [runtime, ...plugins]) {
+    if (yankOf(tree.revocations, name, version)?.level === 'quarantine') continue;
+    const path = bundlePath(name, version);
+    const bytes = tree.bundles.get(path);
+    if (bytes === undefined || sha512Hex(bytes) !== bundle.sha512) damaged(path);
+    files.set(`bundles/${baseOf(name)}-${version}.sigstore.json`, bytes);
+  }
+}
+
+/** An incomplete package is never served, because mirrors would keep it after the tree has been repaired. */
+function damaged(path: string): never {
+  const message = `Cannot build ${METADATA_PACKAGE}: ${path} is missing or does not match its signed digest.`;
+  throw new HyperSyncError(codes.treeFileDamaged, message, { details: { path } });
+}
