@@ -8,7 +8,8 @@ umask 022
 
 root=${HYPERSYNC_ROOT:-/var/lib/hypersync}
 config_dir=${HYPERSYNC_CONFIG_DIR:-/etc/hypersync}
-installer=${HYPERSYNC_INSTALLER:-hyper-install}
+installer=${HYPERSYNC_INSTALLER:-}
+use_kept=no
 dry_run=no
 yes=no
 tier=
@@ -38,12 +39,21 @@ need_value() {
   case ${2:---} in --*) die 64 "$1 needs a value." "$program --help" ;; esac
 }
 
+# Prints only an option's name, because a stray value may be a license or a URL with a password.
+refuse_argument() {
+  case $1 in
+    -*=*) die 64 "write '${1%%=*} VALUE', with a space instead of '='." "$program --help" ;;
+    -*) die 64 "unknown option '$1'." "$program --help" ;;
+    *) die 64 "an argument is neither an option nor the value of one." "$program --help" ;;
+  esac
+}
+
 # Accepts the common options and those in $accepted. Any other option is a usage error.
 parse_options() {
   while [ "$#" -gt 0 ]; do
     case " $accepted --help --dry-run --root --installer --config-dir --helm --namespace --compose " in
       *" $1 "*) ;;
-      *) die 64 "unknown option '$1'." "$program --help" ;;
+      *) refuse_argument "$1" ;;
     esac
     case $1 in
       --help) usage; exit 0 ;;
@@ -104,8 +114,19 @@ check_installation() {
   "$@" node /opt/hyper-install/hyper-install.mjs "$check" --root /var/lib/hypersync
 }
 
+# Chooses between the installation's own copy of the installer and the one on the PATH. deploy.sh prefers the one on
+# the PATH, which may be newer.
+find_installer() {
+  installer=hyper-install
+  if [ "$program" = deploy.sh ] && command -v hyper-install >/dev/null 2>&1; then return 0; fi
+  # Run it through sh, because the root may be on a noexec mount.
+  if /bin/sh "$root/bin/hyper-install" --version >/dev/null 2>&1; then use_kept=yes; fi
+}
+
 # Checks that the installer can run. It may be a directory, its .mjs file, a single executable or a command on PATH.
-check_programs() {
+check_installer() {
+  [ -n "$installer" ] || find_installer
+  [ "$use_kept" = no ] || return 0
   if [ -d "$installer" ]; then installer=$installer/hyper-install.mjs; fi
   case $installer in
     *.mjs)
@@ -116,6 +137,10 @@ check_programs() {
       command -v "$installer" >/dev/null 2>&1 || die 78 "cannot run '$installer'." "pass --installer PATH, or set HYPERSYNC_INSTALLER"
       ;;
   esac
+}
+
+check_programs() {
+  check_installer
   # Fail before changing anything: without curl, the first restarted node would look unready. A dry run needs no curl.
   if [ "$dry_run" = no ] && [ -n "$(local_units)" ] && ! command -v curl >/dev/null 2>&1; then
     die 78 "curl is not on the PATH. It is needed for the readiness checks of this host's nodes." "install curl"
@@ -123,6 +148,7 @@ check_programs() {
 }
 
 hyper_install() {
+  if [ "$use_kept" = yes ]; then /bin/sh "$root/bin/hyper-install" "$@"; return; fi
   case $installer in
     *.mjs) node "$installer" "$@" ;;
     *) "$installer" "$@" ;;

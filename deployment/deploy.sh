@@ -19,7 +19,7 @@ generation fails its self-test, hyper-install restores the previous one before t
   --offline BUNDLE  install from a file created by "hyper-install bundle", without network access
   --yes             do not ask before removing or downgrading plugins, for example after a version is yanked
   --root DIR        installation root            (default /var/lib/hypersync, or HYPERSYNC_ROOT)
-  --installer PATH  installer directory or file  (default hyper-install, or HYPERSYNC_INSTALLER)
+  --installer PATH  installer directory or file  (default HYPERSYNC_INSTALLER, hyper-install, or the root's own copy)
   --config-dir DIR  configuration to back up     (default /etc/hypersync, or HYPERSYNC_CONFIG_DIR)
   --helm RELEASE    target a Helm release instead of this host
   --namespace NAME  namespace of the Helm release (default: that of the current context)
@@ -42,7 +42,10 @@ parse_options "$@"
 [ -n "$tier" ] || die 64 "--tier is required." "$program --tier PRO ..."
 case $revision in 0* | *[!0-9]*) die 64 "--revision must be a positive integer, not '$revision'." "$program --help" ;; esac
 dispatch_to_containers deploy_containers
-if [ -n "$license" ] && [ ! -r "$license" ]; then die 78 "cannot read the license $license." "check the path and its permissions"; fi
+if [ -n "$license" ] && [ ! -r "$license" ]; then
+  case $license in *eyJ*) die 64 "--license needs a file, not the license itself." "set HYPERSYNC_LICENSE to pass it by value" ;; esac
+  die 78 "cannot read the license $license." "check the path and its permissions"
+fi
 if [ -n "$offline" ] && [ ! -r "$offline" ]; then die 78 "cannot read the bundle $offline." "check the path and its permissions"; fi
 check_programs
 
@@ -62,4 +65,4 @@ hyper_install "$@"
 hyper_install validate --root "$root"
 restart_nodes
 say "tier $tier is installed in $root and valid"
-say "next: $here/validate.sh --root $root checks it at any time; $here/rollback.sh rolls it back"
+say "next: $here/validate.sh --root $root checks it at any time; $here/rollback.sh --root $root rolls it back"

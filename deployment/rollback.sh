@@ -16,7 +16,7 @@ configuration, restore it with: tar -xzf BACKUP -C CONFIG-DIR
 
   --to N            a generation from "hyper-install generations"; with --helm, a revision from "helm history"
   --root DIR        installation root            (default /var/lib/hypersync, or HYPERSYNC_ROOT)
-  --installer PATH  installer directory or file  (default hyper-install, or HYPERSYNC_INSTALLER)
+  --installer PATH  installer directory or file  (default HYPERSYNC_INSTALLER, the root's own copy, or hyper-install)
   --config-dir DIR  configuration to back up     (default /etc/hypersync, or HYPERSYNC_CONFIG_DIR)
   --helm RELEASE    target a Helm release instead of this host
   --namespace NAME  namespace of the Helm release (default: that of the current context)

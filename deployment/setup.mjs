@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const modules = join(root, 'node_modules');
 const stamp = join(modules, '.hypersync-lock');
-const localNode = join(modules, '.bin', process.platform === 'win32' ? 'node.cmd' : 'node');
+const localNode = join(modules, '.bin', 'node');
 const floor = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).engines.node.replace('>=', '');
 
 const lockDigest = createHash('sha256')
@@ -35,11 +35,10 @@ function runNpm(args) {
   const cli = process.env.npm_execpath;
   const useCli = cli !== undefined && basename(cli) === 'npm-cli.js' && existsSync(cli);
   // npm runs on the system's Node, so its engine warnings are irrelevant. The caller hides them with --loglevel.
-  const command = useCli ? process.execPath : process.platform === 'win32' ? 'npm.cmd' : 'npm';
+  const command = useCli ? process.execPath : 'npm';
   return spawnSync(command, useCli ? [cli, ...args] : args, {
     cwd: root,
     stdio: ['ignore', 'inherit', 'inherit'],
-    shell: !useCli && process.platform === 'win32',
   });
 }
 
@@ -92,17 +91,29 @@ function install() {
 
 function checkNode() {
   const found = existsSync(localNode)
-    ? spawnSync(localNode, ['--version'], { encoding: 'utf8', shell: process.platform === 'win32' }).stdout?.trim()
+    ? spawnSync(localNode, ['--version'], { encoding: 'utf8' }).stdout?.trim()
     : process.version;
   if (!found || !atLeast(found, floor)) {
     fail(
       `Node ${floor} or newer is needed; found ${found || 'none'} on ${process.platform}-${process.arch}.`,
-      'The lock file provides Node for linux-x64, linux-arm64 and win-x64. On other platforms, install it yourself.',
+      'The lock file provides Node as an optional dependency. Delete node_modules, and run this again without omitting those.',
     );
   }
 }
 
-if (process.platform !== 'win32' && root.includes(':')) {
+/** The Node binaries in the lock file, like the installer and the runtime, need Linux on x64 or arm64 with glibc. */
+function checkPlatform() {
+  const { platform, arch } = process;
+  const isLinux = platform === 'linux' && (arch === 'x64' || arch === 'arm64');
+  if (isLinux && process.report.getReport().header.glibcVersionRuntime !== undefined) return;
+  fail(
+    `HyperSync needs Linux on x64 or arm64 with glibc, but this is ${platform} on ${arch}${isLinux ? ' without glibc' : ''}.`,
+    'Use a container or virtual machine with a distribution such as Debian; on Windows, use WSL 2.',
+  );
+}
+
+checkPlatform();
+if (root.includes(':')) {
   fail(`the path ${root} contains ":", which is the PATH separator.`, 'Move the clone to a path without a colon.');
 }
 if (!ready()) withLock(install);

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Verifies the current generation, runs the self-test of every plugin and checks that this host's nodes are ready.
-# Changes nothing.
+# It changes nothing, except to repair the launchers.
 set -eu
 program=validate.sh
 accepted=''
@@ -15,7 +15,7 @@ Verifies the signatures and digests of the installed generation, runs its self-t
 that systemd runs on this host is ready.
 
   --root DIR        installation root            (default /var/lib/hypersync, or HYPERSYNC_ROOT)
-  --installer PATH  installer directory or file  (default hyper-install, or HYPERSYNC_INSTALLER)
+  --installer PATH  installer directory or file  (default HYPERSYNC_INSTALLER, the root's own copy, or hyper-install)
   --helm RELEASE    target a Helm release instead of this host
   --namespace NAME  namespace of the Helm release (default: that of the current context)
   --compose DIR     target the containers of DIR/compose.yaml instead of this host

@@ -15,8 +15,8 @@ if [ -n "$had" ]; then
   if [ "$had" = "$(current)" ]; then hyper_install verify; else hyper_install rollback --to "$had"; fi
   exit
 fi
+# The installer reads HYPERSYNC_LICENSE itself. It may hold the license by value, so it must not become an argument.
 set -- --tier "$HYPERSYNC_TIER"
-[ -z "${HYPERSYNC_LICENSE:-}" ] || set -- "$@" --license "$HYPERSYNC_LICENSE"
 # There is no terminal to prompt on, so removing plugins needs consent in advance.
 [ "${HYPERSYNC_ALLOW_LOSS:-false}" != true ] || set -- "$@" --yes
 hyper_install "$@"

@@ -226,7 +226,7 @@ describe('install.sh', () => {
 
   it('installs once for a revision; later it verifies, without a registry', () => {
     const license = { HYPERSYNC_LICENSE: '/license/license.jwt' };
-    expect(run(license)).toEqual([0, '--tier QM Venture --license /license/license.jwt --root ROOT']);
+    expect(run(license)).toEqual([0, '--tier QM Venture --root ROOT']);
     expect(run(license)).toEqual([0, 'verify --root ROOT']);
     expect(run({ HYPERSYNC_REVISION: '2' })).toEqual([0, '--tier QM Venture --root ROOT']);
     const smaller = { HYPERSYNC_TIER: 'Basic', HYPERSYNC_REVISION: '3' };

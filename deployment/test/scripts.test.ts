@@ -118,6 +118,16 @@ describe('deploy.sh', () => {
   });
 
   it.each([
+    [['--license', 'eyJa.secret.c']],
+    [['--license=eyJa.secret.c']],
+    [['eyJa.secret.c']],
+    [['--registry=https://me:secret@mirror.example']],
+  ])('does not print the secret in %j', (args) => {
+    const refused = { status: 64, calls: [], text: expect.not.stringContaining('secret') as string };
+    expect(run('deploy.sh', ['--tier', 'PRO', ...args])).toMatchObject(refused);
+  });
+
+  it.each([
     [[], 64, '--tier is required'],
     [['--tier'], 64, '--tier'],
     [['--teir', 'PRO'], 64, "unknown option '--teir'"],

@@ -1,14 +1,9 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { LockFile, TierId } from '@hypersync/manifest';
-import {
-  bundleName,
-  ownNodePath,
-  type GenerationContent,
-  type TransactionEvent,
-  type WriteSession,
-} from '@hypersync/store';
+import { bundleName, type GenerationContent, type TransactionEvent, type WriteSession } from '@hypersync/store';
 import { checkInterrupted, type Context } from './context.ts';
 import type { Obtained } from './fetch-artifacts.ts';
+import { mendInstallation, runningLauncher } from './launchers.ts';
 import type { Origin } from './origin.ts';
 import { makePlan, type Plan, type Planned } from './plan.ts';
 import { planText } from './plan-text.ts';
@@ -40,16 +35,19 @@ export interface ApplyOptions {
 export async function apply(context: Context, origin: Origin, options: ApplyOptions): Promise<Applied> {
   const { store, settings } = context;
   // Plan once without the lock: most runs have nothing to do, and a rejected plan must not create any directories.
-  const first = options.require === undefined ? makePlan(context, origin) : null;
+  const first = options.require === undefined ? await makePlan(context, origin) : null;
   const done = first === null ? null : alreadyDone(context, origin, first);
-  if (done !== null) return done;
+  if (done !== null) {
+    await mendInstallation(context, 'running');
+    return done;
+  }
   return store.write(
     options.action,
     async (session) => {
       checkInterrupted(context);
       origin.refuseOldLicense();
       await refuseOldCatalog(context, origin.catalog);
-      const { plan, lock } = isStillValid(first, session) ? first : makePlan(context, origin);
+      const { plan, lock } = isStillValid(first, session) ? first : await makePlan(context, origin);
       options.require?.(plan);
       for (const message of plan.warnings) context.report.progress({ event: 'warning', message });
       if (!plan.pending && lock !== null) return nothingToDo(context, session, origin, plan, lock);
@@ -86,8 +84,6 @@ function alreadyDone(context: Context, origin: Origin, { plan, lock }: Planned):
   const current = generations.find((generation) => generation.current);
   if (plan.pending || pending !== null || lock === null || current?.health !== 'healthy') return null;
   if (settings.license !== null && origin.token !== null && store.readLicense() !== origin.token.trim()) return null;
-  const { bringsNode, fs } = context.environment;
-  if (bringsNode === true && fs.stat(ownNodePath(store.root)) === null) return null;
   for (const message of plan.warnings) context.report.progress({ event: 'warning', message });
   return { plan, changed: false, generation: lock.generation, previous: lock.generation, selfTest: null };
 }
@@ -139,16 +135,12 @@ async function fetchAll(
   }
 }
 
-/** Saves the files that live outside generations: buffered trust metadata, a new license and the launcher. */
-async function saveSharedFiles(
-  { environment, settings, store }: Context,
-  session: WriteSession,
-  origin: Origin,
-): Promise<void> {
+/** Saves the files that live outside generations: buffered trust metadata, a new license and the launchers. */
+async function saveSharedFiles(context: Context, session: WriteSession, origin: Origin): Promise<void> {
+  const { settings, store } = context;
   const { token } = origin;
   const isNew = settings.license !== null && token !== null && store.readLicense() !== token.trim();
-  const { nodePath: node, bringsNode: keepNode = false } = environment;
-  const launcher = { node, keepNode, entry: runtimeEntry(origin) };
+  const launcher = runningLauncher(context, runtimeEntry(origin));
   const kept = [origin.keepMetadata(), session.keepLauncher(launcher), ...(isNew ? [session.keepLicense(token)] : [])];
   // The writes run concurrently to share fsync latency. All of them must settle before the lock is released.
   for (const outcome of await Promise.allSettled(kept)) if (outcome.status === 'rejected') throw outcome.reason;

@@ -13,8 +13,12 @@ export interface Output {
 export interface Machine {
   readonly node: string;
   readonly cores: number;
+  /** The memory that processes may use here: the machine's, or the cgroup's limit if that is lower. */
   readonly memoryBytes: number;
+  /** The user's home directory, or '' if there is none. */
   readonly home: string;
+  /** Describes the platform if HyperSync does not support it. */
+  readonly unsupportedPlatform?: string | null;
   /** Whether the user is root. It determines the default installation directory. */
   readonly isAdministrator: boolean;
 }
@@ -66,6 +70,10 @@ export interface InstallerEnvironment {
    * @default false
    */
   readonly bringsNode?: boolean;
+  /** The directory of this program's files. If it holds a bundled installer, an installation keeps a copy of it. */
+  readonly programDirectory?: string;
+  /** Checks whether a file may be executed, which is false on a `noexec` mount. */
+  readonly canExecute?: (path: string) => boolean;
   /** Aborted on SIGINT, SIGTERM or SIGHUP. */
   readonly interrupted: AbortSignal;
   readonly openRegistry: (options: RegistryOptions, unpack: Unpack) => Promise<Registry>;

@@ -1,4 +1,4 @@
-import { codes, HyperSyncError, isHyperSyncError, LIMITS, type ErrorCode } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, LIMITS, sha512Hex, type ErrorCode } from '@hypersync/base';
 import { yankOf, type ArtifactEntry, type LockedArtifact } from '@hypersync/manifest';
 import { bundleName, type GenerationArtifact, type WriteSession } from '@hypersync/store';
 import {
@@ -165,12 +165,13 @@ function fetchBundle(origin: Origin, { name, version, bundle }: ArtifactEntry): 
   return origin.artifacts.bundle({ name, version, size: bundle.size });
 }
 
-/** Reads a stored signature bundle. Returns null if it is missing or too long; the caller verifies its digest. */
+/** Reads a stored signature bundle. Returns null if it is missing or damaged. */
 function keptBundle({ environment, store }: Context, base: number | null, entry: ArtifactEntry): Uint8Array | null {
   if (base === null) return null;
   try {
     const path = `${store.root}/generations/${base}/metadata/${bundleName(entry)}`;
-    return environment.fs.readFile(path, entry.bundle.size);
+    const bytes = environment.fs.readFile(path, entry.bundle.size);
+    return sha512Hex(bytes) === entry.bundle.sha512 ? bytes : null;
   } catch {
     return null;
   }

@@ -25,6 +25,7 @@ export function planText(plan: Plan, verbs: 'would' | 'will'): string {
     lines.push(`  ${MARKS[action]} ${name} ${versions ?? ''}`.trimEnd());
   }
   lines.push(...describeRecords(plan).map((text) => `  ~ ${text}`));
+  if (plan.damage !== undefined) lines.push(`  ! write the generation again: ${plan.damage}`);
   // A plan that is being applied has already printed these as warnings.
   if (verbs === 'would') lines.push(...plan.withdrawn.map(describeWithdrawal));
   if (!plan.pending) lines.push('Nothing to do: this release is already installed.');

@@ -1,4 +1,4 @@
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import {
   planChanges,
   type ArtifactEntry,
@@ -7,7 +7,8 @@ import {
   type TierId,
   type TierManifest,
 } from '@hypersync/manifest';
-import type { Context } from './context.ts';
+import { loadGeneration } from '@hypersync/store';
+import { anchorOf, type Context } from './context.ts';
 import type { Origin } from './origin.ts';
 import { preflight, throwFirstFailure } from './preflight.ts';
 import { describeWithdrawal, findWithdrawals, withoutLeftOut, type Withdrawal } from './withdrawals.ts';
@@ -31,6 +32,8 @@ export interface Plan {
   readonly withdrawn: readonly Withdrawal[];
   /** Signed metadata files (revocations, license keys, signer policy, manifest) that differ from the installed ones. */
   readonly records: readonly string[];
+  /** Set if the active generation is written again only because it does not verify. It says what is wrong. */
+  readonly damage?: string;
   readonly downloadBytes: number;
   readonly warnings: readonly string[];
   /** False if there is nothing to do. */
@@ -44,21 +47,26 @@ export interface Planned {
 }
 
 /** Compares the installation with the signed release. Throws if the release cannot be installed on this machine. */
-export function makePlan(context: Context, origin: Origin): Planned {
+export async function makePlan(context: Context, origin: Origin): Promise<Planned> {
   const state = context.store.state();
   const current = state.generations.find((generation) => generation.current) ?? null;
   const lock = current?.lock ?? null;
   const withdrawn = findWithdrawals(lock, origin.manifest.manifest, origin.catalog.revocations);
   const manifest = withoutLeftOut(origin.manifest.manifest, withdrawn);
   const changes = planChanges(lock, manifest).map((change) => repairIfDamaged(context, manifest, change));
-  rejectChangedVersions(lock, changes);
+  // A modified lock file says nothing about what was installed, and must not block its own repair.
+  const conflicts = changes.some(({ action }) => action === 'replace');
+  const isLockSuspect = conflicts && (await damageOf(context))?.code === codes.generationRecordModified;
+  if (!isLockSuspect) rejectChangedVersions(lock, changes);
   const checks = preflight(context, manifest, {
     neededBytes: neededBytes(changes, manifest),
     latestSignedTime: origin.catalog.latestSignedTime,
   });
   throwFirstFailure(checks);
   const records = lock === null ? [] : changedRecords(context, lock.generation, origin);
-  const pending = lock === null || records.length > 0 || changes.some((change) => change.action !== 'keep');
+  const differs = lock === null || records.length > 0 || changes.some((change) => change.action !== 'keep');
+  const damage = differs ? null : await damageOf(context);
+  const pending = differs || damage !== null;
   const untested = !pending && current?.health !== 'healthy';
   return {
     lock,
@@ -73,6 +81,7 @@ export function makePlan(context: Context, origin: Origin): Planned {
       changes,
       withdrawn,
       records,
+      ...(damage === null ? {} : { damage: damage.message }),
       downloadBytes: changes.reduce((sum, change) => sum + change.bytes, 0),
       warnings: [
         ...withdrawn.filter((one) => isNoteworthy(one, changes)).map(describeWithdrawal),
@@ -83,6 +92,17 @@ export function makePlan(context: Context, origin: Origin): Planned {
       pending,
     },
   };
+}
+
+/** Verifies the active generation as the runtime does, so that an installation repairs whatever the runtime rejects. */
+async function damageOf(context: Context): Promise<HyperSyncError | null> {
+  try {
+    await loadGeneration({ root: context.store.root, anchor: anchorOf(context), fs: context.environment.fs });
+    return null;
+  } catch (thrown) {
+    if (!isHyperSyncError(thrown) || thrown.code === codes.diskError) throw thrown;
+    return thrown;
+  }
 }
 
 /** Keeping a hidden version needs no warning. Installing or replacing one does. */

@@ -15,6 +15,9 @@ export type Request =
   | { readonly command: 'verify'; readonly generation: string | null }
   | { readonly command: 'gc'; readonly keep: string }
   | { readonly command: 'doctor' }
+  | { readonly command: 'status' }
+  | { readonly command: 'uninstall'; readonly yes: boolean }
+  | { readonly command: 'completion'; readonly shell: string; readonly program: Command }
   | { readonly command: 'bundle'; readonly out: string | null };
 
 export interface CommandLine {
@@ -98,9 +101,16 @@ function addChanging(program: Command, choose: Choose): void {
   common(waiting(program.command('gc').description('remove old generations and unused packages')))
     .option('--keep <count>', 'number of generations to keep in addition to the active one', '2')
     .action(({ keep, ...options }: Options) => choose({ command: 'gc', keep: text(keep) ?? '2' }, options));
+  common(program.command('uninstall').description('remove the installation, but no configuration backups or node data'))
+    .addOption(wait())
+    .option('--yes', 'do not ask for confirmation')
+    .action((options: Options) => choose({ command: 'uninstall', yes: options['yes'] === true }, options));
 }
 
 function addReading(program: Command, choose: Choose): void {
+  common(program.command('status').description('show what is installed, its health, recalls and expiry dates')).action(
+    (options: Options) => choose({ command: 'status' }, options),
+  );
   common(program.command('verify').description('verify every file and signature, and show the signer of each package'))
     .option('--generation <generation>', 'generation to verify (default: the active one)')
     .action(({ generation, ...options }: Options) =>
@@ -118,6 +128,12 @@ function addReading(program: Command, choose: Choose): void {
   common(vendor(program.command('doctor').description('check the machine, registry, license and installation'))).action(
     (options: Options) => choose({ command: 'doctor' }, options),
   );
+  program
+    .command('completion')
+    .description('print the completion script for bash, zsh or fish')
+    .argument('<shell>', 'bash, zsh or fish')
+    .option('--output <form>', 'output format: text, json or ndjson')
+    .action((shell: string, options: Options) => choose({ command: 'completion', shell, program }, options));
 }
 
 function common(command: Command): Command {
@@ -146,10 +162,11 @@ function vendor(command: Command, withTier = true): Command {
 }
 
 function waiting(command: Command): Command {
-  return command
-    .option('--wait <seconds>', 'time to wait if another command has locked the installation (default: 0)')
-    .addOption(selfTestTimeout());
+  return command.addOption(wait()).addOption(selfTestTimeout());
 }
+
+const wait = (): Option =>
+  new Option('--wait <seconds>', 'time to wait if another command has locked the installation (default: 0)');
 
 const selfTestTimeout = (): Option =>
   new Option('--self-test-timeout <seconds>', 'timeout for the self-test (default: 120)');
@@ -167,6 +184,7 @@ Examples:
   hyper-install --tier CORE                              install without a license
   hyper-install plan --tier PRO --license license.jwt    preview the changes
   hyper-install --tier PRO --license license.jwt         install atomically and self-test
+  hyper-install status                                   show health, recalls and expiry dates
   hyper-install verify --output json                     show the signer of each package
   hyper-install rollback                                 activate the previous generation
   hyper-install bundle --tier CORE --out core.tgz        create an offline bundle

@@ -2,7 +2,9 @@ import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { openStore, readError } from '@hypersync/store';
 import type { Context } from './context.ts';
 import type { InstallerEnvironment } from './environment.ts';
+import { mendInstallation } from './launchers.ts';
 import { readCommandLine, type CommandLine, type Request } from './program.ts';
+import { withRepairHint } from './repair-hint.ts';
 import { createReporter } from './report.ts';
 import { resolveSettings, type OutputForm } from './settings.ts';
 
@@ -15,9 +17,43 @@ export async function runInstaller(environment: InstallerEnvironment): Promise<n
 /** Like {@link runInstaller}, for a command line that is already parsed. */
 export async function runCommand(environment: InstallerEnvironment, line: CommandLine): Promise<number> {
   try {
-    return await dispatch(line.request, await contextOf(environment, line));
+    const { request, verbose } = line;
+    if (request.command === 'completion') {
+      // Shells run this at startup, so it must not depend on valid settings.
+      const report = createReporter(environment, formOf(environment, line), verbose);
+      return (await import('./commands/completion.ts')).completion(report, request.program, request.shell);
+    }
+    refuseUnsupportedPlatform(environment, request);
+    return await runInInstallation(request, await contextOf(environment, line));
   } catch (thrown) {
     return fail(environment, thrown, line);
+  }
+}
+
+/** The commands that work with an installation. */
+type InstallationRequest = Exclude<Request, { readonly command: 'completion' }>;
+
+const INSTALLING: ReadonlySet<Request['command']> = new Set(['install', 'apply', 'upgrade']);
+const MENDING: ReadonlySet<Request['command']> = new Set([...INSTALLING, 'rollback', 'gc', 'validate']);
+
+/** Refuses to plan or install on an unsupported platform. Making a bundle for another host works anywhere. */
+function refuseUnsupportedPlatform({ machine }: InstallerEnvironment, { command }: Request): void {
+  const platform = machine.unsupportedPlatform ?? null;
+  if (platform === null || !(INSTALLING.has(command) || command === 'plan' || command === 'doctor')) return;
+  throw new HyperSyncError(
+    codes.unsupportedPlatform,
+    `HyperSync needs Linux on x64 or arm64 with glibc, but this is ${platform}.`,
+  );
+}
+
+async function runInInstallation(request: InstallationRequest, context: Context): Promise<number> {
+  if (MENDING.has(request.command)) await mendInstallation(context);
+  try {
+    return await dispatch(request, context);
+  } catch (thrown) {
+    const chosen =
+      request.command === 'verify' ? request.generation : request.command === 'rollback' ? request.to : null;
+    throw withRepairHint(context, thrown, chosen === null ? null : Number(chosen));
   }
 }
 
@@ -62,7 +98,7 @@ async function contextOf(environment: InstallerEnvironment, { flags, verbose }: 
   return { environment, settings, report, store };
 }
 
-async function dispatch(request: Request, context: Context): Promise<number> {
+async function dispatch(request: InstallationRequest, context: Context): Promise<number> {
   switch (request.command) {
     case 'install':
       return (await import('./commands/install.ts')).install(context, request);
@@ -94,6 +130,10 @@ async function dispatch(request: Request, context: Context): Promise<number> {
     }
     case 'bundle':
       return (await import('./commands/bundle.ts')).bundle(context, absolute(context, request.out));
+    case 'status':
+      return (await import('./commands/status.ts')).status(context);
+    case 'uninstall':
+      return (await import('./commands/uninstall.ts')).uninstall(context, request);
     case 'doctor':
       return (await import('./commands/doctor.ts')).doctor(context);
   }

@@ -108,7 +108,15 @@ export async function resolveSettings(environment: InstallerEnvironment, flags: 
 function defaultRoot({ env, machine }: InstallerEnvironment): string {
   if (machine.isAdministrator) return '/var/lib/hypersync';
   const data = env['XDG_DATA_HOME'];
-  return data !== undefined && data.startsWith('/') ? `${data}/hypersync` : `${machine.home}/.local/share/hypersync`;
+  if (data !== undefined && data.startsWith('/')) return `${data}/hypersync`;
+  if (machine.home !== '') return `${machine.home}/.local/share/hypersync`;
+  throw new HyperSyncError(
+    codes.invalidConfiguration,
+    'This user has no home directory, so there is no default root.',
+    {
+      hint: 'Pass --root DIR, or set HYPERSYNC_ROOT.',
+    },
+  );
 }
 
 /** Reads the configuration file. An explicitly named file must exist; the default locations are optional. */
@@ -118,13 +126,23 @@ async function readConfigFile(
 ): Promise<ReadonlyMap<string, Found> | null> {
   const { env, cwd, machine, fs } = environment;
   const named = flag ?? (env['HYPERSYNC_CONFIG'] === '' ? undefined : env['HYPERSYNC_CONFIG']);
-  const folder = env['XDG_CONFIG_HOME'] ?? `${machine.home}/.config`;
-  const usual = [`${folder}/hypersync/install.yaml`, '/etc/hypersync/install.yaml'];
-  const path = named === undefined ? usual.find((one) => fs.stat(one) !== null) : absolute(named, cwd, machine.home);
+  const folder = env['XDG_CONFIG_HOME'] || (machine.home === '' ? null : `${machine.home}/.config`);
+  const usual = [...(folder === null ? [] : [`${folder}/hypersync/install.yaml`]), '/etc/hypersync/install.yaml'];
+  const path = named === undefined ? usual.find((one) => isVisible(fs, one)) : absolute(named, cwd, machine.home);
   if (path === undefined) return null;
   const { readConfig } = await import('./config-file.ts');
   const allowed = Object.values(KEYS).map((key) => key.file);
   return readConfig(path, allowed);
+}
+
+/** Checks whether a path exists. A service account often has a HOME that it may not enter, which counts as absent. */
+function isVisible(fs: InstallerEnvironment['fs'], path: string): boolean {
+  try {
+    return fs.stat(path) !== null;
+  } catch (thrown) {
+    if ((thrown as NodeJS.ErrnoException).code === 'EACCES') return false;
+    throw thrown;
+  }
 }
 
 function licenseOf(found: Found | null, home: string): Settings['license'] {
@@ -166,7 +184,12 @@ function wrong({ source }: Found, what: string): HyperSyncError {
 }
 
 function absolute(path: string, base: string, home: string): string {
-  if (path.startsWith('~/')) return `${home}${path.slice(1)}`;
+  if (path.startsWith('~/')) {
+    if (home !== '') return `${home}${path.slice(1)}`;
+    throw new HyperSyncError(codes.invalidConfiguration, `Cannot resolve ${path}: this user has no home directory.`, {
+      hint: 'Use an absolute path, or set HOME.',
+    });
+  }
   return path.startsWith('/') ? path : `${base}/${path}`;
 }
 

@@ -1,9 +1,11 @@
+import { accessSync, constants } from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
 import tty from 'node:tty';
 import { readUserFile, systemClock } from '@hypersync/base';
 import { nodeFileSystem } from '@hypersync/store';
 import { anchor } from './anchor.ts';
+import { unsupportedPlatform } from './platform.ts';
 import type { CommandLine } from './program.ts';
 import { runCommand } from './run.ts';
 
@@ -27,13 +29,17 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
       machine: {
         node: process.version,
         cores: os.availableParallelism(),
-        memoryBytes: os.totalmem(),
-        home: os.homedir(),
+        // In a container or service, the cgroup's limit is what a node can use. It is 0 if there is none.
+        memoryBytes: Math.min(os.totalmem(), process.constrainedMemory() || Infinity),
+        home: homeDirectory(),
+        unsupportedPlatform: unsupportedPlatform(process),
         isAdministrator: process.getuid?.() === 0,
       },
       nodePath: process.execPath,
-      // The single-file installer unpacks its Node.js binary next to the bundle.
-      bringsNode: process.execPath === join(import.meta.dirname, '..', 'node'),
+      // The single-file installer unpacks its Node.js binary next to the bundle, and an installation keeps it in `bin`.
+      bringsNode: ['../node', '../../bin/nodejs'].some((path) => process.execPath === join(import.meta.dirname, path)),
+      programDirectory: import.meta.dirname,
+      canExecute,
       interrupted: interrupted.signal,
       openRegistry: async (options, unpack) =>
         (await import('@hypersync/registry-client')).openRegistry(options, unpack),
@@ -42,4 +48,22 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
     },
     line,
   );
+}
+
+/** Returns '' for a user with neither HOME nor a passwd entry, which is common in containers. */
+function homeDirectory(): string {
+  try {
+    return os.homedir();
+  } catch {
+    return '';
+  }
+}
+
+function canExecute(path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK);
+    return true;
+  } catch {
+    return false;
+  }
 }

@@ -272,6 +272,7 @@ describe('plans', () => {
 describe('preflight and download failures', () => {
   it('copies the Node.js of the installer into a new or existing installation', async () => {
     const bare = new Host(vendor);
+    bare.overrides = { nodePath: bare.file('/tmp/system-node', '') };
     await bare.run('--tier', 'core');
     bare.overrides = { bringsNode: true, nodePath: bare.file('/tmp/node', 'x'.repeat(20_000_000)) };
     bare.disk.freeBytes = () => 15_000_000;

@@ -42,6 +42,8 @@ const COMMANDS = [
   'upgrade',
   'rollback',
   'gc',
+  'uninstall',
+  'status',
   'verify',
   'validate',
   'generations',
@@ -53,7 +55,7 @@ describe('every command', () => {
   it('is listed here', async () => {
     const { stdout } = await host.run('--help');
     const listed = [...stdout.matchAll(/^ {2}([a-z]+) .*\[options\]/gm)].map((match) => match[1]);
-    expect(listed).toEqual(COMMANDS);
+    expect(listed).toEqual([...COMMANDS, 'completion']);
   });
 
   it.each(COMMANDS)('%s has help with its options, on stdout, exit 0', async (command) => {
@@ -77,10 +79,16 @@ describe('every command', () => {
       ['gc', await host.json('gc')],
       ['an error', await host.json('rollback', '--to', '9')],
       ['another error', await host.json('--tier', 'gold')],
+      ['status', await host.json('status')],
+      ['uninstall', await host.json('uninstall', '--yes')],
+      ['status of an empty root', await host.json('status')],
+      ['completion', await host.json('completion', 'bash')],
     ];
     for (const [what, run] of runs) expectValid(run.json, what);
     const kinds = ['plan', 'apply', 'verify', 'validate', 'generations', 'doctor', 'bundle', 'rollback', 'gc', 'error'];
-    expect(new Set(runs.map(([, run]) => run.json.kind))).toEqual(new Set(kinds));
+    expect(new Set(runs.map(([, run]) => run.json.kind))).toEqual(
+      new Set([...kinds, 'installation-status', 'uninstall', 'completion']),
+    );
   });
 
   it('prints --output ndjson as events followed by the result or error', async () => {

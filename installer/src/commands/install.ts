@@ -1,7 +1,9 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import { parseTier, tierCovers, tierName, type TierId } from '@hypersync/manifest';
+import { parseTier, tierName, type TierId } from '@hypersync/manifest';
 import { apply, type Applied } from '../apply.ts';
 import { notePending, type Context } from '../context.ts';
+import { installedTier, licenseAction } from '../installed.ts';
+import { noexecProblem } from '../launchers.ts';
 import { openOrigin } from '../origin.ts';
 import { makePlan } from '../plan.ts';
 import { planText } from '../plan-text.ts';
@@ -50,7 +52,7 @@ export async function plan(context: Context, flags: PlanFlags): Promise<number> 
   const tier = context.settings.tier === null ? (installedTier(context) ?? wantedTier(context)) : wantedTier(context);
   const origin = await openOrigin(context, tier, licenseAction(context, tier));
   try {
-    const { plan: made } = makePlan(context, origin);
+    const { plan: made } = await makePlan(context, origin);
     // The text of the plan shows the withdrawals itself.
     const shown = context.report.form === 'text' ? made.withdrawn.map(describeWithdrawal) : [];
     for (const message of made.warnings)
@@ -69,6 +71,8 @@ async function applyTier(context: Context, tier: TierId, options: Parameters<typ
   const origin = await openOrigin(context, tier, licenseAction(context, tier));
   try {
     const applied = await apply(context, origin, options);
+    const noexec = noexecProblem(context);
+    if (noexec !== null) context.report.progress({ event: 'warning', message: noexec });
     const { plan, changed, generation, previous, selfTest } = applied;
     const { changes, withdrawn, release } = plan;
     context.report.result(
@@ -95,18 +99,6 @@ function appliedText({ report, settings }: Context, tier: TierId, applied: Appli
     `To see each package's signing key and provenance: hyper-install verify${back}`,
     `To start a demo cluster: ${settings.root}/bin/hypersync demo`,
   ].join('\n');
-}
-
-/**
- * For licensing, moving to a higher tier counts as a new installation. The same or a lower tier counts as an upgrade.
- */
-function licenseAction(context: Context, tier: TierId): 'install' | 'upgrade' {
-  const installed = installedTier(context);
-  return installed !== null && tierCovers(installed, tier) ? 'upgrade' : 'install';
-}
-
-function installedTier({ store }: Context): TierId | null {
-  return store.state().generations.find((generation) => generation.current)?.lock?.tier ?? null;
 }
 
 function wantedTier({ settings }: Context): TierId {

@@ -39,7 +39,16 @@ export function licenseState(license: License | null, now: number, latestSignedT
   if (now + CLOCK_TOLERANCE_MS < Math.max(latestSignedTime, license.issuedAt)) return 'clock-suspect';
   if (now + CLOCK_TOLERANCE_MS < license.notBefore) return 'not-yet';
   if (now < license.expires) return 'active';
-  return now < license.expires + license.graceDays * DAY_MS ? 'grace' : 'expired';
+  return now < graceEnd(license) ? 'grace' : 'expired';
+}
+
+/** Returns the time at which a license's grace period ends, in ms since the Unix epoch. */
+export const graceEnd = (license: License): number => license.expires + license.graceDays * DAY_MS;
+
+/** Says in one sentence when a license expires or expired. A license in its grace period is called expired. */
+export function licenseDates(license: License, now: number): string {
+  if (now < license.expires) return explain('active', license);
+  return explain(now < graceEnd(license) ? 'grace' : 'expired', license);
 }
 
 /** The actions allowed in each state, in addition to `run` and `diagnose`. Expiry never stops a running node. */
@@ -100,7 +109,9 @@ export function decide(request: {
       `The license of ${license.customer} is for tier ${license.tier} and covers ${covers.join(', ')}, not ${tier}.`,
     );
   }
-  if (ALLOWED[state].includes(action)) return yes(`The license of ${license.customer} covers tier ${tier}.`);
+  if (ALLOWED[state].includes(action)) {
+    return yes(state === 'grace' ? explain(state, license) : `The license of ${license.customer} covers tier ${tier}.`);
+  }
   return no(REFUSAL[state], `${explain(state, license)} The action "${action}" is not allowed.`);
 }
 
@@ -108,9 +119,9 @@ function explain(state: Exclude<LicenseState, 'none'>, license: License): string
   const day = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
   switch (state) {
     case 'active':
-      return `The license of ${license.customer} is active.`;
+      return `The license of ${license.customer} is valid until ${day(license.expires)}.`;
     case 'grace':
-      return `The license of ${license.customer} expired on ${day(license.expires)}; its grace period ends on ${day(license.expires + license.graceDays * DAY_MS)}.`;
+      return `The license of ${license.customer} expired on ${day(license.expires)}; its grace period ends on ${day(graceEnd(license))}.`;
     case 'expired':
       return `The license of ${license.customer} expired on ${day(license.expires)}, and its grace period of ${license.graceDays} days has ended.`;
     case 'not-yet':

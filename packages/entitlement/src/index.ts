@@ -12,4 +12,12 @@ export {
   type LicenseKeySet,
   type TierName,
 } from './license.ts';
-export { decide, licenseState, type Decision, type LicenseAction, type LicenseState } from './decide.ts';
+export {
+  decide,
+  graceEnd,
+  licenseDates,
+  licenseState,
+  type Decision,
+  type LicenseAction,
+  type LicenseState,
+} from './decide.ts';

@@ -39,3 +39,13 @@ export function codeOf(thrown: unknown): string | null {
   const code = thrown instanceof Error ? (thrown as { code?: unknown }).code : undefined;
   return typeof code === 'string' && /^E[A-Z0-9]+$/.test(code) ? code : null;
 }
+
+/** Checks whether an error means that a path does not exist, which includes a parent that is not a directory. */
+export function isAbsent(thrown: unknown): boolean {
+  return ['ENOENT', 'ENOTDIR', 'ELOOP'].includes(codeOf(thrown) ?? '');
+}
+
+/** Checks whether `readFile` failed because the path is a link, a directory or a special file, or is too long. */
+export function isReplaced(thrown: unknown): boolean {
+  return ['ELOOP', 'EINVAL', 'ENXIO', 'EFBIG'].includes(codeOf(thrown) ?? '');
+}

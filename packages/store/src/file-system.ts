@@ -21,9 +21,14 @@ export interface FileSystem {
   /** Reads a whole file. Throws EFBIG if it exceeds `maxBytes`, and EINVAL if it is not a regular file. */
   readFile(path: string, maxBytes: number): Uint8Array;
   readLink(path: string): string;
+  /** Creates a directory with exactly these permissions, whatever the umask. */
   makeDirectory(path: string, mode: number): void;
   /** Creates a file with exactly this mode. Fails if the path exists. */
   writeFile(path: string, bytes: Uint8Array, mode: number): void;
+  /** Like `writeFile` with the content of `from`, without holding it in memory. */
+  copyFile?(from: string, path: string, mode: number): void;
+  /** Compares two regular files without holding them in memory. */
+  filesEqual?(a: string, b: string): boolean;
   makeLink(target: string, path: string): void;
   /** Atomically replaces a file or link at `to`. A directory can only be moved to an unused name. */
   rename(from: string, to: string): void;

@@ -1,9 +1,9 @@
 import type { Sha512Hex } from '@hypersync/base';
 import { codeOf } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
-import { removeIfThere } from './recovery.ts';
-import { generationIds, namesIn, readCurrent, treeDigest, type Layout } from './layout.ts';
+import { generationIds, namesIn, readCurrent, treeDigest, treeName, type Layout } from './layout.ts';
 import type { LockFiles } from './locks.ts';
+import { purge, retire } from './removal.ts';
 import type { TransactionContext } from './transaction.ts';
 import { removeTree } from './tree.ts';
 
@@ -19,7 +19,7 @@ export interface Collected {
 /**
  * Removes all generations except `current`, those in use (attack C07) and `keep` others, then all unreferenced trees.
  * It prefers to keep rollback targets: the newest `sound` generations older than `current`. Generations are removed
- * before trees, each by one rename, so no visible generation ever lacks a tree.
+ * before trees, each in one atomic step, so no visible generation ever lacks a tree.
  */
 export async function collectGarbage(
   context: TransactionContext,
@@ -68,16 +68,16 @@ async function removeAll(
   generations: readonly number[],
   trees: readonly Sha512Hex[],
 ): Promise<number> {
-  for (const id of generations) {
-    removeIfThere(fs, layout.health(id));
-    fs.rename(layout.generation(id), `${layout.generations}/.gone-${id}`);
-  }
+  const goneGenerations = generations.map((id) => {
+    removeTree(fs, layout.health(id));
+    return retire(fs, layout.generations, String(id));
+  });
   await fs.sync([layout.generations]);
-  for (const digest of trees) fs.rename(layout.tree(digest), `${layout.trees}/.gone-${digest}`);
+  const goneTrees = trees.map((digest) => retire(fs, layout.trees, treeName(digest)));
   await fs.sync([layout.trees]);
   let bytes = 0;
-  for (const id of generations) bytes += removeTree(fs, `${layout.generations}/.gone-${id}`);
-  for (const digest of trees) bytes += removeTree(fs, `${layout.trees}/.gone-${digest}`);
+  for (const name of goneGenerations) bytes += purge(fs, layout.generations, name);
+  for (const name of goneTrees) bytes += purge(fs, layout.trees, name);
   return bytes;
 }
 

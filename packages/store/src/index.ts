@@ -16,7 +16,10 @@ export type { Admitted, GenerationArtifact, GenerationContent, TransactionEvent 
 export type { Collected } from './garbage-collection.ts';
 export { bundleName } from './layout.ts';
 export { loadGeneration, type VerifiedGeneration, type VerifiedPlugin } from './load-generation.ts';
-export { ownNodePath } from './launcher.ts';
+export { ownNodePath, type Launcher } from './launcher.ts';
+export type { LauncherNode } from './launcher-script.ts';
+export { readInstaller, type InstallerBundle } from './kept-installer.ts';
+export type { Uninstalled } from './uninstall.ts';
 export { followNewestCatalog, keepRefresh, newestCatalog } from './newest-catalog.ts';
 export { readError } from './disk-error.ts';
 export { fileMetadataStore, type FileMetadataStore } from './metadata-files.ts';

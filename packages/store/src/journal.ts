@@ -1,7 +1,8 @@
 import { canonicalJsonBytes, isSha512Hex, parseJson, type Clock, type Sha512Hex } from '@hypersync/base';
-import { readError } from './disk-error.ts';
+import { isReplaced, readError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import type { Layout } from './layout.ts';
+import { removeTree } from './tree.ts';
 
 /** The journal entry of a transaction. It is durable before the transaction has any visible effect. */
 export interface Intent {
@@ -34,7 +35,7 @@ export function writeIntent(
 
 /** Removes the intent without an fsync. If it reappears after a power loss, recovery finds nothing left to do. */
 export function endIntent(fs: FileSystem, layout: Layout): void {
-  fs.remove(pathOf(layout));
+  removeTree(fs, pathOf(layout));
 }
 
 /**
@@ -48,6 +49,7 @@ export function readIntent(fs: FileSystem, layout: Layout): Intent | 'unreadable
     if (fs.stat(path) === null) return null;
     bytes = fs.readFile(path, MAX_BYTES);
   } catch (thrown) {
+    if (isReplaced(thrown)) return 'unreadable';
     throw readError(thrown, `Reading the journal ${path}`);
   }
   try {

@@ -1,73 +1,73 @@
 import { toUtf8 } from '@hypersync/base';
-import { codeOf } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
-import { removeIfThere } from './recovery.ts';
+import {
+  INSTALLER_ENTRY,
+  keptInstaller,
+  newerInstaller,
+  removeOtherInstallers,
+  writeInstaller,
+  type InstallerBundle,
+} from './kept-installer.ts';
+import { installerScript, nodeInScript, OWN_NODE, runtimeScript, type LauncherNode } from './launcher-script.ts';
 import { layoutOf, type Layout } from './layout.ts';
-import { replaceFiles } from './metadata-files.ts';
+import { hasContent, replaceFiles, type FileContent } from './metadata-files.ts';
+import { removeTree } from './tree.ts';
 
-export interface Launcher {
-  /** The absolute path of the Node.js binary. */
-  readonly node: string;
-  /**
-   * Whether to copy the binary into the installation. The installer's own Node.js lives in a cache that may be cleared.
-   */
-  readonly keepNode: boolean;
-  /** The runtime's entry file, relative to its tree. */
-  readonly entry: string;
+export interface Launcher extends LauncherNode {
+  /** The runtime's entry file, relative to its tree. If it is null, `bin/hypersync` is left alone. */
+  readonly entry: string | null;
+  /** The installer to copy into the installation, unless a newer one is there. */
+  readonly installer?: InstallerBundle | null;
 }
 
-/**
- * Writes `<root>/bin/hypersync`, a script that runs the active generation. Files that are up to date are left alone.
- */
-export async function keepLauncher(fs: FileSystem, layout: Layout, launcher: Launcher): Promise<void> {
-  const { node, keepNode } = launcher;
-  // The binary comes first, so that the script never refers to a missing one.
-  const files = new Map(keepNode ? [[OWN_NODE, fs.readFile(node, MAX_NODE_BYTES)]] : []);
-  files.set('hypersync', toUtf8(launcherText(launcher)));
-  for (const [name, bytes] of files) if (hasContent(fs, `${layout.bin}/${name}`, bytes)) files.delete(name);
-  if (files.size > 0) await replaceFiles(fs, layout.bin, files, 0o755);
-  if (!keepNode) removeIfThere(fs, `${layout.bin}/${OWN_NODE}`);
-}
-
-/** Not named `node`, so that adding this directory to PATH does not shadow the user's Node.js. */
-const OWN_NODE = 'nodejs';
+const MODE = 0o755;
+const MAX_SCRIPT_BYTES = 1 << 14;
 
 /** Returns the path of the Node.js binary that is copied into an installation. */
 export const ownNodePath = (root: string): string => `${layoutOf(root).bin}/${OWN_NODE}`;
 
-const MAX_NODE_BYTES = 1 << 29;
+/** Writes the launchers in `<root>/bin` and the copy of the installer. Files that are up to date are left alone. */
+export async function keepLauncher(fs: FileSystem, layout: Layout, launcher: Launcher): Promise<void> {
+  const { files, installer, isCopied } = launcherChanges(fs, layout, launcher);
+  if (installer !== null && !isCopied) await writeInstaller(fs, layout, installer);
+  if (files.size > 0) await replaceFiles(fs, layout.bin, files, MODE);
+  if (installer !== null) removeOtherInstallers(fs, layout, installer);
+  if (!launcher.keepNode && launcher.entry !== null) removeTree(fs, ownNodePath(layout.root));
+}
 
-function hasContent(fs: FileSystem, path: string, bytes: Uint8Array): boolean {
-  try {
-    return Buffer.compare(fs.readFile(path, bytes.length), bytes) === 0;
-  } catch (thrown) {
-    // The file is longer than expected or missing.
-    if (['EFBIG', 'ENOENT'].includes(codeOf(thrown) ?? '')) return false;
-    throw thrown;
+/** Lists the paths that {@link keepLauncher} would write. */
+export function outdatedLaunchers(fs: FileSystem, layout: Layout, launcher: Launcher): readonly string[] {
+  const { files, isCopied } = launcherChanges(fs, layout, launcher);
+  return [...[...files.keys()].map((name) => `${layout.bin}/${name}`), ...(isCopied ? [] : [layout.installer])];
+}
+
+/** Returns the Node.js that `bin/hypersync` names, or null if the script is damaged or that binary is gone. */
+export function launcherNode(fs: FileSystem, layout: Layout): LauncherNode | null {
+  for (const name of ['hypersync', 'hyper-install']) {
+    try {
+      const script = Buffer.from(fs.readFile(`${layout.bin}/${name}`, MAX_SCRIPT_BYTES)).toString();
+      const named = nodeInScript(script, ownNodePath(layout.root));
+      if (named !== null && fs.stat(named.node)?.kind === 'file') return named;
+    } catch {
+      // The script is missing or damaged, or this user cannot reach the binary.
+    }
   }
+  return null;
 }
 
-/** Returns the launcher script. It resolves its own location, so symlinks to it and moved installations work. */
-function launcherText({ node, keepNode, entry }: Launcher): string {
-  return `#!/bin/sh
-# Made by hyper-install. Runs the active generation.
-root=$(dirname -- "$(dirname -- "$(readlink -f -- "$0")")")
-program=$root/current/runtime/${entry}
-node=${keepNode ? `$root/bin/${OWN_NODE}` : quoted(node)}
-[ -x "$node" ] || node=$(command -v node) || {
-  printf 'hypersync: Node.js was not found.\\nnext: run hyper-install again, or add node to PATH.\\n' >&2
-  exit 78
+function launcherChanges(fs: FileSystem, layout: Layout, launcher: Launcher) {
+  const kept = keptInstaller(fs, layout);
+  const installer = newerInstaller(kept, launcher.installer ?? null);
+  // The binary comes first, so that a script never refers to a missing one.
+  const files = new Map<string, FileContent>(launcher.keepNode ? [[OWN_NODE, { copyOf: launcher.node }]] : []);
+  if (launcher.entry !== null) files.set('hypersync', toUtf8(runtimeScript(launcher, launcher.entry)));
+  if (installer !== null) {
+    files.set('hyper-install', toUtf8(installerScript(launcher, `installer/${installer.name}/${INSTALLER_ENTRY}`)));
+  }
+  for (const [name, content] of files) {
+    const path = `${layout.bin}/${name}`;
+    const isExecutable = ((fs.stat(path)?.mode ?? 0) & 0o100) !== 0;
+    if (isExecutable && hasContent(fs, path, content)) files.delete(name);
+  }
+  return { files, installer, isCopied: installer?.name === kept?.name };
 }
-[ -e "$program" ] || {
-  printf 'hypersync: no generation is active in %s.\\nnext: hyper-install --tier CORE\\n' "$root" >&2
-  exit 78
-}
-# With the glibc and V8 defaults, a busy node uses about 100 MB more memory for at most 20% more write throughput.
-export MALLOC_ARENA_MAX="\${MALLOC_ARENA_MAX:-1}" MALLOC_MMAP_THRESHOLD_="\${MALLOC_MMAP_THRESHOLD_:-131072}"
-# Collecting a young generation this small takes less time than waking helper threads.
-young='--max-semi-space-size=2 --no-parallel-scavenge --no-concurrent-array-buffer-sweeping'
-exec "$node" $young --heap-growing-percent=50 --v8-pool-size=2 "$program" "$@"
-`;
-}
-
-const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;

@@ -1,5 +1,5 @@
 import { codes, HyperSyncError, isHyperSyncError, isSha512Hex, type Sha512Hex } from '@hypersync/base';
-import { codeOf, readError } from './disk-error.ts';
+import { codeOf, isAbsent, readError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 
 /** The paths within an installation. Dot-prefixed names are always temporary. */
@@ -12,8 +12,10 @@ export interface Layout {
   readonly journal: string;
   readonly locks: string;
   readonly license: string;
-  /** The directory of the launcher script. */
+  /** The directory of the launcher scripts. */
   readonly bin: string;
+  /** The directory that holds the copy of the installer. */
+  readonly installer: string;
   readonly receipts: string;
   /** The directory of partial downloads. It is written only under the installation lock. */
   readonly partial: string;
@@ -38,6 +40,7 @@ export function layoutOf(root: string): Layout {
     locks: `${root}/lock`,
     license: `${root}/license`,
     bin: `${root}/bin`,
+    installer: `${root}/installer`,
     receipts: `${root}/receipts`,
     partial: `${root}/partial`,
     tree: (sha512) => `${trees}/${treeName(sha512)}`,
@@ -61,6 +64,9 @@ export function treeDigest(name: string): Sha512Hex | null {
 export function generationId(name: string): number | null {
   return /^[1-9][0-9]{0,8}$/.test(name) ? Number(name) : null;
 }
+
+/** The prefix of a file that marks the directory named after it as half deleted. */
+export const REMOVING = '.removing-';
 
 export const healthName = (id: number): string => `${id}.health.json`;
 export const currentTarget = (id: number): string => `generations/${id}`;
@@ -106,18 +112,20 @@ export function currentOrNull(fs: FileSystem, layout: Layout): number | null {
   }
 }
 
-/** Lists a directory. Returns an empty list if it does not exist. */
+/** Lists a directory. Returns an empty list if there is no directory at that path. */
 export function namesIn(fs: FileSystem, folder: string): readonly string[] {
   try {
     return fs.readDirectory(folder);
   } catch (thrown) {
-    if (codeOf(thrown) === 'ENOENT') return [];
+    if (isAbsent(thrown)) return [];
     throw readError(thrown, `Reading the directory ${folder}`);
   }
 }
 
 export function generationIds(fs: FileSystem, layout: Layout): number[] {
-  return namesIn(fs, layout.generations)
+  const names = namesIn(fs, layout.generations);
+  return names
+    .filter((name) => !names.includes(`${REMOVING}${name}`))
     .map(generationId)
     .filter((id) => id !== null)
     .sort((a, b) => a - b);

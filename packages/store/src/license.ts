@@ -1,5 +1,5 @@
-import { fromUtf8, LIMITS, toUtf8 } from '@hypersync/base';
-import { codeOf, readError } from './disk-error.ts';
+import { LIMITS, toUtf8 } from '@hypersync/base';
+import { isAbsent, isReplaced, readError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import type { Layout } from './layout.ts';
 import { replaceFiles } from './metadata-files.ts';
@@ -7,13 +7,14 @@ import { replaceFiles } from './metadata-files.ts';
 const NAME = 'license.jwt';
 const pathOf = (layout: Layout): string => `${layout.license}/${NAME}`;
 
-/** Reads the saved license token without verifying it. Returns null if there is none. */
+/** Reads the saved license token without verifying it. Returns null if there is no such file. */
 export function readLicense(fs: FileSystem, layout: Layout): string | null {
   try {
-    return fromUtf8(fs.readFile(pathOf(layout), LIMITS.licenseBytes)).trim();
+    return Buffer.from(fs.readFile(pathOf(layout), LIMITS.licenseBytes))
+      .toString()
+      .trim();
   } catch (thrown) {
-    const code = codeOf(thrown);
-    if (code === 'ENOENT' || code === 'ENOTDIR') return null;
+    if (isAbsent(thrown) || isReplaced(thrown)) return null;
     throw readError(thrown, `Reading the license ${pathOf(layout)}`);
   }
 }

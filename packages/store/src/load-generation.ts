@@ -18,9 +18,9 @@ import {
   type TrustedCatalog,
   type VerifiedTierManifest,
 } from '@hypersync/trust';
-import { codeOf, readError } from './disk-error.ts';
+import { codeOf, isAbsent, isReplaced, readError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
-import { bundleName, layoutOf, pluginLink, readCurrent, runtimeLink, type Layout } from './layout.ts';
+import { bundleName, generationIds, layoutOf, pluginLink, readCurrent, runtimeLink, type Layout } from './layout.ts';
 import { readLicense } from './license.ts';
 import { newestCatalog } from './newest-catalog.ts';
 import { parseChecksums, MAX_CHECKSUM_BYTES } from './checksum-manifest.ts';
@@ -70,7 +70,7 @@ export async function loadGeneration(options: {
   const layout = layoutOf(root);
   const id = options.generation ?? readCurrent(fs, layout);
   if (id === null) throw new HyperSyncError(codes.notInstalled, `There is no installation in ${root}.`);
-  if (fs.stat(layout.generation(id)) === null) {
+  if (!generationIds(fs, layout).includes(id)) {
     throw new HyperSyncError(
       options.generation === undefined ? codes.generationRecordModified : codes.generationNotFound,
       `${root} has no generation ${id}.`,
@@ -147,9 +147,8 @@ function readStoredFile(fs: FileSystem, folder: string, name: string, maxBytes: 
   try {
     return fs.readFile(`${folder}/${name}`, maxBytes);
   } catch (thrown) {
-    const code = codeOf(thrown);
-    if (code === 'ENOENT') throw changed(folder, name, 'is missing');
-    if (code === 'ELOOP' || code === 'EINVAL' || code === 'EFBIG') throw changed(folder, name, 'was replaced');
+    if (isReplaced(thrown)) throw changed(folder, name, 'was replaced');
+    if (isAbsent(thrown)) throw changed(folder, name, 'is missing');
     throw readError(thrown, `Reading ${folder}/${name}`);
   }
 }

@@ -3,6 +3,7 @@ import type { MetadataStore } from '@hypersync/trust';
 import { codeOf, writeError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import { makeFolders } from './folders.ts';
+import { removeTree } from './tree.ts';
 
 /** A `MetadataStore` backed by a directory. */
 export interface FileMetadataStore extends MetadataStore {
@@ -54,7 +55,7 @@ export function fileMetadataStore(directory: string, fs: FileSystem): FileMetada
     },
     remove: async (name) => {
       try {
-        fs.remove(pathOf(name));
+        removeTree(fs, pathOf(name));
         await fs.sync([directory]);
       } catch (thrown) {
         if (codeOf(thrown) !== 'ENOENT') throw writeError(thrown, `Removing ${name} from ${directory}`);
@@ -63,9 +64,20 @@ export function fileMetadataStore(directory: string, fs: FileSystem): FileMetada
   };
 }
 
-/** Checks whether a file already has this content. Most refreshes change nothing, so this saves an fsync. */
-function hasContent(fs: FileSystem, path: string, bytes: Uint8Array): boolean {
+/** The bytes of a file, or the path of a large file to copy. */
+export type FileContent = Uint8Array | { readonly copyOf: string };
+
+/** The limit for copies on a file system that cannot copy or compare files by itself. */
+const MAX_COPY_BYTES = 1 << 29;
+
+const bytesOf = (fs: FileSystem, content: FileContent): Uint8Array =>
+  'copyOf' in content ? fs.readFile(content.copyOf, MAX_COPY_BYTES) : content;
+
+/** Checks whether a file already has this content. Most runs change nothing, so this saves an fsync. */
+export function hasContent(fs: FileSystem, path: string, content: FileContent): boolean {
   try {
+    if ('copyOf' in content && fs.filesEqual !== undefined) return fs.filesEqual(path, content.copyOf);
+    const bytes = bytesOf(fs, content);
     return Buffer.compare(fs.readFile(path, bytes.length), bytes) === 0;
   } catch {
     return false;
@@ -76,7 +88,7 @@ function hasContent(fs: FileSystem, path: string, bytes: Uint8Array): boolean {
 export async function replaceFiles(
   fs: FileSystem,
   folder: string,
-  files: ReadonlyMap<string, Uint8Array>,
+  files: ReadonlyMap<string, FileContent>,
   mode: number,
 ): Promise<void> {
   const temporary = (name: string): string => `${folder}/.new-${process.pid}-${name}`;
@@ -85,14 +97,23 @@ export async function replaceFiles(
   };
   clear();
   try {
-    for (const [name, bytes] of files) fs.writeFile(temporary(name), bytes, mode);
+    for (const [name, content] of files) {
+      if ('copyOf' in content && fs.copyFile !== undefined) fs.copyFile(content.copyOf, temporary(name), mode);
+      else fs.writeFile(temporary(name), bytesOf(fs, content), mode);
+    }
     // The content must be durable before the rename.
     await fs.sync([...files.keys()].map(temporary));
-    for (const name of files.keys()) fs.rename(temporary(name), `${folder}/${name}`);
+    for (const name of files.keys()) renameOver(fs, temporary(name), `${folder}/${name}`);
   } catch (thrown) {
     // Free the space in case the disk is full.
     clear();
     throw thrown;
   }
   await fs.sync([folder]);
+}
+
+/** Atomically replaces a file or link. A directory that has taken its place is removed first. */
+export function renameOver(fs: FileSystem, from: string, to: string): void {
+  if (fs.stat(to)?.kind === 'directory') removeTree(fs, to);
+  fs.rename(from, to);
 }

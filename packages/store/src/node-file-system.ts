@@ -1,5 +1,6 @@
 import fs from 'node:fs';
 import { dirname } from 'node:path';
+import { isAbsent } from './disk-error.ts';
 import type { FileStat, FileSystem } from './file-system.ts';
 
 const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = fs.constants;
@@ -7,47 +8,53 @@ const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY
 /** The {@link FileSystem} backed by `node:fs`. */
 export const nodeFileSystem: FileSystem = {
   stat(path) {
-    const stat = fs.lstatSync(path, { throwIfNoEntry: false });
-    return stat === undefined
-      ? null
-      : { kind: kindOf(stat), size: stat.size, mode: stat.mode & 0o7777, mtimeMs: stat.mtimeMs };
+    try {
+      const stat = fs.lstatSync(path, { throwIfNoEntry: false });
+      return stat === undefined
+        ? null
+        : { kind: kindOf(stat), size: stat.size, mode: stat.mode & 0o7777, mtimeMs: stat.mtimeMs };
+    } catch (thrown) {
+      if (isAbsent(thrown)) return null;
+      throw thrown;
+    }
   },
 
   readDirectory: (path) => fs.readdirSync(path).sort(),
 
-  readFile(path, maxBytes) {
-    // With O_NONBLOCK, a planted FIFO fails the check below instead of blocking until it has a writer.
-    const handle = fs.openSync(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
-    try {
-      const stat = fs.fstatSync(handle);
-      if (!stat.isFile()) throw systemError('EINVAL', `not a regular file: ${path}`);
-      if (stat.size > maxBytes)
-        throw systemError('EFBIG', `file is ${stat.size} bytes long, more than ${maxBytes}: ${path}`);
-      return readWhole(handle, stat.size, path);
-    } finally {
-      fs.closeSync(handle);
-    }
-  },
+  readFile: (path, maxBytes) =>
+    withRegularFile(path, (handle, { size }) => {
+      if (size > maxBytes) throw systemError('EFBIG', `file is ${size} bytes long, more than ${maxBytes}: ${path}`);
+      return readRange(handle, new Uint8Array(size), 0, path);
+    }),
 
   readLink: (path) => fs.readlinkSync(path),
 
   makeDirectory(path, mode) {
     fs.mkdirSync(path, { mode });
     const owner = otherOwner(path);
-    if (owner !== null) throughHandle(path, (handle) => fs.fchownSync(handle, owner.uid, owner.gid));
+    throughHandle(path, (handle) => {
+      if (owner !== null) fs.fchownSync(handle, owner.uid, owner.gid);
+      // Undo the umask, but keep a set-group-ID bit that the directory inherited.
+      const actual = fs.fstatSync(handle).mode;
+      if ((actual & mode) !== mode) fs.fchmodSync(handle, (actual & 0o7000) | mode);
+    });
   },
 
-  writeFile(path, bytes, mode) {
-    const handle = fs.openSync(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, 0o600);
-    try {
-      for (let offset = 0; offset < bytes.length;) offset += fs.writeSync(handle, bytes, offset, bytes.length - offset);
-      const owner = otherOwner(path);
-      if (owner !== null) fs.fchownSync(handle, owner.uid, owner.gid);
-      fs.fchmodSync(handle, mode);
-    } finally {
-      fs.closeSync(handle);
-    }
-  },
+  writeFile: (path, bytes, mode) => createFile(path, [bytes], mode),
+
+  copyFile: (from, path, mode) =>
+    withRegularFile(from, (handle, { size }) => createFile(path, chunksOf(handle, size, from), mode)),
+
+  filesEqual: (a, b) =>
+    withRegularFile(a, (first, one) =>
+      withRegularFile(b, (second, other) => {
+        if (one.size !== other.size) return false;
+        const others = chunksOf(second, other.size, b);
+        return (
+          a === b || chunksOf(first, one.size, a).every((chunk) => Buffer.compare(chunk, others.next().value!) === 0)
+        );
+      }),
+    ),
 
   makeLink: (target, path) => fs.symlinkSync(target, path),
   rename: (from, to) => fs.renameSync(from, to),
@@ -78,6 +85,42 @@ export const nodeFileSystem: FileSystem = {
     return stat.bavail * stat.bsize;
   },
 };
+
+function withRegularFile<T>(path: string, use: (handle: number, stat: fs.Stats) => T): T {
+  // With O_NONBLOCK, a planted FIFO fails the check below instead of blocking until it has a writer.
+  const handle = fs.openSync(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
+  try {
+    const stat = fs.fstatSync(handle);
+    if (!stat.isFile()) throw systemError('EINVAL', `not a regular file: ${path}`);
+    return use(handle, stat);
+  } finally {
+    fs.closeSync(handle);
+  }
+}
+
+function createFile(path: string, chunks: Iterable<Uint8Array>, mode: number): void {
+  const handle = fs.openSync(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, 0o600);
+  try {
+    for (const bytes of chunks) {
+      for (let offset = 0; offset < bytes.length;) offset += fs.writeSync(handle, bytes, offset, bytes.length - offset);
+    }
+    const owner = otherOwner(path);
+    if (owner !== null) fs.fchownSync(handle, owner.uid, owner.gid);
+    fs.fchmodSync(handle, mode);
+  } finally {
+    fs.closeSync(handle);
+  }
+}
+
+const CHUNK_BYTES = 1 << 20;
+
+/** Reads a file piece by piece into one buffer, so each chunk is valid only until the next is read. */
+function* chunksOf(handle: number, size: number, path: string): Generator<Uint8Array, undefined> {
+  const buffer = new Uint8Array(CHUNK_BYTES);
+  for (let start = 0; start < size; start += CHUNK_BYTES) {
+    yield readRange(handle, buffer.subarray(0, size - start), start, path);
+  }
+}
 
 /**
  * Returns the owner to give a new file, or null if no change is needed. Files that root creates in another user's
@@ -126,12 +169,11 @@ function kindOf(stat: fs.Stats): FileStat['kind'] {
   return stat.isSymbolicLink() ? 'symlink' : 'other';
 }
 
-/** Reads exactly the `size` bytes that the caller checked. Throws EIO if the file shrinks during the read. */
-function readWhole(handle: number, size: number, path: string): Uint8Array {
-  const bytes = new Uint8Array(size);
+/** Fills `bytes` from position `start` of a file. Throws EIO if the file shrinks during the read. */
+function readRange(handle: number, bytes: Uint8Array, start: number, path: string): Uint8Array {
   let offset = 0;
-  while (offset < size) {
-    const count = fs.readSync(handle, bytes, offset, size - offset, offset);
+  while (offset < bytes.length) {
+    const count = fs.readSync(handle, bytes, offset, bytes.length - offset, start + offset);
     if (count === 0) throw systemError('EIO', `unexpected end of file: ${path}`);
     offset += count;
   }

@@ -1,7 +1,7 @@
-import { codeOf } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import { endIntent, readIntent, type Intent } from './journal.ts';
-import { currentOrNull, namesIn, type Layout } from './layout.ts';
+import { currentOrNull, namesIn, treeName, type Layout } from './layout.ts';
+import { purge, retire, tryRename } from './removal.ts';
 import { removeTree } from './tree.ts';
 
 /**
@@ -17,7 +17,7 @@ export async function recover(fs: FileSystem, layout: Layout): Promise<string | 
   const current = currentOrNull(fs, layout);
   const reached = intent !== 'unreadable' && current === intent.generation;
   if (intent !== 'unreadable' && intent.kind === 'commit' && !reached) rollBack(fs, layout, intent);
-  removeIfThere(fs, `${layout.root}/.current-new`);
+  removeTree(fs, `${layout.root}/.current-new`);
   await fs.sync([layout.generations, layout.trees, layout.root]);
   endIntent(fs, layout);
   await fs.sync([layout.journal]);
@@ -31,17 +31,15 @@ export function describe(intent: Intent | 'unreadable', reached: boolean): strin
   return `the ${intent.action} started at ${intent.started} was interrupted; ${outcome}`;
 }
 
-/** Removes the intent's generation and then its trees. Each is renamed first, so it is never visible half deleted. */
+/** Removes the intent's generation and then its trees. Each is retired first, so it is never visible half deleted. */
 function rollBack(fs: FileSystem, layout: Layout, { generation, trees }: Intent): void {
-  removeIfThere(fs, layout.health(generation));
-  discard(fs, layout.generation(generation), `${layout.generations}/.gone-${generation}`);
-  for (const digest of trees) discard(fs, layout.tree(digest), `${layout.trees}/.gone-${digest}`);
+  removeTree(fs, layout.health(generation));
+  discard(fs, layout.generations, String(generation));
+  for (const digest of trees) discard(fs, layout.trees, treeName(digest));
 }
 
-function discard(fs: FileSystem, path: string, hidden: string): void {
-  if (fs.stat(path) === null) return;
-  fs.rename(path, hidden);
-  removeTree(fs, hidden);
+function discard(fs: FileSystem, folder: string, name: string): void {
+  if (fs.stat(`${folder}/${name}`) !== null) purge(fs, folder, retire(fs, folder, name));
 }
 
 /**
@@ -52,15 +50,7 @@ export function dropUnfinished(fs: FileSystem, folder: string): void {
     if (!name.startsWith('.')) continue;
     const path = `${folder}/${name}`;
     const final = `${folder}/${name.slice('.old-'.length)}`;
-    if (name.startsWith('.old-sha512-') && fs.stat(final) === null) fs.rename(path, final);
-    else removeTree(fs, path);
-  }
-}
-
-export function removeIfThere(fs: FileSystem, path: string): void {
-  try {
-    fs.remove(path);
-  } catch (thrown) {
-    if (codeOf(thrown) !== 'ENOENT') throw thrown;
+    const isRestored = name.startsWith('.old-sha512-') && fs.stat(final) === null && tryRename(fs, path, final);
+    if (!isRestored) purge(fs, folder, name);
   }
 }

@@ -12,12 +12,13 @@ import { parseLockFile, type ArtifactEntry, type LockFile } from '@hypersync/man
 import type { VerifiedArtifact } from '@hypersync/trust';
 import { codeOf, writeError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
-import { makeLayout } from './folders.ts';
+import { damagedLayout, foreignEntries, isEmptyFile, isInstallation, makeLayout, restoreLockFiles } from './folders.ts';
 import { collectGarbage, type Collected } from './garbage-collection.ts';
-import { describe, recover, removeIfThere } from './recovery.ts';
+import { describe, recover } from './recovery.ts';
 import { readIntent } from './journal.ts';
-import { generationIds, healthName, layoutOf, readCurrent, type Layout } from './layout.ts';
-import { keepLauncher, type Launcher } from './launcher.ts';
+import { generationIds, healthName, layoutOf, namesIn, readCurrent, type Layout } from './layout.ts';
+import type { LauncherNode } from './launcher-script.ts';
+import { keepLauncher, launcherNode, outdatedLaunchers, type Launcher } from './launcher.ts';
 import { keepLicense, readLicense } from './license.ts';
 import { nodeLockFiles, type LockFiles } from './locks.ts';
 import { replaceFiles } from './metadata-files.ts';
@@ -30,6 +31,8 @@ import {
   type TransactionContext,
   type TransactionEvent,
 } from './transaction.ts';
+import { removeTree } from './tree.ts';
+import { removeEmptyFolders, removeInstallation, type Uninstalled } from './uninstall.ts';
 
 /** The unverified status of one generation. */
 export interface GenerationSummary {
@@ -75,6 +78,17 @@ export interface Store {
    * @throws HS-1502 if `gc` is removing the generation.
    */
   use(generation: number): () => void;
+  /** Checks whether the root holds an installation, even a damaged or unfinished one. */
+  isInstallation(): boolean;
+  /** Returns the Node.js that the launchers use, or null if they are damaged or that binary is gone. */
+  launcherNode(): LauncherNode | null;
+  /** Lists the directories, lock files and launchers that a `write` which keeps this launcher would restore. */
+  outdatedFiles(launcher: Launcher): readonly string[];
+  /**
+   * Removes everything that the installer created under the root. Repeating it completes an interrupted call.
+   * @throws HS-1507 if the root holds something else, HS-1502 if it is locked, or HS-1511 if a generation is in use.
+   */
+  uninstall(options?: { waitMs?: number }): Promise<Uninstalled>;
 }
 
 /** The operations available while holding the installation lock. */
@@ -105,7 +119,7 @@ export interface WriteSession {
   markHealthy(generation: number, node?: string): Promise<void>;
   /** Saves the license token with mode 0600, replacing any previous one. */
   keepLicense(token: string): Promise<void>;
-  /** Creates or updates the launcher, `<root>/bin/hypersync`. */
+  /** Creates or updates the launchers in `<root>/bin` and the copy of the installer. */
   keepLauncher(launcher: Launcher): Promise<void>;
   /**
    * Removes all generations except the current one, those in use and `keep` others (preferring rollback targets), then
@@ -142,6 +156,10 @@ export function openStore(options: StoreOptions): Store {
       if (release !== null) return release;
       throw new HyperSyncError(codes.installationLocked, `Generation ${generation} in ${root} is being removed.`);
     },
+    isInstallation: () => isInstallation(fs, layout),
+    launcherNode: () => launcherNode(fs, layout),
+    outdatedFiles: (launcher) => [...damagedLayout(fs, layout), ...outdatedLaunchers(fs, layout, launcher)],
+    uninstall: ({ waitMs = 0 } = {}) => guarded(`Removing ${root}`, () => uninstall(fs, layout, locks, waitMs)),
     write: async (action, body, { waitMs = 0 } = {}) => {
       await guarded(`Preparing ${root}`, () => makeLayout(fs, layout));
       const release = await takeLock(fs, layout, locks, waitMs);
@@ -150,11 +168,12 @@ export function openStore(options: StoreOptions): Store {
         await recordOwner(fs, layout, clock, action);
         const healed = await guarded(`Recovering ${root}`, () => recover(fs, layout));
         if (healed !== null) emit({ event: 'healed', what: healed });
+        await guarded(`Restoring the lock files in ${root}`, () => restoreLockFiles(fs, layout));
         return await body(sessionOf({ fs, layout, clock, action, emit }, staging, locks, known));
       } finally {
         await staging.discard();
         try {
-          removeIfThere(fs, ownerPath(layout));
+          removeTree(fs, ownerPath(layout));
         } catch {
           // The owner link is only informational; the kernel holds the actual lock.
         }
@@ -162,6 +181,27 @@ export function openStore(options: StoreOptions): Store {
       }
     },
   };
+}
+
+async function uninstall(fs: FileSystem, layout: Layout, locks: LockFiles, waitMs: number): Promise<Uninstalled> {
+  if (!isInstallation(fs, layout)) {
+    const [foreign] = foreignEntries(fs, layout);
+    // Empty directories are all that an uninstallation leaves if it is interrupted after removing the lock file.
+    if (foreign === undefined)
+      return { bytes: 0, kept: namesIn(fs, layout.root).length === 0 ? [] : removeEmptyFolders(fs, layout) };
+    throw new HyperSyncError(
+      codes.notAnInstallation,
+      `${layout.root} is not an installation: it contains ${foreign}. Nothing was removed.`,
+      { hint: 'Pass --root with the directory of the installation.' },
+    );
+  }
+  await makeLayout(fs, layout);
+  const release = await takeLock(fs, layout, locks, waitMs);
+  try {
+    return await removeInstallation(fs, layout, locks);
+  } finally {
+    release();
+  }
 }
 
 function sessionOf(
@@ -288,7 +328,7 @@ async function takeLock(fs: FileSystem, layout: Layout, locks: LockFiles, waitMs
 }
 
 function isRunning(fs: FileSystem, layout: Layout, locks: LockFiles): boolean {
-  if (fs.stat(lockPath(layout)) === null) return false;
+  if (!isEmptyFile(fs, lockPath(layout))) return false;
   const release = locks.acquire(lockPath(layout), 'shared');
   release?.();
   return release === null;
@@ -297,7 +337,7 @@ function isRunning(fs: FileSystem, layout: Layout, locks: LockFiles): boolean {
 /** Records who holds the lock, for error messages. It uses a symlink's target because creating one is atomic. */
 async function recordOwner(fs: FileSystem, layout: Layout, clock: Clock, action: string): Promise<void> {
   await guarded(`Locking ${layout.root}`, () => {
-    removeIfThere(fs, ownerPath(layout));
+    removeTree(fs, ownerPath(layout));
     const since = new Date(clock.now()).toISOString();
     try {
       fs.makeLink(`process ${process.pid}: ${action.replaceAll('/', ' ')}, since ${since}`, ownerPath(layout));

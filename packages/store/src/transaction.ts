@@ -3,7 +3,9 @@ import { serializeLockFile, type LockFile } from '@hypersync/manifest';
 import type { VerifiedArtifact } from '@hypersync/trust';
 import { writeError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
-import { dropUnfinished, recover, removeIfThere } from './recovery.ts';
+import { renameOver } from './metadata-files.ts';
+import { dropUnfinished, recover } from './recovery.ts';
+import { tryRename } from './removal.ts';
 import { endIntent, writeIntent } from './journal.ts';
 import {
   currentOrNull,
@@ -16,7 +18,7 @@ import {
 } from './layout.ts';
 import { serializeChecksums } from './checksum-manifest.ts';
 import { allSettled, requireIntact, type Staging } from './staging.ts';
-import { FOLDER_MODE } from './tree.ts';
+import { FOLDER_MODE, removeTree } from './tree.ts';
 
 /** A verified artifact without its tarball, which generations do not keep. */
 export type Admitted = Pick<VerifiedArtifact, 'entry' | 'evidence'>;
@@ -120,7 +122,7 @@ export async function switchOff(context: TransactionContext): Promise<void> {
   try {
     const intent = { action: context.action, kind: 'switch', generation: 0, trees: [] } as const;
     await fs.sync(writeIntent(fs, layout, context.clock, intent));
-    removeIfThere(fs, layout.current);
+    removeTree(fs, layout.current);
     await fs.sync([layout.root]);
   } catch (thrown) {
     throw await rollBack(context, thrown, 0);
@@ -172,11 +174,12 @@ function checkContent({ lock, runtime, plugins }: GenerationContent): void {
   }
 }
 
-/** Renames a durable staged tree into place. A damaged tree of the same name is moved aside first. */
+/** Renames a durable staged tree into place. A damaged tree of the same name is moved aside or removed. */
 function commitTree({ fs, layout, emit }: TransactionContext, staging: Staging, { entry }: Admitted): void {
   const digest = entry.tarball.sha512;
   const final = layout.tree(digest);
-  if (fs.stat(final) !== null) fs.rename(final, `${layout.trees}/.old-${treeName(digest)}`);
+  const aside = `${layout.trees}/.old-${treeName(digest)}`;
+  if (fs.stat(final) !== null && !tryRename(fs, final, aside)) removeTree(fs, final);
   fs.rename(staging.take(digest), final);
   emit({ event: 'tree-written', name: entry.name, bytes: entry.tarball.size });
 }
@@ -196,6 +199,8 @@ function stageGeneration(
     ['manifest.json', content.manifest],
     ...[...content.metadata].map(([name, bytes]): [string, Uint8Array] => [`metadata/${checkFileName(name)}`, bytes]),
   ]);
+  // A generation that was deleted by hand may have left its self-test result under this number.
+  removeTree(fs, layout.health(generation));
   const folder = stagedGeneration(layout, generation);
   const folders = [`${folder}/plugins`, `${folder}/metadata`, folder];
   for (const path of folders.toReversed()) fs.makeDirectory(path, 0o755);
@@ -213,8 +218,9 @@ function stageGeneration(
 
 async function switchCurrent({ fs, layout, emit }: TransactionContext, from: number | null, to: number): Promise<void> {
   const next = `${layout.root}/.current-new`;
+  removeTree(fs, next);
   fs.makeLink(currentTarget(to), next);
-  fs.rename(next, layout.current);
+  renameOver(fs, next, layout.current);
   await fs.sync([layout.root]);
   emit({ event: 'switched', from, to });
 }

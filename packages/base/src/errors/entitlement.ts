@@ -33,7 +33,7 @@ export const ENTITLEMENT_ERRORS = {
     http: 401,
   },
   'HS-1305': {
-    title: 'License is in its grace period',
+    title: 'License has expired and is in its grace period',
     cause:
       'The license expired recently. During the grace period you can upgrade, but you cannot grow a cluster or do a first installation.',
     hint: 'Ask your vendor for a renewed license before the date given in the message.',

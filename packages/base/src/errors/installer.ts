@@ -84,7 +84,7 @@ export const INSTALLER_ERRORS = {
   },
   'HS-1612': {
     title: 'Confirmation required',
-    cause: 'The plan removes or downgrades packages, and there is no terminal to prompt for confirmation.',
+    cause: 'The command removes or downgrades packages, and there is no terminal to prompt for confirmation.',
     hint: 'Review the changes with hyper-install plan, then run the command again with --yes.',
     exit: 64,
     http: 409,
@@ -113,6 +113,13 @@ export const INSTALLER_ERRORS = {
     exit: 65,
     http: 400,
   },
+  'HS-1620': {
+    title: 'Unsupported platform',
+    cause: 'HyperSync runs only on Linux with glibc, on x64 or arm64.',
+    hint: 'Install on a supported host, or in a container or virtual machine with a distribution such as Debian.',
+    exit: 78,
+    http: 500,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -132,4 +139,5 @@ export const INSTALLER_CODES = {
   packageManifestMismatch: 'HS-1613',
   installedVersionChanged: 'HS-1614',
   invalidOfflineBundle: 'HS-1615',
+  unsupportedPlatform: 'HS-1620',
 } as const satisfies Record<string, keyof typeof INSTALLER_ERRORS>;

@@ -74,6 +74,13 @@ export const STORE_ERRORS = {
     exit: 70,
     http: 500,
   },
+  'HS-1511': {
+    title: 'Installation is in use',
+    cause: 'A node or another process is running from this installation, so it cannot be removed.',
+    hint: 'Stop the nodes on this host, for example with systemctl stop "hypersync@*", and run the command again.',
+    exit: 75,
+    http: 409,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -88,4 +95,5 @@ export const STORE_CODES = {
   diskError: 'HS-1508',
   storedTreeDamaged: 'HS-1509',
   inconsistentTransaction: 'HS-1510',
+  installationInUse: 'HS-1511',
 } as const satisfies Record<string, keyof typeof STORE_ERRORS>;

@@ -1,0 +1,94 @@
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { graceEnd, parseLicenseKeys, verifyLicense, type License } from '@hypersync/entitlement';
+import { tierName, TIERS, type LockFile } from '@hypersync/manifest';
+import { newestCatalog } from '@hypersync/store';
+import type { TrustedCatalog } from '@hypersync/trust';
+import { anchorOf, type Context } from '../context.ts';
+import { licenseFinding, metadataFinding } from '../expiry.ts';
+import { exitCodeOf, failure, findingsText, pass, type Finding } from '../findings.ts';
+import { installationFindings, rootFindings, withdrawnIn } from '../health.ts';
+import { withRepairHint } from '../repair-hint.ts';
+
+/**
+ * `hyper-install status`: shows what is installed, its health, withdrawn versions and expiry dates, from what is stored
+ * on this host.
+ * @returns The exit code of the first failed check, or 0.
+ */
+export async function status(context: Context): Promise<number> {
+  const { environment, store } = context;
+  const { root } = store;
+  const now = environment.clock.now();
+  const { current, generations } = store.state();
+  const active = generations.find(({ id }) => id === current);
+  const lock = active?.lock ?? null;
+  const catalog =
+    current === null ? null : await newestCatalog({ root, anchor: anchorOf(context), fs: environment.fs });
+  const revocations = catalog?.revocations ?? null;
+  // Loading the manifest adds the tier's role to the catalog. It is absent if the last refresh was for another tier.
+  if (lock !== null) await catalog?.tierManifest(lock.tier).catch(() => null);
+  const saved = lock === null || catalog === null ? null : await savedLicense(context, lock, catalog);
+  const findings = [
+    ...rootFindings(context),
+    ...(await installationFindings(context, revocations)),
+    ...(saved === null ? [] : [saved.finding]),
+    ...(catalog === null ? [] : [metadataFinding(catalog, 'host', now)]),
+  ];
+  const packages = (lock === null ? [] : [lock.runtime, ...Object.values(lock.plugins)]).map(({ name, version }) => ({
+    name,
+    version,
+  }));
+  const result = {
+    schemaVersion: 1,
+    kind: 'installation-status',
+    ok: exitCodeOf(findings) === 0,
+    root,
+    generation: current,
+    tier: lock?.tier ?? null,
+    release: lock?.manifest.release ?? null,
+    created: lock?.created ?? null,
+    health: active?.health ?? null,
+    packages,
+    withdrawn: withdrawnIn(lock, revocations),
+    license: saved?.license == null ? null : licenseSummary(saved.license, now),
+    metadata: catalog?.expiries() ?? [],
+    findings,
+  } as const;
+  const head =
+    lock === null ? [] : [`${tierName(lock.tier)} release ${lock.manifest.release}, installed ${lock.created}:`];
+  const lines = [...head, ...packages.map(({ name, version }) => `  ${name} ${version}`), findingsText(findings)];
+  context.report.result(result, lines.join('\n'));
+  return exitCodeOf(findings);
+}
+
+/** Verifies the saved license, if the installed tier needs one. */
+async function savedLicense(
+  context: Context,
+  { tier }: LockFile,
+  catalog: TrustedCatalog,
+): Promise<{ readonly license: License | null; readonly finding: Finding }> {
+  if (tier === TIERS[0]) return { license: null, finding: pass('license', `license: ${tierName(tier)} needs none`) };
+  try {
+    const token = context.store.readLicense();
+    if (token === null)
+      throw new HyperSyncError(codes.notEntitled, `There is no saved license in ${context.store.root}.`);
+    const license = await verifyLicense(token, parseLicenseKeys(catalog.licenseKeys, 'license-keys.json'));
+    return { license, finding: licenseFinding(license, context.environment.clock.now()) };
+  } catch (thrown) {
+    const finding = failure('license', withRepairHint(context, thrown));
+    const isPrivate = isHyperSyncError(thrown) && thrown.code === codes.fileUnreadable;
+    const fix = 'To see the license, run this command as the owner of the installation.';
+    return { license: null, finding: isPrivate ? { ...finding, status: 'warn', fix } : finding };
+  }
+}
+
+function licenseSummary(license: License, now: number) {
+  const { customer, serial, tier, expires } = license;
+  return {
+    customer,
+    serial,
+    tier,
+    state: now < expires ? 'active' : 'expired',
+    expires: new Date(expires).toISOString(),
+    graceEnds: new Date(graceEnd(license)).toISOString(),
+  };
+}

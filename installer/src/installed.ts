@@ -1,0 +1,50 @@
+import { LIMITS } from '@hypersync/base';
+import { parseTierManifest, tierCovers, TIERS, type TierId, type TierManifest } from '@hypersync/manifest';
+import type { Context } from './context.ts';
+
+type Installation = Pick<Context, 'environment' | 'store'>;
+
+/** Reads the manifest of the active generation without verifying it. Returns null if it is missing or damaged. */
+export const activeManifest = (context: Installation): TierManifest | null =>
+  readManifest(context, 'current/manifest.json');
+
+/**
+ * Returns the installed tier, or null if nothing is installed. If the lock file or the `current` link is damaged, it
+ * uses the records that remain, so that a repair does not count as a first installation.
+ */
+export function installedTier(context: Installation): TierId | null {
+  const { current: active, generations } = context.store.state();
+  return (
+    generations.find(({ current }) => current)?.lock?.tier ??
+    activeManifest(context)?.tier ??
+    generations.findLast(({ health, lock }) => health === 'healthy' && lock !== null)?.lock?.tier ??
+    (active === null ? null : tierOfStoredPackages(context))
+  );
+}
+
+/**
+ * For licensing, moving to a higher tier counts as a new installation. The same or a lower tier counts as an upgrade.
+ */
+export function licenseAction(context: Installation, tier: TierId): 'install' | 'upgrade' {
+  const installed = installedTier(context);
+  return installed !== null && tierCovers(installed, tier) ? 'upgrade' : 'install';
+}
+
+/** Returns the tier whose last known manifest best matches the packages in the store. */
+function tierOfStoredPackages(context: Installation): TierId | null {
+  const scores = TIERS.flatMap((tier) => {
+    const plugins = readManifest(context, `trust/${tier}.manifest.json`)?.plugins;
+    const score = plugins?.reduce((sum, plugin) => sum + (context.store.isIntact(plugin) ? 1 : -1), 0);
+    return score === undefined ? [] : [{ tier, score }];
+  });
+  return scores.toSorted((a, b) => b.score - a.score)[0]?.tier ?? null;
+}
+
+function readManifest({ environment, store }: Installation, name: string): TierManifest | null {
+  const path = `${store.root}/${name}`;
+  try {
+    return parseTierManifest(environment.fs.readFile(path, LIMITS.manifestBytes), path);
+  } catch {
+    return null;
+  }
+}

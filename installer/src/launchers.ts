@@ -1,0 +1,61 @@
+import { codes, errorFrom } from '@hypersync/base';
+import { newestCatalog, readInstaller, type InstallerBundle, type Launcher } from '@hypersync/store';
+import about from '../package.json' with { type: 'json' };
+import type { Context } from './context.ts';
+import { activeManifest } from './installed.ts';
+
+/** Describes the launchers that start the runtime's `entry` and this installer with the Node.js that is running now. */
+export function runningLauncher({ environment }: Context, entry: string | null): Launcher {
+  const { fs, anchor, nodePath, bringsNode = false, programDirectory } = environment;
+  const installer: InstallerBundle | null =
+    programDirectory === undefined || anchor === null
+      ? null
+      : readInstaller(fs, programDirectory, { version: about.version, release: anchor.floor });
+  return { node: nodePath, keepNode: bringsNode, entry, installer };
+}
+
+/** Describes the launchers that the installation should have. They keep their Node.js for as long as it exists. */
+export function expectedLauncher(context: Context): Launcher {
+  const running = runningLauncher(context, activeManifest(context)?.runtime.entry ?? null);
+  return { ...running, ...context.store.launcherNode() };
+}
+
+/**
+ * Restores the directories, lock files and launchers of an existing installation if any of them is damaged or out of
+ * date. A failure is only a warning, because the user may have read-only access.
+ * @param node `running` switches the launchers to this process's Node.js even if their own still exists.
+ */
+export async function mendInstallation(context: Context, node: 'recorded' | 'running' = 'recorded'): Promise<void> {
+  const { store, report } = context;
+  try {
+    if (!store.isInstallation()) return;
+    const wanted =
+      node === 'recorded'
+        ? expectedLauncher(context)
+        : runningLauncher(context, activeManifest(context)?.runtime.entry ?? null);
+    if (store.outdatedFiles(wanted).length === 0) return;
+    const launcher = (await isOwnVendor(context)) ? wanted : { ...wanted, installer: null };
+    const outdated = store.outdatedFiles(launcher);
+    if (outdated.length === 0) return;
+    await store.write('repair', (session) => session.keepLauncher(launcher));
+    report.progress({ event: 'note', message: `Updated ${outdated.join(', ')}.` });
+  } catch (thrown) {
+    const { code, message } = errorFrom(thrown);
+    // The command that holds the lock has done the same repairs.
+    if (code === codes.installationLocked) return;
+    report.progress({ event: 'warning', message: `could not update the launchers in ${store.root}: ${message}` });
+  }
+}
+
+/** Checks that this installer's anchor verifies the installation, so that another vendor's installer is never kept. */
+async function isOwnVendor({ environment: { anchor, fs }, store }: Context): Promise<boolean> {
+  return anchor !== null && (await newestCatalog({ root: store.root, anchor, fs })) !== null;
+}
+
+/** Describes the problem if the launcher cannot be executed, as on a file system that is mounted with `noexec`. */
+export function noexecProblem({ environment, store }: Context): string | null {
+  const launcher = `${store.root}/bin/hypersync`;
+  if (environment.fs.stat(launcher) === null || environment.canExecute?.(launcher) !== false) return null;
+  const node = store.launcherNode()?.keepNode === true ? ', with Node.js in PATH' : '';
+  return `${store.root} does not allow running programs (noexec), so start the launchers with sh${node}: sh ${launcher}`;
+}

@@ -1,0 +1,67 @@
+/** @file The text of the shell scripts in `<root>/bin`. */
+
+/** The Node.js that a launcher uses. */
+export interface LauncherNode {
+  /** The absolute path of the Node.js binary. */
+  readonly node: string;
+  /**
+   * Whether to copy the binary into the installation. The installer's own Node.js lives in a cache that may be cleared.
+   */
+  readonly keepNode: boolean;
+}
+
+/** Not named `node`, so that adding this directory to PATH does not shadow the user's Node.js. */
+export const OWN_NODE = 'nodejs';
+
+/** Returns the script that runs the active generation. `entry` is relative to the runtime's tree. */
+export function runtimeScript(node: LauncherNode, entry: string): string {
+  return `${prelude('hypersync', 'Runs the active generation.', node, `current/runtime/${entry}`)}
+[ -e "$program" ] || {
+  printf 'hypersync: no generation is active in %s.\\nnext: hyper-install status --root "%s"\\n' "$root" "$root" >&2
+  exit 78
+}
+# With the glibc and V8 defaults, a busy node uses about 100 MB more memory for at most 20% more write throughput.
+export MALLOC_ARENA_MAX="\${MALLOC_ARENA_MAX:-1}" MALLOC_MMAP_THRESHOLD_="\${MALLOC_MMAP_THRESHOLD_:-131072}"
+# Collecting a young generation this small takes less time than waking helper threads.
+young='--max-semi-space-size=2 --no-parallel-scavenge --no-concurrent-array-buffer-sweeping'
+exec "$node" $young --heap-growing-percent=50 --v8-pool-size=2 "$program" "$@"
+`;
+}
+
+/** Returns the script that runs the installation's copy of the installer. `program` is relative to the root. */
+export function installerScript(node: LauncherNode, program: string): string {
+  return `${prelude('hyper-install', "Runs this installation's copy of the installer.", node, program)}
+[ -e "$program" ] || {
+  printf 'hyper-install: %s is missing.\\nnext: run the installer from your vendor again.\\n' "$program" >&2
+  exit 78
+}
+export HYPERSYNC_ROOT="\${HYPERSYNC_ROOT:-$root}"
+exec "$node" "$program" "$@"
+`;
+}
+
+/** Returns the Node.js that a script names, or null if it is not one of these scripts. */
+export function nodeInScript(script: string, ownPath: string): LauncherNode | null {
+  if (script.includes(`\nnode=$root/bin/${OWN_NODE}\n`)) return { node: ownPath, keepNode: true };
+  const word = /^node='(\/.*)'$/m.exec(script)?.[1];
+  return word === undefined ? null : { node: word.replaceAll(`'\\''`, "'"), keepNode: false };
+}
+
+/**
+ * Sets `root`, `program` and `node`. The script resolves its own location, so symlinks to it and moved installations
+ * work, and it does not depend on PATH.
+ */
+function prelude(name: string, purpose: string, { node, keepNode }: LauncherNode, program: string): string {
+  return `#!/bin/sh
+# Made by hyper-install. ${purpose}
+self=$(command -p readlink -f -- "$0" 2>/dev/null || readlink -f -- "$0")
+root=\${self%/*/*}
+program=$root/${quoted(program)}
+node=${keepNode ? `$root/bin/${OWN_NODE}` : quoted(node)}
+[ -x "$node" ] || node=$(command -v node) || {
+  printf '${name}: Node.js was not found.\\nnext: run the installer from your vendor again, or add node to PATH.\\n' >&2
+  exit 78
+}`;
+}
+
+const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
