@@ -86,7 +86,7 @@ describe('with the vendor’s installer bundle', () => {
     const bundle = vendor.path('hyper-install/hyper-install.mjs');
     const old = 'Object.defineProperty(process,"versions",{value:{node:"18.19.0"}})';
     const refused = await run(process.execPath, ['--import', `data:text/javascript,${old}`, bundle, '--tier', 'CORE']);
-    expect(refused).toMatchObject({ code: 78, stdout: '', stderr: expect.stringContaining('is 18.19.0') });
+    expect(refused).toMatchObject({ code: 78, stdout: '', stderr: expect.stringContaining('is version 18.19.0') });
     expect(readFileSync(bundle, 'utf8')).not.toMatch(/^import |getBuiltinModule/m);
   });
 

@@ -271,7 +271,7 @@ it.concurrent('a cluster takes in a fourth member, and lets one go', async () =>
   writeFileSync(fourth, text.replace(peers, `${known}${own[0]}`));
   const api = ['--api', first.first.api];
   const early = await host.hypersync('members', 'add', `n4=${own[1]}`, '--public-key', own[2]!, ...api);
-  expect(early.json.error.message).toMatch(/n4 does not answer: a new member is started first/);
+  expect(early.json.error.message).toMatch(/new members do not answer: n4\. Start each/);
   const newcomer = await host.serve(fourth);
   expect(newcomer.first.members).toEqual([]);
   const added = await host.hypersync('members', 'add', `n4=${own[1]}`, '--public-key', own[2]!, ...api);
@@ -329,7 +329,9 @@ describe.concurrent('a cluster without a mechanism', () => {
     // of each node the last question may have no answer any more
     expect(calls.filter(({ verdict }) => verdict !== 'same').length).toBeLessThanOrEqual(3);
     expect(calls.flatMap(({ broken }) => broken)).toEqual([]);
-    const beginnings = calls.map(({ story }) => /^(n\d) begins in epoch 1 with n1, n2, n3/.exec(story[0] ?? '')?.[1]);
+    const beginnings = calls.map(
+      ({ story }) => /^node "(n\d)" starts in epoch 1 with members n1, n2, n3/.exec(story[0] ?? '')?.[1],
+    );
     expect(beginnings.filter((node) => node !== undefined)).toEqual(['n1', 'n2', 'n3']);
     const ofNoGeneration = await host.hypersync('replay', '--generation', '9', ...folders);
     expect(ofNoGeneration.json.error).toMatchObject({ message: expect.stringMatching(/generation 9/i) });
