@@ -10,6 +10,11 @@ export interface StatementSubject {
   readonly name: string;
   readonly version: string;
   readonly tarball: Uint8Array;
+  /**
+   * Whether the statement replaces one whose key was revoked. It then omits its optional fields, because installers of
+   * release 0.1.0 download the bundle of an installed package again only if it has become shorter.
+   */
+  readonly isReplacement?: boolean;
 }
 
 /**
@@ -18,17 +23,22 @@ export interface StatementSubject {
 export function provenanceStatement(subject: StatementSubject, vendor: VendorFacts): unknown {
   // Installers require exactly one subject and check its SHA-512. cosign hashes a given file with SHA-256.
   const digest = { sha256: sha256Hex(subject.tarball), sha512: sha512Hex(subject.tarball) };
+  const required = {
+    buildType: 'https://hypersync.io/build-types/reproducible-bundle/v1',
+    externalParameters: { source: { uri: vendor.source } },
+  };
+  const complete = {
+    ...required,
+    externalParameters: { ...required.externalParameters, package: subject.name, version: subject.version },
+    internalParameters: {},
+    resolvedDependencies: [],
+  };
   return {
     _type: STATEMENT_TYPE,
     subject: [{ name: packageUrl(subject.name, subject.version), digest }],
     predicateType: PREDICATE_TYPE,
     predicate: {
-      buildDefinition: {
-        buildType: 'https://hypersync.io/build-types/reproducible-bundle/v1',
-        externalParameters: { source: { uri: vendor.source }, package: subject.name, version: subject.version },
-        internalParameters: {},
-        resolvedDependencies: [],
-      },
+      buildDefinition: subject.isReplacement === true ? required : complete,
       runDetails: { builder: { id: vendor.builder } },
     },
   };
@@ -61,7 +71,10 @@ export function npmKeyId(spki: Uint8Array): string {
 }
 
 /** Returns what an npm registry signature covers: `name@version:integrity`. */
-export function npmSignedText({ name, version }: Omit<StatementSubject, 'tarball'>, sha512: string): Uint8Array {
+export function npmSignedText(
+  { name, version }: Pick<StatementSubject, 'name' | 'version'>,
+  sha512: string,
+): Uint8Array {
   return toUtf8(`${name}@${version}:${sha512Integrity(sha512)}`);
 }
 
