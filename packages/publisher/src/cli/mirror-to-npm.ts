@@ -1,4 +1,4 @@
-import { redact } from '@hypersync/base';
+import { codes, redact } from '@hypersync/base';
 import { METADATA_PACKAGE, readSecretFile } from '@hypersync/registry-client';
 import { readState } from '../catalog-state.ts';
 import { visibleVersions } from '../npm-metadata.ts';
@@ -7,6 +7,7 @@ import { requirePublished } from '../publish.ts';
 import { readHeads } from '../tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
 import type { CommandContext } from './program.ts';
+import { checkSecretPath } from './secret-path.ts';
 
 /** `hyper-publish publish --to-npm`. A dry run lists the packages and does not contact the registry. */
 export async function mirrorToNpm(
@@ -14,6 +15,7 @@ export async function mirrorToNpm(
   address: string,
   { tokenFile, dryRun = false }: { readonly tokenFile?: string; readonly dryRun?: boolean },
 ): Promise<void> {
+  if (tokenFile !== undefined) checkSecretPath('--token-file', tokenFile, codes.invalidSecretFile);
   const token = tokenFile === undefined ? null : await readSecretFile(tokenFile);
   const workspace = await context.workspace();
   const body = { kind: 'npm-publication', registry: withoutCredentials(address), dryRun };

@@ -1,8 +1,9 @@
 import { codes, decodeUserText, HyperSyncError, LIMITS, readUserFile } from '@hypersync/base';
 import { secretOf, type Secret } from '@hypersync/registry-client';
-import { existsSync, globSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { decryptPrivateKey } from '../signer.ts';
+import { checkSecretPath } from './secret-path.ts';
 
 export interface PassphraseFlags {
   readonly workspace: string;
@@ -34,15 +35,11 @@ export async function readPassphrase(
 }
 
 function readPassphraseFile(path: string): Uint8Array {
+  checkSecretPath('--passphrase-file', path, codes.passphraseRequired);
   try {
     return readUserFile(path, LIMITS.licenseBytes);
   } catch (thrown) {
-    // The value may be the passphrase itself, so it is quoted only if it leads into an existing directory.
-    const isPath = existsSync(path) || (!['.', '/'].includes(dirname(path)) && existsSync(dirname(path)));
-    const message = isPath
-      ? `The passphrase file ${(thrown as Error).message}`
-      : 'The file that --passphrase-file names does not exist. The flag takes a path, not the passphrase itself.';
-    throw new HyperSyncError(codes.passphraseRequired, message);
+    throw new HyperSyncError(codes.passphraseRequired, `The passphrase file ${(thrown as Error).message}`);
   }
 }
 
