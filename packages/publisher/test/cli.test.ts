@@ -3,8 +3,8 @@ import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { publish, runPublisher } from '../src/index.ts';
-import { checkOutput } from './output-schema.ts';
+import { publish } from '../src/index.ts';
+import { runCli } from './run-cli.ts';
 import { removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
 
 let vendor: VendorBox;
@@ -16,24 +16,7 @@ afterEach(() => vendor.remove());
 afterAll(removeTemplates);
 const pass = (): string => join(vendor.box, 'pass');
 
-async function run(args: readonly string[], stdin = '') {
-  let [stdout, stderr] = ['', ''];
-  const code = await runPublisher(args, {
-    clock: vendor.clock,
-    stdout: { write: (text) => (stdout += text) },
-    stderr: { write: (text) => (stderr += text) },
-    stdin: (async function* () {
-      yield stdin;
-    })(),
-    env: { HYPERSYNC_WORKSPACE: vendor.workspace.directory },
-  });
-  const json = (): Record<string, never> => {
-    const value = JSON.parse(stdout) as Record<string, never>;
-    checkOutput(value);
-    return value;
-  };
-  return { code, stdout, stderr, json };
-}
+const run = (args: readonly string[], stdin = '') => runCli(vendor, args, stdin);
 
 describe('hyper-publish', () => {
   it('goes from sources to a license, each step as text and as JSON', async () => {

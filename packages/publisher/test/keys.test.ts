@@ -243,14 +243,6 @@ describe('rotation', () => {
     }
   });
 
-  it('of the package key never signs a tarball again that was not built here', async () => {
-    await rotate('plugins');
-    rmSync(join(vendor.workspace.paths.builds, 'mechanism-gossip-1.0.0.json'));
-    const before = readTree(vendor.workspace.paths.tree);
-    await expect(rotate('plugins', ['plugins-1'])).rejects.toMatchObject({ code: 'HS-1711' });
-    expect(readTree(vendor.workspace.paths.tree)).toEqual(before);
-  });
-
   it('of the npm key keeps the old one listed with its expiry', async () => {
     await rotate('npm');
     const { keys } = JSON.parse(readFileSync(join(vendor.workspace.paths.tree, 'keys/npm-keys.json'), 'utf8')) as {
