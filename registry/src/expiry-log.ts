@@ -6,8 +6,8 @@ import type { SignedRole } from './signed-roles.ts';
 const REPEAT_MS = 24 * 3_600_000;
 
 /**
- * Returns a function that logs the roles that are expiring or have expired. It logs each again when its version or state
- * changes, and otherwise once a day.
+ * Returns a function that logs the roles that are expiring or have expired. It logs each again when its version or
+ * state changes, and otherwise once a day.
  */
 export function createExpiryLog(clock: Clock, logger: RegistryLogger): (roles: readonly SignedRole[]) => void {
   const logged = new Map<string, { readonly about: string; readonly at: number }>();

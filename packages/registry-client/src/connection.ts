@@ -43,7 +43,7 @@ export interface ConnectionOptions {
   readonly environment?: Environment;
   readonly network?: NetworkLimits;
   readonly onRetry?: RetryListener;
-  /** For tests: `random` supplies the retry jitter, `wait` sleeps between attempts, and `patience` sets the timeouts. */
+  /** For tests: `random` supplies the jitter, `wait` sleeps between attempts, and `patience` sets the timeouts. */
   readonly random?: Random;
   readonly wait?: Wait;
   readonly patience?: TransferTimeouts;

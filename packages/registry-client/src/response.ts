@@ -21,7 +21,7 @@ export interface Redirect {
 
 const REDIRECTS = [301, 302, 303, 307, 308];
 const ERROR_BODY_BYTES = 64 * 1024;
-/** A response that announces more than this is not a login page, so its headers are checked without waiting for data. */
+/** A longer response is not a login page, so its headers are checked without waiting for data. */
 const PAGE_BYTES = 4 * 1024 * 1024;
 
 /** Reads a response. Resolves to its redirect, or to null once the sink has the whole body. */
