@@ -1,0 +1,30 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { isInstalled, PACKAGE_DIR } from './programs.ts';
+
+const FOLDER = join(PACKAGE_DIR, 'registry');
+const SERVICES = ['hyper-registry.service', 'hyper-publish-renew.service'];
+const analyze = (...args: string[]) => spawnSync('systemd-analyze', args, { encoding: 'utf8' });
+
+describe.skipIf(!isInstalled('systemd-analyze'))('the units of a registry (need the Debian package systemd)', () => {
+  it.each(SERVICES)('%s exposes at most 2.0 of 10', (name) => {
+    const run = analyze('security', '--offline=true', '--threshold=20', '--no-pager', join(FOLDER, name));
+    expect(run).toMatchObject({ status: 0, stderr: '', stdout: expect.stringContaining('Overall exposure level') });
+  });
+
+  it('have only directives that systemd knows, also with the TLS settings of the README', () => {
+    const folder = mkdtempSync(join(tmpdir(), 'units-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const [, tls] = /```ini\n(.*?)```/s.exec(readFileSync(join(FOLDER, 'README.md'), 'utf8')) ?? [];
+    const paths = [...SERVICES, 'hyper-publish-renew.timer'].map((name) => {
+      // systemd also looks for the program, which is not installed here.
+      const text = readFileSync(join(FOLDER, name), 'utf8').replace(/^ExecStart=\S+/m, 'ExecStart=/bin/true');
+      writeFileSync(join(folder, name), name === 'hyper-registry.service' ? `${text}${tls}` : text);
+      return join(folder, name);
+    });
+    expect(analyze('verify', '--man=no', ...paths)).toMatchObject({ status: 0, stdout: '', stderr: '' });
+  });
+});
