@@ -1,4 +1,5 @@
 import type { MeasuredCost, MechanismCapabilities, TierSource } from './catalog.ts';
+import type { CatalogEntry } from './catalog-entry.ts';
 import type { LockFile } from './lock-file.ts';
 import type { NodeConfigurationFile } from './node-configuration.ts';
 import type { AccessTable, RegistryInfo, TierView } from './registry-tree.ts';
@@ -55,6 +56,7 @@ export interface Documents extends InstallationDocuments, NodeDocuments {
     readonly tiers: Readonly<Record<string, Readonly<Record<string, Config>>>>;
   };
   readonly 'validation-rules': Head<'validation-rules'> & Rules;
+  readonly 'catalog-entry': CatalogEntry;
   readonly 'registry-info': RegistryInfo;
   readonly 'access-table': AccessTable;
   readonly 'tier-view': TierView;

@@ -25,6 +25,7 @@ export {
   type MechanismSource,
   type TierSource,
 } from './catalog.ts';
+export { readCatalogEntry, withCatalogEntry, type CatalogEntry } from './catalog-entry.ts';
 export { effectiveConfig, mechanismOf } from './mechanism.ts';
 export { configurationProblems, type CatalogRule, type ConfigurationRule, type Rules } from './rules.ts';
 export {

@@ -88,6 +88,13 @@ export function configurationProblems(
   return problems;
 }
 
+/** Checks one mechanism against the rules about cluster sizes. Returns the first problem, or null. */
+export function profileProblem(catalog: Catalog, mechanism: MechanismSource): string | null {
+  const alone = { ...catalog, mechanisms: [mechanism] };
+  const rules = catalog.rules.catalog.filter(({ check }) => check === 'profile-range' || check === 'byzantine-nodes');
+  return rules.map((rule) => violationOf(rule, alone)).find((violation) => violation !== null)?.message ?? null;
+}
+
 interface Violation {
   readonly file: string;
   readonly path: string;
