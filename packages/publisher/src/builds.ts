@@ -1,4 +1,6 @@
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import {
   canonicalJsonBytes,
   codes,
@@ -8,72 +10,123 @@ import {
   sha512Hex,
   type JsonValue,
 } from '@hypersync/base';
-import { existsSync, readdirSync, realpathSync } from 'node:fs';
+import type { Catalog } from '@hypersync/manifest';
 import { buildPlugin, buildRuntime, type BuildRequest, type BuiltArtifact } from './build/artifact.ts';
 import { readSourcePackage } from './build/bundle.ts';
+import { withCheckout } from './build/checkout.ts';
 import { typesOfLibraries } from './build/libraries.ts';
+import { isFolderArgument, readMechanismFolder } from './build/mechanism-folder.ts';
+import { isVersion } from './build/version.ts';
+import { readState } from './catalog-state.ts';
 import { readBounded, writeDurably } from './durable-files.ts';
 import { fileBase } from './npm-metadata.ts';
 import { anchorFrom } from './self-check.ts';
+import { lockTree } from './tree-lock.ts';
+import { recoverTree } from './tree-transaction.ts';
 import { readHeads } from './tuf-author.ts';
-import { catalogOf } from './workspace-catalog.ts';
+import { catalogOf, storeCatalogEntry } from './workspace-catalog.ts';
 import type { Workspace } from './workspace.ts';
 
 /** A build stored in the workspace, ready for `publish`. */
 export type StoredBuild = BuiltArtifact;
 
 export interface BuildOptions {
-  /** The root of a HyperSync checkout. */
+  /** The root of a HyperSync checkout or of the installed npm package. */
   readonly source: string;
-  /** The mechanism IDs to build, and `runtime`. Defaults to the runtime and every mechanism in the checkout. */
+  /**
+   * What to build: mechanism IDs, `runtime`, and paths of folders with the vendor's own mechanisms. Defaults to the
+   * runtime and every mechanism in the checkout.
+   */
   readonly only?: readonly string[];
   /** Overrides the version in each source package.json. */
   readonly version?: string;
+  /** Called for each build that is not stored because its version is already published with other content. */
+  readonly onSkipped?: (build: StoredBuild) => void;
 }
 
+const LOCK_WAIT_MS = 60_000;
+
 /**
- * Builds packages reproducibly and stores them in the workspace.
- * @throws HS-1708, HS-1711, HS-1713 or HS-1714.
+ * Builds packages reproducibly, stores them in the workspace and returns those that it stored. It never replaces the
+ * build of a published version with other content, because revoking a key re-signs only what matches these builds.
+ * @throws HS-1708, HS-1709, HS-1711, HS-1713 or HS-1714.
  */
 export async function buildPackages(workspace: Workspace, options: BuildOptions): Promise<readonly StoredBuild[]> {
-  const checkout = sourceRoot(options.source);
   const stamp = options.version === undefined ? {} : { version: checkVersion(options.version) };
-  const made: StoredBuild[] = [];
-  const ids = wantedIds(checkout, options.only);
-  const types = await typesOfLibraries(
-    checkout,
-    ids.map((id) => sourceOf(checkout, id)),
-  );
-  for (const id of ids) {
-    workspace.onProgress({ step: 'build', detail: id });
-    const request = { checkout, directory: sourceOf(checkout, id), types, ...stamp };
-    const build = id === 'runtime' ? await runtime(workspace, request) : await buildPlugin(request);
-    storeBuild(workspace, build);
-    made.push(build);
+  const named = [...new Set(options.only)];
+  const folders = named.filter(isFolderArgument).map(readMechanismFolder);
+  const catalog = catalogOf(workspace, folders);
+  const { made, ids } = await withCheckout(options.source, async (checkout) => {
+    const ids = wantedIds(checkout, named);
+    const types = await typesOfLibraries(
+      checkout,
+      ids.map((id) => sourceOf(checkout, id)),
+    );
+    const made: StoredBuild[] = [];
+    for (const id of ids) {
+      workspace.onProgress({ step: 'build', detail: id });
+      const request = { checkout, directory: sourceOf(checkout, id), types, ...stamp };
+      made.push(id === 'runtime' ? await runtime(workspace, request, catalog) : await buildPlugin(request));
+    }
+    for (const { directory, entry } of folders) {
+      workspace.onProgress({ step: 'build', detail: entry.id });
+      made.push(await buildPlugin({ checkout, directory, entry, ...stamp }));
+    }
+    return { made, ids };
+  });
+  const before = catalogOf(workspace);
+  const stored = await storeBuilds(workspace, made, options);
+  for (const { entry } of folders) {
+    if (stored.some(({ mechanism }) => mechanism === entry.id)) storeCatalogEntry(workspace, entry);
   }
-  return made;
+  if (!ids.includes('runtime') && !isDeepStrictEqual(catalogOf(workspace), before)) {
+    const detail =
+      'the catalog has changed, and the runtime contains it: run hyper-publish build runtime, with a new --version if it is published';
+    workspace.onProgress({ step: 'note', detail });
+  }
+  return stored;
+}
+
+/** Stores the builds that change no published version. The lock keeps a publication from slipping in between. */
+async function storeBuilds(
+  workspace: Workspace,
+  builds: readonly StoredBuild[],
+  { onSkipped }: BuildOptions,
+): Promise<readonly StoredBuild[]> {
+  const { tree } = workspace.paths;
+  const unlock = await lockTree(tree, LOCK_WAIT_MS);
+  try {
+    // The versions of a committed publication count as published, even if it was interrupted.
+    recoverTree(tree);
+    const { packages } = readState(tree, workspace.vendor);
+    const stored: StoredBuild[] = [];
+    for (const build of builds) {
+      const published = packages[build.name]?.[build.version]?.entry.tarball.sha512;
+      if (published !== undefined && published !== build.sha512) {
+        onSkipped?.(build);
+        continue;
+      }
+      storeBuild(workspace, build);
+      stored.push(build);
+    }
+    return stored;
+  } finally {
+    unlock();
+  }
 }
 
 function sourceOf(checkout: string, id: string): string {
   return id === 'runtime' ? join(checkout, 'packages', 'cli') : join(checkout, 'packages', 'mechanisms', id);
 }
 
-function runtime(workspace: Workspace, request: BuildRequest): Promise<BuiltArtifact> {
+function runtime(workspace: Workspace, request: BuildRequest, catalog: Catalog): Promise<BuiltArtifact> {
   const root = readHeads(workspace.paths.tree).root?.document.signed.version ?? 1;
   // The runtime has no minimum release, which would change its bytes with every release. Only installers have one.
   const anchor = JSON.stringify(anchorFrom(workspace.paths.tree, workspace, root, 0));
   const { hypersync } = readSourcePackage(request.directory) as { hypersync?: { interfaceRange?: string } };
   const interfaceRange = hypersync?.interfaceRange ?? '^1.0.0';
-  const offer = JSON.stringify(catalogOf(workspace));
+  const offer = JSON.stringify(catalog);
   return buildRuntime({ ...request, name: '@hypersync/runtime', interfaceRange, anchor, offer });
-}
-
-function sourceRoot(source: string): string {
-  if (existsSync(join(source, 'packages', 'mechanisms'))) return realpathSync(source);
-  throw new HyperSyncError(
-    codes.invalidPackageSource,
-    `${source} is not a HyperSync checkout: it has no packages/mechanisms directory.`,
-  );
 }
 
 /** Lists the IDs that can be built from a checkout, starting with `runtime`. */
@@ -83,23 +136,23 @@ export function buildable(checkout: string): readonly string[] {
   return ['runtime', ...ids.sort()];
 }
 
-function wantedIds(checkout: string, only: readonly string[] | undefined): readonly string[] {
+function wantedIds(checkout: string, named: readonly string[]): readonly string[] {
   const known = buildable(checkout);
-  if (only === undefined || only.length === 0) return known;
-  const unknown = only.find((id) => !known.includes(id));
-  if (unknown === undefined) return [...new Set(only)];
+  if (named.length === 0) return known;
+  const ids = named.filter((argument) => !isFolderArgument(argument));
+  const unknown = ids.find((id) => !known.includes(id));
+  if (unknown === undefined) return ids;
   throw new HyperSyncError(
     codes.packageNotFound,
     `The checkout has no package with the ID ${JSON.stringify(unknown.slice(0, 64))}.`,
     {
-      hint: `Use one or more of: ${known.join(', ')}.`,
+      hint: `Use one or more of: ${known.join(', ')}. For your own mechanism, give its folder as a path, such as ./sequencer.`,
     },
   );
 }
 
 function checkVersion(version: string): string {
-  if (/^(0|[1-9]\d{0,9})\.(0|[1-9]\d{0,9})\.(0|[1-9]\d{0,9})(-[0-9A-Za-z-]+(\.[0-9A-Za-z-]+)*)?$/.test(version))
-    return version;
+  if (isVersion(version)) return version;
   throw new HyperSyncError(
     codes.versionStampFailed,
     `${JSON.stringify(version.slice(0, 64))} is not a valid version such as 1.2.3.`,

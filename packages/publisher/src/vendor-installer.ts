@@ -1,6 +1,8 @@
 import { resolve } from 'node:path';
 import type { TrustAnchor } from '@hypersync/trust';
+import { withCheckout } from './build/checkout.ts';
 import { readState } from './catalog-state.ts';
+import { writeDeploymentFiles } from './installer/deployment-files.ts';
 import { bundleInstaller, writeInstaller } from './installer/installer-bundle.ts';
 import { writeSelfExtracting, type OneFilePlatform } from './installer/self-extracting.ts';
 import { anchorFrom } from './self-check.ts';
@@ -8,7 +10,7 @@ import { readHeads } from './tuf-author.ts';
 import type { Workspace } from './workspace.ts';
 
 export interface InstallerOptions {
-  /** The root of a HyperSync checkout. */
+  /** The root of a HyperSync checkout or of the installed npm package. */
   readonly source: string;
   /** The output directory. */
   readonly out: string;
@@ -29,14 +31,20 @@ export function currentAnchor(workspace: Workspace): TrustAnchor {
 }
 
 /**
- * Builds `hyper-install` with the vendor's trust anchor compiled in, and returns the path of the executable.
- * @throws HS-1708 or HS-1716.
+ * Builds `hyper-install` with the vendor's trust anchor compiled in, writes the deployment files beside it, and returns
+ * the path of the executable.
+ * @throws HS-1708, HS-1713 or HS-1716.
  */
 export async function makeInstaller(workspace: Workspace, options: InstallerOptions): Promise<string> {
+  const [source, out] = [resolve(options.source), resolve(options.out)];
   workspace.onProgress({ step: 'bundle', detail: 'hyper-install' });
-  const files = await bundleInstaller(resolve(options.source), currentAnchor(workspace));
-  const out = resolve(options.out);
+  const files = await withCheckout(source, async (checkout) => {
+    const bundled = await bundleInstaller(checkout, currentAnchor(workspace));
+    workspace.onProgress({ step: 'copy', detail: 'deployment scripts, units, container files and chart' });
+    writeDeploymentFiles(checkout, out);
+    return bundled;
+  });
   if (options.platform === null) return `${writeInstaller(files, out)}/hyper-install.mjs`;
   workspace.onProgress({ step: 'pack', detail: options.platform });
-  return writeSelfExtracting(files, { checkout: resolve(options.source), platform: options.platform, out });
+  return writeSelfExtracting(files, { checkout: source, platform: options.platform, out });
 }

@@ -1,7 +1,38 @@
-import { loadCatalog, type Catalog } from '@hypersync/manifest';
+import { globSync } from 'node:fs';
+import { join } from 'node:path';
+import { toUtf8 } from '@hypersync/base';
+import { loadCatalog, readCatalogEntry, withCatalogEntry, type Catalog, type CatalogEntry } from '@hypersync/manifest';
+import { writeDurably } from './durable-files.ts';
+import { ownCheckout } from './own-checkout.ts';
 import type { Workspace } from './workspace.ts';
 
-/** Returns the tiers and mechanisms that a workspace publishes. */
-export function catalogOf(_workspace: Pick<Workspace, 'paths'>): Catalog {
-  return loadCatalog();
+/** A catalog entry and the file that it was read from. */
+export interface SourcedEntry {
+  readonly entry: CatalogEntry;
+  readonly source: string;
 }
+
+type Place = Pick<Workspace, 'directory'>;
+
+/**
+ * Returns the tiers and mechanisms that a workspace publishes: those in this program's `manifests/`, followed by the
+ * vendor's own from the workspace's `catalog/`. `pending` entries replace stored ones with the same ID.
+ */
+export function catalogOf(workspace: Place, pending: readonly SourcedEntry[] = []): Catalog {
+  const stored = globSync('*.json', { cwd: folderOf(workspace) })
+    .map((name) => join(folderOf(workspace), name))
+    .map((source) => ({ entry: readCatalogEntry(source), source }));
+  return [...new Map([...stored, ...pending].map((own) => [own.entry.id, own])).values()]
+    .sort((a, b) => (a.entry.id < b.entry.id ? -1 : 1))
+    .reduce(
+      (catalog, { entry, source }) => withCatalogEntry(catalog, entry, source),
+      loadCatalog(join(ownCheckout(), 'manifests')),
+    );
+}
+
+/** Adds or replaces an entry in the workspace, so that publishing does not need the mechanism's folder. */
+export function storeCatalogEntry(workspace: Place, entry: CatalogEntry): void {
+  writeDurably(join(folderOf(workspace), `${entry.id}.json`), toUtf8(`${JSON.stringify(entry, null, 2)}\n`));
+}
+
+const folderOf = (workspace: Place): string => join(workspace.directory, 'catalog');

@@ -2,10 +2,11 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, fromUtf8, HyperSyncError, sha512Hex, toUtf8, type JsonObject } from '@hypersync/base';
 import { OLDEST_NODE } from '@hypersync/base/old-node';
-import type { ArtifactFile } from '@hypersync/manifest';
+import type { ArtifactFile, CatalogEntry } from '@hypersync/manifest';
 import { bundle, readSourcePackage } from './bundle.ts';
 import type { CompiledTypes } from './declarations.ts';
 import { buildLibraries, type Libraries } from './libraries.ts';
+import { checkCatalogEntry, loadPlugin } from './plugin-module.ts';
 import { softwareBillOfMaterials } from './sbom.ts';
 import { packTarball } from './tarball.ts';
 
@@ -34,11 +35,8 @@ export interface BuildRequest {
   readonly version?: string;
   /** Declarations from `typesOfLibraries`, shared when building several packages. By default they are compiled here. */
   readonly types?: CompiledTypes;
-}
-
-/** The fields of a plugin's descriptor that the publisher reads. The host validates the rest. */
-interface PluginModule {
-  readonly default: { readonly descriptor: { readonly id: string; readonly interfaceVersion: string } };
+  /** The catalog entry of a vendor's own mechanism, whose `directory` is outside the checkout. */
+  readonly entry?: CatalogEntry;
 }
 
 /**
@@ -47,7 +45,9 @@ interface PluginModule {
  */
 export async function buildPlugin(request: BuildRequest): Promise<BuiltArtifact> {
   const source = readSourcePackage(request.directory);
-  const subject = { ...source, version: request.version ?? source.version };
+  const outside = request.entry !== undefined;
+  // A vendor's code does not fall under our license by default.
+  const subject = { ...(outside && { license: 'UNLICENSED' }), ...source, version: request.version ?? source.version };
   const entry = join(request.directory, 'src', 'index.ts');
   // The version comes only from package.json or --version. A generated entry module writes it into the descriptor.
   const stamp = join(request.directory, 'src', 'stamped-entry.ts');
@@ -61,11 +61,10 @@ export async function buildPlugin(request: BuildRequest): Promise<BuiltArtifact>
     entries: { plugin: stamp },
     replace: new Map([[stamp, text]]),
     kind: 'plugin',
+    outside,
   });
   const code = made.files.get('plugin.mjs') ?? '';
-  const { default: plugin } = (await import(
-    `data:text/javascript;base64,${Buffer.from(code).toString('base64')}`
-  )) as PluginModule;
+  const plugin = await loadPlugin(code, entry);
   const expected = `@hypersync/mechanism-${plugin.descriptor.id}`;
   if (expected !== subject.name) {
     throw new HyperSyncError(
@@ -73,7 +72,14 @@ export async function buildPlugin(request: BuildRequest): Promise<BuiltArtifact>
       `${entry} describes the mechanism ${plugin.descriptor.id}, but its package is ${subject.name}.`,
     );
   }
-  const libraries = await buildLibraries({ ...request, packageName: subject.name, kind: 'plugin', replace: new Map() });
+  if (request.entry !== undefined) checkCatalogEntry(plugin, request.entry, entry);
+  const libraries = await buildLibraries({
+    ...request,
+    outside,
+    packageName: subject.name,
+    kind: 'plugin',
+    replace: new Map(),
+  });
   const files = commonFiles(
     request,
     subject,
@@ -215,11 +221,19 @@ function commonFiles(
   const allModules = [...new Set([...modules, ...libraries.modules])].sort();
   return new Map<string, Uint8Array>([
     ['package.json', toUtf8(`${JSON.stringify(manifest, null, 2)}\n`)],
-    ['LICENSE', readSourceFile(join(request.checkout, 'LICENSE'))],
+    ...licenseFiles(request),
     ['README.md', readme(join(request.directory, 'README.md'), subject.name)],
-    ['sbom.cdx.json', toUtf8(softwareBillOfMaterials(subject, allModules, request.checkout))],
+    ['sbom.cdx.json', toUtf8(softwareBillOfMaterials(subject, allModules))],
     ...[...libraries.files].map(([name, text]) => [name, toUtf8(text)] as const),
   ]);
+}
+
+/** A vendor's own mechanism has the vendor's license, and ours for the HyperSync code in its bundle. */
+function licenseFiles({ checkout, directory, entry }: BuildRequest): (readonly [string, Uint8Array])[] {
+  const ours = readSourceFile(join(checkout, 'LICENSE'));
+  if (entry === undefined) return [['LICENSE', ours]];
+  const theirs = join(directory, 'LICENSE');
+  return [['HYPERSYNC-LICENSE', ours], ...(existsSync(theirs) ? [['LICENSE', readSourceFile(theirs)] as const] : [])];
 }
 
 function readme(path: string, name: string): Uint8Array {

@@ -1,8 +1,8 @@
-import { readFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
-import { codes, HyperSyncError } from '@hypersync/base';
-import type { CodeSplittingOptions } from 'rolldown';
+import { stripVTControlCharacters } from 'node:util';
+import { codes, HyperSyncError, LIMITS, readUserText } from '@hypersync/base';
+import type { CodeSplittingOptions, InputOptions, Plugin } from 'rolldown';
 import { rewriteBuiltinImports } from './builtin-imports.ts';
 
 /** The output of one bundler run: code by file name, and the absolute paths of the source modules. */
@@ -34,6 +34,12 @@ export interface BundleRequest {
    * module's chunk. Otherwise the bundler creates dozens of small shared chunks, and each file slows down startup.
    */
   readonly together?: readonly string[];
+  /**
+   * Whether the entries are outside the checkout. Their HyperSync imports then come from the checkout, and the output
+   * names no paths, so that it does not depend on where either is.
+   * @default false
+   */
+  readonly outside?: boolean;
 }
 
 /** Optional dependencies that are left out. Loading one fails as it would if it were not installed. */
@@ -74,6 +80,23 @@ function leftOut(id: string): string | null {
     : `export const ${name} = ${refuses};`;
 }
 
+const OUTSIDE_OPTIONS: InputOptions = {
+  experimental: { attachDebugInfo: 'none' },
+  // Without these, the neutral platform finds only libraries that have an `exports` field.
+  resolve: { mainFields: ['module', 'main'] },
+};
+
+/** Resolves the HyperSync packages that a plugin may import in the checkout, wherever the importer is. */
+function importsFrom(checkout: string): Plugin {
+  return {
+    name: 'hypersync-imports',
+    resolveId(id) {
+      const isOurs = /^@hypersync\/(base|interface|consensus-kit|governance)(\/|$)/.test(id);
+      return isOurs ? this.resolve(id, join(checkout, 'package.json')) : null;
+    },
+  };
+}
+
 /**
  * Bundles entry points with rolldown. The output is reproducible and independent of the working directory.
  * @throws HS-1708 for an unresolved or forbidden import, about which rolldown only warns.
@@ -86,11 +109,13 @@ export async function bundle(request: BundleRequest): Promise<Bundle> {
     input: { ...request.entries },
     platform: request.kind === 'plugin' ? 'neutral' : 'node',
     tsconfig: false,
+    ...(request.outside === true && OUTSIDE_OPTIONS),
     external: (id, importer = '') => !isUnused(id, importer) && (isBuiltin(id) || OMITTED_MODULES.has(id)),
     onLog: (_level, log) => {
-      if (log.code === 'UNRESOLVED_IMPORT') problems.push(log.message);
+      if (log.code === 'UNRESOLVED_IMPORT') problems.push(stripVTControlCharacters(log.message));
     },
     plugins: [
+      request.outside === true && importsFrom(request.checkout),
       {
         name: 'leave-out',
         resolveId: (id, importer = '') => (isUnused(id, importer) ? `${LEFT_OUT}${id}` : null),
@@ -105,7 +130,7 @@ export async function bundle(request: BundleRequest): Promise<Bundle> {
     ],
   });
   try {
-    const { output } = await build.generate({
+    const generating = build.generate({
       format: 'esm',
       entryFileNames: '[name].mjs',
       chunkFileNames: 'chunk-[hash].mjs',
@@ -120,6 +145,12 @@ export async function bundle(request: BundleRequest): Promise<Bundle> {
       }),
       // The licenses of bundled libraries require their notices to be kept.
       comments: { legal: true },
+    });
+    const { output } = await generating.catch((cause: Error) => {
+      throw new HyperSyncError(codes.bundlingFailed, stripVTControlCharacters(cause.message), {
+        cause,
+        hint: 'Correct the source file that the message names, and build again.',
+      });
     });
     const files = new Map<string, string>();
     const modules = new Set<string>();
@@ -187,7 +218,7 @@ export interface SourcePackage {
 export function readSourcePackage(directory: string): SourcePackage {
   const path = join(directory, 'package.json');
   try {
-    return JSON.parse(readFileSync(path, 'utf8')) as SourcePackage;
+    return JSON.parse(readUserText(path, LIMITS.manifestBytes)) as SourcePackage;
   } catch (cause) {
     throw new HyperSyncError(codes.invalidPackageSource, `Cannot read ${path}: ${(cause as Error).message}`, { cause });
   }

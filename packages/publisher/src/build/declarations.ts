@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { tmpdir } from 'node:os';
-import { dirname, join, posix, relative, sep } from 'node:path';
+import { dirname, join, parse, posix, relative, sep } from 'node:path';
 import { promisify } from 'node:util';
 import { codes, HyperSyncError } from '@hypersync/base';
 
@@ -19,6 +19,8 @@ const IN_PLACE = /\bimport\(['"]([^'"]+)['"]\)/g;
  */
 export function declarationsOf(request: {
   readonly checkout: string;
+  /** The package's folder, if it is outside the checkout. */
+  readonly folder?: string | undefined;
   /** Declarations that cover at least these libraries. */
   readonly compiled: CompiledTypes;
   /** The absolute entry path of each library, by name. */
@@ -26,11 +28,9 @@ export function declarationsOf(request: {
   /** The npm name of the package that contains the libraries. */
   readonly packageName: string;
 }): Map<string, string> {
-  const { checkout, compiled, libraries, packageName } = request;
+  const { checkout, folder, compiled, libraries, packageName } = request;
   const source = new Declared(compiled, packageName);
-  const entries = Object.entries(libraries).map(
-    ([name, path]) => [name, moduleName(relative(checkout, path))] as const,
-  );
+  const entries = Object.entries(libraries).map(([name, path]) => [name, moduleAt(path, checkout, folder)] as const);
   const needed = new Map<string, string>();
   const waiting = entries.map(([, entry]) => entry);
   for (let module = waiting.pop(); module !== undefined; module = waiting.pop()) {
@@ -127,15 +127,30 @@ const moduleName = (path: string): string =>
     .join('/')
     .replace(/(\.d)?\.ts$/, '');
 
+/** Names the module at an absolute path. Modules in `folder` get a fixed prefix in place of that folder's location. */
+function moduleAt(path: string, checkout: string, folder: string | undefined): string {
+  const inCheckout = relative(checkout, path);
+  if (folder === undefined || !path.startsWith(folder + sep)) return moduleName(inCheckout);
+  // Either directory may contain the other, and the inner one owns the module.
+  const isOurs = path.startsWith(checkout + sep) && checkout.length > folder.length;
+  return moduleName(isOurs ? inCheckout : join('mechanism', relative(folder, path)));
+}
+
 /** The declarations that tsc emitted, by module name. */
 export type CompiledTypes = ReadonlyMap<string, string>;
 
 /**
- * Runs tsc to emit declarations for `files` and everything that they import.
+ * Runs tsc to emit declarations for `files` and everything that they import. `folder` is the folder of the files, if
+ * they are outside the checkout.
  * @throws HS-1708 if it fails.
  */
-export async function compileTypes(checkout: string, files: readonly string[]): Promise<CompiledTypes> {
+export async function compileTypes(
+  checkout: string,
+  files: readonly string[],
+  folder?: string,
+): Promise<CompiledTypes> {
   if (files.length === 0) return new Map();
+  const rootDir = folder === undefined ? checkout : parse(folder).root;
   const stage = mkdtempSync(join(tmpdir(), 'hyper-publish-'));
   try {
     const compilerOptions = {
@@ -144,7 +159,7 @@ export async function compileTypes(checkout: string, files: readonly string[]): 
       emitDeclarationOnly: true,
       // `npm run check` does the type checking, and skipping it here is much faster.
       noCheck: true,
-      rootDir: checkout,
+      rootDir,
       outDir: join(stage, 'out'),
       typeRoots: [join(checkout, 'node_modules/@types')],
       // Otherwise tsc treats these as installed packages and emits nothing for them.
@@ -164,7 +179,12 @@ export async function compileTypes(checkout: string, files: readonly string[]): 
     const made = readdirSync(join(stage, 'out'), { recursive: true, encoding: 'utf8' }).filter((path) =>
       path.endsWith('.d.ts'),
     );
-    return new Map(made.map((path) => [moduleName(path), readFileSync(join(stage, 'out', path), 'utf8')]));
+    return new Map(
+      made.map((path) => [
+        moduleAt(join(rootDir, path), checkout, folder),
+        readFileSync(join(stage, 'out', path), 'utf8'),
+      ]),
+    );
   } finally {
     rmSync(stage, { recursive: true, force: true });
   }

@@ -30,24 +30,25 @@ function entriesIn(directory: string): Readonly<Record<string, string>> {
 }
 
 export async function buildLibraries(
-  request: Pick<BundleRequest, 'checkout' | 'kind' | 'replace'> & {
+  request: Pick<BundleRequest, 'checkout' | 'kind' | 'replace' | 'outside'> & {
     readonly directory: string;
     readonly types?: CompiledTypes;
     /** The npm name under which the package is published. */
     readonly packageName: string;
   },
 ): Promise<Libraries> {
-  const { checkout, kind, replace, directory, packageName } = request;
+  const { checkout, kind, replace, directory, packageName, outside = false } = request;
   const entries = entriesIn(directory);
   const names = Object.keys(entries);
   if (names.length === 0) return { files: new Map(), modules: [], exports: null };
   // A plugin's libraries are single files, like the plugin. A program's libraries share chunks.
   const groups = kind === 'plugin' ? names.map((name) => ({ [name]: entries[name]! })) : [entries];
+  const folder = outside ? directory : undefined;
   const [compiled, ...made] = await Promise.all([
-    request.types ?? typesOfLibraries(checkout, [directory]),
-    ...groups.map((group) => bundle({ checkout, entries: group, replace, kind, readable: true })),
+    request.types ?? compileTypes(checkout, Object.values(entries), folder),
+    ...groups.map((group) => bundle({ checkout, entries: group, replace, kind, outside, readable: true })),
   ]);
-  const types = declarationsOf({ checkout, compiled, libraries: entries, packageName });
+  const types = declarationsOf({ checkout, folder, compiled, libraries: entries, packageName });
   return {
     files: new Map([...made.flatMap(({ files }) => [...files]), ...types]),
     modules: made.flatMap(({ modules }) => modules),

@@ -1,21 +1,21 @@
 import { existsSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
-import { canonicalJson, sha256Hex, toUtf8 } from '@hypersync/base';
+import { dirname, isAbsolute, join } from 'node:path';
+import { canonicalJson, sha256Hex, toUtf8, type JsonObject } from '@hypersync/base';
 import { readSourcePackage, type SourcePackage } from './bundle.ts';
 
 /**
  * Generates a CycloneDX 1.6 SBOM that lists every package with a module in the bundle. To keep it reproducible, it has
  * no timestamp and its serial number is derived from its content.
  */
-export function softwareBillOfMaterials(subject: SourcePackage, modules: readonly string[], checkout: string): string {
-  const roots = new Set(
-    modules.filter((id) => id.startsWith('/') || /^[A-Za-z]:/.test(id)).map((id) => packageRoot(id, checkout)),
-  );
-  const packages = [...roots]
-    .filter((root) => root !== null)
-    .map((root) => readSourcePackage(root))
+export function softwareBillOfMaterials(subject: SourcePackage, modules: readonly string[]): string {
+  const folders = new Set(modules.filter((id) => isAbsolute(id)).map((id) => dirname(id)));
+  const packages = [...folders]
+    .map((folder) => packageAround(folder))
+    .filter((pack) => pack !== null)
     .filter((pack) => pack.name !== subject.name);
-  const components = packages.map(component).sort((a, b) => (a['bom-ref'] < b['bom-ref'] ? -1 : 1));
+  // npm may install one version of a package in several places.
+  const byReference = new Map(packages.map(component).map((entry) => [entry['bom-ref'], entry]));
+  const components = [...byReference.values()].sort((a, b) => (a['bom-ref'] < b['bom-ref'] ? -1 : 1));
   const main = component(subject);
   const body = {
     bomFormat: 'CycloneDX',
@@ -36,20 +36,37 @@ function component(pack: SourcePackage) {
     name: pack.name,
     version: pack.version,
     purl,
-    ...(pack.license === undefined ? {} : { licenses: [{ license: { id: pack.license } }] }),
+    ...(typeof pack.license === 'string' && { licenses: [licenseChoice(pack.license)] }),
   };
 }
 
-/**
- * Returns the directory of the nearest package.json with a name and version, or null for modules outside the checkout.
- */
-function packageRoot(module: string, checkout: string): string | null {
-  for (let folder = dirname(module); !relative(checkout, folder).startsWith('..'); folder = dirname(folder)) {
-    if (existsSync(join(folder, 'package.json'))) {
-      const pack = readSourcePackage(folder) as Partial<SourcePackage>;
-      if (pack.name !== undefined && pack.version !== undefined) return folder;
-    }
-    if (folder === checkout) break;
+/** Common SPDX license IDs. CycloneDX rejects an ID outside its own list, so other licenses are given by name. */
+const LICENSE_IDS = new Set([
+  '0BSD',
+  'Apache-2.0',
+  'BlueOak-1.0.0',
+  'BSD-2-Clause',
+  'BSD-3-Clause',
+  'CC0-1.0',
+  'ISC',
+  'MIT',
+  'MIT-0',
+  'MPL-2.0',
+  'Unlicense',
+]);
+
+/** Converts the `license` field of a package.json, which is an SPDX ID, an SPDX expression or free text. */
+function licenseChoice(text: string): JsonObject {
+  if (LICENSE_IDS.has(text)) return { license: { id: text } };
+  return /^\(?[\w.+-]+ (AND|OR|WITH) /.test(text) ? { expression: text } : { license: { name: text } };
+}
+
+/** Returns the nearest package.json with a name and version, or null if there is none. */
+function packageAround(start: string): SourcePackage | null {
+  for (let folder = start; folder !== dirname(folder); folder = dirname(folder)) {
+    if (!existsSync(join(folder, 'package.json'))) continue;
+    const pack: Partial<SourcePackage> = readSourcePackage(folder);
+    if (pack.name !== undefined && pack.version !== undefined) return pack as SourcePackage;
   }
   return null;
 }

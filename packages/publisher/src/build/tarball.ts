@@ -1,9 +1,10 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { constants, gzipSync } from 'node:zlib';
 import { codes, HyperSyncError, sha512Hex } from '@hypersync/base';
 import type { ArtifactFile } from '@hypersync/manifest';
+import { writeFiles } from './write-files.ts';
 
 /** An npm package tarball, in which every file is under `package/`. */
 export interface Tarball {
@@ -22,11 +23,7 @@ export async function packTarball(files: ReadonlyMap<string, Uint8Array>): Promi
   for (const path of paths) checkName(path);
   const stage = mkdtempSync(join(tmpdir(), 'hyper-publish-'));
   try {
-    for (const path of paths) {
-      const target = join(stage, 'package', path);
-      mkdirSync(dirname(target), { recursive: true });
-      writeFileSync(target, files.get(path) ?? new Uint8Array(), { mode: 0o644 });
-    }
+    writeFiles(join(stage, 'package'), files);
     const chunks: Buffer[] = [];
     const stream = create(
       { cwd: stage, portable: true, noPax: true, noMtime: true, noDirRecurse: true },

@@ -1,10 +1,11 @@
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { toUtf8 } from '@hypersync/base';
 import type { TrustAnchor } from '@hypersync/trust';
 import { anchorModule, versionOnly } from '../build/artifact.ts';
 import { bundle, readSourcePackage } from '../build/bundle.ts';
 import { softwareBillOfMaterials } from '../build/sbom.ts';
+import { writeFiles } from '../build/write-files.ts';
 
 /** The files of a bundled installer by name: `hyper-install.mjs`, its chunks, package.json, license and SBOM. */
 export type InstallerFiles = ReadonlyMap<string, Uint8Array>;
@@ -37,7 +38,7 @@ export async function bundleInstaller(checkout: string, anchor: TrustAnchor): Pr
     ),
   );
   files.set('LICENSE', readFileSync(join(checkout, 'LICENSE')));
-  files.set('sbom.cdx.json', toUtf8(softwareBillOfMaterials(subject, made.modules, checkout)));
+  files.set('sbom.cdx.json', toUtf8(softwareBillOfMaterials(subject, made.modules)));
   return new Map([...files].sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
@@ -50,11 +51,7 @@ export function writeInstaller(files: InstallerFiles, out: string): string {
   mkdirSync(out, { recursive: true });
   const stage = mkdtempSync(join(out, '.hyper-install-'));
   try {
-    for (const [path, bytes] of files) {
-      const file = join(stage, 'bundle', path);
-      mkdirSync(dirname(file), { recursive: true });
-      writeFileSync(file, bytes, { mode: path === 'hyper-install.mjs' ? 0o755 : 0o644 });
-    }
+    writeFiles(join(stage, 'bundle'), files, ['hyper-install.mjs']);
     if (existsSync(target)) renameSync(target, join(stage, 'earlier'));
     renameSync(join(stage, 'bundle'), target);
   } finally {

@@ -1,7 +1,18 @@
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { codes, HyperSyncError, sha256Hex, toUtf8 } from '@hypersync/base';
+import { writeFiles } from '../build/write-files.ts';
 import type { InstallerFiles } from './installer-bundle.ts';
 
 /** The platforms that have a Node.js binary in the lock file and a POSIX shell. */
@@ -11,7 +22,7 @@ export type OneFilePlatform = (typeof ONE_FILE_PLATFORMS)[number];
 /**
  * Writes a self-extracting installer for hosts without Node.js: a shell script followed by an archive of Node.js and
  * the bundle. The first run checks the archive's digest and unpacks it into a private cache directory named by that
- * digest.
+ * digest. If the user's cache is missing, read-only or mounted noexec, it uses the temporary directory instead.
  *
  * It is not a Node.js single executable application, because the same binary must also run the installed runtime, and
  * lazy chunks must stay lazy.
@@ -20,19 +31,25 @@ export async function writeSelfExtracting(
   files: InstallerFiles,
   options: { readonly checkout: string; readonly platform: OneFilePlatform; readonly out: string },
 ): Promise<string> {
-  const node = join(options.checkout, 'node_modules', `node-${options.platform}`, 'bin', 'node');
-  if (!existsSync(node)) {
-    throw new HyperSyncError(
-      codes.nodeBinaryMissing,
-      `The Node.js binary for ${options.platform} is not in this checkout (${node}).`,
-    );
-  }
+  const node = nodeBinary(options.checkout, options.platform);
   const payload = gzipSync(await packPayload(files, readFileSync(node), options.out), { level: 6 });
   const target = join(options.out, `hyper-install-${options.platform}`);
   const partial = `${target}.partial`;
-  writeFileSync(partial, Buffer.concat([toUtf8(stub(payload, options.platform)), payload]), { mode: 0o755 });
+  writeFileSync(partial, Buffer.concat([toUtf8(stub(payload, options.platform)), payload]));
+  chmodSync(partial, 0o755);
   renameSync(partial, target);
   return target;
+}
+
+/** Finds a platform's Node.js among the dependencies of a checkout or of the installed npm package. */
+function nodeBinary(root: string, platform: OneFilePlatform): string {
+  const name = `node-${platform}`;
+  const folders = createRequire(join(root, 'package.json')).resolve.paths(name) ?? [];
+  const found = folders.map((folder) => join(folder, name, 'bin', 'node')).find((path) => existsSync(path));
+  if (found !== undefined) return found;
+  throw new HyperSyncError(codes.nodeBinaryMissing, `The package ${name} is not installed for ${root}.`, {
+    hint: `Install HyperSync and run this command on a ${platform} machine, or omit --platform to build an installer that uses the Node.js of the host.`,
+  });
 }
 
 async function packPayload(files: InstallerFiles, node: Uint8Array, out: string): Promise<Uint8Array> {
@@ -40,9 +57,8 @@ async function packPayload(files: InstallerFiles, node: Uint8Array, out: string)
   mkdirSync(out, { recursive: true });
   const stage = mkdtempSync(join(out, '.one-file-'));
   try {
-    mkdirSync(join(stage, 'hyper-install'));
-    writeFileSync(join(stage, 'node'), node, { mode: 0o755 });
-    for (const [path, bytes] of files) writeFileSync(join(stage, 'hyper-install', path), bytes, { mode: 0o644 });
+    writeFiles(stage, new Map([['node', node]]), ['node']);
+    writeFiles(join(stage, 'hyper-install'), files);
     const paths = ['node', 'hyper-install', ...[...files.keys()].map((path) => `hyper-install/${path}`)];
     const chunks: Buffer[] = [];
     const stream = create({ cwd: stage, portable: true, noPax: true, noMtime: true, noDirRecurse: true }, paths);
@@ -62,17 +78,33 @@ function stub(payload: Uint8Array, platform: OneFilePlatform): string {
   const text = (offset: string): string => `#!/bin/sh
 # hyper-install for ${platform}: Node and the installer in one file.
 set -eu
+# A service may start with no PATH at all.
+command -v tar >/dev/null 2>&1 || PATH=\${PATH:+$PATH:}/usr/bin:/bin
 digest=${digest}
 offset=${offset}
 fail() { printf 'hyper-install: %s\\nnext: %s\\n' "$2" "$3" >&2; exit "$1"; }
-[ -n "\${XDG_CACHE_HOME:-}\${HOME:-}" ] || fail 78 'neither HOME nor XDG_CACHE_HOME is set, so the installer has nowhere to unpack itself.' 'set XDG_CACHE_HOME to a writable directory.'
-cache=\${XDG_CACHE_HOME:-$HOME/.cache}/hypersync
-home=$cache/installer-$digest
+advice='set XDG_CACHE_HOME to a directory of this user that has 200 MB free and is not mounted noexec.'
+passed_over=
+# Selects the directory $1 if it is this user's own, and if this user can write programs there and run them.
+choose() {
+  cache=$1
+  home=$cache/installer-$digest
+  if ! (umask 077 && mkdir -p "$cache") 2>/dev/null; then why='cannot be created'
+  elif [ -L "$cache" ] || [ ! -O "$cache" ]; then why='is a link or belongs to another user'
+  elif [ -x "$home/node" ]; then return 0
+  elif ! probe=$(mktemp "$cache/.probe-XXXXXXXX" 2>/dev/null); then why='is not writable'
+  elif chmod 700 "$probe" && [ -x "$probe" ]; then rm -f "$probe"; return 0
+  else rm -f "$probe"; why='is mounted noexec'; fi
+  passed_over="$passed_over $cache $why."
+  return 1
+}
+{ [ -n "\${XDG_CACHE_HOME:-}\${HOME:-}" ] && choose "\${XDG_CACHE_HOME:-$HOME/.cache}/hypersync"; } ||
+  choose "\${TMPDIR:-/var/tmp}/hypersync-$(id -u)" ||
+  fail 78 "the installer has nowhere to unpack itself.$passed_over" "$advice"
 if [ ! -x "$home/node" ]; then
   before=$(umask)
   umask 077
-  mkdir -p "$cache" 2>/dev/null || fail 73 "cannot create $cache." 'set XDG_CACHE_HOME to a writable directory.'
-  stage=$(mktemp -d "$cache/.unpack-XXXXXXXX") || fail 73 "cannot write in $cache." 'set XDG_CACHE_HOME to a writable directory with 200 MB free.'
+  stage=$(mktemp -d "$cache/.unpack-XXXXXXXX") || fail 73 "cannot write in $cache." "$advice"
   trap 'rm -rf "$stage"' EXIT
   trap 'exit 130' INT TERM
   tail -c +"$offset" "$0" > "$stage/payload" || fail 73 "cannot unpack to $cache." 'free 200 MB there, or set XDG_CACHE_HOME.'

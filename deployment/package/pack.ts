@@ -1,0 +1,42 @@
+/**
+ * @file Writes `deployment/dist`, the generated part of the npm package: the vendor's programs as JavaScript, because
+ * Node.js does not strip types under `node_modules`, and the archive of the sources that they build from.
+ */
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { build } from 'rolldown';
+import { create } from 'tar';
+import { SOURCES_ARCHIVE } from '../../packages/publisher/src/build/checkout.ts';
+import { buildInputs } from './build-inputs.ts';
+
+const checkout = join(import.meta.dirname, '..', '..');
+const dist = join(checkout, 'deployment', 'dist');
+
+rmSync(dist, { recursive: true, force: true });
+await build({
+  cwd: checkout,
+  input: { 'hyper-publish': 'packages/publisher/src/main.ts', 'hyper-registry': 'registry/src/main.ts' },
+  platform: 'node',
+  tsconfig: false,
+  // rolldown has native code, so npm installs it for the vendor's platform. kerberos is optional and never installed.
+  external: [/^rolldown(\/|$)/, 'kerberos'],
+  output: {
+    // `ownCheckout` expects its module to be three levels below the root.
+    dir: join(dist, 'programs'),
+    entryFileNames: '[name].mjs',
+    chunkFileNames: '[name]-[hash].mjs',
+    comments: { legal: true },
+  },
+});
+create(
+  {
+    cwd: checkout,
+    file: join(checkout, SOURCES_ARCHIVE),
+    sync: true,
+    gzip: true,
+    portable: true,
+    noMtime: true,
+    noDirRecurse: true,
+  },
+  buildInputs(checkout),
+);

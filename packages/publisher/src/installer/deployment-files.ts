@@ -1,0 +1,41 @@
+import { existsSync, globSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { codes, HyperSyncError, toUtf8 } from '@hypersync/base';
+import { writeFiles } from '../build/write-files.ts';
+
+/**
+ * The files in `deployment/` that customers receive. The patterns are narrow because operators keep certificates and
+ * licenses in these folders too.
+ */
+export const DEPLOYMENT_FILES = [
+  'README.md',
+  '*.sh',
+  'container/{Containerfile,compose.yaml,*.sh,.gitignore}',
+  'helm/{Chart.yaml,values.yaml,values.schema.json,templates/*}',
+  'kustomize/kustomization.yaml',
+  'monitoring/{alerts.yaml,grafana-dashboard.json}',
+  'systemd/*.{service,timer,conf}',
+];
+
+const MARKER = '.hyper-publish';
+
+/**
+ * Copies the customers' deployment files to `<out>/deployment/`. Other files in that directory are kept.
+ * @throws HS-1002 if the directory exists and was not written by this function.
+ */
+export function writeDeploymentFiles(checkout: string, out: string): void {
+  const [source, target] = [join(checkout, 'deployment'), join(out, 'deployment')];
+  if (existsSync(target) && !existsSync(join(target, MARKER))) {
+    if (realpathSync(target) === source) return;
+    throw new HyperSyncError(codes.invalidUsage, `${target} already exists, and hyper-publish did not create it.`, {
+      hint: 'Pass another directory to --out.',
+    });
+  }
+  const paths = globSync(DEPLOYMENT_FILES, { cwd: source });
+  const files = new Map<string, Uint8Array>([
+    [MARKER, toUtf8('"hyper-publish installer" wrote this directory, and overwrites its files on the next run.\n')],
+    ...paths.map((path) => [path, readFileSync(join(source, path))] as const),
+  ]);
+  const programs = paths.filter((path) => (statSync(join(source, path)).mode & 0o100) !== 0);
+  writeFiles(target, files, programs);
+}

@@ -1,0 +1,164 @@
+import { execFile, spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { delimiter, join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { freePort } from '../../packages/network/src/primitives/free-port.ts';
+import { ownCheckout } from '../../packages/publisher/src/own-checkout.ts';
+import { writeSequencer } from '../../packages/publisher/test/mechanism-folder.ts';
+import { IS_STRICT } from '../strict.ts';
+import { removeTree } from './shared.ts';
+
+const CHECKOUT = ownCheckout();
+const NPM_TIMEOUT_MS = 600_000;
+
+/** The environment of a vendor's shell: the system's Node.js and npm, and none of the checkout's programs. */
+const SYSTEM = {
+  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_(?!config_)/.test(name))),
+  PATH: (process.env['PATH'] ?? '')
+    .split(delimiter)
+    .filter((folder) => !folder.includes('node_modules'))
+    .join(delimiter),
+};
+
+let box = '';
+let tarball = '';
+let port = '';
+const at = (...parts: string[]): string => join(box, ...parts);
+const installed = (program: string): string => at('tools', 'node_modules', '.bin', program);
+
+async function run(program: string, args: readonly string[], cwd = box): Promise<string> {
+  return (await promisify(execFile)(program, args, { cwd, env: SYSTEM, maxBuffer: 2 ** 24 })).stdout;
+}
+
+const npm = (...args: string[]) => run('npm', [...args, '--no-audit', '--no-fund', '--prefer-offline']);
+const VENDOR = ['-w', 'vendor', '--passphrase-file', 'passphrase'];
+const publisher = (...args: string[]) => run(installed('hyper-publish'), [...args, ...VENDOR]);
+const publisherOfCheckout = (...args: string[]) =>
+  run(process.execPath, [join(CHECKOUT, 'packages/publisher/src/main.ts'), ...args, ...VENDOR]);
+
+/** Makes a repository of the checkout's current files, with nothing installed. */
+async function makeClone(folder: string): Promise<void> {
+  const listed = await run('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], CHECKOUT);
+  for (const path of listed.split('\0').filter((name) => name !== '' && existsSync(join(CHECKOUT, name))))
+    cpSync(join(CHECKOUT, path), join(folder, path));
+  const commit = ['-c', 'user.name=test', '-c', 'user.email=test@example.com', 'commit', '-qm', 'test'];
+  for (const args of [['init', '-q'], ['add', '-A'], commit]) await run('git', args, folder);
+}
+
+/** Starts a registry and waits for its first line. It stops at the end of the test. */
+async function serve([program = '', ...args]: readonly string[]): Promise<ChildProcess> {
+  const server = spawn(program, args, { cwd: box, env: SYSTEM, stdio: ['ignore', 'pipe', 'ignore'] });
+  const closed = once(server, 'close');
+  onTestFinished(async () => {
+    server.kill();
+    await closed;
+  });
+  expect(String(await Promise.race([once(server.stdout, 'data'), closed]))).toContain('Serving');
+  return server;
+}
+
+const serveInstalled = () => serve([installed('hyper-registry'), 'serve', '--tree', 'vendor/tree', '--port', port]);
+
+const healthStatus = (): Promise<number | null> =>
+  fetch(`http://127.0.0.1:${port}/-/health`).then(
+    ({ status }) => status,
+    () => null,
+  );
+
+const deploymentFile = (name: string): string =>
+  readFileSync(at('tools/node_modules/hypersync-workspace/deployment/registry', name), 'utf8');
+
+/** Returns a unit's command, with its paths moved into the box. */
+function commandOf(unit: string): string[] {
+  const [, line = ''] = /^ExecStart=(.*)$/m.exec(deploymentFile(unit)) ?? [];
+  return line
+    .replace('$OPTIONS', `--port ${port}`)
+    .split(' ')
+    .map((word) =>
+      word
+        .replace('/opt/hypersync', at('tools'))
+        .replace('/var/lib/hypersync-vendor', at('vendor'))
+        .replace(/^\$\{CREDENTIALS_DIRECTORY\}/, box),
+    );
+}
+
+describe.runIf(IS_STRICT)('the npm package (needs HYPERSYNC_STRICT=1)', () => {
+  beforeAll(async () => {
+    box = mkdtempSync(join(tmpdir(), 'hypersync package '));
+    port = String(await freePort());
+    await makeClone(at('clone'));
+    tarball = at((await run('npm', ['pack', '--silent', '--pack-destination', box], at('clone'))).trim());
+    await npm('install', '--prefix', at('tools'), '--ignore-scripts', tarball);
+    await run('chmod', ['-R', 'a-w', at('tools')]);
+    writeFileSync(at('passphrase'), 'a passphrase for one test run\n', { mode: 0o600 });
+    await publisher('init', '--vendor', 'Acme', '--registry', `http://127.0.0.1:${port}`);
+    await publisher('build');
+    await publisher('publish');
+    await publisher('installer', '--out', 'dist');
+  }, NPM_TIMEOUT_MS);
+  afterAll(() => removeTree(box));
+
+  it('builds the same packages and installer as the checkout', async () => {
+    const { packages, skipped } = JSON.parse(await publisherOfCheckout('build', '--output', 'json'));
+    expect([packages.length, skipped]).toEqual([15, []]);
+    await publisherOfCheckout('installer', '--out', 'from-checkout');
+    expect(await run('diff', ['-r', 'dist', 'from-checkout'])).toBe('');
+  });
+
+  it('serves a vendor’s own mechanism, which the single-file installer installs and the runtime runs', async () => {
+    await publisher('build', writeSequencer(at('sequencer')));
+    await publisher('build', 'runtime', '--version', '9.0.0');
+    await publisher('publish');
+    const file = (await publisher('installer', '--out', 'dist', '--platform', `linux-${process.arch}`)).trim();
+    await serveInstalled();
+    await run('env', [`XDG_CACHE_HOME=${at('cache')}`, file, '--tier', 'CORE', '--root', at('host')]);
+    const args = ['run', '--mechanism', 'sequencer', '--nodes', '3', '--propose', 'hello'];
+    expect(await run(at('host/bin/hypersync'), args)).toContain('hello');
+  });
+
+  it('passes on exit codes, and leaves no server behind when it is killed', async () => {
+    await expect(publisher('build', '--no-such-flag')).rejects.toMatchObject({ code: 64 });
+    const stopped = await serveInstalled();
+    stopped.kill('SIGTERM');
+    expect(await once(stopped, 'exit')).toEqual([0, null]);
+    (await serveInstalled()).kill('SIGKILL');
+    await expect.poll(healthStatus).toBeNull();
+  });
+
+  it('runs the commands of the systemd units', async () => {
+    const [node = '', ...renew] = commandOf('hyper-publish-renew.service');
+    expect(await run(node, renew)).toContain('Nothing to do');
+    await serve(commandOf('hyper-registry.service'));
+    expect(await healthStatus()).toBe(200);
+  });
+
+  it('serves from the unpacked tarball alone, as the container does', async () => {
+    mkdirSync(at('image'));
+    await run('tar', ['-xzf', tarball, '-C', at('image')]);
+    const [, entry = ''] =
+      /^ENTRYPOINT \["node", "\/opt\/hypersync\/(.*)"\]$/m.exec(deploymentFile('Containerfile')) ?? [];
+    await serve([process.execPath, at('image', entry), 'serve', '--tree', 'vendor/tree', '--port', port]);
+    expect(await healthStatus()).toBe(200);
+  });
+
+  it('has written nothing into its own installation', async () => {
+    expect(await run('find', ['tools', '-newer', 'passphrase'])).toBe('');
+  });
+
+  it.each([
+    ['globally', 'bin', () => ['--global', tarball]],
+    ['from a git URL', 'node_modules/.bin', () => [`git+file://${at('clone')}`]],
+  ])(
+    'installs %s',
+    async (name, bin, args) => {
+      await npm('install', '--prefix', at(name), ...args());
+      const built = await run(at(name, bin, 'hyper-publish'), ['build', 'raft', ...VENDOR]);
+      expect(built).toContain('@hypersync/mechanism-raft');
+      expect(await run(at(name, bin, 'hyper-registry'), ['fsck', '--tree', 'vendor/tree'])).toContain('no problems');
+    },
+    NPM_TIMEOUT_MS,
+  );
+});

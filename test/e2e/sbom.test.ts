@@ -1,0 +1,15 @@
+import { execFileSync } from 'node:child_process';
+import { globSync, readFileSync } from 'node:fs';
+import { expect, it, onTestFinished } from 'vitest';
+import { cycloneDxViolations } from '../../packages/publisher/test/cyclonedx.ts';
+import { Vendor } from './vendor.ts';
+
+it('ships a valid CycloneDX SBOM with every plugin, the runtime and the installer', async () => {
+  const vendor = await Vendor.create();
+  onTestFinished(() => vendor.close());
+  const sboms = globSync('vendor/builds/*.tgz', { cwd: vendor.folder })
+    .map((path) => execFileSync('tar', ['-xzOf', vendor.path(path), 'package/sbom.cdx.json'], { encoding: 'utf8' }))
+    .concat(readFileSync(vendor.path('hyper-install', 'sbom.cdx.json'), 'utf8'));
+  expect(sboms).toHaveLength(16);
+  expect(sboms.flatMap(cycloneDxViolations)).toEqual([]);
+});
