@@ -2,9 +2,7 @@ import { existsSync, globSync, readdirSync, readFileSync, realpathSync } from 'n
 import { dirname, join, relative, sep } from 'node:path';
 import { DEPLOYMENT_FILES } from '../../packages/publisher/src/installer/deployment-files.ts';
 
-interface Manifest {
-  readonly dependencies?: Readonly<Record<string, string>>;
-}
+type Manifest = Readonly<Record<string, Readonly<Record<string, string>> | undefined>>;
 
 /**
  * Lists the files of a checkout that `hyper-publish` reads to build the plugins, the runtime and the installer. They
@@ -18,9 +16,7 @@ export function buildInputs(checkout: string): string[] {
   const links = new Set<string>();
   // The iteration also visits the packages that it adds.
   for (const folder of packages) {
-    const { dependencies = {} } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest;
-    for (const name of Object.keys(dependencies)) {
-      const path = locate(name, folder);
+    for (const path of dependenciesOf(folder, root)) {
       const target = realpathSync(path);
       if (target !== path) links.add(path);
       packages.add(target);
@@ -34,13 +30,25 @@ export function buildInputs(checkout: string): string[] {
   ].sort();
 }
 
-/** Finds a dependency's directory as Node.js does, but without following its link. */
-function locate(name: string, from: string): string {
-  for (let folder = from; folder !== dirname(folder); folder = dirname(folder)) {
+/** Lists the directories of a package's dependencies. Optional ones are bundled too if they are installed. */
+function dependenciesOf(folder: string, root: string): string[] {
+  const manifest = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest;
+  const { dependencies = {}, optionalDependencies = {}, peerDependencies } = manifest;
+  return Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies }).flatMap((name) => {
+    const path = locate(name, folder, root);
+    if (path !== null) return [path];
+    if (name in optionalDependencies || !(name in dependencies)) return [];
+    throw new Error(`${folder} depends on ${name}, which is not installed. Run "npm run setup".`);
+  });
+}
+
+/** Finds a dependency's directory within `root` as Node.js does, but without following its link. */
+function locate(name: string, from: string, root: string): string | null {
+  for (let folder = from; folder.startsWith(root); folder = dirname(folder)) {
     const path = join(folder, 'node_modules', name);
     if (existsSync(path)) return path;
   }
-  throw new Error(`${from} depends on ${name}, which is not installed. Run "npm run setup".`);
+  return null;
 }
 
 /** Lists a package's files without nested packages and source maps. For our own packages, it also omits the tests. */

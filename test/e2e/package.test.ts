@@ -122,6 +122,7 @@ describe.runIf(IS_STRICT)('the npm package (needs HYPERSYNC_STRICT=1)', () => {
   it('passes on exit codes, and leaves no server behind when it is killed', async () => {
     await expect(publisher('build', '--no-such-flag')).rejects.toMatchObject({ code: 64 });
     const stopped = await serveInstalled();
+    expect(await healthStatus()).toBe(200);
     stopped.kill('SIGTERM');
     expect(await once(stopped, 'exit')).toEqual([0, null]);
     (await serveInstalled()).kill('SIGKILL');
