@@ -55,7 +55,7 @@ function requireSupportedNode(program) {
   if (process.versions.node.localeCompare(oldest, 'en', { numeric: true }) >= 0) return;
   fail(
     `${program} requires Node.js ${oldest} or newer, but ${process.execPath} is version ${process.versions.node}.`,
-    `Install the package again with --include=optional, which adds Node.js on Linux with glibc and on Windows. Elsewhere, install Node.js ${oldest} or newer.`,
+    'Install the package again with --include=optional, which adds Node.js. It needs Linux on x64 or arm64 with glibc.',
   );
 }
 

@@ -5,9 +5,8 @@ import { join } from 'node:path';
 
 /** Returns the path of the pinned binary, or that of the running one if this platform has no pinned binary. */
 export function pinnedNode() {
-  const [system, binary] = process.platform === 'win32' ? ['win', 'node.exe'] : [process.platform, 'node'];
-  const name = `node-${system}-${process.arch}`;
+  const name = `node-${process.platform}-${process.arch}`;
   const folders = createRequire(import.meta.url).resolve.paths(name);
-  const path = folders.map((folder) => join(folder, name, 'bin', binary)).find((file) => existsSync(file));
+  const path = folders.map((folder) => join(folder, name, 'bin', 'node')).find((file) => existsSync(file));
   return path === undefined ? process.execPath : realpathSync(path);
 }
