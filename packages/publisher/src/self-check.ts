@@ -50,7 +50,8 @@ export async function verifyAsClient(
     for (const tier of catalog.tiers) {
       const { manifest } = await catalog.tierManifest(tier);
       for (const entry of [manifest.runtime, ...manifest.plugins]) {
-        // A manifest lists a quarantined version if there is no other. Installers leave it out, and its key may be revoked.
+        // A manifest lists a quarantined version if there is no other. Installers leave it out, and its key may be
+        // revoked.
         if (yankOf(revocations, entry.name, entry.version)?.level === 'quarantine') continue;
         const [tarball, bundle] = (['tgz', 'sigstore.json'] as const).map((extension) => {
           const path = packagePath(entry.name, entry.version, extension);
