@@ -113,6 +113,15 @@ it('repairs during the grace period, even if the damage hides what was installed
   expect((await host.json('verify')).json).toMatchObject({ ok: true, tier: 'pro' });
 });
 
+it('says why it writes a generation again, and does not offer a rollback to the damaged one', async () => {
+  const host = new RealHost(vendor);
+  await host.run('--tier', 'core');
+  chmodSync(join(host.root, 'generations/1'), 0o755);
+  removeAll(join(host.root, 'generations/1/runtime'));
+  expect((await host.run('plan')).stdout).toMatch(/write the generation again: .*runtime is missing/);
+  expect(await host.run('upgrade')).toMatchObject({ code: 0, stdout: expect.not.stringContaining('rollback') });
+});
+
 it('does not name a repair that would leave an inactive generation damaged', async () => {
   const host = new RealHost(vendor);
   await host.run('--tier', 'core');
