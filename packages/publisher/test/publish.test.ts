@@ -4,7 +4,15 @@ import { join } from 'node:path';
 import { verifyArtifact } from '@hypersync/trust';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { formatPlan, promote, publish, yank, type PublicationPlan } from '../src/index.ts';
-import { CORE, makeVendorBox, readTree, removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
+import {
+  CORE,
+  makeVendorBox,
+  overwriteBuild,
+  readTree,
+  removeTemplates,
+  vendorThat,
+  type VendorBox,
+} from './test-vendor.ts';
 
 let vendor: VendorBox;
 beforeEach(async () => {
@@ -105,8 +113,7 @@ describe('publish', () => {
 
   it('never changes the bytes of a version', async () => {
     await run();
-    vendor.addMechanism('gossip', 'globalThis.changed = 1;\n');
-    await vendor.build(undefined, ['gossip']);
+    await overwriteBuild(vendor, 'gossip');
     const before = readTree(vendor.workspace.paths.tree);
     await expect(run()).rejects.toMatchObject({
       code: 'HS-1703',
@@ -117,8 +124,7 @@ describe('publish', () => {
 
   it('skips a rebuilt published version if a later version exists', async () => {
     await run();
-    vendor.addMechanism('gossip', 'globalThis.changed = 1;\n');
-    await vendor.build(undefined, ['gossip']);
+    await overwriteBuild(vendor, 'gossip');
     await vendor.build('1.0.1', ['gossip']);
     const notes: string[] = [];
     const onProgress = ({ step, detail }: { step: string; detail: string }) =>

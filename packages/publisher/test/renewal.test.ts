@@ -4,7 +4,15 @@ import { loadCatalog } from '@hypersync/manifest';
 import { memoryMetadataStore } from '@hypersync/trust';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openWorkspace, publish, renew, rotateKeys, yank } from '../src/index.ts';
-import { makeVendorBox, NOW, readTree, removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
+import {
+  makeVendorBox,
+  NOW,
+  overwriteBuild,
+  readTree,
+  removeTemplates,
+  vendorThat,
+  type VendorBox,
+} from './test-vendor.ts';
 
 const DAY = 86_400_000;
 
@@ -27,8 +35,7 @@ afterAll(removeTemplates);
 describe('renewal', () => {
   it('releases nothing: no new build, no changed manifest, and a stale build does not stop it', async () => {
     await vendor.build('2.0.0-rc.1', ['crdt']);
-    vendor.addMechanism('gossip', 'globalThis.changed = 1;\n');
-    await vendor.build(undefined, ['gossip']);
+    await overwriteBuild(vendor, 'gossip');
     await expect(publish(vendor.workspace, vendor.passphrase)).rejects.toMatchObject({ code: 'HS-1703' });
     const catalog = loadCatalog();
     const newer = { ...catalog, tiers: catalog.tiers.map((tier) => ({ ...tier, maxNodes: 5 })) };

@@ -82,6 +82,16 @@ async function make(has: 'built' | 'published'): Promise<VendorBox> {
   return vendor;
 }
 
+/** Replaces the build of a published mechanism with other content, as `build` did in release 0.1.0. */
+export async function overwriteBuild(vendor: VendorBox, id: string): Promise<void> {
+  const other = await vendorThat('built');
+  other.addMechanism(id, 'globalThis.changed = 1;\n');
+  await other.build(undefined, [id]);
+  for (const name of [`mechanism-${id}-1.0.0.tgz`, `mechanism-${id}-1.0.0.json`])
+    cpSync(join(other.workspace.paths.builds, name), join(vendor.workspace.paths.builds, name));
+  other.remove();
+}
+
 function writerIn(folder: string) {
   return (path: string, text: string): void => {
     mkdirSync(join(folder, path, '..'), { recursive: true });
