@@ -239,8 +239,10 @@ describe('an online host', () => {
 
   it('upgrades to packages that were re-signed after a revocation', async () => {
     await online();
-    await rotateKeys(vendor.workspace, vendor.passphrase, { role: 'plugins', revoke: ['plugins-1'] });
-    expect(await online()).toMatchObject(INSTALLED);
+    for (const id of ['plugins-1', 'plugins-2', 'plugins-3']) {
+      await rotateKeys(vendor.workspace, vendor.passphrase, { role: 'plugins', revoke: [id] });
+      expect(await online(), id).toMatchObject(INSTALLED);
+    }
   });
 
   it('rejects the permits of targets keys that the vendor has revoked', async () => {
