@@ -42,9 +42,12 @@ export function findConfiguration(
   return [`${home}/hypersync/node.yaml`, '/etc/hypersync/node.yaml'].find((path) => existsSync(path)) ?? null;
 }
 
-/** Returns the installed mechanisms with their signed defaults. */
+/**
+ * Returns the tier's mechanisms with their signed defaults. It includes recalled ones that were left out, because a
+ * node that has migrated away from one still names it in its configuration.
+ */
 export function offerOf(host: Host, { environment }: Context): MechanismOffer {
-  const mechanisms = host.mechanisms.map(({ id }) => [id, host.plugin(id).entry.config] as const);
+  const mechanisms = host.manifest.plugins.map(({ mechanism, config }) => [mechanism.id, config] as const);
   return { mechanisms: new Map(mechanisms), rules: environment.catalog().rules };
 }
 
