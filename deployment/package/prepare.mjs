@@ -17,7 +17,17 @@ function run(node, script) {
   if (status !== 0) process.exit(status ?? 1);
 }
 
-// A tarball must contain the locked dependencies. An installation has just put them in place, unless it is global.
+// npm prepares a git dependency with a nested `npm install`, which sets this variable. That command inherits --global,
+// and then replaces the directory that the outer one is filling with a link to a temporary clone.
+if (process.env._PACOTE_NO_PREPARE_ !== undefined && process.env.npm_config_global === 'true') {
+  process.stderr.write(
+    'npm cannot install this repository globally from a git URL. Run "npm pack" with the same URL, and then ' +
+      '"npm install --global" with the tarball that it writes.\n',
+  );
+  process.exit(78);
+}
+
+// A tarball must contain the locked dependencies. An installation has usually just put them in place.
 const isPacking = ['pack', 'publish'].includes(process.env.npm_command);
 if (isPacking || !existsSync(pathOf('../../node_modules/rolldown'))) run(process.execPath, '../setup.mjs');
 run(pinnedNode(), 'pack.ts');

@@ -15,6 +15,6 @@ const validate = new Ajv({ strict: false, validateFormats: false, allErrors: tru
 
 /** Validates an SBOM against the official CycloneDX 1.6 schema, and returns the violations. */
 export function cycloneDxViolations(text: string): string[] {
-  validate(JSON.parse(text));
+  if (validate(JSON.parse(text)) === true) return [];
   return (validate.errors ?? []).map(({ instancePath, message }) => `${instancePath} ${message}`);
 }

@@ -90,7 +90,7 @@ describe('the single-file installer', () => {
   /** Runs the installer as `$0` of a shell script, with only `env` and a temporary directory in the box. */
   async function start(script: string, env: Record<string, string>, prefix: readonly string[] = []) {
     mkdirSync(at('tmp'), { recursive: true });
-    const [program = '', ...args] = [...prefix, '/bin/sh', '-c', script, await oneFile()];
+    const [program, ...args] = [...prefix, '/bin/sh', '-c', script, await oneFile()];
     return spawnSync(program, args, { encoding: 'utf8', env: { TMPDIR: at('tmp'), ...env } });
   }
 
