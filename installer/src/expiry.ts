@@ -4,7 +4,7 @@ import { pass, warning, type Finding } from './findings.ts';
 
 const DAY_MS = 86_400_000;
 const LICENSE_WARNING_MS = 30 * DAY_MS;
-/** The publisher renews every role but the timestamp at least 30 days ahead, so less than this means that it is late. */
+/** The publisher renews every role but the timestamp at least 30 days ahead, so less means that it is late. */
 const METADATA_WARNING_MS = 28 * DAY_MS;
 
 /** Reports a license's dates, and warns from 30 days before it expires. */
