@@ -9,7 +9,7 @@ import {
   type LicenseAction,
 } from '@hypersync/entitlement';
 import { tierName, TIERS, type TierId } from '@hypersync/manifest';
-import { parseSecret, readSecretFile, type Registry } from '@hypersync/registry-client';
+import { parseAddress, parseSecret, readSecretFile, type Registry } from '@hypersync/registry-client';
 import { fileMetadataStore } from '@hypersync/store';
 import {
   memoryMetadataStore,
@@ -63,6 +63,8 @@ export async function openOrigin(
   const token = tier === TIERS[0] ? null : await readToken(context);
   decideOrRefuse({ license: null, tier, action, now: 0, latestSignedTime: 0, hasToken: token !== null });
   const address = settings.registry ?? anchor.registry;
+  // The address is printed and recorded below, so one that contains credentials must be refused first.
+  if (settings.offline === null || settings.registry !== null) parseAddress(address);
   const asked =
     settings.offline === null
       ? `Fetching the signed catalog from ${address}`

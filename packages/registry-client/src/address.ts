@@ -1,5 +1,8 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 
+/** In `https://user:123/abc@host.example`, a URL parser takes the user for the host and the password for a port and path. */
+const PASSWORD_WITH_SLASH = /\/\/[^/]*:\d*[/\\].*@[^/]*[.:]/s;
+
 /**
  * Parses a registry's base URL and strips trailing slashes. Plain HTTP is accepted only for loopback, because it would
  * expose the license on the network.
@@ -15,6 +18,8 @@ export function parseAddress(text: string): URL {
     );
   if (url.username !== '' || url.password !== '')
     throw refuse(text, 'contains credentials, which belong in a license or token file');
+  if (PASSWORD_WITH_SLASH.test(text))
+    throw refuse(text, 'seems to contain credentials. If the @ is part of the path, write it as %40');
   if (url.search !== '' || url.hash !== '') throw refuse(text, 'contains a query or fragment');
   if (url.protocol === 'http:' && !isLoopback(url.hostname)) throw refuse(text, 'uses plain HTTP to a remote host');
   url.pathname = url.pathname.replace(/\/+$/, '');
