@@ -1,6 +1,7 @@
 import { LIMITS, systemRandom, type Random } from '@hypersync/base';
 import { parseAddress } from './address.ts';
 import { createAgents } from './agents.ts';
+import { LONGEST_TIMER_MS, type RequestPolicy } from './exchange.ts';
 import type { Environment } from './proxy.ts';
 import { realWait, withRetries, type RetryListener, type RetryPolicy, type Wait } from './retry.ts';
 import type { Secret } from './secret.ts';
@@ -51,12 +52,10 @@ export interface ConnectionOptions {
 
 export interface Connection {
   readonly base: URL;
+  readonly policy: RequestPolicy;
   readonly transport: Transport;
   readonly retry: RetryPolicy;
 }
-
-/** Node.js fires a timer with a longer delay at once. */
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /**
  * Prepares requests to a registry. It opens no socket yet.
@@ -73,9 +72,11 @@ export function createConnection(options: ConnectionOptions): Connection {
     graceMs: Math.max(idleMs, LIMITS.downloadIdleMs),
   };
   const agents = createAgents({ ca, environment, connectMs, signal });
+  const policy = { base, token, agents, timeouts, signal };
   return {
     base,
-    transport: createTransport({ base, token, agents, timeouts, signal }),
+    policy,
+    transport: createTransport(policy),
     retry: {
       retries: network?.retries ?? LIMITS.downloadRetries,
       random: options.random ?? systemRandom,
@@ -87,15 +88,10 @@ export function createConnection(options: ConnectionOptions): Connection {
 }
 
 /** Fetches a document of at most `maxBytes`, with retries. */
-export function fetchBytes(
-  { transport, retry }: Connection,
-  url: URL,
-  maxBytes: number,
-  accept = 'application/json',
-): Promise<Uint8Array> {
+export function fetchBytes({ transport, retry }: Connection, url: URL, maxBytes: number): Promise<Uint8Array> {
   return withRetries(retry, async () => {
     const sink = memorySink(maxBytes, url);
-    await transport.send(url, { accept, sink });
+    await transport.send(url, { accept: 'application/json', sink });
     return sink.bytes();
   });
 }

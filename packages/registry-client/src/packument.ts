@@ -1,8 +1,10 @@
 import { codes, HyperSyncError, LIMITS, parseJson, type JsonObject, type JsonValue } from '@hypersync/base';
 import { createHash } from 'node:crypto';
 import { appendPath, splitName } from './address.ts';
-import { fetchBytes, type Connection } from './connection.ts';
+import type { Connection } from './connection.ts';
 import { displayUrl } from './failures.ts';
+import { npmFetch } from './npm-fetch.ts';
+import { withRetries } from './retry.ts';
 
 export function packumentUrl(base: URL, name: string): URL {
   const parts = splitName(name);
@@ -15,7 +17,7 @@ export function packumentUrl(base: URL, name: string): URL {
  */
 export async function fetchPackument(connection: Connection, name: string, accept: string): Promise<JsonObject> {
   const url = packumentUrl(connection.base, name);
-  const bytes = await fetchBytes(connection, url, LIMITS.packumentBytes, accept);
+  const bytes = await withRetries(connection.retry, () => npmFetch(connection.policy, url, { accept }));
   let value: JsonValue;
   try {
     value = parseJson(bytes, {

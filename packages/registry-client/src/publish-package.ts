@@ -1,11 +1,11 @@
-import { codes, HyperSyncError, LIMITS, sha512Hex, sha512Integrity, toUtf8, type JsonObject } from '@hypersync/base';
+import { codes, HyperSyncError, sha512Hex, sha512Integrity, toUtf8, type JsonObject } from '@hypersync/base';
 import { createHash } from 'node:crypto';
 import { appendPath, checkVersion, splitName } from './address.ts';
 import { createConnection, type Connection, type ConnectionOptions } from './connection.ts';
 import { downloadUnsigned } from './download.ts';
+import { npmFetch } from './npm-fetch.ts';
 import { distOf, fetchPackument, matchesDist, packumentUrl, tarballUrl } from './packument.ts';
 import { withRetries } from './retry.ts';
-import { memorySink } from './sink.ts';
 
 /** A package to publish, and the npm registry to publish it to. */
 export interface PublishRequest extends ConnectionOptions {
@@ -22,7 +22,7 @@ export interface PublishRequest extends ConnectionOptions {
  */
 export async function publishPackage(request: PublishRequest): Promise<'published' | 'exists'> {
   const connection = createConnection(request);
-  const { base, transport, retry } = connection;
+  const { base, policy, transport, retry } = connection;
   const name = String(request.manifest['name']);
   const version = checkVersion(String(request.manifest['version']));
   const url = packumentUrl(base, name);
@@ -35,7 +35,7 @@ export async function publishPackage(request: PublishRequest): Promise<'publishe
     return await withRetries(retry, async () => {
       if (await exists()) return 'exists';
       try {
-        await transport.send(url, { accept: 'application/json', upload, sink: memorySink(LIMITS.packumentBytes, url) });
+        await npmFetch(policy, url, { accept: 'application/json', upload });
         return 'published';
       } catch (error) {
         // A concurrent publisher may have won the race. That is fine if it published the same bytes.

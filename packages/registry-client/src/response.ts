@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { codingsOf } from './content-encoding.ts';
 import { broken } from './failures.ts';
+import { redirectOf, type Redirect } from './redirects.ts';
 import { interceptedBy, refusalOf } from './refusals.ts';
 import { memorySink, type Sink } from './sink.ts';
 import type { TransferWatch } from './transfer-watch.ts';
@@ -14,12 +15,6 @@ export interface Reading {
   readonly watch: TransferWatch;
 }
 
-export interface Redirect {
-  readonly status: number;
-  readonly location: string;
-}
-
-const REDIRECTS = [301, 302, 303, 307, 308];
 const ERROR_BODY_BYTES = 64 * 1024;
 /** A longer response is not a login page, so its headers are checked without waiting for data. */
 const PAGE_BYTES = 4 * 1024 * 1024;
@@ -28,11 +23,12 @@ const PAGE_BYTES = 4 * 1024 * 1024;
 export async function readResponse(response: IncomingMessage, reading: Reading): Promise<Redirect | null> {
   const { statusCode: status = 0, headers } = response;
   const { url, foreign, sink } = reading;
-  if (REDIRECTS.includes(status) && headers.location !== undefined) {
+  const redirect = redirectOf(response);
+  if (redirect !== null) {
     // Keep the connection only if the whole body has arrived. Nothing would limit the time to drain it.
     if (response.complete || headers['content-length'] === '0') response.resume();
     else response.destroy();
-    return { status, location: headers.location };
+    return redirect;
   }
   if (status < 200 || status > 299) {
     throw refusalOf({ status, headers, body: await readErrorBody(response, reading), url, foreign });
@@ -40,7 +36,7 @@ export async function readResponse(response: IncomingMessage, reading: Reading):
   // Look at the first bytes before the sink checks the length, so that a page is not mistaken for a wrong file.
   let begun = false;
   const begin = (): void => {
-    if (!begun) sink.begin(response);
+    if (!begun) sink.begin({ statusCode: status, headers });
     begun = true;
   };
   if (status === 206 || Number(headers['content-length']) > PAGE_BYTES) begin();

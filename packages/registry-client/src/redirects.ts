@@ -1,0 +1,42 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+import { isLoopback } from './address.ts';
+import { displayUrl } from './failures.ts';
+import type { ResponseHead } from './sink.ts';
+
+export interface Redirect {
+  readonly status: number;
+  readonly location: string;
+}
+
+const REDIRECTS = [301, 302, 303, 307, 308];
+/** Gateways that authenticate with redirects need several. This is npm's limit. */
+const MAX_REDIRECTS = 20;
+
+export function redirectOf({ statusCode: status = 0, headers: { location } }: ResponseHead): Redirect | null {
+  return REDIRECTS.includes(status) && location !== undefined ? { status, location } : null;
+}
+
+/**
+ * Returns the target of a redirect. HTTPS may not be downgraded, plain HTTP is allowed only for loopback, and an upload
+ * must stay an upload to the same origin.
+ * @param followed The number of redirects that this request has already followed.
+ * @throws HS-1406 if the redirect must not be followed.
+ */
+export function checkRedirect(from: URL, redirect: Redirect, followed: number, method: 'GET' | 'PUT'): URL {
+  if (followed === MAX_REDIRECTS) throw refuse(from, `${MAX_REDIRECTS + 1} times in a row`);
+  const to = URL.parse(redirect.location, from.href);
+  if (to === null || (to.protocol !== 'https:' && to.protocol !== 'http:'))
+    throw refuse(from, 'to a location that is not an HTTP(S) URL');
+  if (to.protocol === 'http:' && (from.protocol === 'https:' || !isLoopback(to.hostname)))
+    throw refuse(from, `to plain HTTP at ${to.host}`);
+  if (to.username !== '' || to.password !== '') throw refuse(from, 'to a URL that contains credentials');
+  if (method === 'PUT' && (to.origin !== from.origin || redirect.status === 303))
+    throw refuse(from, `an upload to ${displayUrl(to)}`);
+  return to;
+}
+
+function refuse(from: URL, what: string): HyperSyncError {
+  return new HyperSyncError(codes.redirectRejected, `${displayUrl(from)} redirects ${what}.`, {
+    details: { url: displayUrl(from) },
+  });
+}
