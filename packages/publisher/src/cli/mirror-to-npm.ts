@@ -1,5 +1,5 @@
 import { codes, redact } from '@hypersync/base';
-import { METADATA_PACKAGE, readSecretFile } from '@hypersync/registry-client';
+import { METADATA_PACKAGE, readCredentialFile } from '@hypersync/registry-client';
 import { readState } from '../catalog-state.ts';
 import { visibleVersions } from '../npm-metadata.ts';
 import { publishToNpm } from '../publish-to-npm.ts';
@@ -16,7 +16,7 @@ export async function mirrorToNpm(
   { tokenFile, dryRun = false }: { readonly tokenFile?: string; readonly dryRun?: boolean },
 ): Promise<void> {
   if (tokenFile !== undefined) checkSecretPath('--token-file', tokenFile, codes.invalidSecretFile);
-  const token = tokenFile === undefined ? null : await readSecretFile(tokenFile);
+  const token = tokenFile === undefined ? null : await readCredentialFile(tokenFile);
   const workspace = await context.workspace();
   const body = { kind: 'npm-publication', registry: withoutCredentials(address), dryRun };
   if (dryRun) {
