@@ -13,7 +13,11 @@ const LAST_REFRESH = 'last-refresh.json';
 const MAX_BYTES = 1 << 23;
 
 /** Saves a refreshed catalog as one file, so that a later interrupted refresh cannot make this host forget it. */
-export async function keepRefresh(fs: FileSystem, root: string, catalog: Pick<TrustedCatalog, 'files'>): Promise<void> {
+export async function keepRefresh(
+  fs: FileSystem,
+  root: string,
+  catalog: Omit<TrustedCatalog, 'expiries'>,
+): Promise<void> {
   const files = [...catalog.files()].map(([name, bytes]) => [name, Buffer.from(bytes).toString('base64')]);
   const trust = fileMetadataStore(layoutOf(root).trust, fs);
   await trust.write(LAST_REFRESH, toUtf8(JSON.stringify(Object.fromEntries(files))));
