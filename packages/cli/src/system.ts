@@ -33,7 +33,7 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
       node: process.version,
       platform: `${process.platform} ${process.arch} ${os.release()}`,
       cores: os.availableParallelism(),
-      memoryBytes: os.totalmem(),
+      memoryBytes: Math.min(os.totalmem(), process.constrainedMemory() || Infinity),
     },
     catalog: offer,
     interrupted: interrupted.signal,

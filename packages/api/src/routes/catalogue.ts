@@ -110,7 +110,7 @@ const rangeOf = ({ minNodes, maxNodes }: MechanismSource['profile']): string =>
  * runs, but slower.
  */
 function shortages({ title, profile }: MechanismSource): readonly string[] {
-  const [cores, memory] = [availableParallelism(), totalmem()];
+  const [cores, memory] = [availableParallelism(), Math.min(totalmem(), process.constrainedMemory() || Infinity)];
   return [
     ...(cores < profile.cpuCores
       ? [`${title} is designed for ${profile.cpuCores} cores; this machine has ${cores}`]
