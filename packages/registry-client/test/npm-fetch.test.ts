@@ -38,7 +38,7 @@ function publish(address: string, tarball: Uint8Array, options: Partial<Connecti
 
 /** A registry without packages, whose uploads go to `put`. */
 const empty =
-  (put: Handler): Handler =>
+  (put: (...exchange: Parameters<Handler>) => unknown): Handler =>
   (request, response) =>
     (request.method === 'PUT' ? put : answering(404))(request, response);
 
