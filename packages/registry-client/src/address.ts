@@ -1,6 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 
-/** In `https://user:123/abc@host.example`, a URL parser takes the user for the host and the password for a port and path. */
+/** Matches `https://user:123/abc@host.example`, where a URL parser takes the password for a port and a path. */
 const PASSWORD_WITH_SLASH = /\/\/[^/]*:\d*[/\\].*@[^/]*[.:]/s;
 
 /**
