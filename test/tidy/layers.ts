@@ -53,7 +53,7 @@ export const PACKAGES: readonly PackageRules[] = [
     '@sigstore/verify @sigstore/bundle @sigstore/protobuf-specs tuf-js @tufjs/models',
   ),
   rules(1, 'packages/entitlement', 'base', 'jose'),
-  rules(2, 'packages/registry-client', 'base manifest entitlement'),
+  rules(2, 'packages/registry-client', 'base manifest entitlement', 'npm-registry-fetch'),
   rules(3, 'packages/store', 'base manifest trust'),
   rules(
     4,
