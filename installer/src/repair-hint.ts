@@ -1,5 +1,6 @@
 import { codes, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
 import { TIERS } from '@hypersync/manifest';
+import { parseAddress } from '@hypersync/registry-client';
 import type { Context } from './context.ts';
 import { installedTier } from './installed.ts';
 import { expectedLauncher } from './launchers.ts';
@@ -73,15 +74,19 @@ function hasLostLicense(context: Context): boolean {
 function sourceOptions({ environment, settings, store }: Context): readonly string[] {
   if (settings.offline !== null) return ['--offline', settings.offline];
   const used = store.state().generations.findLast(({ lock }) => lock !== null)?.lock?.registry;
-  const registry = withoutCredentials(settings.registry ?? used);
-  return registry === null || registry === withoutCredentials(environment.anchor?.registry)
+  const registry = printableAddress(settings.registry ?? used);
+  return registry === null || registry === printableAddress(environment.anchor?.registry)
     ? []
     : ['--registry', registry];
 }
 
-function withoutCredentials(address: string | undefined): string | null {
-  const url = URL.parse(address ?? '');
-  return url === null ? null : `${url.protocol}//${url.host}${url.pathname}`.replace(/\/$/, '');
+/** Returns null for an address that the installer rejects, because it may contain credentials. */
+function printableAddress(address: string | undefined): string | null {
+  try {
+    return parseAddress(address ?? '').href.replace(/\/$/, '');
+  } catch {
+    return null;
+  }
 }
 
 const shellWord = (word: string): string =>

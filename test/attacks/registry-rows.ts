@@ -3,7 +3,7 @@ import type { TierManifest } from '@hypersync/manifest';
 import { publishPackage, secretOf } from '@hypersync/registry-client';
 import { publish } from '@hypersync/publisher';
 import { pluginFiles, soloPluginSource } from '@hypersync/testkit';
-import { readTree, vendorThat } from '../../packages/publisher/test/test-vendor.ts';
+import { overwriteBuild, readTree, vendorThat } from '../../packages/publisher/test/test-vendor.ts';
 import { serve } from '../../packages/registry-client/test/servers.ts';
 import { openBench } from '../../registry/test/fixture.ts';
 import { asRun, demand, type AttackCase, type AttackRow, type Bench } from './fixture.ts';
@@ -170,8 +170,7 @@ export const REGISTRY_ROWS: readonly AttackRow[] = [
         command: async (bench) => {
           const vendor = await vendorThat('published');
           bench.closing(() => vendor.remove());
-          vendor.addMechanism('gossip', 'globalThis.changed = 1;\n');
-          await vendor.build(undefined, ['gossip']);
+          await overwriteBuild(vendor, 'gossip');
           const before = readTree(vendor.workspace.paths.tree);
           const run = await asRun(() => publish(vendor.workspace, vendor.passphrase));
           const after = readTree(vendor.workspace.paths.tree);

@@ -105,7 +105,10 @@ describe('the one-file form', () => {
   });
 
   it('says what is missing when there is no place to unpack to', async () => {
-    const result = spawnSync(await make(), [], { encoding: 'utf8', env: { PATH: '/usr/bin:/bin' } });
+    const result = spawnSync(await make(), [], {
+      encoding: 'utf8',
+      env: { PATH: '/usr/bin:/bin', TMPDIR: '/dev/null' },
+    });
     expect(result.status).toBe(78);
     expect(result.stderr).toContain('XDG_CACHE_HOME');
   });
