@@ -40,7 +40,8 @@ function tierOfStoredPackages(context: Installation): TierId | null {
   return scores.toSorted((a, b) => b.score - a.score)[0]?.tier ?? null;
 }
 
-function readManifest({ environment, store }: Installation, name: string): TierManifest | null {
+/** Reads a tier manifest from a path below the root, without verifying it. Returns null if it is missing or damaged. */
+export function readManifest({ environment, store }: Installation, name: string): TierManifest | null {
   const path = `${store.root}/${name}`;
   try {
     return parseTierManifest(environment.fs.readFile(path, LIMITS.manifestBytes), path);

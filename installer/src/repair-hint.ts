@@ -80,10 +80,11 @@ function sourceOptions({ environment, settings, store }: Context): readonly stri
     : ['--registry', registry];
 }
 
-/** Returns null for an address that the installer rejects, because it may contain credentials. */
+/** Removes the credentials from an address. Returns null if the rest is invalid, because it may still contain some. */
 function printableAddress(address: string | undefined): string | null {
   try {
-    return parseAddress(address ?? '').href.replace(/\/$/, '');
+    const url = Object.assign(new URL(address ?? ''), { username: '', password: '' });
+    return parseAddress(url.href).href.replace(/\/$/, '');
   } catch {
     return null;
   }

@@ -412,18 +412,18 @@ export class NodeDriver {
   #crypto(request: CryptoRequest): void {
     const { keys } = this.#options;
     const { token } = request;
-    const done = (input: Input): void => {
+    const complete = (input: Input): void => {
       this.#cryptoInFlight--;
       this.#push(input, true);
     };
     const failed = (thrown: unknown): void => this.#fail(errorFrom(thrown));
     this.#cryptoInFlight++;
     if (request.op === 'sign') {
-      keys.sign(this.id, request.message).then((signature) => done({ t: 'signed', token, signature }), failed);
+      keys.sign(this.id, request.message).then((signature) => complete({ t: 'signed', token, signature }), failed);
     } else {
       keys
         .verify(request.signer, request.message, request.signature)
-        .then((valid) => done({ t: 'verified', token, valid }), failed);
+        .then((valid) => complete({ t: 'verified', token, valid }), failed);
     }
   }
 
