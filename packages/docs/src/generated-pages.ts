@@ -12,6 +12,19 @@ export function generatedPages(): ReadonlyMap<string, string> {
 
 const MARK = '<!-- Generated from the tables in packages/base by `npm run docs`. Do not edit. -->';
 
+/** Definitions of the project's own terms. Readers reach an error page from a message, without the glossary at hand. */
+const TERMS: readonly (readonly [RegExp, string])[] = [
+  [/\bmechanism/i, 'A mechanism is a consensus protocol, such as Raft, that is installed as a plugin.'],
+  [
+    /\bgeneration/i,
+    'A generation is one numbered set of installed packages. Each installation or upgrade creates one.',
+  ],
+  [
+    /\bepoch/i,
+    'An epoch is a numbered period in which a cluster keeps the same protocol and members. It is not a Raft term.',
+  ],
+];
+
 function errorCodes(): ErrorCode[] {
   return (Object.keys(ERRORS) as ErrorCode[]).sort();
 }
@@ -30,6 +43,7 @@ export function explainError(code: ErrorCode): string {
     '',
     `**What to do.** ${row.hint}`,
     '',
+    ...TERMS.filter(([term]) => term.test(`${row.title} ${row.cause} ${row.hint}`)).flatMap(([, text]) => [text, '']),
     `The exit code is ${row.exit} (${EXIT_CODES[row.exit]}) and the HTTP status is ${row.http}.`,
     '',
   ].join('\n');

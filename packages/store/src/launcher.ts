@@ -35,7 +35,7 @@ export async function keepLauncher(fs: FileSystem, layout: Layout, launcher: Lau
   if (!launcher.keepNode && launcher.entry !== null) removeTree(fs, ownNodePath(layout.root));
 }
 
-/** Lists the paths that {@link keepLauncher} would write. */
+/** Lists the launcher scripts and the installer's copy that are missing or out of date. It changes nothing. */
 export function outdatedLaunchers(fs: FileSystem, layout: Layout, launcher: Launcher): readonly string[] {
   const { files, isCopied } = launcherChanges(fs, layout, launcher);
   return [...[...files.keys()].map((name) => `${layout.bin}/${name}`), ...(isCopied ? [] : [layout.installer])];

@@ -20,7 +20,7 @@ export const STORE_ERRORS = {
     title: 'Installed file was modified',
     cause:
       'A file, directory or link in an installed plugin or the runtime was changed, added, removed or replaced after installation.',
-    hint: 'Treat the host as compromised until you know the cause. Run hyper-install --tier TIER to repair the files, or hyper-install rollback to switch to an intact generation.',
+    hint: 'Treat the host as compromised until you know the cause. Run hyper-install --tier TIER to download the files again. Without a registry or bundle, try hyper-install rollback, which activates an earlier generation if its files are unchanged.',
     exit: 80,
     http: 500,
   },

@@ -83,12 +83,12 @@ function addAdministration(add: Add): void {
   );
 }
 
-/** Adds the flags of a command that uses the REST API, which authenticates administrators and audits their actions. */
+/** Adds `--api` and the credential flags, for administrative commands. These use the audited REST API. */
 export function viaApi(command: Command): Command {
   return common(command.option('--api <url>', 'REST API URL of a node (default: the node configured on this host)'));
 }
 
-/** Adds the flags of a command that uses the client service, which deduplicates retries. */
+/** Adds `--clients` and the credential flags, for commands that read or write over gRPC, which deduplicates retries. */
 function viaClients(command: Command): Command {
   return common(command.option('--clients <list>', 'comma-separated host:port of client services'));
 }

@@ -100,7 +100,7 @@ export function readObject(state: ReplicaState, name: string): Uint8Array[] {
   return valuesOf(state.node(name)).map(encodeValue);
 }
 
-/** Returns one value per type in the node. */
+/** Returns the values of a replicated object. It has several if replicas concurrently gave it different data types. */
 export function valuesOf(node: ObjectNode | null): CrdtValue[] {
   return node === null ? [] : node.types().map((type) => valueOf(node, type));
 }

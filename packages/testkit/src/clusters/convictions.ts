@@ -10,7 +10,10 @@ interface EndingCluster {
   advance(time: number): void;
 }
 
-/** Asks every running node to end the epoch, then advances the cluster by `time`, in the cluster's own time unit. */
+/**
+ * Asks every running node to make the mechanism's final decision, as before a migration. It then advances the cluster's
+ * clock by `time`, in the cluster's own time unit.
+ */
 export function endEpoch(cluster: EndingCluster, time: number): void {
   for (const id of cluster.ids) if (cluster.host(id).up) cluster.stop(id);
   cluster.settle();
