@@ -68,13 +68,13 @@ it('finds two members that have swapped addresses', async () => {
 });
 
 it('looks for a moved member at the unconfirmed addresses', () => {
-  const whereabouts = new AddressBook({ bytes: () => Uint8Array.of(255, 3) });
+  const addressBook = new AddressBook({ bytes: () => Uint8Array.of(255, 3) });
   const nameless = (...addresses: string[]) => addresses.map((address) => ({ id: null, address }));
-  whereabouts.update(nameless('a:1', 'b:1', 'c:1'));
-  for (const id of ['a', 'b', 'c']) whereabouts.confirm(id, `${id}:1`);
-  expect(whereabouts.nextAddress({ id: 'c', address: 'c:1' })).toBe('c:1');
-  whereabouts.update(nameless('a:1', 'b:1', 'd:1'));
-  expect(whereabouts.nextAddress({ id: 'c', address: 'c:1' })).toBe('d:1');
+  addressBook.update(nameless('a:1', 'b:1', 'c:1'));
+  for (const id of ['a', 'b', 'c']) addressBook.confirm(id, `${id}:1`);
+  expect(addressBook.nextAddress({ id: 'c', address: 'c:1' })).toBe('c:1');
+  addressBook.update(nameless('a:1', 'b:1', 'd:1'));
+  expect(addressBook.nextAddress({ id: 'c', address: 'c:1' })).toBe('d:1');
 });
 
 it('does not wait at the silent address that a member has left', async () => {
@@ -95,12 +95,12 @@ it('does not wait at the silent address that a member has left', async () => {
 });
 
 it('tries unlikely addresses only after several failed attempts', () => {
-  const whereabouts = new AddressBook({ bytes: () => Uint8Array.of(0, 0) });
-  whereabouts.update([{ id: null, address: 'new:1' }]);
+  const addressBook = new AddressBook({ bytes: () => Uint8Array.of(0, 0) });
+  addressBook.update([{ id: null, address: 'new:1' }]);
   const attempts = (): string[] =>
-    Array.from({ length: 9 }, () => whereabouts.nextAddress({ id: 'a', address: 'old:1' }));
+    Array.from({ length: 9 }, () => addressBook.nextAddress({ id: 'a', address: 'old:1' }));
   expect(attempts().indexOf('old:1')).toBe(8);
-  whereabouts.confirm('a', 'new:1');
+  addressBook.confirm('a', 'new:1');
   expect(attempts().indexOf('old:1')).toBe(8);
 });
 
