@@ -1,48 +1,25 @@
-import { Option, type Command } from 'commander';
+import type { Command } from 'commander';
 import type { MembersFlags, MigrateFlags, SelectFlags } from '../commands/cluster.ts';
-import type { ProposeFlags, ReadFlags } from '../commands/data.ts';
 import type { StatusFlags } from '../commands/status.ts';
 import type { NodeFlags } from '../endpoints.ts';
 import type { Add } from './add.ts';
+import { withCredentials } from './credentials.ts';
+import { addValues } from './values.ts';
 
 const online = () => import('../commands/online.ts');
 
 /** Registers the commands that talk to a running cluster. */
 export function addCluster(add: Add): void {
+  addStatus(add);
   addValues(add);
   addAdministration(add);
 }
 
-function addValues(add: Add): void {
+function addStatus(add: Add): void {
   viaApi(
     add<StatusFlags>('status', 'show the desired, installed and running state of a node', async (context, flags) =>
       (await online()).status(context, flags),
     ).option('--wait <seconds>', 'wait up to this long for the node to become ready'),
-  );
-  viaClients(
-    add<ProposeFlags>(
-      'propose <key> <value>',
-      'write a value and wait for the decision; - reads the value from stdin',
-      async (context, flags, args) => (await online()).propose(context, flags, args),
-    )
-      .option('--expected <value>', 'write only if the key holds this value; if empty, only if it has no value')
-      .option('--timeout <seconds>', 'timeout including retries', '10'),
-  );
-  viaClients(
-    add<ReadFlags>('read <key>', 'read the value of a key', async (context, flags, [key]) =>
-      (await online()).read(context, flags, key!),
-    )
-      .addOption(
-        new Option('--level <level>', 'consistency level (default: the strongest that the mechanism supports)').choices(
-          ['linearizable', 'lease', 'sequential', 'causal', 'eventual'],
-        ),
-      )
-      .option('--timeout <seconds>', 'timeout including retries', '10'),
-  );
-  viaClients(
-    add<NodeFlags>('watch', 'stream decisions and node events', async (context, flags) =>
-      (await online()).watch(context, flags),
-    ),
   );
 }
 
@@ -85,19 +62,7 @@ function addAdministration(add: Add): void {
 
 /** Adds `--api` and the credential flags, for administrative commands. These use the audited REST API. */
 export function viaApi(command: Command): Command {
-  return common(command.option('--api <url>', 'REST API URL of a node (default: the node configured on this host)'));
-}
-
-/** Adds `--clients` and the credential flags, for commands that read or write over gRPC, which deduplicates retries. */
-function viaClients(command: Command): Command {
-  return common(command.option('--clients <list>', 'comma-separated host:port of client services'));
-}
-
-function common(command: Command): Command {
-  return command
-    .option('--config <file>', 'configuration file of the local node, which supplies address and credentials')
-    .option('--token-file <file>', 'file that contains a bearer token')
-    .option('--cert <file>', 'client certificate (PEM), as an alternative to a token')
-    .option('--key <file>', 'private key of the client certificate (PEM)')
-    .option('--ca <file>', 'CA certificate of the cluster (PEM)');
+  return withCredentials(
+    command.option('--api <url>', 'REST API URL of a node (default: the node configured on this host)'),
+  );
 }
